@@ -8,7 +8,7 @@ from typing import Any, Final
 from fivespot.core.instant import MAX_SLEW
 from fivespot.core.ports import Clock
 
-SLICE: Final = 60.0
+MAX_SLEEP_SECONDS: Final = 60.0
 """Longest sleep, in seconds: timers stop during a suspend, and do not notice when the wall clock is set."""
 
 
@@ -31,7 +31,7 @@ class SystemClock:
         """
         # No event says that a clock was set.
         while (left := seconds_until(self, when)) > 0:  # noqa: ASYNC110
-            await asyncio.sleep(min(left, SLICE))
+            await asyncio.sleep(min(left, MAX_SLEEP_SECONDS))
 
 
 def seconds_until(clock: Clock, when: datetime | float) -> float:
@@ -61,14 +61,15 @@ class ClockRollback:
     def now(self) -> datetime:
         """Return the current instant, and remember the wall clock's offset from monotonic time.
 
-        `happened` compares with the largest such offset, to notice that the wall clock was set back.
+        `wait_until_set_back` compares with the largest such offset, to notice that the wall clock was set
+        back.
         """
         now, origin = self._now_and_origin()
         if self._latest_origin is None or origin > self._latest_origin:
             self._latest_origin = origin
         return now
 
-    async def happened(self) -> None:
+    async def wait_until_set_back(self) -> None:
         """Wait until the clock is set back after a call of `now`. This is noticed within SLICE seconds.
 
         The caller then computes again what it has derived from earlier readings. A difference below MAX_SLEW
@@ -81,7 +82,7 @@ class ClockRollback:
                 if self._latest_origin - origin >= MAX_SLEW:
                     self._latest_origin = origin
                     return
-            await self._clock.sleep_until(self._clock.monotonic() + SLICE)
+            await self._clock.sleep_until(self._clock.monotonic() + MAX_SLEEP_SECONDS)
 
     def _now_and_origin(self) -> tuple[datetime, datetime]:
         """Return the current instant, and the one at which monotonic time was 0."""
@@ -89,7 +90,7 @@ class ClockRollback:
         return now, now - timedelta(seconds=self._clock.monotonic())
 
 
-async def event_or_time(event: asyncio.Event, clock: Clock, *moments: datetime | float) -> None:
+async def wait_for_event_or_time(event: asyncio.Event, clock: Clock, *moments: datetime | float) -> None:
     """Return when `event` is set, or the clock reaches one of these instants or `monotonic()` readings."""
     waits = [
         asyncio.ensure_future(event.wait()),

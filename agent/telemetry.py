@@ -49,7 +49,7 @@ class Telemetry:
         self._stream.write(f"{escape_controls(line)}\n")
         self._stream.flush()
 
-    def problem(self, part: str, problem: str, *, level: str = "error") -> None:
+    def set_problem(self, part: str, problem: str, *, level: str = "error") -> None:
         """Set what is wrong with a part of the agent, and log a change. An empty text means that it works."""
         if problem != self._problems.get(part, ""):
             if problem:

@@ -8,13 +8,13 @@ import attrs
 import click
 
 from fivespot.adapters.files.collector import without_garbage_collection
-from fivespot.cli.fleets import load_documents, require_no_problems, require_sound
+from fivespot.cli.fleets import load_documents, require_no_problems, require_valid_fleet
 from fivespot.cli.options.cluster import ClusterAccess
-from fivespot.cli.options.instants import follow_clock
+from fivespot.cli.options.instants import use_sandbox_clock_if_any
 from fivespot.cli.output import echo_remarks
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.decision.observation import NodeView
-from fivespot.core.text import listed
+from fivespot.core.text import join_first_names
 from fivespot.core.tools.doctor.checks import warning
 from fivespot.core.tools.fleet import DEFAULT_NAMESPACE, Document, Fleet
 from fivespot.core.tools.selection import Selection
@@ -33,16 +33,16 @@ class FleetChange:
     """The fleet before and after a change of manifests.
 
     Attributes:
-        others: the machines of the namespaces that are not compared.
-        guesses: warnings about objects for which the result of the apply is only a guess.
+        unselected_machines: the machines of the namespaces that are not compared.
+        guess_warnings: warnings about objects for which the result of the apply is only a guess.
         nodes: the plain Nodes of new machines, by name; None if they were not read.
     """
 
     old: Fleet
     new: Fleet
     obstacles: Obstacles = attrs.field(factory=Obstacles)
-    others: Fleet = attrs.field(factory=Fleet)
-    guesses: tuple[str, ...] = ()
+    unselected_machines: Fleet = attrs.field(factory=Fleet)
+    guess_warnings: tuple[str, ...] = ()
     nodes: Mapping[str, NodeView] | None = None
 
 
@@ -131,7 +131,7 @@ async def from_cluster(
             (in_namespace(each, default_namespace) for each in documents), allowed
         )
         if not named_namespaces:
-            require_sound(Fleet.from_documents(documents, allowed=allowed), [path], "compared")
+            require_valid_fleet(Fleet.from_documents(documents, allowed=allowed), [path], "compared")
         scopes = (
             [selection.scope()] if selection.namespace or selection.all_namespaces else [*named_namespaces]
         )
@@ -164,7 +164,7 @@ async def from_cluster(
             if any(each.view.host not in old_hosts for each in new.machines):
                 unknown = warning("hosts of other namespaces", f"could not be checked: {error}", "")
                 obstacles = attrs.evolve(obstacles, unread=(*obstacles.unread, unknown))
-        await follow_clock(gateway)
+        await use_sandbox_clock_if_any(gateway)
     guesses = tuple(_guess_warnings(preview, old, new, allowed))
     new = new.with_pauses(obstacles.pauses).with_pauses(edited_pauses)
     return FleetChange(old.with_pauses(obstacles.pauses), new, obstacles, others, guesses, nodes)
@@ -197,13 +197,14 @@ def _guess_warnings(preview: "Preview", old: Fleet, new: Fleet, allowed: Allowed
     kubectl keeps fields that the new manifests leave out.
     """
     for why, labels in sorted(preview.guessed.items()):
-        yield f"the result for {listed(sorted(labels))} is a guess: {why}"
+        yield f"the result for {join_first_names(sorted(labels))} is a guess: {why}"
     if preview.unrecorded:
         # The fields that kubectl keeps are those in which its result differs from the manifests alone.
         replaced = applied(preview.unrecorded, old, prune=True, allowed=allowed)
         if kept := edited_specs(edited_fields(new, replaced)):
             yield (
-                f"kubectl apply keeps the fields that NEW leaves out of {listed(kept)}, because kubectl has "
+                f"kubectl apply keeps the fields that NEW leaves out of {join_first_names(kept)}, "
+                "because kubectl has "
                 "recorded no earlier apply; for Flux or another server-side apply, add --server-side"
             )
 

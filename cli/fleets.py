@@ -10,7 +10,7 @@ import click
 from fivespot.adapters.options import F
 from fivespot.cli.output import echo_remarks
 from fivespot.cli.terminal import progress
-from fivespot.core.text import counted, listed
+from fivespot.core.text import count_with_noun, join_first_names
 
 if TYPE_CHECKING:
     from fivespot.adapters.files.paths import Text
@@ -22,7 +22,7 @@ PATH: Final = click.Path(allow_dash=True, readable=False)
 _KUSTOMIZE: Final = "fivespot.kustomize"
 """Key in `click.Context.meta`: `-k` was given."""
 _ADVICE: Final = "fivespot.advice"
-"""Key in `click.Context.meta`: the lines that `advice_last` holds back."""
+"""Key in `click.Context.meta`: the lines that `defer_skip_notes` holds back."""
 _UNREAD: Final = "fivespot.unread"
 """Key in `click.Context.meta`: the result of `reader_warnings`."""
 
@@ -104,7 +104,7 @@ def file_options(command: F) -> F:
 
 
 @contextmanager
-def advice_last() -> Iterator[None]:
+def defer_skip_notes() -> Iterator[None]:
     """Hold back the notes on skipped files and objects, and print them at the end of the block.
 
     They then follow the command's warnings.
@@ -118,7 +118,7 @@ def advice_last() -> Iterator[None]:
 
 
 def _echo_advice(text: str) -> None:
-    """Print a note on standard error; inside `advice_last`, hold it back until that block ends."""
+    """Print a note on standard error; inside `defer_skip_notes`, hold it back until that block ends."""
     ctx = click.get_current_context(silent=True)
     if ctx is not None and _ADVICE in ctx.meta:
         ctx.meta[_ADVICE].append(text)
@@ -144,15 +144,15 @@ def load_documents(
     warnings = [*map(str, contents.unread)]
     if files := contents.ignored_kustomizations:
         warnings.append(
-            f"{listed(files)} {'is' if len(files) == 1 else 'are'} not applied, "
+            f"{join_first_names(files)} {'is' if len(files) == 1 else 'are'} not applied, "
             "so a cluster may get other objects; use -k with the folder of the kustomization that you deploy"
         )
     echo_remarks(warnings=warnings)
     if ctx is not None:
         ctx.meta[_UNREAD] = (*reader_warnings(), *warnings)
     if files := contents.skipped_files:
-        count = counted(len(files), "file that is no manifest", "files that are no manifests")
-        _echo_advice(f"skipped {count}: {listed(files)}")
+        count = count_with_noun(len(files), "file that is no manifest", "files that are no manifests")
+        _echo_advice(f"skipped {count}: {join_first_names(files)}")
     return contents.documents, contents.problems
 
 
@@ -190,7 +190,7 @@ def load_fleet(
     return fleet
 
 
-def require_sound(fleet: "Fleet", paths: Sequence[str], done: str) -> None:
+def require_valid_fleet(fleet: "Fleet", paths: Sequence[str], done: str) -> None:
     """Refuse a fleet that has a problem or is empty: a preview of a part of the fleet would mislead.
 
     Args:
@@ -202,7 +202,7 @@ def require_sound(fleet: "Fleet", paths: Sequence[str], done: str) -> None:
         click.ClickException: exit status 1, after all problems were printed.
     """
     require_no_problems(fleet.problems, done)
-    require_something(fleet, paths)
+    require_nonempty_fleet(fleet, paths)
 
 
 def require_no_problems(problems: Sequence["Problem"], done: str) -> None:
@@ -213,10 +213,10 @@ def require_no_problems(problems: Sequence["Problem"], done: str) -> None:
     for problem in problems:
         click.echo(str(problem), err=True)
     if problems:
-        raise click.ClickException(f"{counted(len(problems), 'problem')}; nothing was {done}")
+        raise click.ClickException(f"{count_with_noun(len(problems), 'problem')}; nothing was {done}")
 
 
-def require_something(fleet: "Fleet", paths: Sequence[str]) -> None:
+def require_nonempty_fleet(fleet: "Fleet", paths: Sequence[str]) -> None:
     """Refuse an empty fleet. Otherwise, a wrong path would look like a fleet without problems.
 
     Raises:

@@ -12,7 +12,7 @@ import click
 from fivespot.adapters.options import F, with_options
 from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
 from fivespot.cli.options.election import lease_options
-from fivespot.cli.options.instants import follow_clock, present
+from fivespot.cli.options.instants import current_time, use_sandbox_clock_if_any
 from fivespot.cli.options.selection import require_one_scope, selection_options
 from fivespot.cli.output import echo_json, echo_remarks, output_option
 from fivespot.cli.terminal import progress
@@ -21,9 +21,9 @@ from fivespot.core.bodies import name_of
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import LEADER_LEASE
-from fivespot.core.text import counted
+from fivespot.core.text import count_with_noun
 from fivespot.core.tools.fleet import Fleet
-from fivespot.core.tools.machine_changes import owner_rule, why_overruled
+from fivespot.core.tools.machine_changes import owner_precedence_text, why_overruled
 from fivespot.core.tools.outages import Outages, node_outage
 from fivespot.core.tools.remarks import grouped
 from fivespot.core.tools.selection import Selection
@@ -89,7 +89,7 @@ class Outcomes:
     outages: Outages
 
 
-def require_one_way(selection: Selection, *, everything: bool) -> None:
+def require_one_selector_kind(selection: Selection, *, everything: bool) -> None:
     """Raise a usage error unless the machines are chosen by exactly one of names, `-l` and `--all`."""
     require_one_scope(selection)
     ways = [bool(selection.names), bool(selection.selector), everything].count(True)
@@ -118,11 +118,11 @@ async def chosen_machines(
         which = f" with the labels {selection.selector}" if selection.selector else ""
         where = f"namespace {scope}; give another with -n, or use -A" if scope else "any namespace"
         raise click.ClickException(f"there is no machine{which} in {where}")
-    await follow_clock(gateway)
+    await use_sandbox_clock_if_any(gateway)
     return fleet, {name_of(body): body for body in stored}
 
 
-async def change_chosen(
+async def change_selected_machines(
     cluster: ClusterAccess,
     selection: Selection,
     doing: str,
@@ -197,7 +197,7 @@ def _adjusted_for_outages(result: MachineResult, machine: MachineView, outages: 
     return attrs.evolve(result, warning=". It also ".join(filter(None, (outage.warning, result.warning))))
 
 
-def report(outcomes: Outcomes, selection: Selection, output: str, *, dry_run: bool) -> None:
+def print_outcomes(outcomes: Outcomes, selection: Selection, output: str, *, dry_run: bool) -> None:
     """Print what a command did to each machine, or would do in a dry run, as text or JSON.
 
     The text only counts unchanged machines, unless the user has named them. Warnings, notes and errors go to
@@ -229,7 +229,7 @@ def _result_as_json(result: MachineResult) -> dict[str, Any]:
 def _totals_line(results: Sequence[MachineResult], *, dry_run: bool) -> str:
     counts = Counter(one.result for one in results)
     return (
-        f"{counted(len(results), 'machine')}: {counts['changed']} "
+        f"{count_with_noun(len(results), 'machine')}: {counts['changed']} "
         f"{'would change' if dry_run else 'changed'}, {counts['unchanged']} with nothing to do, "
         f"{counts['failed']} failed"
     )
@@ -286,7 +286,7 @@ def exit_if_failed(outcomes: Outcomes) -> None:
         raise click.exceptions.Exit(1)
 
 
-def worded(machine: MachineView, joining: str, plain: str) -> str:
+def text_for_way_of_lending(machine: MachineView, joining: str, plain: str) -> str:
     """Return the text `plain` for a machine with `spec.node`, and the text `joining` for Cluster API.
 
     Messages need both, because a plain Node opens and closes, while a host of Cluster API joins and leaves.
@@ -299,15 +299,15 @@ def owner_first(machine: MachineView) -> str:
 
     After an override or a release, the user would otherwise expect the Node to open.
     """
-    rule = owner_rule(machine, present())
+    rule = owner_precedence_text(machine, current_time())
     return f". Its owner still comes first: {rule}" if rule else ""
 
 
-def stronger_rule(machine: MachineView) -> str:
+def stronger_rule_text(machine: MachineView) -> str:
     """Return a sentence to append if a rule keeps the machine out despite override and provider; else "".
 
     An example is the kill switch. Without the sentence, the user would expect the machine to be lent.
     """
-    why = why_overruled(machine, present())
-    out = worded(machine, "out of the cluster", "closed")
+    why = why_overruled(machine, current_time())
+    out = text_for_way_of_lending(machine, "out of the cluster", "closed")
     return "" if why is None else f". Another rule keeps it {out} now: {why}"

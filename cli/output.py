@@ -125,7 +125,7 @@ def instant_or_null(at: datetime | None) -> str | None:
     return format_instant(at) if at is not None else None
 
 
-def columns(rows: Iterable[Sequence[str]], *, indent: str = "") -> Iterable[str]:
+def aligned_lines(rows: Iterable[Sequence[str]], *, indent: str = "") -> Iterable[str]:
     """Yield the rows as lines with aligned columns. The last column is not padded."""
     # A line end in a cell would look like another row.
     table = [[cell if cell.isprintable() else one_line(cell) for cell in row] for row in rows]
@@ -135,7 +135,7 @@ def columns(rows: Iterable[Sequence[str]], *, indent: str = "") -> Iterable[str]
         yield f"{indent}{'  '.join([*cells, row[-1]])}".rstrip()
 
 
-def clock(at: datetime, zone: tzinfo) -> str:
+def format_local_time(at: datetime, zone: tzinfo) -> str:
     """Format an instant in a zone's local time, with weekday and offset: `Mon 2026-03-02 09:00:00 +00:00`.
 
     If the local time is before year 1 or after year 9999, UTC is shown.
@@ -156,7 +156,7 @@ def clock(at: datetime, zone: tzinfo) -> str:
 
 
 @functools.lru_cache(maxsize=4096)
-def span(length: timedelta) -> str:
+def format_duration(length: timedelta) -> str:
     """Format a span of time to the second, without units that are zero: `3d4h`, `11h59m30s`, `0s`."""
     rest = round(length.total_seconds())
     text = ""

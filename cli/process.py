@@ -42,7 +42,7 @@ class _NoAnswer(FivespotError):  # noqa: N818 - a fact about the server
     """The API server does not answer the first request."""
 
 
-def restarts(on_lost_lease: str | None, *, trial: bool = False) -> bool:
+def restarts_on_lost_lease(on_lost_lease: str | None, *, trial: bool = False) -> bool:
     """Whether the process restarts itself after a lost Lease, instead of exiting.
 
     `--on-lost-lease` decides. By default, the process restarts only if a person has started it: on a
@@ -207,7 +207,7 @@ async def _run_once(
     # Do not read the kubeconfig again: its current context may be another cluster by now.
     async with cluster.second_client() as gateway:
         process = Process(gateway, stop, Metrics(), identity=leader_identity)
-        gateway.answered = process.metrics.answered
+        gateway.answered = process.metrics.count_api_request
         async with serving(
             process.metrics.registry,
             functools.partial(readiness, process),

@@ -13,7 +13,7 @@ from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading.child_cluster import read_node
 from fivespot.core.errors import FivespotError
-from fivespot.core.names import CONSENT
+from fivespot.core.names import CONSENT_LABEL
 from fivespot.core.tools.selection import Selection
 from fivespot.core.tools.still_lent import MACHINES_UNREAD, still_lent
 
@@ -48,7 +48,7 @@ async def _warnings(gateway: Gateway, allowed: AllowedGroups, machines: Collecti
             machines = [machine.view for machine in fleet.machines]
             nodes = {}
             if any(machine.intent.in_own_cluster for machine in machines):
-                listed = await gateway.list(NODES, label_selector=CONSENT)
+                listed = await gateway.list(NODES, label_selector=CONSENT_LABEL)
                 nodes = {node.name: node for node in map(read_node, listed.each())}
     except (FivespotError, TimeoutError) as error:
         if machines:

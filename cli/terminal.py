@@ -61,9 +61,9 @@ def fold_lines(stream: Any, output: str = "text") -> None:
 
     def layout(text: str) -> str:
         """Wrap a text at the terminal's present width. In YAML, wrap only the comments."""
-        from fivespot.core.folding import folded, folded_comments  # noqa: PLC0415 - not for --help
+        from fivespot.core.folding import folded_comments, wrapped_to_width  # noqa: PLC0415 - not for --help
 
-        fold = folded_comments if output == "yaml" else folded
+        fold = folded_comments if output == "yaml" else wrapped_to_width
         width = terminal_width(stream)
         return fold(text, width) if width else text
 
@@ -86,14 +86,14 @@ def folded_text(text: "Text", width: int) -> "Text":
     """Return a rich `Text`, wrapped at `width` as by `fold_lines`. With width 0, return it unchanged."""
     from rich.text import Text  # noqa: PLC0415 - most commands do not need rich
 
-    from fivespot.core.folding import rows_of  # noqa: PLC0415
+    from fivespot.core.folding import wrap_into_rows  # noqa: PLC0415
 
     if not width:
         return text
     return Text("\n").join(
         Text.assemble(row.before, line[row.start : row.end], row.after, style=line.style)
         for line in text.split(allow_blank=True)
-        for row in rows_of(line.plain, width)
+        for row in wrap_into_rows(line.plain, width)
     )
 
 

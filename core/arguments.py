@@ -8,17 +8,17 @@ from typing import Any, TypeAlias, get_args
 
 import attrs
 
-from fivespot.core.errors import shown
+from fivespot.core.errors import short_repr_for_message
 
 Kinds: TypeAlias = type | UnionType
 
 
 def wrong_type(name: str, value: object, wanted: str) -> TypeError:
     """Return the error for the argument `name`. `wanted` is in words, such as `a Fleet`."""
-    return TypeError(f"{name} must be {wanted}, not {type(value).__name__}: {shown(value)}")
+    return TypeError(f"{name} must be {wanted}, not {type(value).__name__}: {short_repr_for_message(value)}")
 
 
-def require(name: str, value: object, kinds: Kinds, wanted: str) -> None:
+def require_type(name: str, value: object, kinds: Kinds, wanted: str) -> None:
     """Raise TypeError unless `value` is an instance of `kinds`. `wanted` describes them for the message."""
     if not isinstance(value, kinds):
         raise wrong_type(name, value, wanted)
@@ -34,7 +34,7 @@ def require_spans(value: Any) -> None:
     """Raise TypeError if a timedelta field of an attrs instance has a value of another type."""
     for field in attrs.fields(type(value)):
         if field.type is timedelta or timedelta in get_args(field.type):
-            require(field.alias, getattr(value, field.name), field.type, "a timedelta")
+            require_type(field.alias, getattr(value, field.name), field.type, "a timedelta")
 
 
 def one_or_many(name: str, value: Any, kinds: Kinds, wanted: str) -> Iterator[Any]:
@@ -49,5 +49,5 @@ def one_or_many(name: str, value: Any, kinds: Kinds, wanted: str) -> Iterator[An
     if isinstance(value, str | bytes | IOBase) or not isinstance(value, Iterable):
         raise wrong_type(name, value, f"{wanted}, or a list of them")
     for index, item in enumerate(value):
-        require(f"{name}[{index}]", item, kinds, wanted)
+        require_type(f"{name}[{index}]", item, kinds, wanted)
         yield item

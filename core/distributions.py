@@ -86,7 +86,7 @@ KUBELET_PROCESSES: Final = frozenset(each.process.encode() for each in DISTRIBUT
 CONTROL_PLANE_LABELS: Final = tuple(
     dict.fromkeys(label for each in DISTRIBUTIONS for label in each.control_plane_labels)
 )
-WITH_SYSTEMD: Final = ", ".join(each.name for each in DISTRIBUTIONS if each.service)
+SYSTEMD_DISTRIBUTIONS_TEXT: Final = ", ".join(each.name for each in DISTRIBUTIONS if each.service)
 """The distributions on whose hosts the agent can be installed, for help texts."""
 
 K0S_BALANCER_KUBECONFIG: Final = "/run/k0s/nllb/kubeconfig.yaml"

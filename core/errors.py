@@ -19,7 +19,7 @@ _MAX_NESTED_VALUES = 100_000
 """A container with more nested values than this is not shown by its repr."""
 
 
-def shown(value: object) -> str:
+def short_repr_for_message(value: object) -> str:
     """Return the repr of `value` for a message, shortened."""
     part = value[: _MAX_SHOWN_LENGTH + 1] if isinstance(value, str | bytes | list) else value
     try:
@@ -45,7 +45,7 @@ def is_large(value: object) -> bool:
     return count > _MAX_NESTED_VALUES
 
 
-def plain(value: object) -> str | int | float | bool | None:
+def as_json_scalar(value: object) -> str | int | float | bool | None:
     """Return a value that validation has refused as a JSON scalar, for the JSON output of commands.
 
     Long texts, large integers, NaN and containers become a short text.
@@ -53,10 +53,12 @@ def plain(value: object) -> str | int | float | bool | None:
     if value is None or isinstance(value, bool):
         return value
     if isinstance(value, int):
-        return value if abs(value) <= _MAX_EXACT_INTEGER else shown(value)
+        return value if abs(value) <= _MAX_EXACT_INTEGER else short_repr_for_message(value)
     if isinstance(value, float):
-        return value if math.isfinite(value) else shown(value)
-    return value if isinstance(value, str) and len(value) <= _MAX_SHOWN_LENGTH else shown(value)
+        return value if math.isfinite(value) else short_repr_for_message(value)
+    return (
+        value if isinstance(value, str) and len(value) <= _MAX_SHOWN_LENGTH else short_repr_for_message(value)
+    )
 
 
 class FivespotError(Exception):
@@ -91,10 +93,13 @@ class InvalidSpec(FivespotError):  # noqa: N818 - the design's public name; it s
 
     def __str__(self) -> str:
         where = f"{self.field[:_MAX_FIELD_LENGTH]}: " if self.field else ""
-        return f"{where}{shown(self.value)} is refused: {self.remedy}"
+        return f"{where}{short_repr_for_message(self.value)} is refused: {self.remedy}"
 
     def __repr__(self) -> str:
-        return f"{type(self).__name__}({shown(self.field)}, {shown(self.value)}, {self.remedy!r})"
+        return (
+            f"{type(self).__name__}({short_repr_for_message(self.field)}, "
+            f"{short_repr_for_message(self.value)}, {self.remedy!r})"
+        )
 
     def below(self, parent: str) -> "InvalidSpec":
         """Return the error with `parent` before its field (`spec` and `enabled` give `spec.enabled`)."""

@@ -34,7 +34,7 @@ class _Part(NamedTuple):
     command_continues: bool = False
 
 
-def rows_of(line: str, width: int) -> list[FoldedRow]:
+def wrap_into_rows(line: str, width: int) -> list[FoldedRow]:
     """Split a line of output into rows of at most `width` characters, so that a terminal breaks no word.
 
     A longer word gets a longer row. Further rows are indented, in a table to its last column. A shell command
@@ -66,12 +66,12 @@ def rows_of(line: str, width: int) -> list[FoldedRow]:
     return [*rows, FoldedRow(padding, row_start, row_end)]
 
 
-def folded(text: str, width: int) -> str:
+def wrapped_to_width(text: str, width: int) -> str:
     """Return the text with each line wrapped to `width` characters."""
     return "\n".join(
         f"{row.before}{line[row.start : row.end]}{row.after}"
         for line in text.split("\n")
-        for row in rows_of(line, width)
+        for row in wrap_into_rows(line, width)
     )
 
 
@@ -80,7 +80,7 @@ def folded_comments(text: str, width: int) -> str:
     lines = list[str]()
     for line in text.split("\n"):
         if line.startswith("# "):
-            lines += [f"# {row}" for row in folded(line[2:], width - 2).split("\n")]
+            lines += [f"# {row}" for row in wrapped_to_width(line[2:], width - 2).split("\n")]
         else:
             lines.append(line)
     return "\n".join(lines)

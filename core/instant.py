@@ -1,7 +1,7 @@
 """Instants: aware UTC datetimes in the public API, whole seconds in computations, RFC 3339 in JSON.
 
 Arithmetic on aware datetimes uses the local clock, and `fromtimestamp` rounds. So computations convert to
-integers first (`seconds`), and back at the end.
+integers first (`to_unix_seconds`), and back at the end.
 """
 
 import functools
@@ -46,17 +46,17 @@ def require_aware(at: datetime, name: str = "at") -> datetime:
     return at.astimezone(UTC)
 
 
-def seconds(at: datetime) -> int:
+def to_unix_seconds(at: datetime) -> int:
     """Return the seconds from 1970-01-01T00:00:00Z to `at`, rounded down; TypeError if `at` is naive."""
     return (require_aware(at) - _EPOCH) // _SECOND
 
 
-def from_seconds(value: int) -> datetime:
+def from_unix_seconds(value: int) -> datetime:
     """Return the UTC instant `value` seconds after the Unix epoch; OverflowError outside years 1 to 9999."""
     return _EPOCH + timedelta(seconds=value)
 
 
-def later(at: datetime, span: timedelta) -> datetime:
+def add_clamped(at: datetime, span: timedelta) -> datetime:
     """Return `at` plus `span`, clamped to the years 1 to 9999.
 
     Other programs may write times at the limits of that range, where the sum would overflow.

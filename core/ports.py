@@ -86,7 +86,7 @@ class Performer(Protocol):
 class StatusWriter(Protocol):
     """Stores the status of a decision, and then publishes its Events."""
 
-    def next_report(self, view: MachineView, now: float) -> float:
+    def earliest_status_write_at(self, view: MachineView, now: float) -> float:
         """Return the earliest monotonic time to write a status that no action depends on.
 
         The time is later than `now` if another program keeps overwriting our status.
@@ -126,7 +126,7 @@ class ReconcileMetrics(Protocol):
     def resolved(self, machine: MachineView, answer: SpotScheduleStatus | None) -> None:
         """Count in the metrics that a reconcile has read the machine's schedule, or has failed to."""
 
-    def reclaimed(self, times: ReclaimTimes) -> None:
+    def record_reclaim_times(self, times: ReclaimTimes) -> None:
         """Record in the metrics how long it took to give a host back, once its CAPI Machine is deleted."""
 
 
@@ -174,7 +174,7 @@ class ReclaimRequester(Protocol):
         This fails if the Node has changed since `node` was read.
         """
 
-    def keep(self, node: NodeState, until: datetime, now: datetime) -> NodeState:
+    def write_kept_until(self, node: NodeState, until: datetime, now: datetime) -> NodeState:
         """Write on the Node until when the owner keeps the host (`request --until`); return the updated Node.
 
         This fails if the Node has changed since `node` was read.

@@ -48,7 +48,7 @@ def warning(text: str) -> str:
     return WarningText(WARNING + text)
 
 
-def counted(count: int, one: str, many: str | None = None) -> str:
+def count_with_noun(count: int, one: str, many: str | None = None) -> str:
     """Return a count with its noun: `1 machine`, `2 machines`. `many` is an irregular plural."""
     if count == 1:
         return f"{count} {one}"
@@ -56,7 +56,7 @@ def counted(count: int, one: str, many: str | None = None) -> str:
     return f"{count} {plural}"
 
 
-def listed(names: Collection[str], limit: int = 3) -> str:
+def join_first_names(names: Collection[str], limit: int = 3) -> str:
     """Return a few names, sorted: `a, b, c and 4 more`."""
     more = len(names) - limit
     return ", ".join(sorted(names)[:limit]) + (f" and {more} more" if more > 0 else "")

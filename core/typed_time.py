@@ -13,8 +13,8 @@ import attrs
 
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.instant import require_aware
-from fivespot.core.text import listed
-from fivespot.core.zones import DEFAULT, zone
+from fivespot.core.text import join_first_names
+from fivespot.core.zones import DEFAULT_ZONE, zone
 
 _WRITE_SPAN: Final = "write a duration in w, d, h, m and s, such as 90s, 1h30m or 7d"
 _WRITE_TIME: Final = "write a time such as now, 08:00, friday, 2026-03-02, 2026-03-04T19:00+01:00 or 1h30m"
@@ -48,9 +48,10 @@ class TypedTime:
     Attributes:
         text: the time as the user typed it.
         span: the distance from the present. If it is set, the other fields are not.
-        day: a date, or the number of days after today. None for the next day that fits `weekday` and `clock`.
+        day: a date, or the number of days after today. None for the next day that fits `weekday` and
+            `time_of_day`.
         weekday: the day of the week that the text names; 0 is Monday.
-        clock: what the local clock shows, from 0 to 24 hours. None for the beginning of the day.
+        time_of_day: what the local clock shows, from 0 to 24 hours. None for the beginning of the day.
         zone: the offset or zone in the text.
     """
 
@@ -58,7 +59,7 @@ class TypedTime:
     span: timedelta | None = None
     day: date | int | None = None
     weekday: int | None = None
-    clock: timedelta | None = None
+    time_of_day: timedelta | None = None
     zone: tzinfo | None = None
 
     @property
@@ -67,7 +68,7 @@ class TypedTime:
         return self.span is None and self.zone is None
 
     @property
-    def incomplete(self) -> bool:
+    def lacks_date_or_zone(self) -> bool:
         """Whether `resolve` adds a date or a zone, so that the user should see the result."""
         return self.span is None and (self.zone is None or not isinstance(self.day, date))
 
@@ -85,7 +86,7 @@ class TypedTime:
         Raises:
             InvalidSpec: zones disagree, the clock skips or repeats the time, or its year is not 1 to 9999.
         """
-        return self._resolve(now, after or now, sorted(zones) or [DEFAULT])
+        return self._resolve(now, after or now, sorted(zones) or [DEFAULT_ZONE])
 
     def resolve_on_host(self, now: datetime) -> datetime:
         """Return the UTC instant that a typed time such as `08:00` means in this computer's zone.
@@ -112,7 +113,8 @@ class TypedTime:
             raise InvalidSpec("", self.text, "it is outside the years 1 to 9999") from None
         if len(instants) > 1:
             remedy = (
-                f"it is ambiguous, because the schedules have several time zones ({listed(zones)}); "
+                "it is ambiguous, "
+                f"because the schedules have several time zones ({join_first_names(zones)}); "
                 f"add one, such as '{self.text} {min(zones)}'"
             )
             raise InvalidSpec("", self.text, remedy)
@@ -155,10 +157,10 @@ class TypedTime:
 
         They differ only if a clock change skips or repeats that time.
         """
-        local = datetime.combine(day, time(), place) + (self.clock or timedelta())
+        local = datetime.combine(day, time(), place) + (self.time_of_day or timedelta())
         # Without a time of day, the text means the start of the day. That is one instant, even if the clock
         # changes at midnight, so both results then have `fold=0`.
-        second_fold = 0 if self.clock is None else 1
+        second_fold = 0 if self.time_of_day is None else 1
         return local.astimezone(UTC), local.replace(fold=second_fold).astimezone(UTC)
 
 
@@ -208,7 +210,7 @@ def parse_time(text: str) -> TypedTime:
         text=text,
         day=_matched_date(match, word) if match["date"] else _NEAR_DAYS.get(word),
         weekday=_WEEKDAYS.get(word),
-        clock=_matched_time_of_day(match) if match["hour"] else None,
+        time_of_day=_matched_time_of_day(match) if match["hour"] else None,
         zone=_matched_zone(match) if match["zone"] else None,
     )
 

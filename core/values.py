@@ -7,7 +7,7 @@ from typing import Any, Final
 import attrs
 
 from fivespot.core.errors import is_large
-from fivespot.core.text import counted
+from fivespot.core.text import count_with_noun
 
 _MAX_FIELD_LENGTH: Final = 200
 """Characters of one field in a repr."""
@@ -28,7 +28,7 @@ class TextEnum(str, Enum):  # noqa: UP042 - StrEnum would print `Active`, where 
         return getattr(function, method)(*operands, **options)
 
 
-def detached(value: Any) -> Any:
+def deep_copy_of_json(value: Any) -> Any:
     """Return a deep copy of decoded JSON or YAML, so that later edits of the original do not affect it."""
     copies: dict[int, Any] = {}
     unfilled: list[Any] = []
@@ -95,7 +95,7 @@ def _outline(value: object) -> str:
     if isinstance(value, tuple) and len(value) == 1 and attrs.has(type(value[0])):
         return f"({_outline(value[0])},)"
     if isinstance(value, Collection):
-        return f"<{counted(len(value), 'item')}>"
+        return f"<{count_with_noun(len(value), 'item')}>"
     kind: type = type(value)
     fields = attrs.fields(kind) if attrs.has(kind) else ()
     if fields and fields[0].repr:

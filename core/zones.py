@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 MAX_NAME_LENGTH = 64
 """Characters in a zone name; the CRD schema has the same limit."""
 
-DEFAULT = "UTC"
+DEFAULT_ZONE = "UTC"
 """The zone of a schedule without `timezone`."""
 
 _WEST = (
@@ -31,7 +31,7 @@ _EAST = (
     "Asia/Singapore Asia/Tokyo Australia/Brisbane Pacific/Noumea Pacific/Fiji Pacific/Tongatapu "
     "Pacific/Kiritimati"
 )
-PLACES = dict(enumerate(f"{_WEST} {DEFAULT} {_EAST}".split(), start=-11))
+PLACES = dict(enumerate(f"{_WEST} {DEFAULT_ZONE} {_EAST}".split(), start=-11))
 """An example of a zone for each offset of standard time, in hours east of UTC."""
 
 _SHORT_CITY = 4
@@ -155,7 +155,7 @@ def _deprecated_names() -> Mapping[str, str]:
     for line in _tzdata_lines("zoneinfo/tzdata.zi"):
         if line.startswith("L "):
             _, target, name = line.split()
-            if name not in current and name != DEFAULT:
+            if name not in current and name != DEFAULT_ZONE:
                 links[name] = target
     return links
 

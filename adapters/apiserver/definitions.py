@@ -4,10 +4,10 @@ from fivespot.adapters.apiserver.errors import Object
 from fivespot.adapters.apiserver.kinds import CRD, kind_of
 from fivespot.adapters.apiserver.world import ApiTarget, ApiWorld
 
-CLEANUP = "customresourcecleanup.apiextensions.k8s.io"
+CRD_CLEANUP_FINALIZER = "customresourcecleanup.apiextensions.k8s.io"
 
 
-def defined(world: ApiWorld, target: ApiTarget, crd: Object) -> None:
+def serve_new_crd(world: ApiWorld, target: ApiTarget, crd: Object) -> None:
     """Serve a new custom kind, and set its definition's status to Established."""
     world.kinds.serve(crd)
     storage = next(version["name"] for version in crd["spec"]["versions"] if version["storage"])
@@ -25,10 +25,10 @@ def defined(world: ApiWorld, target: ApiTarget, crd: Object) -> None:
 def serve_changed_crd(world: ApiWorld, crd: Object) -> None:
     """Serve a changed CRD. The watches of its kind end, as on the real server, which rebuilds the handler."""
     world.kinds.serve(crd)
-    world.unserved(kind_of(crd).label)
+    world.end_watches_of(kind_of(crd).label)
 
 
-def undefined(world: ApiWorld, name: str) -> None:
+def stop_serving_crd(world: ApiWorld, name: str) -> None:
     """Stop serving the kind of a removed CRD, and end its watches. `name` is `plural.group`."""
     world.kinds.drop(name)
-    world.unserved(name)
+    world.end_watches_of(name)

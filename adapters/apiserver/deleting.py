@@ -6,7 +6,7 @@ There is no garbage collector: dependents stay. The policy `Orphan` removes thei
 from typing import Any
 
 from fivespot.adapters.apiserver import definitions
-from fivespot.adapters.apiserver.definitions import CLEANUP
+from fivespot.adapters.apiserver.definitions import CRD_CLEANUP_FINALIZER
 from fivespot.adapters.apiserver.errors import NotUnderstood, Object, bad_request, conflict, details, invalid
 from fivespot.adapters.apiserver.kinds import CRD, NAMESPACE, POD
 from fivespot.adapters.apiserver.world import ApiTarget, ApiWorld
@@ -21,7 +21,7 @@ def delete(world: ApiWorld, target: ApiTarget, options: Object) -> Object:
     This also removes each terminating namespace or CRD that is now empty.
     """
     response = _delete(world, target, options)
-    settle(world)
+    finish_terminations(world)
     return response
 
 
@@ -73,7 +73,7 @@ def _marked_as_deleted(
 ) -> Object:
     marked = {
         **metadata,
-        "deletionTimestamp": world.later(grace_seconds),
+        "deletionTimestamp": world.time_text_after(grace_seconds),
         "deletionGracePeriodSeconds": grace_seconds,
     }
     if finalizers:
@@ -100,24 +100,24 @@ def _policy_finalizer(options: Object) -> str:
     return _POLICIES[policy]
 
 
-def settle(world: ApiWorld) -> None:
+def finish_terminations(world: ApiWorld) -> None:
     """Remove the terminating namespaces and CRDs that have no objects or other finalizers left.
 
     It runs after each deletion and update, in place of the real cluster's controllers.
     """
-    for label, key in list(world.ending):
+    for label, key in list(world.terminating_objects):
         _, name = key
         item = world.store.get(label, key)
         is_crd = label == CRD.label
         finalizers = [] if item is None else item["metadata"].get("finalizers") or []
-        if set(finalizers) - {CLEANUP}:
+        if set(finalizers) - {CRD_CLEANUP_FINALIZER}:
             continue
         if any(_is_content_of(target, name, is_crd=is_crd) for target in world.targets()):
             continue
-        world.ending.remove((label, key))
+        world.terminating_objects.remove((label, key))
         world.store.remove(label, key)
         if is_crd:
-            definitions.undefined(world, name)
+            definitions.stop_serving_crd(world, name)
 
 
 def _terminate_with_contents(world: ApiWorld, target: ApiTarget, item: Object) -> Object:
@@ -128,14 +128,14 @@ def _terminate_with_contents(world: ApiWorld, target: ApiTarget, item: Object) -
     metadata = {**item["metadata"], "deletionTimestamp": world.now()}
     status: dict[str, Any] = {**item["status"]}
     if is_crd:
-        metadata["finalizers"] = [*(metadata.get("finalizers") or []), CLEANUP]
+        metadata["finalizers"] = [*(metadata.get("finalizers") or []), CRD_CLEANUP_FINALIZER]
         message = "CustomResourceDefinition marked for deletion; CustomResource deletion will begin soon"
         terminating = world.condition("Terminating", "InstanceDeletionPending", message)
         status["conditions"] = [*(status.get("conditions") or []), terminating]
     else:
         status["phase"] = "Terminating"
     marked = world.store.put(target.kind.label, target.key, {**item, "metadata": metadata, "status": status})
-    world.ending.append((target.kind.label, target.key))
+    world.terminating_objects.append((target.kind.label, target.key))
     for content in list(world.targets()):
         if _is_content_of(content, target.name, is_crd=is_crd):
             _delete(world, content, {})

@@ -35,7 +35,7 @@ class RequestHandler:
         self.world = ApiWorld(now)
         self.tokens: dict[str, str] | None = None
         self._streams: set[Stream] = set()
-        self.world.unserved = self._end_streams
+        self.world.end_watches_of = self._end_streams
 
     def _end_streams(self, label: str) -> None:
         """End the open watches of the resource `label` (`plural.group`), whose CRD has changed or is gone."""

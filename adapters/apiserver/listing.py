@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 from fivespot.adapters.apiserver.errors import NotUnderstood, Object, bad_request
 from fivespot.adapters.apiserver.selectors import selector
 from fivespot.adapters.apiserver.store import Key, ObjectStore, list_expired
-from fivespot.adapters.apiserver.world import ApiTarget, ApiWorld, shown
+from fivespot.adapters.apiserver.world import ApiTarget, ApiWorld, as_client_reads
 
 
 class _Snapshot(NamedTuple):
@@ -88,7 +88,7 @@ def _remaining_items(snapshot: _Snapshot, namespace: str) -> list[tuple[Key, Obj
 
 def _as_list_item(target: ApiTarget, item: Object) -> Object:
     """Return a stored object as an item of a list response."""
-    item = shown(target, item)
+    item = as_client_reads(target, item)
     if target.kind.custom:
         return item
     # Items of built-in kinds have no apiVersion and kind of their own; the list has them.

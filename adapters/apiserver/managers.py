@@ -6,7 +6,7 @@ it changes from the others, and a write that only removes fields records no time
 
 from fivespot.adapters.apiserver.errors import Object
 
-RECORDED = ("scheduledmachines", "nodes")
+PLURALS_WITH_MANAGED_FIELDS = ("scheduledmachines", "nodes")
 
 
 def with_manager(old: Object, new: Object, manager: str, time: str) -> Object:

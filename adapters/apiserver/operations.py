@@ -30,7 +30,7 @@ from fivespot.adapters.apiserver.kinds import POD, ApiKind
 from fivespot.adapters.apiserver.requests import RequestInfo
 from fivespot.adapters.apiserver.strategic import strategically_merged
 from fivespot.adapters.apiserver.tables import table, wants_table
-from fivespot.adapters.apiserver.world import ApiTarget, ApiWorld, shown
+from fivespot.adapters.apiserver.world import ApiTarget, ApiWorld, as_client_reads
 from fivespot.core.api.merge_patch import merged
 
 _JSON_PATCH = "application/json-patch+json"
@@ -113,7 +113,7 @@ def perform(world: ApiWorld, info: RequestInfo, content: Content) -> tuple[int, 
 
 def _get(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, Object]:
     """Handle the GET of one object. Return the HTTP status, and the object or a Table for `kubectl get`."""
-    item = shown(target, world.current(target))
+    item = as_client_reads(target, world.current(target))
     if wants_table(content.accept):
         metadata = {"resourceVersion": item["metadata"]["resourceVersion"]}
         return 200, table(target, [item], metadata, world.time(), content.query.get("includeObject", ""))
@@ -133,7 +133,9 @@ def _create(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, 
     """Handle a POST. Return the HTTP status and the created object."""
     body = _decode_body(target, content)
     _refuse_unknown_fields(target, content, body)
-    return 201, shown(target, writing.create(world, target, body, dry_run="dryRun" in content.query))
+    return 201, as_client_reads(
+        target, writing.create(world, target, body, dry_run="dryRun" in content.query)
+    )
 
 
 def _update(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, Object]:
@@ -142,7 +144,7 @@ def _update(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, 
     _refuse_unknown_fields(target, content, body)
     item, is_new = writing.put(world, target, body)
     code = 201 if is_new else 200
-    return code, shown(target, item)
+    return code, as_client_reads(target, item)
 
 
 def _delete(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, Object]:
@@ -151,12 +153,12 @@ def _delete(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, 
     response = deleting.delete(world, target, options)
     if response.get("kind") == "Status":
         return 200, response
-    return 200, shown(target, response)
+    return 200, as_client_reads(target, response)
 
 
 def _patch(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, Object]:
     """Handle a PATCH. Return the HTTP status and the patched object."""
-    return 200, shown(target, writing.patch(world, target, _patch_function(target, content)))
+    return 200, as_client_reads(target, writing.patch(world, target, _patch_function(target, content)))
 
 
 _OPERATIONS: dict[str, Callable[[ApiWorld, ApiTarget, Content], tuple[int, Object]]] = {

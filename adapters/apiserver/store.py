@@ -9,7 +9,7 @@ from fivespot.adapters.apiserver.errors import Object, expired, too_old
 Key: TypeAlias = tuple[str, str]
 """Namespace and name. The namespace is empty for cluster-scoped objects."""
 
-_KEPT = 10_000
+_MIN_HISTORY_LENGTH = 10_000
 """The fewest changes kept for watches from an old version. A real server keeps those of five minutes."""
 _BEGIN = 100
 """The version of an empty store. A real server creates objects itself, so version 1 is always too old."""
@@ -35,9 +35,9 @@ class ObjectStore:
     """
 
     def __init__(self) -> None:
-        """Start empty. `revision` is the last resourceVersion, and `oldest` the first for a watch."""
+        """Start empty. `revision` is the last resourceVersion; no watch begins before `oldest_revision`."""
         self.revision = _BEGIN
-        self.oldest = _BEGIN
+        self.oldest_revision = _BEGIN
         self._objects: dict[str, dict[Key, Object]] = {}
         self._history: list[Revision] = []
         self._pages: dict[tuple[str, int], list[tuple[Key, Object]]] = {}
@@ -82,8 +82,8 @@ class ObjectStore:
 
     def since(self, resource: str, revision: int) -> list[Revision]:
         """Return a resource's changes after a version. Raise Refused if they were forgotten."""
-        if revision < self.oldest:
-            raise too_old(revision, self.oldest)
+        if revision < self.oldest_revision:
+            raise too_old(revision, self.oldest_revision)
         return [
             change for change in self._history if change.revision > revision and change.resource == resource
         ]
@@ -96,9 +96,9 @@ class ObjectStore:
     def _changed(self, change: Revision) -> None:
         """Add a change to the history, drop the oldest part of a long history, and call the listeners."""
         self._history.append(change)
-        if len(self._history) > 2 * _KEPT:
-            self.oldest = self._history[-_KEPT - 1].revision
-            del self._history[:-_KEPT]
+        if len(self._history) > 2 * _MIN_HISTORY_LENGTH:
+            self.oldest_revision = self._history[-_MIN_HISTORY_LENGTH - 1].revision
+            del self._history[:-_MIN_HISTORY_LENGTH]
             self._pages.clear()
         for listener in list(self._listeners):
             listener(change)

@@ -1,13 +1,13 @@
 """Update an object: keep read-only fields, count the generation, and refuse forbidden changes."""
 
 from fivespot.adapters.apiserver import definitions, schemas, validation
-from fivespot.adapters.apiserver.deleting import settle
+from fivespot.adapters.apiserver.deleting import finish_terminations
 from fivespot.adapters.apiserver.errors import Cause, Object, Refused, conflict, invalid
 from fivespot.adapters.apiserver.kinds import CRD, NAMESPACE, POD, ApiKind
-from fivespot.adapters.apiserver.managers import RECORDED, with_manager
+from fivespot.adapters.apiserver.managers import PLURALS_WITH_MANAGED_FIELDS, with_manager
 from fivespot.adapters.apiserver.world import ApiTarget, ApiWorld
 
-SYSTEM = (
+SERVER_SET_METADATA = (
     "uid", "creationTimestamp", "generation", "deletionTimestamp", "deletionGracePeriodSeconds",
     "managedFields",
 )  # fmt: skip
@@ -15,7 +15,7 @@ SYSTEM = (
 _MODIFIED = "the object has been modified; please apply your changes to the latest version and try again"
 
 
-def change(world: ApiWorld, target: ApiTarget, old: Object, item: Object) -> Object:
+def replace_object(world: ApiWorld, target: ApiTarget, old: Object, item: Object) -> Object:
     """Replace the stored object `old` by `item`, for a PUT or a PATCH, and return the result.
 
     Raise Refused for a stale resourceVersion or an invalid change. An equal state changes nothing. If a
@@ -27,7 +27,7 @@ def change(world: ApiWorld, target: ApiTarget, old: Object, item: Object) -> Obj
     _check_change(world, target, old, new, item["metadata"])
     if _is_unchanged(old, new):
         return old
-    if target.manager and not target.subresource and kind.plural in RECORDED:
+    if target.manager and not target.subresource and kind.plural in PLURALS_WITH_MANAGED_FIELDS:
         new = with_manager(old, new, target.manager, world.now())
     if _is_deletion_complete(new["metadata"]) and kind not in (NAMESPACE, CRD):
         world.store.remove(kind.label, target.key)
@@ -36,7 +36,7 @@ def change(world: ApiWorld, target: ApiTarget, old: Object, item: Object) -> Obj
         stored = world.store.put(kind.label, target.key, new)
     if kind is CRD and new["spec"] != old["spec"]:
         definitions.serve_changed_crd(world, stored)
-    settle(world)
+    finish_terminations(world)
     return stored
 
 
@@ -47,7 +47,9 @@ def _check_resource_version(target: ApiTarget, old: Object, item: Object) -> Non
     if not version:
         if kind.unconditional:
             return
-        cause = validation.wrong("metadata.resourceVersion", 0, "must be specified for an update")
+        cause = validation.invalid_value_cause(
+            "metadata.resourceVersion", 0, "must be specified for an update"
+        )
         raise invalid(kind.group, kind.plural, target.name, cause)
     if not version.isdecimal():
         raise Refused(500, "", f'strconv.ParseUint: parsing "{version}": invalid syntax')
@@ -78,8 +80,8 @@ def _object_to_store(target: ApiTarget, old: Object, item: Object) -> Object:
     new |= {key: old[key] for key in read_only if key in old}
     # Objects are stored in one version, whichever version the client used.
     new["apiVersion"] = old["apiVersion"]
-    metadata = {key: value for key, value in item["metadata"].items() if key not in SYSTEM}
-    metadata |= {key: old_metadata[key] for key in ("name", *SYSTEM) if key in old_metadata}
+    metadata = {key: value for key, value in item["metadata"].items() if key not in SERVER_SET_METADATA}
+    metadata |= {key: old_metadata[key] for key in ("name", *SERVER_SET_METADATA) if key in old_metadata}
     if kind.generation and _is_new_generation(kind, old, new):
         metadata["generation"] = old_metadata["generation"] + 1
     return {**new, "metadata": metadata}
@@ -128,7 +130,7 @@ def _immutable_metadata_causes(old_metadata: Object, sent_metadata: Object) -> l
     for field in immutable:
         sent = sent_metadata.get(field)
         if sent and sent != old_metadata.get(field):
-            causes.append(validation.wrong(f"metadata.{field}", sent, "field is immutable"))
+            causes.append(validation.invalid_value_cause(f"metadata.{field}", sent, "field is immutable"))
     return causes
 
 
@@ -142,7 +144,7 @@ def _late_finalizer_causes(old_metadata: Object, new_metadata: Object) -> list[C
         "no new finalizers can be added if the object is being deleted, "
         f"found new finalizers []string{{{quoted}}}"
     )
-    return [validation.banned("metadata.finalizers", rule)]
+    return [validation.forbidden_field_cause("metadata.finalizers", rule)]
 
 
 def _pod_spec_causes(old: Object, new: Object) -> list[Cause]:
@@ -152,7 +154,9 @@ def _pod_spec_causes(old: Object, new: Object) -> list[Cause]:
     new_spec = {**(new.get("spec") or {}), "tolerations": None}
     if old_spec == new_spec:
         return []
-    return [validation.banned("spec", "pod updates may not change fields other than tolerations")]
+    return [
+        validation.forbidden_field_cause("spec", "pod updates may not change fields other than tolerations")
+    ]
 
 
 def _is_unchanged(old: Object, new: Object) -> bool:

@@ -54,18 +54,18 @@ _KEY_RULE = (
 )
 
 
-def wrong(field: str, value: Any, rule: str) -> Cause:
+def invalid_value_cause(field: str, value: Any, rule: str) -> Cause:
     """Return the cause of a 422 error for a field whose value breaks `rule`."""
     shown = f'"{value}"' if isinstance(value, str) else value
     return "FieldValueInvalid", field, f"Invalid value: {shown}: {rule}"
 
 
-def missing(field: str, rule: str = "") -> Cause:
+def missing_field_cause(field: str, rule: str = "") -> Cause:
     """Return the cause of a 422 error for a required field that is missing."""
     return "FieldValueRequired", field, f"Required value{f': {rule}' if rule else ''}"
 
 
-def banned(field: str, rule: str) -> Cause:
+def forbidden_field_cause(field: str, rule: str) -> Cause:
     """Return the cause of a 422 error for a field or a change that `rule` forbids."""
     return "FieldValueForbidden", field, f"Forbidden: {rule}"
 
@@ -169,17 +169,17 @@ def check(kind: ApiKind, item: Object) -> None:
     metadata = item["metadata"]
     causes: list[Cause] = []
     if item["kind"] != kind.kind:
-        causes.append(wrong("kind", item["kind"], f"must be {kind.kind}"))
+        causes.append(invalid_value_cause("kind", item["kind"], f"must be {kind.kind}"))
     name = metadata.get("name")
     if not name:
-        causes.append(missing("metadata.name", "name or generateName is required"))
+        causes.append(missing_field_cause("metadata.name", "name or generateName is required"))
     elif kind is NAMESPACE and not _LABEL.fullmatch(name):
-        causes.append(wrong("metadata.name", name, _LABEL_RULE))
+        causes.append(invalid_value_cause("metadata.name", name, _LABEL_RULE))
     elif not _SUBDOMAIN.fullmatch(name) or len(name) > _LONGEST_NAME:
-        causes.append(wrong("metadata.name", name, _SUBDOMAIN_RULE))
+        causes.append(invalid_value_cause("metadata.name", name, _SUBDOMAIN_RULE))
     labels = metadata.get("labels") or {}
     causes += [
-        wrong("metadata.labels", value, _VALUE_RULE)
+        invalid_value_cause("metadata.labels", value, _VALUE_RULE)
         for value in labels.values()
         if not _VALUE.fullmatch(value)
     ]
@@ -193,7 +193,7 @@ def check_event_change(kind: ApiKind, old: Object, new: Object) -> None:
     """Refuse a change of an Event in any field but `series`."""
     fixed = kind.fields - {"series"}
     causes = [
-        wrong(field, new.get(field), "field is immutable")
+        invalid_value_cause(field, new.get(field), "field is immutable")
         for field in sorted(fixed)
         if old.get(field) != new.get(field)
     ]
@@ -206,16 +206,16 @@ def _kind_specific_causes(kind: ApiKind, item: Object) -> list[Cause]:
     spec = item.get("spec") or {}
     if kind.label in ("configmaps", "secrets"):
         return [
-            wrong(f"data[{key}]", key, _KEY_RULE)
+            invalid_value_cause(f"data[{key}]", key, _KEY_RULE)
             for key in item.get("data") or {}
             if not _DATA_KEY.fullmatch(key)
         ]
     if kind is POD and not spec.get("containers"):
-        return [missing("spec.containers")]
+        return [missing_field_cause("spec.containers")]
     if kind is CRD:
         name = item["metadata"].get("name")
         if name != f"{spec['names']['plural']}.{spec['group']}":
-            return [wrong("metadata.name", name, 'must be spec.names.plural+"."+spec.group')]
+            return [invalid_value_cause("metadata.name", name, 'must be spec.names.plural+"."+spec.group')]
     if kind.plural == "leases":
         return _lease_causes(spec)
     if kind.plural == "events":
@@ -227,29 +227,31 @@ def _lease_causes(spec: Object) -> list[Cause]:
     """Return the causes for which the real server would refuse a Lease with this spec."""
     causes = []
     if (seconds := spec.get("leaseDurationSeconds", 1)) <= 0:
-        causes.append(wrong("spec.leaseDurationSeconds", seconds, "must be greater than 0"))
+        causes.append(invalid_value_cause("spec.leaseDurationSeconds", seconds, "must be greater than 0"))
     if (count := spec.get("leaseTransitions", 0)) < 0:
-        causes.append(wrong("spec.leaseTransitions", count, "must be greater than or equal to 0"))
+        causes.append(
+            invalid_value_cause("spec.leaseTransitions", count, "must be greater than or equal to 0")
+        )
     return causes
 
 
 def _event_causes(item: Object) -> list[Cause]:
     """Return the causes for which the real server would refuse this Event of events.k8s.io."""
     required = ("eventTime", "reportingController", "reportingInstance", "action", "reason")
-    causes = [missing(field) for field in required if not item.get(field)]
+    causes = [missing_field_cause(field) for field in required if not item.get(field)]
     controller = item.get("reportingController") or ""
     if not _QUALIFIED.fullmatch(controller):
-        causes.append(wrong("reportingController", controller, "name part must consist of"))
+        causes.append(invalid_value_cause("reportingController", controller, "name part must consist of"))
     event_type = item.get("type") or ""
     if event_type not in ("Normal", "Warning"):
-        causes.append(wrong("type", "", f"has invalid value: {event_type}"))
+        causes.append(invalid_value_cause("type", "", f"has invalid value: {event_type}"))
     if len(item.get("note") or "") > _LONGEST_NOTE:
-        causes.append(wrong("message", "", "can have at most 1024 characters"))
+        causes.append(invalid_value_cause("message", "", "can have at most 1024 characters"))
     if not (item.get("regarding") or {}).get("namespace") and item["metadata"].get("namespace") != "default":
-        causes.append(wrong("involvedObject.namespace", "", "does not match event.namespace"))
+        causes.append(invalid_value_cause("involvedObject.namespace", "", "does not match event.namespace"))
     if (series := item.get("series")) is not None:
         if series.get("count", 0) <= 1:
-            causes.append(wrong("series.count", "", "should be at least 2"))
+            causes.append(invalid_value_cause("series.count", "", "should be at least 2"))
         if not series.get("lastObservedTime"):
-            causes.append(missing("series.lastObservedTime"))
+            causes.append(missing_field_cause("series.lastObservedTime"))
     return causes

@@ -13,7 +13,7 @@ from fivespot.adapters.apiserver.requests import RequestInfo
 from fivespot.adapters.apiserver.selectors import selector
 from fivespot.adapters.apiserver.store import Revision
 from fivespot.adapters.apiserver.tables import table, wants_table
-from fivespot.adapters.apiserver.world import ApiTarget, ApiWorld, shown
+from fivespot.adapters.apiserver.world import ApiTarget, ApiWorld, as_client_reads
 
 _INITIAL_END = "k8s.io/initial-events-end"
 _BOOKMARK_SECONDS = 60.0
@@ -192,7 +192,7 @@ class Stream:
         If the client has asked for Tables, the object becomes a Table, and only the first one has the column
         definitions.
         """
-        item = shown(self.target, item)
+        item = as_client_reads(self.target, item)
         if self._wants_table:
             metadata = {"resourceVersion": item["metadata"]["resourceVersion"]}
             item = table(self.target, [item], metadata, self._world.time(), self._include)
@@ -205,7 +205,7 @@ class Stream:
         """Encode a BOOKMARK event with the store's current resourceVersion."""
         metadata: Object = {"annotations": annotations} if annotations else {}
         metadata["resourceVersion"] = str(self._world.store.revision)
-        return frame_of("BOOKMARK", shown(self.target, {"metadata": metadata}))
+        return frame_of("BOOKMARK", as_client_reads(self.target, {"metadata": metadata}))
 
     async def _send(self, frame: bytes) -> None:
         await self._response.write(self._encoded(frame))

@@ -52,14 +52,15 @@ class ApiWorld:
     def __init__(self, now: Callable[[], datetime]) -> None:
         """Start a cluster without objects, whose timestamps come from `now`.
 
-        `ending` lists the terminating namespaces and CRDs. The server may replace two hooks: `validate`
-        returns further causes to refuse an object, and `unserved` ends the watches of a custom kind.
+        `terminating_objects` lists the terminating namespaces and CRDs. The server may replace two hooks:
+        `validate` returns further causes to refuse an object, and `end_watches_of` ends the watches of a
+        custom kind.
         """
         self.store = ObjectStore()
         self.kinds = Kinds()
-        self.ending: list[tuple[str, Key]] = []
+        self.terminating_objects: list[tuple[str, Key]] = []
         self.validate: Callable[[Object], Sequence[Cause]] = lambda _: ()
-        self.unserved: Callable[[str], None] = lambda _: None
+        self.end_watches_of: Callable[[str], None] = lambda _: None
         self._now = now
 
     def now(self) -> str:
@@ -70,7 +71,7 @@ class ApiWorld:
         """Return the current time."""
         return self._now()
 
-    def later(self, seconds: int) -> str:
+    def time_text_after(self, seconds: int) -> str:
         """Return the time in `seconds` seconds, as objects write it."""
         return stamp(datetime.fromtimestamp(self._now().timestamp() + seconds, UTC))
 
@@ -106,7 +107,7 @@ class ApiWorld:
         return self.store.get(CRD.label, ("", kind.label))
 
 
-def shown(target: ApiTarget, item: Object) -> Object:
+def as_client_reads(target: ApiTarget, item: Object) -> Object:
     """Return an object as a client reads it in the target's version."""
     if target.kind is CORE_EVENT:
         item = core_event(item)

@@ -18,7 +18,7 @@ from fivespot.adapters.apiserver.errors import (
     unrecognized,
 )
 from fivespot.adapters.apiserver.kinds import CRD
-from fivespot.adapters.apiserver.update import SYSTEM, change
+from fivespot.adapters.apiserver.update import SERVER_SET_METADATA, replace_object
 from fivespot.adapters.apiserver.world import ApiTarget, ApiWorld
 
 _ALPHABET = "bcdfghjklmnpqrstvwxz2456789"
@@ -57,7 +57,7 @@ def put(world: ApiWorld, target: ApiTarget, body: Object) -> tuple[Object, bool]
         )
     if old is None:
         return _create(world, target, item), True
-    return change(world, target, old, item), False
+    return replace_object(world, target, old, item), False
 
 
 def patch(world: ApiWorld, target: ApiTarget, apply_patch: Callable[[Object], Object]) -> Object:
@@ -74,7 +74,7 @@ def patch(world: ApiWorld, target: ApiTarget, apply_patch: Callable[[Object], Ob
         raise patch_makes_no_object(refused.status["message"]) from refused
     if item["metadata"].get("name") != target.name:
         raise _name_mismatch(target, item["metadata"].get("name") or "")
-    return change(world, target, old, item)
+    return replace_object(world, target, old, item)
 
 
 def _decoded_for_path(target: ApiTarget, body: Object) -> Object:
@@ -132,7 +132,7 @@ def _create(world: ApiWorld, target: ApiTarget, item: Object, *, dry_run: bool =
     """
     kind = target.kind
     _admit(world, target)
-    metadata = {key: value for key, value in item["metadata"].items() if key not in SYSTEM}
+    metadata = {key: value for key, value in item["metadata"].items() if key not in SERVER_SET_METADATA}
     metadata.pop("resourceVersion", None)
     if kind.generation:
         metadata["generation"] = 1
@@ -151,7 +151,7 @@ def _create(world: ApiWorld, target: ApiTarget, item: Object, *, dry_run: bool =
         return item
     stored = world.store.put(kind.label, target.key, item)
     if kind is CRD:
-        definitions.defined(world, target, stored)
+        definitions.serve_new_crd(world, target, stored)
     return stored
 
 

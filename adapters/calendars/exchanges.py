@@ -94,4 +94,4 @@ def _utc_datetime(value: Any) -> Any:
 
 def _zone_name(name: str) -> str:
     """Return the time zone name that `lint` accepts: exchange_calendars has old ones, like Asia/Tel_Aviv."""
-    return name if name == zones.DEFAULT else zones.canonical(name)
+    return name if name == zones.DEFAULT_ZONE else zones.canonical(name)

@@ -17,7 +17,7 @@ _EARLIEST_YEAR: Final = 1000
 _LONGEST: Final = timedelta(days=365_000)
 
 
-def refuse_guesses(calendars: Sequence[Any]) -> None:
+def refuse_if_misread(calendars: Sequence[Any]) -> None:
     """Refuse the parsed calendars of one file if the iCalendar libraries would silently misread them.
 
     Raises:
@@ -63,7 +63,7 @@ def _refuse_ambiguous_zone_names(calendars: Sequence[Any]) -> None:
     for calendar in calendars:
         for event in calendar.walk("VEVENT"):
             for name in _WITH_ZONES:
-                used_names.update(line.params.get("TZID") for line in lines_of(event, name))
+                used_names.update(line.params.get("TZID") for line in property_values(event, name))
     definitions: dict[str, bytes] = {}
     for calendar in calendars:
         for zone in calendar.walk("VTIMEZONE"):
@@ -102,7 +102,7 @@ def _problems(event: Any, seen: dict[tuple[str, str, int], Any]) -> Iterator[str
                     f"{name} is in the time zone {zone!r}, which is not known; export it with its VTIMEZONE, "
                     "or in UTC"
                 )
-    if any("FREQ" not in rule for rule in lines_of(event, "RRULE")):
+    if any("FREQ" not in rule for rule in property_values(event, "RRULE")):
         yield "its RRULE cannot be read: it has no FREQ"
     yield from _length_problems(event)
     if "UID" in event:
@@ -148,13 +148,13 @@ def _length_problems(event: Any) -> Iterator[str]:
 
 def _times(event: Any, name: str) -> Iterator[tuple[str | None, date, date | timedelta | None]]:
     """Return a property's dates and times: the zone in its line, the start, and a period's end or length."""
-    for line in lines_of(event, name):
+    for line in property_values(event, name):
         for each in getattr(line, "dts", [line]):
             start, end = each.dt if isinstance(each.dt, tuple) else (each.dt, None)
             yield line.params.get("TZID"), start, end
 
 
-def lines_of(event: Any, name: str) -> list[Any]:
+def property_values(event: Any, name: str) -> list[Any]:
     """Return the values of a property, which may occur more than once."""
     lines = event.get(name, [])
     return lines if isinstance(lines, list) else [lines]

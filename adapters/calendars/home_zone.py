@@ -22,7 +22,7 @@ def iana_name(written: object) -> str | None:
     return next((name for name in candidates if name in zones.names()), None)
 
 
-def home_of(calendar: Any) -> str | None:
+def home_zone_of(calendar: Any) -> str | None:
     """Return the zone of X-WR-TIMEZONE, else the only one that a calendar defines or uses; else None."""
     if "X-WR-TIMEZONE" in calendar:
         return iana_name(calendar["X-WR-TIMEZONE"])
@@ -37,7 +37,7 @@ def home_of(calendar: Any) -> str | None:
 
 def common_home(calendars: Sequence[Any]) -> str | None:
     """Return the zone that the calendars of a file name; None if they name none, or several."""
-    names = {home_of(calendar) for calendar in calendars}
+    names = {home_zone_of(calendar) for calendar in calendars}
     return names.pop() if len(names) == 1 else None
 
 

@@ -11,9 +11,9 @@ from zoneinfo import ZoneInfo
 
 import attrs
 
-from fivespot.adapters.calendars.guesses import periods, refuse_guesses
+from fivespot.adapters.calendars.guesses import periods, refuse_if_misread
 from fivespot.adapters.calendars.home_zone import common_home, has_dates, has_floating_times
-from fivespot.adapters.calendars.ics_lines import PLACE, prepared
+from fivespot.adapters.calendars.ics_lines import EVENT_PLACE_PROPERTY, prepare_for_parser
 from fivespot.adapters.calendars.limits import MAX_BYTES, refuse_too_many
 from fivespot.adapters.calendars.mixed_types import unify_types
 from fivespot.adapters.calendars.unread import unread_parts
@@ -45,11 +45,11 @@ class EventFile:
         events: the events in order and with their margins, without those that are cancelled or have no
             length.
         cancelled: names of the cancelled ones.
-        moments: names of those without length. With margins, they are in `events`, too.
-        rounded: names of those that were lengthened to whole minutes, or to midnight.
-        free: names of those that count although they are marked as free or tentative.
-        unused: names and first dates of the file's events that have no occurrence in these days.
-        unread: warnings on other parts of the file.
+        names_without_length: names of those without length. With margins, they are in `events`, too.
+        rounded_names: names of those that were lengthened to whole minutes, or to midnight.
+        free_or_tentative_names: names of those that count although they are marked as free or tentative.
+        names_outside_range: names and first dates of the file's events that have no occurrence in these days.
+        unread_part_warnings: warnings on other parts of the file.
         zone: the time zone of the all-day events, and of the range of days.
         home: the zone that the file names; None if it names none, or several.
         home_is_guessed: whether `home` is only the zone of some events, and not that of the calendar.
@@ -60,11 +60,11 @@ class EventFile:
     source: str
     events: tuple[CalendarEvent, ...]
     cancelled: tuple[str, ...]
-    moments: tuple[str, ...]
-    rounded: tuple[str, ...]
-    free: tuple[str, ...]
-    unused: tuple[str, ...]
-    unread: tuple[str, ...]
+    names_without_length: tuple[str, ...]
+    rounded_names: tuple[str, ...]
+    free_or_tentative_names: tuple[str, ...]
+    names_outside_range: tuple[str, ...]
+    unread_part_warnings: tuple[str, ...]
     zone: ZoneInfo
     home: str | None
     home_is_guessed: bool
@@ -73,7 +73,7 @@ class EventFile:
 
 @attrs.frozen(order=True, kw_only=True)
 class _Occurrence:
-    """An occurrence with its margins, and what the file says about it. `place` is the value of `PLACE`."""
+    """An occurrence with its margins, and what the file says about it. `place` is `EVENT_PLACE_PROPERTY`."""
 
     event: CalendarEvent
     place: str
@@ -114,7 +114,7 @@ def event_file(
     end = last + _DAY + slack
     try:
         body = _read_limited(path)
-        source = prepared(body, begin, end)
+        source = prepare_for_parser(body, begin, end)
         # This also removes the time zones that an earlier file has defined.
         icalendar.use_zoneinfo()  # type: ignore[no-untyped-call]
         with warnings.catch_warnings():
@@ -122,13 +122,13 @@ def event_file(
             warnings.simplefilter("ignore")
             calendars = icalendar.Calendar.from_ical(source.text.encode(), multiple=True)
         refuse_too_many(calendars, ("STANDARD", "DAYLIGHT"), begin, end)
-        refuse_guesses(calendars)
+        refuse_if_misread(calendars)
         home = common_home(calendars)
         has_all_day_events = any(map(has_dates, calendars))
         floating = [calendar for calendar in calendars if has_floating_times(calendar)]
         if zone is None:
             needs_home = has_all_day_events or floating
-            zone = zones.zone(home if home and needs_home else zones.DEFAULT)
+            zone = zones.zone(home if home and needs_home else zones.DEFAULT_ZONE)
         for calendar in calendars:
             unify_types(calendar, zone)
         refuse_too_many(calendars, ("VEVENT",), begin, end)
@@ -161,11 +161,11 @@ def event_file(
         source=f"sha256:{hashlib.sha256(body).hexdigest()}, read by {read_by}",
         events=tuple(occurrence.event for occurrence in lasting),
         cancelled=_event_names(occurrence for occurrence in occurrences if occurrence.is_cancelled),
-        moments=_event_names(occurrence for occurrence in not_cancelled if occurrence.is_moment),
-        rounded=_event_names(occurrence for occurrence in lasting if occurrence.is_rounded),
-        free=_event_names(occurrence for occurrence in lasting if occurrence.is_free),
-        unused=tuple(dict.fromkeys(unused_labels)),
-        unread=unread,
+        names_without_length=_event_names(occurrence for occurrence in not_cancelled if occurrence.is_moment),
+        rounded_names=_event_names(occurrence for occurrence in lasting if occurrence.is_rounded),
+        free_or_tentative_names=_event_names(occurrence for occurrence in lasting if occurrence.is_free),
+        names_outside_range=tuple(dict.fromkeys(unused_labels)),
+        unread_part_warnings=unread,
         zone=zone,
         home=home,
         home_is_guessed=source.uses_zones and not any("X-WR-TIMEZONE" in calendar for calendar in calendars),
@@ -209,7 +209,7 @@ def _occurrence(parsed: Any, zone: ZoneInfo, margins: Margins) -> _Occurrence:
     status = str(parsed.get("STATUS", "")).upper()
     return _Occurrence(
         event=CalendarEvent(*margins.around((start, end)), one_line(str(parsed.get("SUMMARY", "")))),
-        place=str(parsed.get(PLACE)),
+        place=str(parsed.get(EVENT_PLACE_PROPERTY)),
         is_cancelled=status == "CANCELLED",
         is_free=status == "TENTATIVE" or str(parsed.get("TRANSP")).upper() == "TRANSPARENT",
         is_moment=start == end,

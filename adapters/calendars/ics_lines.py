@@ -10,7 +10,7 @@ import attrs
 from fivespot.core.encodings import office_encoding, office_text
 from fivespot.core.text import one_line
 
-PLACE: Final = "X-FIVESPOT-PLACE"
+EVENT_PLACE_PROPERTY: Final = "X-FIVESPOT-PLACE"
 """A property that is added to each event. Occurrences inherit it, so it shows which events have none."""
 
 _FOLD: Final = re.compile(rb"(?:\r*\n|\r)[ \t]")
@@ -33,7 +33,7 @@ class Prepared:
     """The text for the parser, and facts about all events of the file, including the dropped ones.
 
     Attributes:
-        labels: name and first date of each event, by its value of `PLACE`.
+        labels: name and first date of each event, by its value of `EVENT_PLACE_PROPERTY`.
         uses_zones: whether an event names a time zone.
     """
 
@@ -42,11 +42,12 @@ class Prepared:
     uses_zones: bool
 
 
-def prepared(body: bytes, begin: date, end: date) -> Prepared:
+def prepare_for_parser(body: bytes, begin: date, end: date) -> Prepared:
     """Return the text of a file without the events that cannot touch the days from `begin` to before `end`.
 
-    The text is decoded, unfolded and tidied for the parser. Each event gets the property `PLACE` with its
-    position. Occurrences inherit it, so the caller can name the events that have no occurrence.
+    The text is decoded, unfolded and tidied for the parser. Each event gets the property
+    `EVENT_PLACE_PROPERTY` with its position. Occurrences inherit it, so the caller can name the events that
+    have no occurrence.
 
     Raises:
         ValueError: the file is cut off, or its components do not nest.
@@ -66,7 +67,7 @@ def prepared(body: bytes, begin: date, end: date) -> Prepared:
         # Exact copies of an event share one place, so that none of them is reported as left out.
         first_place = first_places.setdefault(tuple(lines[place]), str(place.start))
         labels[first_place] = _label(event)
-        lines[place.start] += f"\r\n{PLACE}:{first_place}"
+        lines[place.start] += f"\r\n{EVENT_PLACE_PROPERTY}:{first_place}"
         if _identity(place, event) not in relevant and event.get("UID") not in moved_series:
             lines[place] = [""] * (place.stop - place.start)
     return Prepared("".join(f"{line}\r\n" for line in lines if line), labels, uses_zones)

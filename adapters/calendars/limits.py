@@ -5,7 +5,7 @@ from datetime import date, datetime, time
 from itertools import islice, takewhile
 from typing import Any, Final
 
-from fivespot.adapters.calendars.guesses import lines_of, name_of
+from fivespot.adapters.calendars.guesses import name_of, property_values
 
 MAX_BYTES: Final = 32 * 2**20
 MAX_OCCURRENCES: Final = 50_000
@@ -31,7 +31,7 @@ def refuse_too_many(calendars: Sequence[Any], components: Sequence[str], begin: 
     since_start = 0
     in_range = 0
     for part in _components_named(calendars, components):
-        for rule in lines_of(part, "RRULE"):
+        for rule in property_values(part, "RRULE"):
             rule_label = f"{name_of(part)}: RRULE {rule.to_ical().decode()[:100]}"
             # An event of several days counts once for each day, up to the length of the requested range.
             days_per_occurrence = max(1, min(part.duration, end - begin).days) if part.name == "VEVENT" else 1

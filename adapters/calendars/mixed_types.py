@@ -3,7 +3,7 @@
 from datetime import UTC, date, datetime, time, tzinfo
 from typing import Any
 
-from fivespot.adapters.calendars.guesses import lines_of
+from fivespot.adapters.calendars.guesses import property_values
 from fivespot.adapters.calendars.home_zone import iana_name, is_marked_all_day
 from fivespot.core import zones
 from fivespot.core.tools.calendar.dialects import day_meant, end_meant, instant_meant
@@ -66,11 +66,11 @@ def _unify_series(event: Any, start: date, home: tzinfo) -> None:
         # exclude one at that date's midnight in UTC. So keep a date only if one time cannot replace it.
         keeps_dates = name == "EXDATE" and has_other_times(event)
         type_to_convert = datetime if keeps_dates else date  # `date` includes its subclass `datetime`
-        for line in lines_of(event, name):
+        for line in property_values(event, name):
             for value in getattr(line, "dts", [line]):
                 if isinstance(value.dt, type_to_convert):
                     value.dt = like_start(value.dt)
-    for rule in lines_of(event, "RRULE"):
+    for rule in property_values(event, "RRULE"):
         for until in rule.pop("UNTIL", []):
             # Programs write the year 9999 for "no end", and no zone can shift its last day.
             if until.year < date.max.year:
@@ -80,5 +80,5 @@ def _unify_series(event: Any, start: date, home: tzinfo) -> None:
 
 def has_other_times(event: Any) -> bool:
     """Return whether an occurrence may begin at another time of day than the first one."""
-    rules = (rule.to_ical() for rule in lines_of(event, "RRULE"))
+    rules = (rule.to_ical() for rule in property_values(event, "RRULE"))
     return "RDATE" in event or any(unit in rule for rule in rules for unit in (b"HOUR", b"MINUTE", b"SECOND"))

@@ -8,7 +8,7 @@ from typing import Any, Final
 
 from fivespot.adapters.calendars.guesses import name_of
 from fivespot.adapters.calendars.mixed_types import has_other_times
-from fivespot.core.text import listed, one_line
+from fivespot.core.text import join_first_names, one_line
 
 _TIMING: Final = (
     "DTSTART",
@@ -46,7 +46,10 @@ def unread_parts(calendars: Sequence[Any]) -> Iterator[str]:
     """Yield warnings on components that are no events, on broken lines, and on series that may get gaps."""
     others = set(_ignored_components(calendars))
     if others:
-        yield f"left out, because only events are read: {listed(others, 10)}; enter such times as events"
+        yield (
+            f"left out, because only events are read: {join_first_names(others, 10)}; "
+            "enter such times as events"
+        )
     events = [event for calendar in calendars for event in calendar.walk("VEVENT")]
     uids_with_moved_occurrence = {str(event.get("UID")) for event in events if "RECURRENCE-ID" in event}
     for event in events:

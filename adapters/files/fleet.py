@@ -13,7 +13,7 @@ from fivespot.adapters.files.paths import Text, Unread, problem, read_files
 from fivespot.adapters.files.unreadable import Unreadable
 from fivespot.adapters.files.yaml import read_text
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
-from fivespot.core.tools.fleet import Document, Fleet, Origin, Problem, unlisted
+from fivespot.core.tools.fleet import Document, Fleet, Origin, Problem, flatten_list_items
 
 
 @attrs.frozen
@@ -125,4 +125,4 @@ def _parse_objects(text: Text) -> Iterator[_Parsed | Problem]:
             continue
         value, source = document
         origin = Origin(file=text.file, line_of=source.line_of)
-        yield from (_Parsed(item, origin, place) for item, place in unlisted(value))
+        yield from (_Parsed(item, origin, place) for item, place in flatten_list_items(value))

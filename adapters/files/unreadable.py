@@ -11,7 +11,7 @@ from fivespot.core.errors import InvalidSpec
 
 MAX_DEPTH: Final = 200
 """Levels of nesting. Kubernetes objects stay below 50, and code that uses the values may recurse."""
-TOO_DEEP: Final = f"nest at most {MAX_DEPTH} levels"
+TOO_DEEP_REMEDY: Final = f"nest at most {MAX_DEPTH} levels"
 # What YAML forbids, byte order marks inside the text, and line ends that editors do not count.
 _INVISIBLE: Final = re.compile(
     "[^\t\n -~\xa0-\u2027\u202a-\ud7ff\ue000-\ufefe\uff00-\ufffd\U00010000-\U0010ffff]"
@@ -65,7 +65,7 @@ def not_yaml(error: yaml.MarkedYAMLError, text: bytes, line: int) -> Unreadable:
     elif unclosed_quote:
         remedy = "close the quote that opens here"
     elif "nesting depth" in problem:
-        remedy = TOO_DEEP
+        remedy = TOO_DEEP_REMEDY
     elif "flow node" in context:
         remedy = "add the missing value, and close the bracket"
     elif "flow" in context:

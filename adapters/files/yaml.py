@@ -25,12 +25,18 @@ from yaml.events import (
 from fivespot.adapters.files.encoding import PIECE
 from fivespot.adapters.files.lines import Layout, row_of
 from fivespot.adapters.files.scalars import MERGE, Loader, read_float, scalar
-from fivespot.adapters.files.unreadable import MAX_DEPTH, TOO_DEEP, Unreadable, not_yaml, require_visible
+from fivespot.adapters.files.unreadable import (
+    MAX_DEPTH,
+    TOO_DEEP_REMEDY,
+    Unreadable,
+    not_yaml,
+    require_visible,
+)
 from fivespot.core.api.schema import json_path
 
-MAX_REPEATED: Final = 500_000
+MAX_VALUES_FROM_ALIASES: Final = 500_000
 """Values that aliases may add to a file. kubectl allows about 400,000 in a document."""
-MAX_REPEATED_TEXT: Final = 16_000_000
+MAX_TEXT_FROM_ALIASES: Final = 16_000_000
 """Characters that aliases may add to a file."""
 MAX_VALUES: Final = 500_000
 """Values of one document, or of one object in a List."""
@@ -74,8 +80,8 @@ class Source:
 class _File:
     """What the documents of one file share: the limits of their aliases, and equal layouts."""
 
-    values_left: int = MAX_REPEATED
-    text_left: int = MAX_REPEATED_TEXT
+    values_left: int = MAX_VALUES_FROM_ALIASES
+    text_left: int = MAX_TEXT_FROM_ALIASES
     layouts: dict[Layout, Layout] = attrs.field(factory=dict)
     has_huge_object: bool = False
 
@@ -195,7 +201,7 @@ def _read_json(text: str) -> Any:
         text, object_pairs_hook=_mapping_without_duplicates, parse_float=read_float, parse_constant=int
     )
     if any(islice(_levels(value), MAX_DEPTH, None)):
-        raise ValueError(TOO_DEEP)
+        raise ValueError(TOO_DEEP_REMEDY)
     if re.search(r"\\u[dD]", text):
         json.dumps(value, ensure_ascii=False).encode()  # This raises for half of a surrogate pair.
     return value
@@ -360,7 +366,7 @@ class _Document:
         if isinstance(value, (str, dict)):
             self._file.text_left -= len(value) if isinstance(value, str) else sum(map(len, value))
         if self._file.too_large:
-            limit = f"{MAX_REPEATED:,} values and {MAX_REPEATED_TEXT:,} characters"
+            limit = f"{MAX_VALUES_FROM_ALIASES:,} values and {MAX_TEXT_FROM_ALIASES:,} characters"
             raise self._refused(
                 alias, f"*{alias.anchor}", f"aliases may add {limit} to a file; use fewer, or split the file"
             )
@@ -382,7 +388,7 @@ class _Document:
     def _too_deep(self, event: Any) -> Unreadable:
         """Return the error for a value that nests too deep or contains itself, without its long path."""
         self._path.clear()  # It would fill the screen.
-        return self._refused(event, "...", f"{TOO_DEEP}; no value contains itself")
+        return self._refused(event, "...", f"{TOO_DEEP_REMEDY}; no value contains itself")
 
     def _malformed(self, event: Any, problem: str) -> Unreadable:
         """Return the error for invalid YAML at a parser event, worded like PyYAML's own errors."""

@@ -113,5 +113,5 @@ async def clean_nodes(
         except NotFound:
             continue
         except ApiError as error:
-            results.append(Cleanup(node=node["metadata"]["name"], spared=str(error)))
+            results.append(Cleanup(node=node["metadata"]["name"], why_spared=str(error)))
     return [each for each in results if each is not None]

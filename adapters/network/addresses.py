@@ -34,7 +34,7 @@ _TRANSLATED: Final = ipaddress.IPv6Network("64:ff9b:1::/48")
 So every address of this network counts as local.
 """
 
-LOCAL: Final = (
+LOCAL_ADDRESS_TEXT: Final = (
     "this machine, a link-local neighbour or a cloud's metadata service, or may be translated to one"
 )
 """What `is_local` looks for, in words."""

@@ -33,7 +33,7 @@ class _Connection(DBusConnection):  # type: ignore[misc]
 
 
 @contextmanager
-def connected(service: str, *, descriptors: bool = False) -> Iterator[DBusConnection]:
+def system_bus_connection(service: str, *, descriptors: bool = False) -> Iterator[DBusConnection]:
     """Yield a connection to the system bus. Raise each error in the block as a BusError naming `service`.
 
     With `descriptors`, the connection can receive file descriptors, such as logind's inhibitor locks.
@@ -59,7 +59,7 @@ def call(bus: DBusConnection, to: DBusAddress, method: str, signature: str = "",
     return unwrap_msg(bus.send_and_get_reply(question))
 
 
-def value_of(bus: DBusConnection, owner: DBusAddress, name: str) -> Any:
+def read_property(bus: DBusConnection, owner: DBusAddress, name: str) -> Any:
     """Return a D-Bus property of the object `owner`; None after any D-Bus error, as if it is missing."""
     try:
         variant = call(bus, owner.with_interface(PROPERTIES), "Get", "ss", owner.interface, name)[0]
@@ -74,7 +74,7 @@ def is_error(error: DBusErrorResponse, name: str) -> bool:
     return str(error.name).endswith(f".{name}")
 
 
-def refusal(service: str, what: str, error: DBusErrorResponse) -> BusError:
+def refused_call_error(service: str, what: str, error: DBusErrorResponse) -> BusError:
     """Return the error for a call that a service has refused."""
     is_denied = is_error(error, "AccessDenied") or is_error(error, "InteractiveAuthorizationRequired")
     return BusError(f"{service} refuses {what}: {error}{'; run the agent as root' if is_denied else ''}")

@@ -12,7 +12,7 @@ from fivespot.adapters.node.procfs import Procfs
 from fivespot.core.agent.matching.process import is_pod_cgroup
 from fivespot.core.agent.owner.obstacles import GNOME, REMOTE_DESKTOPS, IdleTimes, idle_times
 
-_CHOOSE_SETTINGS: Final = (
+_GSETTINGS_VARIABLES: Final = (
     "HOME",
     "XDG_CONFIG_HOME",
     "XDG_RUNTIME_DIR",
@@ -83,7 +83,7 @@ def _read_idle_times(environment: bytes | None, uid: int, gid: int) -> IdleTimes
         pairs = (variable.partition("=") for variable in os.fsdecode(environment).split("\0"))
         done = subprocess.run(
             ["/usr/bin/gsettings", "list-recursively"],
-            env={name: value for name, _, value in pairs if name in _CHOOSE_SETTINGS},
+            env={name: value for name, _, value in pairs if name in _GSETTINGS_VARIABLES},
             user=uid if is_root else None,
             group=gid if is_root else None,
             extra_groups=[] if is_root else None,

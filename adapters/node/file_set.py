@@ -6,7 +6,7 @@ import shutil
 from collections.abc import Mapping
 from pathlib import Path
 
-from fivespot.adapters.node.files import kept_path, remove_leftovers, stage_file, staged_path
+from fivespot.adapters.node.files import backup_path, remove_leftovers, stage_file, staged_path
 
 
 class FileSet:
@@ -63,7 +63,7 @@ class FileSet:
             # `commit` moves the staged file into place. If that is still there, the old file is untouched.
             is_still_old = new is not None and staged_path(path).exists()
             if not is_still_old:
-                kept_path(path).replace(path)
+                backup_path(path).replace(path)
 
     def close(self) -> None:
         """Delete the temporary files, and the new folders that are empty."""
@@ -84,8 +84,8 @@ def _make_folder(folder: Path) -> None:
 
 
 def _back_up(path: Path) -> None:
-    """Keep the old file under `kept_path`, as a hard link or else as a copy."""
+    """Keep the old file under `backup_path`, as a hard link or else as a copy."""
     try:
-        os.link(path, kept_path(path), follow_symlinks=False)
+        os.link(path, backup_path(path), follow_symlinks=False)
     except PermissionError:  # a file system without hard links, or another user's file
-        shutil.copy2(path, kept_path(path), follow_symlinks=False)
+        shutil.copy2(path, backup_path(path), follow_symlinks=False)

@@ -41,7 +41,7 @@ def remove_file(path: Path) -> None:
 def remove_leftovers(path: Path) -> None:
     """Delete the temporary files of a file."""
     _unlink(staged_path(path))
-    _unlink(kept_path(path))
+    _unlink(backup_path(path))
 
 
 def _unlink(path: Path) -> None:
@@ -56,7 +56,7 @@ def staged_path(path: Path) -> Path:
     return path.with_name(f".{path.name}.new")
 
 
-def kept_path(path: Path) -> Path:
+def backup_path(path: Path) -> Path:
     """Return where the old content of a file stays until a change has succeeded."""
     return path.with_name(f".{path.name}.old")
 

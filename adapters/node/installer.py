@@ -13,29 +13,29 @@ from typing import Final
 from fivespot.adapters.node.file_set import FileSet
 from fivespot.adapters.node.files import read_file, remove_file, remove_leftovers, staged_path
 from fivespot.adapters.node.service import (
-    CONFIG,
+    AGENT_UNIT_PATH,
+    CONFIG_PATH,
     FILES,
     NETWORK_HOOK,
     OWNER_FIRST_UNIT,
-    PROGRAM,
-    PROXY,
-    UNIT,
+    PROGRAM_PATH,
+    PROXY_FILE_PATH,
     has_network_manager,
 )
 from fivespot.adapters.node.state_files import write_state
 from fivespot.adapters.node.stop_signals import STOP_SIGNALS
 from fivespot.adapters.node.systemd import systemctl
 from fivespot.adapters.node.waiting import write_keep
-from fivespot.adapters.node.weights import STATE
+from fivespot.adapters.node.weights import OWNER_FIRST_STATE_FOLDER
 from fivespot.core.agent.config.node_list import COPY_PATH
 from fivespot.core.agent.install import units
 from fivespot.core.agent.install.network_hook import NETWORK_HOOK_SCRIPT
 from fivespot.core.errors import FivespotError
 
 _RUNTIME: Final = Path("/run/5spot")
-_LAST_LIST: Final = Path(COPY_PATH)
-_MODES: Final = {PROXY: 0o600, NETWORK_HOOK: 0o755}
-_NO_PYTHON: Final = 69
+_CONFIG_COPY_PATH: Final = Path(COPY_PATH)
+_MODES: Final = {PROXY_FILE_PATH: 0o600, NETWORK_HOOK: 0o755}
+_NO_PYTHON_EXIT_CODE: Final = 69
 """The exit status of agent/packaging/launcher.sh on a host without a Python that it may use."""
 _TRIAL_SECONDS: Final = 120
 """Seconds in which a new archive has to print its version."""
@@ -61,7 +61,7 @@ def install(
         config: the content of `reclaim.toml`; None for an agent that follows its machine's spec.
         unit: the text of the agent's systemd unit.
         owner_first: whether to install the service `owner-first`, or to remove it.
-        proxy: the content of `PROXY`.
+        proxy: the content of `PROXY_FILE_PATH`.
         may_wait: whether a first installation may wait for the host to get a Python.
 
     Returns:
@@ -71,14 +71,20 @@ def install(
         FivespotError: a file cannot be written, or the new agent does not start.
         KeyboardInterrupt: also for SIGTERM and SIGHUP.
     """
-    unit_texts = {UNIT: unit.encode(), OWNER_FIRST_UNIT: units.OWNER_FIRST.encode() if owner_first else None}
+    unit_texts = {
+        AGENT_UNIT_PATH: unit.encode(),
+        OWNER_FIRST_UNIT: units.OWNER_FIRST_UNIT_TEXT.encode() if owner_first else None,
+    }
     hook = NETWORK_HOOK_SCRIPT.encode() if has_network_manager() else None
     changes = _changed_files(
-        program, {**unit_texts, CONFIG: config, PROXY: proxy or None, NETWORK_HOOK: hook}
+        program, {**unit_texts, CONFIG_PATH: config, PROXY_FILE_PATH: proxy or None, NETWORK_HOOK: hook}
     )
     wanted_units = [path for path, text in unit_texts.items() if text]
     # A running agent reads a new configuration by itself.
-    files_read_at_start = {OWNER_FIRST_UNIT: {PROGRAM, OWNER_FIRST_UNIT}, UNIT: {PROGRAM, UNIT, PROXY}}
+    files_read_at_start = {
+        OWNER_FIRST_UNIT: {PROGRAM_PATH, OWNER_FIRST_UNIT},
+        AGENT_UNIT_PATH: {PROGRAM_PATH, AGENT_UNIT_PATH, PROXY_FILE_PATH},
+    }
     outdated_units = [path for path, files in files_read_at_start.items() if files & changes.keys()]
     wait_reason = ""
     with _interruptible(), contextlib.closing(FileSet(changes)) as files:
@@ -86,18 +92,18 @@ def install(
             files.stage()
             is_archive = program.startswith(b"#!")
             if is_archive:
-                path = staged_path(PROGRAM) if PROGRAM in changes else PROGRAM
-                wait_reason = _try_archive(path, may_wait=may_wait and not UNIT.exists())
+                path = staged_path(PROGRAM_PATH) if PROGRAM_PATH in changes else PROGRAM_PATH
+                wait_reason = _try_archive(path, may_wait=may_wait and not AGENT_UNIT_PATH.exists())
         except OSError as error:
             raise FivespotError(f"{file_problem(error)}. Nothing was changed") from None
         states_before = {path: _unit_states(path) for path in unit_texts}
         try:
-            _switch(files, outdated_units, wanted_units, awaits_python=bool(wait_reason))
+            _switch_installation(files, outdated_units, wanted_units, awaits_python=bool(wait_reason))
             _ignore_interrupts()
         except BaseException as error:
             _ignore_interrupts()
             why = _failure_text(error)
-            _switch_back(files, outdated_units, states_before, why)
+            _roll_back_installation(files, outdated_units, states_before, why)
             if isinstance(error, OSError | FivespotError):
                 raise FivespotError(f"{why}. The services and their files are as before") from None
             raise
@@ -121,17 +127,17 @@ def uninstall() -> None:
         OSError: a file cannot be deleted.
     """
     _remove_service(OWNER_FIRST_UNIT)
-    _remove_service(UNIT)
+    _remove_service(AGENT_UNIT_PATH)
     systemctl("daemon-reload")
     _delete_unused_state(follows=False, owner_first=False)
     shutil.rmtree(_RUNTIME, ignore_errors=True)
-    remove_file(CONFIG)
-    remove_file(PROXY)
+    remove_file(CONFIG_PATH)
+    remove_file(PROXY_FILE_PATH)
     remove_file(NETWORK_HOOK)
     with contextlib.suppress(OSError):
         # The folder may have other files, which stay.
-        CONFIG.parent.rmdir()
-    remove_file(PROGRAM)
+        CONFIG_PATH.parent.rmdir()
+    remove_file(PROGRAM_PATH)
 
 
 def file_problem(error: OSError) -> str:
@@ -150,8 +156,8 @@ def unsafe_program_folder() -> Path | None:
     A folder is unsafe if a user other than root could replace the program through it, or if it is a home
     folder.
     """
-    resolved_program = PROGRAM.parent.resolve() / PROGRAM.name
-    for folder in (*PROGRAM.parents, *resolved_program.parents):
+    resolved_program = PROGRAM_PATH.parent.resolve() / PROGRAM_PATH.name
+    for folder in (*PROGRAM_PATH.parents, *resolved_program.parents):
         if folder.exists() and _is_unsafe(folder):
             return folder
     return None
@@ -176,7 +182,7 @@ def _changed_files(
     """
     changes: dict[Path, tuple[bytes, int] | None] = {}
     if not _is_installed(program):
-        changes[PROGRAM] = program, 0o755
+        changes[PROGRAM_PATH] = program, 0o755
     for path, text in texts.items():
         if read_file(path) != text:
             changes[path] = None if text is None else (text, _MODES.get(path, 0o644))
@@ -185,10 +191,10 @@ def _changed_files(
 
 def _is_installed(program: bytes) -> bool:
     """Whether PROGRAM has this content, and is a regular file of root with the mode 755."""
-    if read_file(PROGRAM) != program:
+    if read_file(PROGRAM_PATH) != program:
         return False
     # The right content is not enough: a link, or a file that belongs to a user, has to be replaced.
-    status = PROGRAM.lstat()
+    status = PROGRAM_PATH.lstat()
     return status.st_uid == 0 and status.st_mode == stat.S_IFREG | 0o755
 
 
@@ -209,7 +215,7 @@ def _try_archive(path: Path, *, may_wait: bool) -> str:
     if done.returncode == 0:
         return ""
     message = _error_summary(done.stderr)
-    if done.returncode != _NO_PYTHON:
+    if done.returncode != _NO_PYTHON_EXIT_CODE:
         cause = message or f"exit status {done.returncode}"
         raise FivespotError(f"the new agent does not start on this host: {cause}. Nothing was changed")
     if may_wait:
@@ -235,7 +241,7 @@ def _unit_states(unit: Path) -> set[str]:
     return set(shown.split()) if unit.exists() else {"inactive", "disabled"}
 
 
-def _switch(
+def _switch_installation(
     files: FileSet, outdated_units: Sequence[Path], wanted_units: Sequence[Path], *, awaits_python: bool
 ) -> None:
     """Stop the outdated services, put the new files in place, and enable and start the wanted services.
@@ -258,7 +264,9 @@ def _switch(
         raise FivespotError(f"the new agent does not start; `journalctl {logs}` shows why") from None
 
 
-def _switch_back(files: FileSet, outdated: Sequence[Path], before: Mapping[Path, set[str]], why: str) -> None:
+def _roll_back_installation(
+    files: FileSet, outdated: Sequence[Path], before: Mapping[Path, set[str]], why: str
+) -> None:
     """Undo a failed installation: restore the files, and the states that the systemd units had `before`.
 
     `outdated` has the units that the installation has stopped to replace their files. If the undo fails too,
@@ -283,7 +291,7 @@ def _switch_back(files: FileSet, outdated: Sequence[Path], before: Mapping[Path,
         raise FivespotError(
             f"{why}. The previous agent does not run either, so this host is not protected: {error}"
         ) from None
-    if not UNIT.exists():
+    if not AGENT_UNIT_PATH.exists():
         _delete_unused_state(follows=False, owner_first=False)
         shutil.rmtree(_RUNTIME, ignore_errors=True)
 
@@ -297,17 +305,17 @@ def _delete_unused_state(*, follows: bool, owner_first: bool) -> None:
     """
     if not follows:
         with contextlib.suppress(OSError):
-            write_state(_LAST_LIST, None)
-    if not UNIT.exists():
+            write_state(_CONFIG_COPY_PATH, None)
+    if not AGENT_UNIT_PATH.exists():
         with contextlib.suppress(OSError):
-            write_keep(_LAST_LIST.parent, None)
+            write_keep(_CONFIG_COPY_PATH.parent, None)
             # The folder may have other files, which stay.
-            _LAST_LIST.parent.rmdir()
-    if not owner_first and STATE.exists():
+            _CONFIG_COPY_PATH.parent.rmdir()
+    if not owner_first and OWNER_FIRST_STATE_FOLDER.exists():
         systemctl("reset-failed", OWNER_FIRST_UNIT.name, may_fail=True)
         with contextlib.suppress(OSError):
             # After a failed restore, the folder has the original weights, and stays.
-            STATE.rmdir()
+            OWNER_FIRST_STATE_FOLDER.rmdir()
     for path in FILES:
         with contextlib.suppress(OSError):
             remove_leftovers(path)

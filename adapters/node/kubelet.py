@@ -5,8 +5,8 @@ from typing import Final
 
 from fivespot.adapters.node.proc_files import ProcessFiles
 from fivespot.adapters.node.procfs import Procfs
-from fivespot.adapters.node.workers import call
-from fivespot.core.agent.matching.process import DEAD
+from fivespot.adapters.node.workers import call_in_worker
+from fivespot.core.agent.matching.process import DEAD_STATES
 from fivespot.core.agent.owner.ending_pods import HostProcess
 from fivespot.core.distributions import DISTRIBUTIONS, KUBELET_PROCESSES
 
@@ -21,7 +21,7 @@ def host_processes(procfs: Procfs) -> list[HostProcess]:
 
     def read(files: ProcessFiles) -> HostProcess | None:
         stat = files.stat_or_none()
-        if stat is None or stat.state in DEAD:
+        if stat is None or stat.state in DEAD_STATES:
             return None
         return HostProcess(files.content("cgroup") or b"", stat.comm in KUBELET_PROCESSES)
 
@@ -29,7 +29,7 @@ def host_processes(procfs: Procfs) -> list[HostProcess]:
         processes = (read(ProcessFiles(procfs.root, pid)) for pid in procfs.pids())
         return [process for process in processes if process]
 
-    return call(read_all)
+    return call_in_worker(read_all)
 
 
 def enabled_service() -> str:

@@ -19,11 +19,11 @@ _SO_PEERGROUPS: Final = 59
 _MOST_OPTION_BYTES: Final = 1024
 """Python's limit for getsockopt: 256 groups."""
 _MOST_BYTES: Final = 2**17
-_MOST_WAITING: Final = 32
-_QUEUE: Final = 64
+_MAX_WAITING_CONNECTIONS: Final = 32
+_LISTEN_BACKLOG: Final = 64
 """Connections that the kernel holds for us. Each round can take all of them."""
-_THREADS_OF_USER: Final = 2
-_THREADS: Final = 8
+_MAX_THREADS_PER_USER: Final = 2
+_MAX_NON_ROOT_THREADS: Final = 8
 """The most threads for all users together, except root, who must not wait for other users."""
 _ONE_SECOND: Final = struct.pack("l", 1).ljust(16, b"\0")
 """A timeval, also for a 32-bit system with a time of 64 bits."""
@@ -61,7 +61,7 @@ def listen(path: Path) -> socket.socket:
     with _socket() as server:
         server.bind(str(path))
         path.chmod(0o666)
-        server.listen(_QUEUE)
+        server.listen(_LISTEN_BACKLOG)
         return server.dup()  # `with` closes the original, also after an error
 
 
@@ -105,10 +105,10 @@ def _next_to_answer(
 
 
 def _may_start_thread(uid: int, threads_by_uid: Counter[int]) -> bool:
-    if threads_by_uid[uid] >= _THREADS_OF_USER:
+    if threads_by_uid[uid] >= _MAX_THREADS_PER_USER:
         return False
     non_root_threads = threads_by_uid.total() - threads_by_uid[0]
-    return uid == 0 or non_root_threads < _THREADS
+    return uid == 0 or non_root_threads < _MAX_NON_ROOT_THREADS
 
 
 def _answer(connection: socket.socket, caller: Caller, answer: Callable[[bytes, Caller], bytes]) -> None:
@@ -152,7 +152,7 @@ def _accept_queued(server: socket.socket) -> dict[socket.socket, int]:
     uids: dict[socket.socket, int] = {}
     with suppress(OSError):
         # The kernel queues one more than it is asked to.
-        for _ in range(_QUEUE + 1):
+        for _ in range(_LISTEN_BACKLOG + 1):
             connection, _address = server.accept()
             _pid, uid, _gid = _credentials(connection)
             uids[connection] = uid
@@ -164,7 +164,7 @@ def _surplus_connections(uids: dict[socket.socket, int]) -> Iterator[socket.sock
     connections_by_uid: dict[int, list[socket.socket]] = {}
     for connection, uid in uids.items():
         connections_by_uid.setdefault(uid, []).append(connection)
-    for _ in range(len(uids) - _MOST_WAITING):
+    for _ in range(len(uids) - _MAX_WAITING_CONNECTIONS):
         busiest_uid = max(connections_by_uid, key=lambda uid: (len(connections_by_uid[uid]), uid != 0))
         yield connections_by_uid[busiest_uid].pop(0)
 

@@ -12,11 +12,11 @@ from fivespot.adapters.node.originals import Originals, kernel_text
 from fivespot.adapters.node.shared_state import read_own_pods
 from fivespot.adapters.node.state_files import set_flag_file, write_state
 from fivespot.adapters.node.swap import SwapBans
-from fivespot.adapters.node.weights import NO_LIMIT, SHORTAGE
+from fivespot.adapters.node.weights import NO_MEMORY_LIMIT_FLAG_FILE, SHORTAGE_REPORT_FILE
 from fivespot.core.agent.resources import memory
 from fivespot.core.agent.resources.memory import MemoryUsage, RecentUse, Room
 from fivespot.core.agent.resources.own_pods import OwnPods
-from fivespot.core.agent.resources.shortage import Shortage, give_way, is_tight
+from fivespot.core.agent.resources.shortage import Shortage, choose_pods_to_limit, is_tight
 from fivespot.core.agent.resources.weights import Party, Setting, Values, parse_weight
 from fivespot.core.errors import FivespotError
 from fivespot.core.protocol.heartbeat import Heartbeat
@@ -59,18 +59,18 @@ class MemoryLimits:
         self._state = state
         self._own_pods = own_pods
         self._proc = proc
-        self._block = block
-        self._zram: list[str] = []
+        self._block_devices_folder = block
+        self._zram_stat_paths: list[str] = []
         """The file `mm_stat` of each zram device that is swap."""
         self._originals = Originals(state / "memory.json")
         self._shortages = {group: Shortage() for group, party in groups.items() if party is Party.PODS}
-        self._recent = dict.fromkeys(self._shortages, RecentUse())
-        self._owners = {group: party for group, party in groups.items() if party is Party.OWNER}
-        self._bans = SwapBans(self._groups, state)
+        self._recent_use_by_group = dict.fromkeys(self._shortages, RecentUse())
+        self._owner_groups = {group: party for group, party in groups.items() if party is Party.OWNER}
+        self._swap_bans = SwapBans(self._groups, state)
         self._rooms: dict[str, Room] = {}
         """The last reading of each limited group, by its path, and of `_HOST`."""
         self._exceeded: dict[Setting, int] = {}
-        self.words = ""
+        self.shortage_report = ""
         """What the heartbeat should say."""
         self.pause = float("inf")
         """The seconds after which `is_outdated` must be called again."""
@@ -100,7 +100,9 @@ class MemoryLimits:
         self._rooms = {}
         self.pause = float("inf")
         swaps = kernel_text(f"{self._proc}/swaps")
-        self._zram = [f"{self._block}/{name}/mm_stat" for name in memory.zram_swaps(swaps)]
+        self._zram_stat_paths = [
+            f"{self._block_devices_folder}/{name}/mm_stat" for name in memory.zram_swaps(swaps)
+        ]
         banned_from_swap: dict[str, Party] = {}
         for group in self._shortages:
             setting = self._limit_setting(group)
@@ -113,7 +115,7 @@ class MemoryLimits:
                 limited_pods = [limited.group for limited in limits if limited.group != group]
                 banned_from_swap |= dict.fromkeys(limited_pods, Party.PODS)
                 if bans_owner_swap and self._groups.runs(group):
-                    banned_from_swap |= self._owners
+                    banned_from_swap |= self._owner_groups
         # Report before a limit ends a pod: the controller has to mark that pod before its Job counts it as
         # failed.
         self._report_shortage()
@@ -121,9 +123,9 @@ class MemoryLimits:
             written = self._apply_bans_and_limits(banned_from_swap, wanted_limits)
             self._require_memory_controller(current_limits)
         except FivespotError:
-            set_flag_file(self._state / NO_LIMIT, on=True)
+            set_flag_file(self._state / NO_MEMORY_LIMIT_FLAG_FILE, on=True)
             raise
-        set_flag_file(self._state / NO_LIMIT, on=False)
+        set_flag_file(self._state / NO_MEMORY_LIMIT_FLAG_FILE, on=False)
         return written
 
     def restore(self) -> Values:
@@ -131,8 +133,8 @@ class MemoryLimits:
 
         Raise FivespotError if one is refused.
         """
-        set_flag_file(self._state / NO_LIMIT, on=False)
-        write_state(self._state / SHORTAGE, None)
+        set_flag_file(self._state / NO_MEMORY_LIMIT_FLAG_FILE, on=False)
+        write_state(self._state / SHORTAGE_REPORT_FILE, None)
         return self._apply_bans_and_limits({}, {})
 
     def _apply_bans_and_limits(self, banned: Mapping[str, Party], wanted: dict[Setting, int]) -> Values:
@@ -143,7 +145,7 @@ class MemoryLimits:
         lifting a ban must not wait for that.
         """
         try:
-            bans = self._bans.enforce(banned)
+            bans = self._swap_bans.enforce(banned)
         finally:
             limits = self._apply_limits(wanted)
         return {**bans, **limits}
@@ -162,19 +164,21 @@ class MemoryLimits:
         if is_tight(room, usage, last_shortage):
             group_by_uid = self._groups.pods_in(group)
             freeable_bytes = {
-                uid: self._groups.freed_by_end(pod_group) for uid, pod_group in group_by_uid.items()
+                uid: self._groups.bytes_freed_by_ending(pod_group) for uid, pod_group in group_by_uid.items()
             }
             # Measure again: a pod may have ended meanwhile. The first reading still counts its memory as
             # used, so another pod would be ended without need.
             room, usage = self._measure(group)
         now = time.monotonic()
-        limit_by_uid, self._shortages[group] = give_way(
+        limit_by_uid, self._shortages[group] = choose_pods_to_limit(
             room, usage, freeable_bytes, own.uids, last_shortage, now
         )
-        self._recent[group] = self._recent[group].after(usage, now)
+        self._recent_use_by_group[group] = self._recent_use_by_group[group].after(usage, now)
         self.pause = min(self.pause, memory.seconds_to_next_reading(room, usage))
         limits = {self._limit_setting(group_by_uid[uid]): limit for uid, limit in limit_by_uid.items()}
-        limits[self._limit_setting(group)] = memory.pods_limit(room, usage, current, self._recent[group].peak)
+        limits[self._limit_setting(group)] = memory.pods_limit(
+            room, usage, current, self._recent_use_by_group[group].peak
+        )
         return limits, memory.bans_swap(room, usage)
 
     def _measure(self, group: str) -> tuple[Room, MemoryUsage]:
@@ -191,8 +195,8 @@ class MemoryLimits:
                 rooms[parent] = self._room(parent, size)
         self._rooms |= rooms
         # Pods may grow or end between the readings. Their memory must not count as the owner's.
-        pods = max(usage_before, self._groups.usage(group), key=lambda usage: usage.held)
-        return min(rooms.values(), key=lambda room: room.spare(pods)), pods
+        pods = max(usage_before, self._groups.usage(group), key=lambda usage: usage.unreclaimable_bytes)
+        return min(rooms.values(), key=lambda room: room.bytes_pods_may_grow(pods)), pods
 
     def _room(self, group: str, size: int = 0) -> Room:
         """Return size and usage of a cgroup whose memory limit is `size`, or those of `_HOST`."""
@@ -200,7 +204,7 @@ class MemoryLimits:
             return Room(size, self._groups.usage(group))
         meminfo = kernel_text(f"{self._proc}/meminfo")
         arcstats = kernel_text(f"{self._proc}/{_ARCSTATS}")
-        return memory.host_room(meminfo, arcstats, map(kernel_text, self._zram))
+        return memory.host_room(meminfo, arcstats, map(kernel_text, self._zram_stat_paths))
 
     def _needs_limit(self, group: str, own: OwnPods) -> bool:
         """Whether the Node is open, or a pod other than the Node's own still runs in this cgroup."""
@@ -220,10 +224,10 @@ class MemoryLimits:
         is_short = any(shortage.needed for shortage in self._shortages.values())
         words = Heartbeat(memory_short=is_short, pods_to_end=frozenset(pods_to_end)).words
         if not words:
-            write_state(self._state / SHORTAGE, None)
-        elif words != self.words:
-            write_state(self._state / SHORTAGE, words.encode())
-        self.words = words
+            write_state(self._state / SHORTAGE_REPORT_FILE, None)
+        elif words != self.shortage_report:
+            write_state(self._state / SHORTAGE_REPORT_FILE, words.encode())
+        self.shortage_report = words
 
     def _apply_limits(self, wanted: dict[Setting, int]) -> Values:
         """Write the wanted limits, restore the others, and return those that have changed.

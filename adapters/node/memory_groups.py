@@ -17,10 +17,10 @@ from fivespot.core.agent.resources.weights import parse_weight
 
 _UNLIMITED: Final = 2**62
 """cgroup v1 shows no limit as a number above this."""
-_PROBE: Final = 24 * MIB
+_OOM_PROBE_BYTES: Final = 24 * MIB
 """More than `limit_above` leaves free, also if the group shrinks meanwhile."""
-_TURN: Final = 0.06
-"""Seconds of processor time for the child that allocates `_PROBE`, and then for the pod that ends."""
+_CPU_TURN_SECONDS: Final = 0.06
+"""The processor time for the child that allocates `_OOM_PROBE_BYTES`, and then for the pod that ends."""
 _MIN_WRITE_SECONDS: Final = 0.01
 _MAX_WRITE_SECONDS: Final = 0.32
 """Seconds for one write of memory.max."""
@@ -46,15 +46,15 @@ class MemoryGroups:
         in_swap = int(self.read(group, "memory.swap.current") or 0) if self.is_v2 else 0
         return memory.group_usage(self._charged_bytes(group), self.read(group, "memory.stat"), in_swap)
 
-    def freed_by_end(self, group: str) -> int:
+    def bytes_freed_by_ending(self, group: str) -> int:
         """Return the bytes that ending the pod in this group would free.
 
         Its tmpfs does not count once its last process has ended: only the pod's deletion frees that.
         """
         usage = self.usage(group)
         if usage.shared and not self.runs(group):
-            return max(usage.held - usage.shared, 0)
-        return usage.held
+            return max(usage.unreclaimable_bytes - usage.shared, 0)
+        return usage.unreclaimable_bytes
 
     def has_limit(self, group: str) -> bool:
         """Whether a group has a hard limit or a `memory.high`, at which the kernel reclaims its memory."""
@@ -150,7 +150,7 @@ class MemoryGroups:
             present_limit = int(kernel_text(file) or 0)
             if lowest_accepted < present_limit:
                 file.write_text(str(lowest_accepted))
-            if self.usage(group).held > limit and self.runs(group):
+            if self.usage(group).unreclaimable_bytes > limit and self.runs(group):
                 _allocate_in(file.parent)
             file.write_text(str(limit))
 
@@ -165,7 +165,7 @@ def _allocate_in(group: Path) -> None:
         _pid, wait_status = os.waitpid(child_pid, 0)
         if wait_status != 0:
             # A signal has ended the child. Leave the core to the killed pod, so that it can free memory.
-            time.sleep(_TURN)
+            time.sleep(_CPU_TURN_SECONDS)
         return
     try:
         # Two timers end this child. SIGPROF limits its processor time: the allocation spins until the killed
@@ -173,10 +173,10 @@ def _allocate_in(group: Path) -> None:
         # kernel can kill no pod, the allocation would wait forever.
         for number in (signal.SIGPROF, signal.SIGALRM):
             signal.signal(number, signal.SIG_DFL)
-        signal.setitimer(signal.ITIMER_PROF, _TURN)
+        signal.setitimer(signal.ITIMER_PROF, _CPU_TURN_SECONDS)
         signal.alarm(2)
         with contextlib.suppress(OSError, MemoryError):
             (group / "tasks").write_text("0")  # moves this process into the group
-            _ = b"\1" * _PROBE
+            _ = b"\1" * _OOM_PROBE_BYTES
     finally:
         os._exit(0)

@@ -8,7 +8,13 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
-from fivespot.adapters.node.state_files import DAMAGE, WRONG_CONTENT, read_state, typed, write_state
+from fivespot.adapters.node.state_files import (
+    DAMAGE_LOG,
+    DAMAGED_CONTENT_ERRORS,
+    read_state,
+    require_type,
+    write_state,
+)
 from fivespot.core.agent.resources.weights import Changes, Party, Setting, Values
 from fivespot.core.errors import FivespotError
 
@@ -41,12 +47,12 @@ class Originals:
 
     def _parse(self, content: bytes) -> Values:
         """Parse the file. If it is damaged, log that, and return the rows that are still valid."""
-        with suppress(*WRONG_CONTENT):
-            return dict(map(self._parse_row, typed(json.loads(content), list)))
-        DAMAGE.report(self._file, "its content is invalid", _LOSS)
+        with suppress(*DAMAGED_CONTENT_ERRORS):
+            return dict(map(self._parse_row, require_type(json.loads(content), list)))
+        DAMAGE_LOG.report(self._file, "its content is invalid", _LOSS)
         values: dict[Setting, int | None] = {}
         for row in _ROW.findall(content):
-            with suppress(*WRONG_CONTENT):
+            with suppress(*DAMAGED_CONTENT_ERRORS):
                 setting, value = self._parse_row(json.loads(row))
                 values[setting] = value
         return values
@@ -57,14 +63,14 @@ class Originals:
         Raise ValueError if the setting's path could lead out of the control groups. If `_known` limits the
         settings, also raise it for any other setting, and for a row without a value.
         """
-        party, group, name, value = typed(row, list)
-        setting = Setting(Party(party), typed(group, str), typed(name, str))
+        party, group, name, value = require_type(row, list)
+        setting = Setting(Party(party), require_type(group, str), require_type(name, str))
         parts = [*os.fsencode(group).split(b"/"), os.fsencode(name)]
         if group.startswith("/") or not all(map(_NAME.fullmatch, parts)):
             raise ValueError(setting)
         if self._known is not None and (setting not in self._known or value is None):
             raise ValueError(setting)
-        return setting, None if value is None else typed(value, int)
+        return setting, None if value is None else require_type(value, int)
 
     def apply(self, planned: Changes, write: Callable[[Setting, int | None], object]) -> Values:
         """Write the planned kernel settings with `write`, and return them.

@@ -25,9 +25,9 @@ from fivespot.core.agent.matching.proc_events import (
 _NETLINK_CONNECTOR: Final = 11
 _SO_RCVBUFFORCE: Final = 33
 _BUFFER: Final = 8 * 1024 * 1024
-_MESSAGE: Final = 4096
-NO_RIGHT: Final = "the process connector needs CAP_NET_ADMIN; run as root, or add the capability"
-_SELF_TEST: Final = 0.2
+_MAX_MESSAGE_BYTES: Final = 4096
+NEEDS_NET_ADMIN_TEXT: Final = "the process connector needs CAP_NET_ADMIN; run as root, or add the capability"
+_SELF_TEST_SECONDS: Final = 0.2
 """Seconds until the kernel must have answered."""
 
 
@@ -86,7 +86,7 @@ class ProcConnector:
         """
         while True:
             try:
-                event = self._decode(self._socket.recv(_MESSAGE))
+                event = self._decode(self._socket.recv(_MAX_MESSAGE_BYTES))
             except BlockingIOError:
                 remaining = deadline - time.monotonic()
                 if remaining <= 0:
@@ -105,7 +105,7 @@ class ProcConnector:
         """Discard what is in the buffer: the kernel reports the next loss only after the buffer was empty."""
         while True:
             try:
-                self._socket.recv(_MESSAGE)
+                self._socket.recv(_MAX_MESSAGE_BYTES)
             except BlockingIOError:
                 return
             except OSError as error:
@@ -165,7 +165,7 @@ class ProcConnector:
         Only `__init__` uses this, to test the socket. A scan of all processes follows, so skipped and lost
         events do not matter.
         """
-        deadline = time.monotonic() + _SELF_TEST
+        deadline = time.monotonic() + _SELF_TEST_SECONDS
         while True:
             with contextlib.suppress(EventsLost):
                 event = self._next_event(deadline)
@@ -185,5 +185,5 @@ def open_netlink(own_pid: int) -> ProcConnector:
         connection.bind((0, GROUP))
     except PermissionError:
         connection.close()
-        raise DetectorUnavailable(NO_RIGHT) from None
+        raise DetectorUnavailable(NEEDS_NET_ADMIN_TEXT) from None
     return ProcConnector(connection, own_pid)

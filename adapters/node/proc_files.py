@@ -15,20 +15,20 @@ from typing import Final
 
 import attrs
 
-from fivespot.adapters.node.workers import Hangs, count_reads_in_flight, guarded
+from fivespot.adapters.node.workers import Hangs, count_reads_in_flight, read_with_hang_guard
 from fivespot.core.agent.matching.proc_stat import Stat, parse_stat
 
 MAX_CMDLINE: Final = 256 * 1024
 """Most bytes read of a command line. An argument, like a class path, has up to 128 KiB (MAX_ARG_STRLEN)."""
 
 # The more reads wait, the fewer processes are worth another worker. Each number ends the reads of one kind.
-LIMIT_BLOCKED: Final = 16
+MAX_READS_IF_BLOCKED: Final = 16
 """Processes with a thread in uninterruptible sleep, which may hold the lock."""
-LIMIT_OLD: Final = 32
+MAX_READS_IF_OLD_PROCESS: Final = 32
 """Processes that ran already when this number was reached."""
-LIMIT_NEW: Final = 44
+MAX_READS_IF_NEW_PROCESS: Final = 44
 """Processes that have started since."""
-LIMIT_ANNOUNCED: Final = 52
+MAX_READS_IF_ANNOUNCED: Final = 52
 """Processes whose exec the kernel has just announced. Their memory is new, so they hardly ever hang."""
 
 _CHUNK: Final = 16 * 1024
@@ -65,7 +65,7 @@ class ProcessFiles:
         The read can wait for the end of an exec. Raise Hangs if it already hangs in another thread, or if too
         many reads wait.
         """
-        return parse_stat(guarded(self._full_path("stat"), lambda: self.content("stat")) or b"")
+        return parse_stat(read_with_hang_guard(self._full_path("stat"), lambda: self.content("stat")) or b"")
 
     def stat_or_none(self) -> Stat | None:
         """Return the fields of `stat`; None if the process has ended, or if the read hangs.
@@ -82,7 +82,7 @@ class ProcessFiles:
         """Return the executable's path; None for a kernel thread, a zombie, a hang, or lack of rights."""
         try:
             path = os.fsencode(self._path_to_open("exe"))
-            return guarded(
+            return read_with_hang_guard(
                 self._full_path("exe"), lambda: os.readlink(path, dir_fd=self.folder), self._program_identity
             )
         except OSError as error:
@@ -98,8 +98,10 @@ class ProcessFiles:
         `announced` says that the kernel has just reported the exec. Such a process hardly ever hangs, so it
         is read even while more reads wait.
         """
-        limit = LIMIT_ANNOUNCED if announced else self._memory_read_limit()
-        return guarded(self._full_path(name), lambda: self.content(name), self._program_identity, limit)
+        limit = MAX_READS_IF_ANNOUNCED if announced else self._memory_read_limit()
+        return read_with_hang_guard(
+            self._full_path(name), lambda: self.content(name), self._program_identity, limit
+        )
 
     def threads(self) -> list[int]:
         """Return the numbers of its threads."""
@@ -117,13 +119,13 @@ class ProcessFiles:
         LIMIT_OLD. So the last threads, up to LIMIT_NEW, stay free for programs that the owner starts now.
         """
         waiting_reads = count_reads_in_flight()
-        if waiting_reads < LIMIT_OLD:
+        if waiting_reads < MAX_READS_IF_OLD_PROCESS:
             _OLD_PIDS.pop(self.root, None)  # list the old processes anew when LIMIT_OLD is next reached
         elif self.pid in self._old_pids():
-            return LIMIT_OLD
-        if waiting_reads >= LIMIT_BLOCKED and self._is_blocked():
-            return LIMIT_BLOCKED
-        return LIMIT_NEW
+            return MAX_READS_IF_OLD_PROCESS
+        if waiting_reads >= MAX_READS_IF_BLOCKED and self._is_blocked():
+            return MAX_READS_IF_BLOCKED
+        return MAX_READS_IF_NEW_PROCESS
 
     def _old_pids(self) -> frozenset[int]:
         """Return the pids that existed when LIMIT_OLD was reached. The first call after that lists them."""
@@ -147,7 +149,7 @@ class ProcessFiles:
         """Return the start time and name, which change when the pid is reused or the program changes."""
         stat = self.stat()
         if stat is None:
-            return False  # not None, which `guarded` takes for "not asked yet"
+            return False  # not None, which `read_with_hang_guard` takes for "not asked yet"
         return stat.started, stat.comm
 
     def _full_path(self, name: str) -> str:
@@ -159,7 +161,7 @@ class ProcessFiles:
 
 
 @contextlib.contextmanager
-def opened(root: str, pid: int) -> Iterator[ProcessFiles | None]:
+def open_process_files(root: str, pid: int) -> Iterator[ProcessFiles | None]:
     """Yield the files of a process, through a descriptor of its folder; None if no process has this pid."""
     try:
         folder = os.open(f"{root}/{pid}", os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)

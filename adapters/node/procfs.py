@@ -9,14 +9,26 @@ from typing import NamedTuple
 import attrs
 
 from fivespot.adapters.node.links import real_path
-from fivespot.adapters.node.proc_files import LIMIT_NEW, ProcessFiles, list_pids, opened
-from fivespot.adapters.node.workers import JOB_WAIT, Busy, Hangs, Job, call, guarded
-from fivespot.core.agent.matching.lasting import Earlier
-from fivespot.core.agent.matching.match import NOBODY, Hit, Matcher, MatchResult, Miss, Undecided
+from fivespot.adapters.node.proc_files import (
+    MAX_READS_IF_NEW_PROCESS,
+    ProcessFiles,
+    list_pids,
+    open_process_files,
+)
+from fivespot.adapters.node.workers import (
+    JOB_WAIT_SECONDS,
+    Busy,
+    Hangs,
+    Job,
+    call_in_worker,
+    read_with_hang_guard,
+)
+from fivespot.core.agent.matching.lasting import EarlierHit
+from fivespot.core.agent.matching.match import NO_AGENT_PROCESS, Hit, Matcher, MatchResult, Miss, Undecided
 from fivespot.core.agent.matching.proc_stat import Stat, is_orphan_of
 from fivespot.core.agent.matching.process import (
+    AgentIdentity,
     Exclusion,
-    Itself,
     ProcessFacts,
     exclusive_cgroup,
     exclusive_exe,
@@ -44,7 +56,8 @@ class NamedProcess(NamedTuple):
 class Procfs:
     """Reads the processes of the proc file system at `root`, which may show another pid namespace.
 
-    A method waits for `workers.DEADLINE` when a read begins to hang. To go on meanwhile, call it in a `Job`.
+    A method waits for `workers.HANG_AFTER_SECONDS` when a read begins to hang. To go on meanwhile, call it in
+    a `Job`.
     """
 
     def __init__(self, root: str = "/proc") -> None:
@@ -58,24 +71,24 @@ class Procfs:
         """Return all facts about a process; None if no process has this pid."""
 
         def read() -> ProcessFacts | None:
-            with opened(self.root, pid) as files:
+            with open_process_files(self.root, pid) as files:
                 if files is None:
                     return None
-                facts = _naming_facts(files)
+                facts = _read_program_name_facts(files)
                 if facts is None:
                     return None
                 return self._with_cgroup_and_ancestors(facts, files)
 
-        return call(read)
+        return call_in_worker(read)
 
     def examine(
         self,
         pid: int,
         matcher: Matcher,
-        itself: Itself = NOBODY,
+        itself: AgentIdentity = NO_AGENT_PROCESS,
         *,
         announced: bool = False,
-        earlier: Earlier | None = None,
+        earlier: EarlierHit | None = None,
     ) -> Examined | None:
         """Read a process, and match it against the owner's programs. Return its facts and the result.
 
@@ -89,10 +102,10 @@ class Procfs:
         """
 
         def examine() -> Examined | None:
-            with opened(self.root, pid) as files:
+            with open_process_files(self.root, pid) as files:
                 if files is None:
                     return None
-                facts = _naming_facts(files, announced=announced)
+                facts = _read_program_name_facts(files, announced=announced)
                 if facts is None:
                     return None
                 facts = self.with_links(facts, matcher)
@@ -108,10 +121,10 @@ class Procfs:
                     return self._examine_surviving_child(facts, matcher, itself) or (facts, result)
                 return facts, result
 
-        return call(examine)
+        return call_in_worker(examine)
 
     def _examine_surviving_child(
-        self, ended: ProcessFacts, matcher: Matcher, itself: Itself
+        self, ended: ProcessFacts, matcher: Matcher, itself: AgentIdentity
     ) -> Examined | None:
         """Look for a running child of a process that has ended, and return the match for it; else None.
 
@@ -145,19 +158,24 @@ class Procfs:
         cannot be resolved. It counts as such a link, because in doubt the owner wins.
         """
         links = []
-        hangs = facts.hangs
+        hangs = facts.read_hangs
         for path in matcher.possible_links(facts):
             resolve = functools.partial(self._real_path, path)
             try:
-                link_target = call(
-                    functools.partial(guarded, f"{self.root}: {path!r}", resolve, limit=LIMIT_NEW)
+                link_target = call_in_worker(
+                    functools.partial(
+                        read_with_hang_guard,
+                        f"{self.root}: {path!r}",
+                        resolve,
+                        limit=MAX_READS_IF_NEW_PROCESS,
+                    )
                 )
                 if link_target == undeleted(facts.exe or b""):
                     links.append(path)
             except Hangs:
                 links.append(path)
                 hangs = True
-        return attrs.evolve(facts, links=tuple(links), hangs=hangs) if links else facts
+        return attrs.evolve(facts, links=tuple(links), read_hangs=hangs) if links else facts
 
     def _real_path(self, path: bytes) -> bytes | None:
         """Resolve the links in a path as the host sees it, also from a pod; None for a loop of links."""
@@ -166,7 +184,7 @@ class Procfs:
         host = os.fsencode(f"{self.root}/1/root")
         return real_path(path, host if os.access(host, os.X_OK) else b"")
 
-    def hidden_problem(self) -> str:
+    def why_processes_are_hidden(self) -> str:
         """Return why other users' processes are hidden; empty if they are not.
 
         The test is whether process 1 is visible, because that always exists.
@@ -188,16 +206,16 @@ class Procfs:
                     return NamedProcess(pid, stat.comm)
             return None
 
-        return call(find)
+        return call_in_worker(find)
 
-    def runs(self, pid: int, started: int) -> bool:
+    def is_running(self, pid: int, started: int) -> bool:
         """Return whether the process with this pid and start has not ended. This reads no command line."""
         return self._exists(pid, lambda stat: stat.started == started and not stat.is_dead)
 
     def _exists(self, pid: int, is_meant: Callable[[Stat], bool]) -> bool:
         """Whether a process with this pid exists and satisfies `is_meant`. True also if the read hangs."""
         try:
-            stat = call(ProcessFiles(self.root, pid).stat)
+            stat = call_in_worker(ProcessFiles(self.root, pid).stat)
         except Hangs:
             return True
         return stat is not None and is_meant(stat)
@@ -205,7 +223,7 @@ class Procfs:
     def environment(self, pid: int) -> bytes | None:
         """Return the text of a process's variables; None if it cannot be read, or if the read hangs."""
         try:
-            return call(lambda: ProcessFiles(self.root, pid).memory("environ"))
+            return call_in_worker(lambda: ProcessFiles(self.root, pid).memory("environ"))
         except Hangs:
             return None
 
@@ -227,7 +245,7 @@ class Procfs:
 
         job = Job(read)
         count_at_last_wait = 0
-        while not job.wait(JOB_WAIT):
+        while not job.wait(JOB_WAIT_SECONDS):
             has_stalled = len(by_pid) <= count_at_last_wait and not job.is_queued
             if has_stalled:
                 job = Job(read)
@@ -242,19 +260,19 @@ class Procfs:
         except (OSError, ValueError):
             return 0
 
-    def itself(self) -> Itself:
-        """Return this process, its threads and its ancestors; `NOBODY` if this proc does not show it.
+    def own_process_family(self) -> AgentIdentity:
+        """Return this process, its threads and its ancestors; `NO_AGENT_PROCESS` if this proc lacks it.
 
         The matcher needs these, so that it does not take the agent's own processes for the owner's programs.
         """
         pid = self.own_pid()
         own = self.read(pid) if pid else None
         if own is None:
-            return NOBODY
-        family = {pid, *ProcessFiles(self.root, pid).threads(), *(own.lineage or ())}
-        return Itself(
+            return NO_AGENT_PROCESS
+        family = {pid, *ProcessFiles(self.root, pid).threads(), *(own.ancestor_pids or ())}
+        return AgentIdentity(
             pid=pid,
-            family=call(lambda: self._with_start_times(family)),
+            family=call_in_worker(lambda: self._with_start_times(family)),
             cgroup=exclusive_cgroup(own.cgroup or b"", self._cgroup(1)),
             exe=exclusive_exe(own.exe),
         )
@@ -288,7 +306,7 @@ class Procfs:
         return attrs.evolve(
             facts,
             cgroup=cgroup,
-            lineage=lineage,
+            ancestor_pids=lineage,
             ancestor_cgroups=tuple(map(self._cgroup, lineage or ())),
             # A process whose arguments were read was running then, so it may match although it exits now.
             exiting=exiting and not facts.argv,
@@ -310,7 +328,7 @@ class Procfs:
         return ProcessFiles(self.root, pid).content("cgroup") or b""
 
 
-def _naming_facts(files: ProcessFiles, *, announced: bool = False) -> ProcessFacts | None:
+def _read_program_name_facts(files: ProcessFiles, *, announced: bool = False) -> ProcessFacts | None:
     """Return the facts that name a program, without cgroup and ancestors, which are seldom needed."""
     stat = files.stat_or_none()
     if stat is None:
@@ -335,9 +353,9 @@ def _naming_facts(files: ProcessFiles, *, announced: bool = False) -> ProcessFac
         state=stat.state,
         is_kernel_thread=stat.is_kernel_thread,
         started=stat.started,
-        lineage=None,
+        ancestor_pids=None,
         exiting=stat.exiting,
-        hangs=hangs,
+        read_hangs=hangs,
     )
 
 

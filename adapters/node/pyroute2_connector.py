@@ -11,7 +11,7 @@ from pyroute2.netlink.connector.cn_proc import (  # type: ignore[import-untyped]
 )
 
 from fivespot.adapters.node.errors import DetectorUnavailable
-from fivespot.adapters.node.proc_connector import NO_RIGHT, ProcConnector
+from fivespot.adapters.node.proc_connector import NEEDS_NET_ADMIN_TEXT, ProcConnector
 from fivespot.core.agent.matching import proc_events
 from fivespot.core.agent.matching.proc_events import Event, Exec, Renamed
 
@@ -25,7 +25,7 @@ def open_pyroute2(own_pid: int) -> ProcConnector:
         connection.bind()
     except PermissionError:
         connection.close()
-        raise DetectorUnavailable(NO_RIGHT) from None
+        raise DetectorUnavailable(NEEDS_NET_ADMIN_TEXT) from None
     return ProcConnector(connection, own_pid, decode)
 
 

@@ -13,13 +13,13 @@ from fivespot.core.names import AGENT_PROGRAM
 
 UNIT_NAME: Final = "5spot-reclaim-agent.service"
 """The agent of finos/5-spot has the same name, so that ours replaces it."""
-PROGRAM: Final = Path(AGENT_PROGRAM)
-UNIT: Final = Path("/etc/systemd/system") / UNIT_NAME
-OWNER_FIRST_UNIT: Final = UNIT.with_name("5spot-owner-first.service")
-CONFIG: Final = Path(DEFAULT_PATH)
-PROXY: Final = Path(units.PROXY_FILE)
+PROGRAM_PATH: Final = Path(AGENT_PROGRAM)
+AGENT_UNIT_PATH: Final = Path("/etc/systemd/system") / UNIT_NAME
+OWNER_FIRST_UNIT: Final = AGENT_UNIT_PATH.with_name("5spot-owner-first.service")
+CONFIG_PATH: Final = Path(DEFAULT_PATH)
+PROXY_FILE_PATH: Final = Path(units.PROXY_FILE)
 NETWORK_HOOK: Final = Path("/etc/NetworkManager/dispatcher.d/pre-down.d/5spot")
-FILES: Final = (PROGRAM, UNIT, OWNER_FIRST_UNIT, CONFIG, PROXY, NETWORK_HOOK)
+FILES: Final = (PROGRAM_PATH, AGENT_UNIT_PATH, OWNER_FIRST_UNIT, CONFIG_PATH, PROXY_FILE_PATH, NETWORK_HOOK)
 
 
 def has_network_manager() -> bool:
@@ -47,10 +47,10 @@ def is_running(root: str, *, owner_first: bool) -> bool:
 
 def installed_unit(root: str) -> str:
     """Return the text of the agent's unit on the host with this root folder; empty if there is none."""
-    return (read_file(Path(root, UNIT.relative_to("/"))) or b"").decode(errors="replace")
+    return (read_file(Path(root, AGENT_UNIT_PATH.relative_to("/"))) or b"").decode(errors="replace")
 
 
-def has_own_view() -> bool:
+def drop_in_changes_file_access() -> bool:
     """Whether an administrator's drop-in changes which files the agent's service can read, or uses.
 
     If so, the installer cannot tell whether the service can read its kubeconfig, and warns instead of
@@ -59,10 +59,12 @@ def has_own_view() -> bool:
     setting = re.compile(
         rb"(?m)^\s*(ProtectHome|PrivateTmp|Bind(ReadOnly)?Paths|Environment.*KUBECONFIG)\s*="
     )
-    return any(setting.search(read_file(drop_in) or b"") for drop_in in Path(f"{UNIT}.d").glob("*.conf"))
+    return any(
+        setting.search(read_file(drop_in) or b"") for drop_in in Path(f"{AGENT_UNIT_PATH}.d").glob("*.conf")
+    )
 
 
-def own_unit() -> str:
+def own_unit_text() -> str:
     """Return the text of the agent's unit if this process runs in it; else an empty text."""
     own_cgroup = read_file(Path("/proc/self/cgroup")) or b""
     return installed_unit("/") if UNIT_NAME.encode() in own_cgroup else ""

@@ -3,7 +3,7 @@
 import json
 from pathlib import Path
 
-from fivespot.adapters.node.state_files import read_state, typed
+from fivespot.adapters.node.state_files import read_state, require_type
 from fivespot.core.agent.resources.own_pods import OwnPods, own_pods_in
 
 
@@ -25,6 +25,6 @@ def read_shortage(path: Path) -> str:
 
 def _own_pods(content: bytes) -> OwnPods:
     """Parse the file with the Node's own pods. Wrong types raise an error, so it counts as damaged."""
-    for uid in typed(json.loads(content)["uids"], list):
-        typed(uid, str)
+    for uid in require_type(json.loads(content)["uids"], list):
+        require_type(uid, str)
     return own_pods_in(content.decode())

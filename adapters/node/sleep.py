@@ -17,7 +17,13 @@ from jeepney import DBusAddress, DBusErrorResponse, FileDescriptor, HeaderFields
 from jeepney.bus_messages import message_bus
 from jeepney.io.blocking import DBusConnection
 
-from fivespot.adapters.node.bus import call, connected, is_error, refusal, value_of
+from fivespot.adapters.node.bus import (
+    call,
+    is_error,
+    read_property,
+    refused_call_error,
+    system_bus_connection,
+)
 from fivespot.adapters.node.logind import LOGIND, manager, sessions
 from fivespot.adapters.node.power import has_monitor
 from fivespot.core.agent.owner.power import LID_PROPERTIES, Lid, lid_of
@@ -62,13 +68,13 @@ def block_sleep(why: str, *, blocks_idle: bool = False) -> Inhibitor:
     Root, and a user with an administrator's password, can still suspend the host. logind shows `why` to
     users. With `blocks_idle`, also take an idle lock, which stops Plasma's idle timer.
     """
-    with connected("logind", descriptors=True) as bus, ExitStack() as close_on_failure:
+    with system_bus_connection("logind", descriptors=True) as bus, ExitStack() as close_on_failure:
         try:
             locks = [close_on_failure.enter_context(_take_weak_sleep_lock(bus, why))]
             if blocks_idle:
                 locks.append(_inhibit(bus, "idle", why, "block"))
         except DBusErrorResponse as error:
-            raise refusal("logind", "the sleep lock", error) from error
+            raise refused_call_error("logind", "the sleep lock", error) from error
         close_on_failure.pop_all()
         return Inhibitor(tuple(lock.to_raw_fd() for lock in locks))
 
@@ -84,16 +90,16 @@ def _take_weak_sleep_lock(bus: DBusConnection, why: str) -> FileDescriptor:
         return _inhibit(bus, "sleep", why, "block")
 
 
-def delay_stops() -> Inhibitor:
+def delay_sleep_and_shutdown() -> Inhibitor:
     """Take a lock that delays a suspend and a shutdown until its release, at most for InhibitDelayMaxSec.
 
     The agent uses the delay to let pods end, and to set the timer for the next wake.
     """
-    with connected("logind", descriptors=True) as bus:
+    with system_bus_connection("logind", descriptors=True) as bus:
         try:
             return Inhibitor((_inhibit(bus, "sleep:shutdown", _WHY_DELAY, "delay").to_raw_fd(),))
         except DBusErrorResponse as error:
-            raise refusal("logind", "the delay lock", error) from error
+            raise refused_call_error("logind", "the delay lock", error) from error
 
 
 def stop_signals() -> Iterator[StopSignal]:
@@ -109,7 +115,7 @@ def stop_signals() -> Iterator[StopSignal]:
 def _subscribed_signals() -> Iterator[StopSignal]:
     """Subscribe, yield one dummy value to show that the subscription is active, then yield each signal."""
     signals: deque[Message] = deque()
-    with connected("logind") as bus, bus.filter(MatchRule(type="signal"), queue=signals):
+    with system_bus_connection("logind") as bus, bus.filter(MatchRule(type="signal"), queue=signals):
         for name in (_SLEEP, _SHUTDOWN):
             call(bus, message_bus, "AddMatch", "s", f"type=signal,sender={LOGIND},member={name}")
         yield StopSignal(is_sleep=False, begins=False)
@@ -124,31 +130,31 @@ def _subscribed_signals() -> Iterator[StopSignal]:
 
 def lid() -> Lid:
     """Return the state of a laptop's lid. A closed lid that is set to cause no sleep counts as open."""
-    with connected("logind") as bus:
+    with system_bus_connection("logind") as bus:
         logind = manager(bus)
-        if not value_of(bus, logind, "LidClosed"):
+        if not read_property(bus, logind, "LidClosed"):
             return Lid.OPEN
         # Not GetAll: for some properties, logind reads the firmware and the boot partition.
-        properties = {name: value_of(bus, logind, name) for name in LID_PROPERTIES}
+        properties = {name: read_property(bus, logind, name) for name in LID_PROPERTIES}
     desktops = [session.desktop for session in sessions() if session.is_local and not session.has_ended]
-    return lid_of(properties, lid_takers(), desktops, has_monitor=has_monitor())
+    return lid_of(properties, programs_handling_lid(), desktops, has_monitor=has_monitor())
 
 
-def lid_takers() -> tuple[str, ...]:
+def programs_handling_lid() -> tuple[str, ...]:
     """Return the programs that handle the lid instead of logind. They do so on a host without a lid, too."""
-    with connected("logind") as bus:
+    with system_bus_connection("logind") as bus:
         (locks,) = call(bus, manager(bus), "ListInhibitors")
     return tuple(who for what, who, *_ in locks if "handle-lid-switch" in what.split(":"))
 
 
 def suspend() -> None:
     """Suspend the host, unless another program has a sleep lock."""
-    with connected("logind") as bus:
+    with system_bus_connection("logind") as bus:
         logind = manager(bus)
         try:
             _request_suspend(bus, logind)
         except DBusErrorResponse as error:
-            raise refusal("logind", "the suspend", error) from error
+            raise refused_call_error("logind", "the suspend", error) from error
 
 
 def _request_suspend(bus: DBusConnection, logind: DBusAddress) -> None:

@@ -10,11 +10,11 @@ from typing import Final, TypeVar
 
 import attrs
 
-from fivespot.adapters.node.files import file_stamp, kept_path, remove_file, replace_file, staged_path
+from fivespot.adapters.node.files import backup_path, file_stamp, remove_file, replace_file, staged_path
 from fivespot.core.instant import parse_instant
 
 _T = TypeVar("_T")
-WRONG_CONTENT: Final = (ValueError, LookupError, TypeError, OverflowError, RecursionError)
+DAMAGED_CONTENT_ERRORS: Final = (ValueError, LookupError, TypeError, OverflowError, RecursionError)
 """What a parser may raise."""
 _MOST_SECONDS: Final = 10**9
 _YEARS: Final = range(1970, 9000)
@@ -36,7 +36,7 @@ class DamageLog:
             self.write(f"{path} is damaged: {why}; {loss}")
 
 
-DAMAGE: Final = DamageLog()
+DAMAGE_LOG: Final = DamageLog()
 
 
 def read_state(path: Path, parse: Callable[[bytes], _T], loss: str, most: int = 2**16) -> _T | None:
@@ -44,7 +44,7 @@ def read_state(path: Path, parse: Callable[[bytes], _T], loss: str, most: int = 
 
     Args:
         path: the file to read.
-        parse: parses the content, and raises one of `WRONG_CONTENT` for a damaged file.
+        parse: parses the content, and raises one of `DAMAGED_CONTENT_ERRORS` for a damaged file.
         loss: what the damage means for the user.
         most: the size limit in bytes.
     """
@@ -62,9 +62,9 @@ def read_state(path: Path, parse: Callable[[bytes], _T], loss: str, most: int = 
         return None
     except OSError as error:
         why = f"it cannot be read ({error.strerror})"
-    except WRONG_CONTENT:
+    except DAMAGED_CONTENT_ERRORS:
         why = "its content is invalid"
-    DAMAGE.report(path, why, loss)
+    DAMAGE_LOG.report(path, why, loss)
     return None
 
 
@@ -76,7 +76,7 @@ def write_state(path: Path, content: bytes | None, mode: int = 0o644) -> bool:
     Raises:
         OSError: the write has failed for another reason.
     """
-    if not all(map(_make_room_for_file, (path, staged_path(path), kept_path(path)))):
+    if not all(map(_make_room_for_file, (path, staged_path(path), backup_path(path)))):
         return False
     if content is None:
         remove_file(path)
@@ -91,7 +91,7 @@ def _make_room_for_file(path: Path) -> bool:
         try:
             path.rmdir()
         except OSError:
-            DAMAGE.report(path, "it is a folder", "nothing is stored there until you delete it")
+            DAMAGE_LOG.report(path, "it is a folder", "nothing is stored there until you delete it")
             return False
     return True
 
@@ -104,7 +104,7 @@ def set_flag_file(path: Path, *, on: bool) -> None:
         write_state(path, b"")
 
 
-def typed(value: object, kind: type[_T]) -> _T:
+def require_type(value: object, kind: type[_T]) -> _T:
     """Return a value from a state file if its type is exactly `kind`; else raise TypeError."""
     if type(value) is not kind:
         raise TypeError(kind)
@@ -120,7 +120,7 @@ def stored_seconds(value: object) -> float:
 
 def stored_instant(value: object) -> datetime:
     """Return a stored instant, or raise ValueError or TypeError."""
-    instant = parse_instant(typed(value, str))
+    instant = parse_instant(require_type(value, str))
     if instant.year not in _YEARS:
         raise ValueError(value)
     return instant

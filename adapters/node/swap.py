@@ -11,7 +11,7 @@ from fivespot.adapters.node.originals import Originals
 from fivespot.core.agent.resources.memory import ban_samples, swap_changes
 from fivespot.core.agent.resources.weights import Party, Setting, Values, parse_weight
 
-_INTERVAL: Final = 30.0
+_SEARCH_INTERVAL_SECONDS: Final = 30.0
 """Seconds between two searches for new groups. A desktop has a hundred."""
 
 
@@ -26,13 +26,14 @@ class SwapBans:
     def __init__(self, groups: MemoryGroups, state: Path) -> None:
         """Prepare to keep cgroups out of swap. The folder `state` keeps their original settings.
 
-        `_samples` are a few bans that are read to notice that a reload of systemd has lifted them.
+        `_sampled_ban_settings` are a few bans that are read to notice that a reload of systemd has lifted
+        them.
         """
         self._groups = groups
         self._originals = Originals(state / "swap.json")
         self._last_applied: Mapping[str, Party] | None = None
         self._next_search_at = 0.0
-        self._samples: list[Setting] = []
+        self._sampled_ban_settings: list[Setting] = []
 
     def enforce(self, banned: Mapping[str, Party]) -> Values:
         """Keep these groups out of swap, restore the others, and return the changes.
@@ -44,8 +45,9 @@ class SwapBans:
         Raises:
             FivespotError: a value is refused.
         """
-        # A ban is the value 0. `_samples` are a few of the bans, which show whether systemd has lifted them.
-        is_lifted = any(parse_weight(self._read(sample)) != 0 for sample in self._samples)
+        # A ban is the value 0. `_sampled_ban_settings` are a few of the bans, which show whether systemd has
+        # lifted them.
+        is_lifted = any(parse_weight(self._read(sample)) != 0 for sample in self._sampled_ban_settings)
         if banned == self._last_applied and not is_lifted and time.monotonic() < self._next_search_at:
             return {}
         self._last_applied = None  # so that the next call retries if this one fails
@@ -53,10 +55,10 @@ class SwapBans:
         texts = {setting: self._read(setting) for setting in (*self._originals.values, *wanted)}
         current = {setting: parse_weight(text) for setting, text in texts.items() if text}
         written = self._originals.apply(swap_changes(current, self._originals.values, wanted), self._write)
-        self._samples = ban_samples(self._originals.values)
+        self._sampled_ban_settings = ban_samples(self._originals.values)
         self._last_applied = banned
         # After restoring lifted bans, search again at the next call: systemd may still be lifting others.
-        self._next_search_at = 0.0 if is_lifted and written else time.monotonic() + _INTERVAL
+        self._next_search_at = 0.0 if is_lifted and written else time.monotonic() + _SEARCH_INTERVAL_SECONDS
         return written
 
     def _ban_settings(self, banned: Mapping[str, Party]) -> dict[Setting, int]:

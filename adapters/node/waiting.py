@@ -9,9 +9,15 @@ from typing import Any, Final
 import attrs
 
 from fivespot.adapters.node.host import host_identity
-from fivespot.adapters.node.state_files import read_state, stored_instant, stored_seconds, typed, write_state
+from fivespot.adapters.node.state_files import (
+    read_state,
+    require_type,
+    stored_instant,
+    stored_seconds,
+    write_state,
+)
 from fivespot.core.agent.owner.delivery import Match
-from fivespot.core.agent.owner.keeping import RECORD_NAME, WAITING_NAME, Keep
+from fivespot.core.agent.owner.keeping import KEEP_RECORD_FILE_NAME, PENDING_KEEP_FILE_NAME, Keep
 from fivespot.core.instant import format_instant
 
 _KEEP_LOST: Final = "a `request --until` may be lost; check `5spot-agent status`"
@@ -51,31 +57,32 @@ class WaitingFile:
 def _parse_match(stored: Any) -> Match:
     """Build a Match, a cause to request the host back, from stored JSON. Raise an error if it is damaged."""
     return Match(
-        reason=typed(stored["reason"], str),
-        executable=typed(stored["executable"], str),
+        reason=require_type(stored["reason"], str),
+        executable=require_type(stored["executable"], str),
         at=stored_instant(stored["at"]),
         uptime=stored_seconds(stored["uptime"]),
-        uid=None if stored["uid"] is None else typed(stored["uid"], str),
+        uid=None if stored["uid"] is None else require_type(stored["uid"], str),
     )
 
 
 def read_keep(folder: Path) -> Keep | None:
     """Return the stored keep; None if there is none. Raise OSError if that fails.
 
-    The file `WAITING_NAME` has only the end of a keep that is not yet written to the Node. `RECORD_NAME` has
-    the full record, whose `node_uid` is set once the Node has the keep.
+    The file `PENDING_KEEP_FILE_NAME` has only the end of a keep that is not yet written to the Node.
+    `KEEP_RECORD_FILE_NAME` has the full record, whose `node_uid` is set once the Node has the keep.
 
-    An agent of 0.4.0 writes only the file `WAITING_NAME`. If that differs from the full record, its time is
-    used.
+    An agent of 0.4.0 writes only the file `PENDING_KEEP_FILE_NAME`. If that differs from the full record, its
+    time is used.
     """
-    waiting_path = folder / WAITING_NAME
+    waiting_path = folder / PENDING_KEEP_FILE_NAME
     unsent_until = read_state(
         waiting_path, lambda content: stored_instant(content.decode().strip()), _KEEP_LOST
     )
-    record = read_state(folder / RECORD_NAME, _parse_keep, _KEEP_LOST)
+    record = read_state(folder / KEEP_RECORD_FILE_NAME, _parse_keep, _KEEP_LOST)
     if unsent_until is None:
-        # Use the record if the Node has its keep, or if `WAITING_NAME` exists but is damaged. Otherwise the
-        # record is stale: an agent of 0.4.0 has written the keep to the Node, and deleted only that file.
+        # Use the record if the Node has its keep, or if `PENDING_KEEP_FILE_NAME` exists but is damaged.
+        # Otherwise the record is stale: an agent of 0.4.0 has written the keep to the Node, and deleted only
+        # that file.
         if record and (record.node_uid or waiting_path.exists()):
             return record
         return None
@@ -97,23 +104,26 @@ def _parse_keep(content: bytes) -> Keep:
         stored_instant(stored["until"]),
         stored_seconds(stored["seconds"]),
         None if uptime is None else stored_seconds(uptime),
-        typed(stored["node_uid"], str),
-        tuple((typed(uid, int), stored_seconds(before)) for uid, before in stored.get("authors", ())),
+        require_type(stored["node_uid"], str),
+        tuple((require_type(uid, int), stored_seconds(before)) for uid, before in stored.get("authors", ())),
     )
 
 
 def write_keep(folder: Path, keep: Keep | None) -> None:
     """Store the keep, or delete its files. Raise OSError if that fails.
 
-    Until the Node has the keep, its end is also in the file `WAITING_NAME`, which agents of 0.4.0 read.
+    Until the Node has the keep, its end is also in the file `PENDING_KEEP_FILE_NAME`, which agents of 0.4.0
+    read.
     """
     if keep is None:
-        write_state(folder / RECORD_NAME, None)
+        write_state(folder / KEEP_RECORD_FILE_NAME, None)
     else:
         folder.mkdir(exist_ok=True)
         record = {**attrs.asdict(keep), "boot_id": host_identity().boot_id}
-        write_state(folder / RECORD_NAME, json.dumps(record, default=format_instant).encode(), 0o600)
+        write_state(
+            folder / KEEP_RECORD_FILE_NAME, json.dumps(record, default=format_instant).encode(), 0o600
+        )
     if keep is None or keep.node_uid:
-        write_state(folder / WAITING_NAME, None)
+        write_state(folder / PENDING_KEEP_FILE_NAME, None)
     else:
-        write_state(folder / WAITING_NAME, f"{format_instant(keep.until)}\n".encode())
+        write_state(folder / PENDING_KEEP_FILE_NAME, f"{format_instant(keep.until)}\n".encode())

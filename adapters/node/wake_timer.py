@@ -11,7 +11,15 @@ from typing import Final
 from jeepney import DBusAddress, DBusErrorResponse
 from jeepney.io.blocking import DBusConnection
 
-from fivespot.adapters.node.bus import REPLY_TIMEOUT, BusError, call, connected, is_error, refusal, value_of
+from fivespot.adapters.node.bus import (
+    REPLY_TIMEOUT,
+    BusError,
+    call,
+    is_error,
+    read_property,
+    refused_call_error,
+    system_bus_connection,
+)
 from fivespot.adapters.node.service import UNIT_NAME
 
 TIMER: Final = "5spot-wake.timer"
@@ -32,7 +40,7 @@ def set_timer(at: datetime | None) -> None:
     Raises:
         BusError: systemd cannot be reached, refuses, or cannot start the timer.
     """
-    with connected("systemd") as bus:
+    with system_bus_connection("systemd") as bus:
         try:
             if _active_state(bus, TIMER):
                 call(bus, _MANAGER, "StopUnit", "ss", TIMER, "replace")
@@ -43,13 +51,13 @@ def set_timer(at: datetime | None) -> None:
             if at is not None:
                 _start(bus, at)
         except DBusErrorResponse as error:
-            raise refusal("systemd", TIMER, error) from error
+            raise refused_call_error("systemd", TIMER, error) from error
 
 
 def has_timer() -> bool:
     """Whether the timer that wakes the host is active in systemd; False if systemd cannot be asked."""
     try:
-        with connected("systemd") as bus:
+        with system_bus_connection("systemd") as bus:
             return _active_state(bus, TIMER) == "active"
     except BusError:
         return False
@@ -94,9 +102,9 @@ def _active_state(bus: DBusConnection, name: str) -> str:
             raise
         return ""
     unit = DBusAddress(path, _SYSTEMD, f"{_SYSTEMD}.Unit")
-    if value_of(bus, unit, "LoadState") == "not-found":
+    if read_property(bus, unit, "LoadState") == "not-found":
         return ""
-    return value_of(bus, unit, "ActiveState") or ""
+    return read_property(bus, unit, "ActiveState") or ""
 
 
 def _poll_until(done: Callable[[], bool], failure: str) -> None:

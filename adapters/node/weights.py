@@ -20,22 +20,22 @@ from fivespot.core.agent.resources.weights import (
     pods_yield,
 )
 
-STATE: Final = Path("/run/5spot-owner-first")
+OWNER_FIRST_STATE_FOLDER: Final = Path("/run/5spot-owner-first")
 """A boot empties it, and also resets the weights."""
-_IN_FORCE: Final = "in-force"
-NO_LIMIT: Final = "no-memory-limit"
+_IN_FORCE_FLAG_FILE: Final = "in-force"
+NO_MEMORY_LIMIT_FLAG_FILE: Final = "no-memory-limit"
 """This file exists while a group of pods lacks its memory limit."""
-SHORTAGE: Final = "memory-shortage"
+SHORTAGE_REPORT_FILE: Final = "memory-shortage"
 """This file has words for the agent's heartbeat."""
 
 
-def in_force(state: Path = STATE) -> bool:
+def is_owner_first_in_force(state: Path = OWNER_FIRST_STATE_FOLDER) -> bool:
     """Whether the pods of this host have the low weight and the memory limit now. In a pod, this is False.
 
     The service `owner-first` sets these so that the owner's programs come first, and reports it by flag files
     in `state`.
     """
-    return (state / _IN_FORCE).is_file() and not (state / NO_LIMIT).is_file()
+    return (state / _IN_FORCE_FLAG_FILE).is_file() and not (state / NO_MEMORY_LIMIT_FLAG_FILE).is_file()
 
 
 def has_processes(group: Path) -> bool:
@@ -96,7 +96,7 @@ class Weights:
         Raises:
             FivespotError: a weight is refused. The others are restored.
         """
-        set_flag_file(self._state / _IN_FORCE, on=False)
+        set_flag_file(self._state / _IN_FORCE_FLAG_FILE, on=False)
         return self._apply(frozenset())
 
     def _apply(self, parties: frozenset[Party]) -> Values:
@@ -117,7 +117,9 @@ class Weights:
         try:
             return self._originals.apply(planned, self._write)
         finally:
-            set_flag_file(self._state / _IN_FORCE, on=bool(parties) and pods_yield(self._read_files()))
+            set_flag_file(
+                self._state / _IN_FORCE_FLAG_FILE, on=bool(parties) and pods_yield(self._read_files())
+            )
 
     def _folder(self, controller: str, group: str) -> Path:
         return self._mount / group if self._is_v2 else self._mount / controller / group

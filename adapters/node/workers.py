@@ -16,9 +16,9 @@ import attrs
 
 T = TypeVar("T")
 
-JOB_WAIT: Final = 0.002
+JOB_WAIT_SECONDS: Final = 0.002
 """Seconds for which a caller with other work waits for a job. It takes a later result, too."""
-DEADLINE: Final = 0.5
+HANG_AFTER_SECONDS: Final = 0.5
 """Seconds after which a read hangs."""
 MAX_WORKERS: Final = 64
 """Each one holds at most two descriptors. While all are busy, jobs wait."""
@@ -34,7 +34,7 @@ class _Read:
     @property
     def hangs(self) -> bool:
         """Whether this read of a file has not returned within DEADLINE seconds."""
-        return not self.ended and time.monotonic() - self.begun > DEADLINE
+        return not self.ended and time.monotonic() - self.begun > HANG_AFTER_SECONDS
 
 
 class Hangs(Exception):  # noqa: N818 - it states a fact about the read
@@ -76,7 +76,7 @@ class Job(Generic[T]):
 
     def __init__(self, function: Callable[[], T]) -> None:
         """Start `function` in a worker thread, so that a read of /proc that hangs cannot block the caller."""
-        self.begun = time.monotonic()
+        self.begun_at = time.monotonic()
         self._attempt = _Attempt(function)
 
     @property
@@ -89,8 +89,9 @@ class Job(Generic[T]):
 
         Restart the job in two cases:
 
-        * Its `guarded` read hangs. The stuck thread stays behind, and in the new run that read raises Hangs.
-        * Its run has ended with Busy, and the other thread's read that caused this has ended or hangs.
+        * Its `read_with_hang_guard` read hangs. The stuck thread stays behind, and in the new run that read
+        raises Hangs. * Its run has ended with Busy, and the other thread's read that caused this has ended or
+        hangs.
         """
         attempt = self._attempt
         has_run_ended = attempt.running.acquire(timeout=seconds)
@@ -108,15 +109,15 @@ class Job(Generic[T]):
 
     def result(self) -> T:
         """Wait for the value of the function, or raise its error."""
-        while not self.wait(JOB_WAIT):
+        while not self.wait(JOB_WAIT_SECONDS):
             pass
         if self._attempt.error is not None:
             raise self._attempt.error
         return self._attempt.value
 
 
-def call(function: Callable[[], T]) -> T:
-    """Run a function in a worker thread, so that no `guarded` read in it blocks the caller for ever.
+def call_in_worker(function: Callable[[], T]) -> T:
+    """Run a function in a worker thread, so that no `read_with_hang_guard` in it blocks the caller for ever.
 
     Return its value. Inside a worker thread, call the function directly. Each read that begins to hang delays
     the result by DEADLINE.
@@ -130,10 +131,10 @@ def count_reads_in_flight() -> int:
     return len(_READS)
 
 
-def guarded(
+def read_with_hang_guard(
     name: str, read: Callable[[], T], subject: Callable[[], object] = bool, limit: int = MAX_WORKERS
 ) -> T:
-    """Return the value of a read that can hang. Call this in a worker thread, through `Job` or `call`.
+    """Return the value of a read that can hang. Call this through `Job` or `call_in_worker`.
 
     The read is registered while it runs, so that no second thread gets stuck in the same one. Busy means that
     another thread is in it. Hangs means that it hangs there, or that too many reads wait.

@@ -62,7 +62,7 @@ class Agents(Worker):
         owner = self._owners.get(name, ALWAYS_AWAY).with_presence(0, now, present=present)
         self._owners[name] = owner
         if (away_at := owner.away_at(node, now)) is not None:
-            self.again(NODES, "", name, (away_at - now).total_seconds())
+            self.reconcile_again(NODES, "", name, (away_at - now).total_seconds())
         config_map = self._seen.get((CONFIG_MAPS, SYSTEM_NAMESPACE, f"{AGENT_CONFIG_PREFIX}{name}"))
         if config_map is None:
             return

@@ -27,15 +27,15 @@ from fivespot.adapters.sandbox.workloads import Workloads
 from fivespot.core.api import kinds
 from fivespot.core.api.admission import problems_of_document
 from fivespot.core.api.allowed import AllowedGroups
-from fivespot.core.errors import shown
+from fivespot.core.errors import short_repr_for_message
 from fivespot.core.names import LAST_APPLIED, group_of
 from fivespot.core.ports import Clock
 from fivespot.core.tools.fleet import DEFAULT_NAMESPACE
 from fivespot.core.tools.simulation.agents import SimulatedOwner
 from fivespot.core.tools.simulation.delays import Delays
 
-_OLDER: Final = ("v1beta1",)
-_FIRST: Final = ("CustomResourceDefinition", "Namespace")
+_OLDER_API_VERSIONS: Final = ("v1beta1",)
+_KINDS_APPLIED_FIRST: Final = ("CustomResourceDefinition", "Namespace")
 
 
 @attrs.define
@@ -62,14 +62,14 @@ class Cluster:
         for api_version, kind in _kinds_used(documents):
             group, _, version = api_version.rpartition("/")
             if group in groups:
-                versions.setdefault((group, kind), {*_OLDER}).add(version)
+                versions.setdefault((group, kind), {*_OLDER_API_VERSIONS}).add(version)
         self.server.install(kinds.crd(kind) for kind in kinds.kinds(allowed))
         self.server.world.validate = partial(_admission_causes, allowed)
         self.server.install(
             crd(group, CONTRACT, kind, _plural(kind), older=tuple(sorted(used_versions - {CONTRACT})))
             for (group, kind), used_versions in versions.items()
         )
-        self.server.install(crd(*kind, older=_OLDER) for kind in CLUSTER_API)
+        self.server.install(crd(*kind, older=_OLDER_API_VERSIONS) for kind in CLUSTER_API)
 
     def apply(self, documents: Iterable[Mapping[str, Any]]) -> list[Mapping[str, Any]]:
         """Create objects as `kubectl apply` does. Return those whose kind the server does not serve.
@@ -80,7 +80,7 @@ class Cluster:
             Refused: the server refuses an object.
         """
         unserved = []
-        for document in sorted(documents, key=lambda each: each["kind"] not in _FIRST):
+        for document in sorted(documents, key=lambda each: each["kind"] not in _KINDS_APPLIED_FIRST):
             group, _, version = str(document["apiVersion"]).rpartition("/")
             served = self.server.world.kinds.in_version(group, version)
             kind = next((kind for kind in served if kind.kind == document["kind"]), None)
@@ -147,7 +147,11 @@ def _admission_causes(allowed: AllowedGroups, item: Object) -> list[Cause]:
         return []
     metadata = {key: value for key, value in item["metadata"].items() if key in ("name", "namespace")}
     return [
-        ("FieldValueInvalid", problem.field, f"Invalid value: {shown(problem.value)}: {problem.remedy}")
+        (
+            "FieldValueInvalid",
+            problem.field,
+            f"Invalid value: {short_repr_for_message(problem.value)}: {problem.remedy}",
+        )
         for problem in problems_of_document({**item, "metadata": metadata}, allowed)
     ]
 

@@ -13,7 +13,7 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import NODES, Object, Resource
 from fivespot.adapters.sandbox.kubelets import ProviderHosts
 from fivespot.adapters.sandbox.worker import Worker
-from fivespot.core.names import EXCLUDE_VOLUME_DETACH, NODE_CLUSTER_NAMESPACE, NODE_MACHINE
+from fivespot.core.names import EXCLUDE_VOLUME_DETACH, NODE_CLUSTER_NAMESPACE, NODE_MACHINE_ANNOTATION
 from fivespot.core.ports import Clock
 
 FINALIZER: Final = "machine.cluster.x-k8s.io"
@@ -81,10 +81,10 @@ class ClusterApi(Worker):
             await self._adopt_dependents(body)
         seconds_left = self._seconds_left(meta["uid"], is_deleted=is_deleted)
         if seconds_left > 0:
-            self.again(resource, namespace, name, seconds_left)
+            self.reconcile_again(resource, namespace, name, seconds_left)
         elif is_deleted and await self._has_volumes(body):
             self._deadlines[meta["uid"], is_deleted] = self._clock.monotonic() + VOLUME_RETRY
-            self.again(resource, namespace, name, VOLUME_RETRY)
+            self.reconcile_again(resource, namespace, name, VOLUME_RETRY)
         elif is_deleted:
             await self._take_down(body)
         elif not (body.get("status") or {}).get("nodeRef"):
@@ -144,7 +144,7 @@ class ClusterApi(Worker):
         node = self._node_name(namespace, name)
         await self._gateway.merge_patch(MACHINES, namespace, name, {"spec": {"providerID": provider_id}})
         await self._hosts.switch_on(node, provider_id)
-        annotations = {NODE_MACHINE: name, NODE_CLUSTER_NAMESPACE: namespace}
+        annotations = {NODE_MACHINE_ANNOTATION: name, NODE_CLUSTER_NAMESPACE: namespace}
         await self._child.merge_patch(NODES, None, node, {"metadata": {"annotations": annotations}})
         status = {"phase": "Running", "nodeRef": {"name": node}}
         await self._gateway.merge_patch(MACHINES, namespace, name, {"status": status}, subresource="status")

@@ -86,7 +86,7 @@ class Kubelets(Worker):
             return
         seconds_left = self._ready_at[name] - self._clock.monotonic()
         if seconds_left > 0:
-            self.again(NODES, "", name, seconds_left)
+            self.reconcile_again(NODES, "", name, seconds_left)
             return
         await self._write_ready_condition(name, "True")
 

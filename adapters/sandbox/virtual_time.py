@@ -26,11 +26,11 @@ from fivespot.core.instant import require_aware
 
 P = ParamSpec("P")
 T = TypeVar("T")
-_GRAIN: Final = 1e-5
+_MIN_ADVANCE_SECONDS: Final = 1e-5
 """The smallest step in seconds. Without it, rounding could make a step that reaches no deadline."""
 _THREAD_TIMEOUT: Final = 5.0
 """Seconds to wait for a thread."""
-_CATCH_UP: Final = 1.0
+_MAX_LAG_REAL_SECONDS: Final = 1.0
 """Seconds of real time that the clock makes up for after work."""
 
 
@@ -140,7 +140,7 @@ class IdleSelector(selectors.DefaultSelector):
         if until_deadline is None or self.speed == 0:
             return super().select(timeout)
         if self.speed is None:
-            self._clock.advance(max(_GRAIN, until_deadline))
+            self._clock.advance(max(_MIN_ADVANCE_SECONDS, until_deadline))
             return []
         ready: list[tuple[selectors.SelectorKey, int]] = []
         lag = self._lag_seconds(self.speed)
@@ -150,7 +150,7 @@ class IdleSelector(selectors.DefaultSelector):
             ready = super().select(real_seconds if timeout is None else min(real_seconds, timeout))
             # Add the whole wait to the lag: the limit in `_lag_seconds` is only for time spent on work.
             lag += (time.monotonic() - wait_start) * self.speed
-        self._clock.advance(max(_GRAIN, min(until_deadline, lag)))
+        self._clock.advance(max(_MIN_ADVANCE_SECONDS, min(until_deadline, lag)))
         return ready
 
     def _lag_seconds(self, speed: float) -> float:
@@ -162,8 +162,8 @@ class IdleSelector(selectors.DefaultSelector):
         now = time.monotonic()
         clock = self._clock.monotonic()
         behind = self._virtual + (now - self._real) * speed - clock
-        if behind > _CATCH_UP * speed:
-            behind = _CATCH_UP * speed
+        if behind > _MAX_LAG_REAL_SECONDS * speed:
+            behind = _MAX_LAG_REAL_SECONDS * speed
             self._real = now
             self._virtual = clock + behind
         return max(0.0, behind)

@@ -43,7 +43,7 @@ class Worker(ABC):
                 group.create_task(reflector.run())
             group.create_task(self._work())
 
-    def again(self, resource: Resource, namespace: str, name: str, after: float) -> None:
+    def reconcile_again(self, resource: Resource, namespace: str, name: str, after: float) -> None:
         """Reconcile an object again after some seconds."""
         self._queue.add_at((resource, namespace, name), self._clock.monotonic() + after)
 

@@ -11,11 +11,11 @@ from fivespot.adapters.telemetry.metrics import Sample, State
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus
 from fivespot.core.api.reasons import ReasonSeverity
-from fivespot.core.decision.lending import is_lent, is_switched_off, lost_access
+from fivespot.core.decision.lending import is_lent, is_switched_off, lost_access_condition
 from fivespot.core.decision.node.agent_readiness import AGENT_PROBLEMS
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.phase import Phase
-from fivespot.core.decision.status.judge import MachineTrouble, due_back, is_joining, judge
+from fivespot.core.decision.status.judge import MachineTrouble, due_back, find_troubles, is_joining
 from fivespot.core.ports import Clock
 from fivespot.core.reconcile.memory import Memory
 
@@ -99,7 +99,7 @@ class FleetGauges:
         for key, view in self._machines.items():
             judged = cached.get(key)
             if judged is None or judged.view is not view or judged.is_late(now):
-                judged = _Judged(view, tuple(judge(view.status, now)), due_back(view.status))
+                judged = _Judged(view, tuple(find_troubles(view.status, now)), due_back(view.status))
             if not judged.is_late(now):
                 self._judged_by_key[key] = judged
             if judged.troubles:
@@ -196,7 +196,7 @@ def _is_ready(status: ScheduledMachineStatus) -> bool:
 
 
 def _is_out_of_reach(status: ScheduledMachineStatus) -> bool:
-    return lost_access(status) is not None
+    return lost_access_condition(status) is not None
 
 
 def _has_held_verdict(machine: MachineView) -> bool:

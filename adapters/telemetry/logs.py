@@ -75,7 +75,7 @@ def configure(level: str, form: Format, stream: TextIO | None = None) -> None:
     logging.captureWarnings(capture=True)
 
 
-def careful(text: str) -> str:
+def sanitize_for_log(text: str) -> str:
     """Return the text without what looks like a secret, with control characters escaped, cut at LONGEST."""
     clean = escape_controls(_SECRET.sub(STRUCK, text))
     return clean if len(clean) <= LONGEST else f"{clean[:LONGEST]}... ({len(clean)} characters)"
@@ -83,4 +83,6 @@ def careful(text: str) -> str:
 
 def _sanitize_fields(_logger: Any, _method: str, event: MutableMapping[str, Any]) -> MutableMapping[str, Any]:
     """Remove secrets from each text field of a log record, escape and shorten it; a structlog processor."""
-    return {name: careful(value) if isinstance(value, str) else value for name, value in event.items()}
+    return {
+        name: sanitize_for_log(value) if isinstance(value, str) else value for name, value in event.items()
+    }

@@ -1,7 +1,7 @@
 """The metrics of a process, with a method for each event that they count.
 
 Counters start at 0 for every known label value, so that a rate exists before the first event. Gauges read
-the state of a controller only at a scrape (`watch_state`). docs/monitoring.md describes every metric.
+the state of a controller only at a scrape (`add_gauges`). docs/monitoring.md describes every metric.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -176,7 +176,7 @@ class Metrics:
         )
         self._shared_gauges: dict[str, dict[str, State]] = {}
         self._queues: dict[str, Callable[[], int]] = {}
-        self.watch_state(
+        self.add_gauges(
             State("queue_depth", "Number of keys that wait for a worker.", ("queue",), self._queue_depths),
         )
         self._expected: set[tuple[str, str]] = set()
@@ -210,7 +210,7 @@ class Metrics:
         """Create at 0 the series of a kind's watch restarts, so that `increase()` sees the first one."""
         start_at_zero(self._restarts, [kind], label_values.WATCH_ENDS)
 
-    def watch_state(self, *states: State) -> None:
+    def add_gauges(self, *states: State) -> None:
         """Add gauges that are read at each scrape."""
         self.registry.register(_GaugeCollector(states))
 
@@ -222,11 +222,11 @@ class Metrics:
     def watch_calendars(self, kind: str, ends: Callable[[], Iterable[Sample]]) -> None:
         """Show when the calendars of a provider kind end. All kinds share one gauge."""
         text = "When the calendar of a schedule ends, in Unix seconds."
-        self.watch_part(
+        self.add_to_shared_gauge(
             kind, State("calendar_end_timestamp_seconds", text, ("kind", "namespace", "name"), ends)
         )
 
-    def watch_part(self, part: str, state: State) -> None:
+    def add_to_shared_gauge(self, part: str, state: State) -> None:
         """Add the samples of one part of the process to a gauge that several parts share.
 
         A name can be registered only once. So the first part registers the gauge, which then reads the
@@ -241,31 +241,31 @@ class Metrics:
             return samples
 
         if not parts:
-            self.watch_state(attrs.evolve(state, read=read_all_parts))
+            self.add_gauges(attrs.evolve(state, read=read_all_parts))
         parts[part] = state
 
     def info(self, name: str, text: str, labels: Mapping[str, str]) -> None:
         """Add the metric `<name>_info` with value 1. Its labels describe this process."""
         Info(f"{PREFIX}_{name}", text, registry=self.registry).info(dict(labels))
 
-    def answered(self, verb: str, code: int) -> None:
+    def count_api_request(self, verb: str, code: int) -> None:
         """Count a request to an API server. `code` is 0 if there was no response."""
         self._requests.labels(verb, str(code)).inc()
 
-    def restarted(self, kind: str, reason: str) -> None:
+    def count_watch_restart(self, kind: str, reason: str) -> None:
         """Count a watch that ended. `reason` is `end` (normally), `gone` (HTTP 410 or 404) or `error`."""
         self._restarts.labels(kind, reason).inc()
 
-    def waited(self, queue: str, seconds: float) -> None:
+    def record_queue_wait(self, queue: str, seconds: float) -> None:
         """Record how long a key waited for a worker."""
         self._queue_latency.labels(queue).observe(seconds)
 
-    def reconciled(self, phase: str | None, result: str, seconds: float) -> None:
+    def record_reconcile(self, phase: str | None, result: str, seconds: float) -> None:
         """Count a reconcile, and record its duration."""
         self._reconciles.labels(phase or "", result).inc()
         self._reconcile_seconds.labels(phase or "").observe(seconds)
 
-    def failed(self, error_type: str) -> None:
+    def count_reconcile_error(self, error_type: str) -> None:
         """Count an error in a reconcile."""
         self._errors.labels(error_type).inc()
 
@@ -303,12 +303,12 @@ class Metrics:
         if tally.cleanup_timed_out:
             self._cleanup_timeouts.inc()
 
-    def reclaimed(self, times: ReclaimTimes) -> None:
+    def record_reclaim_times(self, times: ReclaimTimes) -> None:
         """Measure a reclaim whose CAPI Machine was deleted."""
         self._reclaim_latency.observe(times.latency.total_seconds())
         self._emergency_drains.labels(times.outcome).observe(times.drain.total_seconds())
 
-    def evicted(self, result: str) -> None:
+    def count_eviction_request(self, result: str) -> None:
         """Count a request to evict a pod: `evicted`, `blocked` by a PodDisruptionBudget, or `failed`."""
         self._evictions.labels(result).inc()
 
@@ -316,13 +316,13 @@ class Metrics:
         """Count a pod that was evicted or deleted."""
         self._pods_ended.labels(cause.value).inc()
 
-    def child_resolved(self, reason: str | None) -> None:
+    def count_child_kubeconfig_use(self, reason: str | None) -> None:
         """Count a use of a child cluster's new kubeconfig. `reason` says why it failed, if it did."""
         self._child_connections.labels(CONNECTED if reason is None else FAILED).inc()
         if reason is not None:
             self._child_errors.labels(reason).inc()
 
-    def queried(self, result: str) -> None:
+    def count_prometheus_query(self, result: str) -> None:
         """Count a query to Prometheus: `answered` or `failed`."""
         self._queries.labels(result).inc()
 

@@ -13,20 +13,20 @@ import click
 from fivespot.adapters.extras import how_to_install
 from fivespot.adapters.node.details import HAS_PSUTIL, Details, details_of
 from fivespot.adapters.node.procfs import Procfs
-from fivespot.adapters.node.workers import JOB_WAIT, Job
+from fivespot.adapters.node.workers import JOB_WAIT_SECONDS, Job
 from fivespot.adapters.options import is_given, setting
 from fivespot.agent.config.file import load
 from fivespot.agent.config.node_list import service_follows_node
-from fivespot.core.agent.config.commands import Destination, config_from, origins
+from fivespot.core.agent.config.commands import Destination, config_from, entry_patterns
 from fivespot.core.agent.config.errors import NothingToMatch
 from fivespot.core.agent.config.file import DEFAULT_PATH, AgentConfig
 from fivespot.core.agent.config.mistakes import config_mistakes
 from fivespot.core.agent.config.node_list import COPY_PATH, NO_LIST
 from fivespot.core.agent.matching.match import Hit, Matcher, MatchResult, Miss, Undecided
 from fivespot.core.agent.matching.near import NearMiss, NearMisses
-from fivespot.core.agent.matching.process import Itself, ProcessFacts
+from fivespot.core.agent.matching.process import AgentIdentity, ProcessFacts
 from fivespot.core.instant import format_instant
-from fivespot.core.text import counted
+from fivespot.core.text import count_with_noun
 
 _READINGS = 5
 _BETWEEN_READINGS = 0.005
@@ -105,7 +105,7 @@ def command(config: str, programs: Sequence[str], proc_root: str, output: str) -
 
 def _config_of(programs: Sequence[str]) -> AgentConfig:
     """Return the configuration for the --program entries. Raise UsageError if one cannot be looked for."""
-    entries = origins(programs)
+    entries = entry_patterns(programs)
     for each in entries:
         if each.destination is Destination.NOWHERE:
             raise click.UsageError(f"--program {each.entry!r} {each.reason}")
@@ -125,7 +125,7 @@ def survey(config: AgentConfig, procfs: Procfs) -> Survey:
     found = []
     hanging = []
     for facts, answer in _examine_all(procfs, matcher, itself):
-        if facts.hangs:
+        if facts.read_hangs:
             hanging.append(facts.pid)
         processes += 1
         if facts.exe is None and not facts.is_kernel_thread and not facts.is_dead:
@@ -136,25 +136,25 @@ def survey(config: AgentConfig, procfs: Procfs) -> Survey:
     return Survey(processes, unreadable, tuple(sorted(found, key=_sort_key)), tuple(hanging))
 
 
-def _only_this_process(procfs: Procfs) -> Itself:
+def _only_this_process(procfs: Procfs) -> AgentIdentity:
     """Return the processes to leave out of the matching: only this one, and not its ancestors.
 
     An ancestor may be a listed program, such as the editor in whose terminal this command runs.
     """
-    itself = procfs.itself()
+    itself = procfs.own_process_family()
     family = frozenset((pid, started) for pid, started in itself.family if pid == itself.pid)
-    return Itself(pid=itself.pid, family=family)
+    return AgentIdentity(pid=itself.pid, family=family)
 
 
 def _examine_all(
-    procfs: Procfs, matcher: Matcher, itself: Itself
+    procfs: Procfs, matcher: Matcher, itself: AgentIdentity
 ) -> Iterator[tuple[ProcessFacts, MatchResult]]:
     """Read and match each process in a job with a deadline, because a read of /proc can hang."""
     jobs = []
     for pid in _pids(procfs):
         job = Job(functools.partial(_examine, procfs, pid, matcher, itself))
         # Start the next job soon even if this one hangs, so that the time-outs overlap and do not add up.
-        job.wait(JOB_WAIT)
+        job.wait(JOB_WAIT_SECONDS)
         jobs.append(job)
     for job in jobs:
         if examined := job.result():
@@ -173,7 +173,7 @@ def _pids(procfs: Procfs) -> list[int]:
 
 
 def _examine(
-    procfs: Procfs, pid: int, matcher: Matcher, itself: Itself
+    procfs: Procfs, pid: int, matcher: Matcher, itself: AgentIdentity
 ) -> tuple[ProcessFacts, MatchResult] | None:
     """Read and match one process, several times while it is undecided. Return None if it has ended."""
     examined = None
@@ -232,19 +232,21 @@ def _notes(config: str, settings: AgentConfig, surveyed: Survey) -> Iterator[str
     fires = sum(isinstance(each.answer, Hit) for each in surveyed.found)
     near = sum(isinstance(each.answer, NearMiss) for each in surveyed.found)
     yield (
-        f"{counted(surveyed.processes, 'process', 'processes')}: {counted(fires, 'fires', 'fire')}, "
-        f"{counted(near, 'near miss', 'near misses')}."
+        f"{count_with_noun(surveyed.processes, 'process', 'processes')}: "
+        f"{count_with_noun(fires, 'fires', 'fire')}, "
+        f"{count_with_noun(near, 'near miss', 'near misses')}."
     )
-    if not settings.armed:
+    if not settings.has_program_or_trigger:
         yield f"Nothing can fire: {config} names no program to look for."
     yield from (f"Warning: {text}." for text in config_mistakes(settings))
     if surveyed.unreadable:
         yield (
-            f"The executable of {counted(surveyed.unreadable, 'process', 'processes')} may not be read; "
+            f"The executable of {count_with_noun(surveyed.unreadable, 'process', 'processes')} may not "
+            "be read; "
             f"root, or CAP_SYS_PTRACE, sees more."
         )
     if surveyed.hanging:
-        count = counted(len(surveyed.hanging), "process", "processes")
+        count = count_with_noun(len(surveyed.hanging), "process", "processes")
         yield (
             f"A read hangs, so only the name counts for {count}, such as {surveyed.hanging[0]}; "
             "check the host's network mounts."
@@ -260,7 +262,7 @@ def _as_json(config: str, settings: AgentConfig, surveyed: Survey) -> dict[str, 
     """
     return {
         "config": config,
-        "armed": settings.armed,
+        "armed": settings.has_program_or_trigger,
         "processes": surveyed.processes,
         "unreadable": surveyed.unreadable,
         "hanging": list(surveyed.hanging),

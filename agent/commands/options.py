@@ -44,7 +44,7 @@ class Options:
     load_cgroups: str = OWNER_GROUP
 
     @property
-    def choice(self) -> Choice:
+    def detector_choice(self) -> Choice:
         """How the agent notices new programs: the value of --detector, unless --poll is given."""
         return Choice.POLL if self.poll else self.detector
 

@@ -9,11 +9,16 @@ from typing import Final
 import click
 
 from fivespot.adapters.node.memory import MemoryLimits
-from fivespot.adapters.node.state_files import DAMAGE
+from fivespot.adapters.node.state_files import DAMAGE_LOG
 from fivespot.adapters.node.stop_signals import StopSignals
 from fivespot.adapters.node.sysctls import Sysctls
 from fivespot.adapters.node.systemd import notify_ready
-from fivespot.adapters.node.weights import NO_LIMIT, STATE, Weights, in_force
+from fivespot.adapters.node.weights import (
+    NO_MEMORY_LIMIT_FLAG_FILE,
+    OWNER_FIRST_STATE_FOLDER,
+    Weights,
+    is_owner_first_in_force,
+)
 from fivespot.adapters.options import setting
 from fivespot.agent.commands.status_and_request import SOCKET
 from fivespot.agent.telemetry import Telemetry
@@ -44,7 +49,7 @@ _INTERVAL: Final = 2.0
 @setting(
     "--state-dir",
     type=click.Path(file_okay=False, path_type=Path),
-    default=STATE,
+    default=OWNER_FIRST_STATE_FOLDER,
     metavar="DIR",
     help="Folder in which the original values are kept.",
 )
@@ -82,7 +87,7 @@ def command(
     pods = [group.strip("/") for group in pods_cgroup]
     groups = dict.fromkeys(pods, Party.PODS) | {owner_cgroup.strip("/"): Party.OWNER}
     telemetry = Telemetry(as_json=False)
-    DAMAGE.write = functools.partial(telemetry.log, "warning")
+    DAMAGE_LOG.write = functools.partial(telemetry.log, "warning")
     # A signal must not interrupt a change.
     stop_signals = StopSignals()
     try:
@@ -112,10 +117,10 @@ def command(
 
 def _apply_memory_limits(limits: MemoryLimits, telemetry: Telemetry) -> None:
     """Set the pods' memory limits, and log if the report of a shortage changes."""
-    previous_report = limits.words
+    previous_report = limits.shortage_report
     _apply_part("memory", limits.enforce, telemetry)
-    if limits.words != previous_report:
-        telemetry.log("info", f"memory: {limits.words or 'enough for the pods'}")
+    if limits.shortage_report != previous_report:
+        telemetry.log("info", f"memory: {limits.shortage_report or 'enough for the pods'}")
 
 
 def _apply_part(part: str, enforce: Callable[[], Values], telemetry: Telemetry) -> bool:
@@ -127,9 +132,9 @@ def _apply_part(part: str, enforce: Callable[[], Values], telemetry: Telemetry) 
     try:
         _log_changes(enforce(), telemetry)
     except FivespotError as error:
-        telemetry.problem(part, str(error))
+        telemetry.set_problem(part, str(error))
         return False
-    telemetry.problem(part, "")
+    telemetry.set_problem(part, "")
     return True
 
 
@@ -142,8 +147,8 @@ def _report_missing_group(state: Path, pods: Sequence[str], telemetry: Telemetry
         f"waiting for the control group {' or '.join(pods)}; if the pods are in another one, "
         "set --pods-cgroup"
     )
-    group_exists = in_force(state) or (state / NO_LIMIT).is_file()
-    telemetry.problem("control group", "" if group_exists else message, level="info")
+    group_exists = is_owner_first_in_force(state) or (state / NO_MEMORY_LIMIT_FLAG_FILE).is_file()
+    telemetry.set_problem("control group", "" if group_exists else message, level="info")
 
 
 def _restore(steps: Sequence[Callable[[], Values]], telemetry: Telemetry) -> None:

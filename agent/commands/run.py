@@ -14,11 +14,11 @@ import click
 from fivespot.adapters.node.files import read_file, replace_file
 from fivespot.adapters.node.host import host_identity
 from fivespot.adapters.node.processor_time import processor_times
-from fivespot.adapters.node.service import own_unit
-from fivespot.adapters.node.state_files import DAMAGE
+from fivespot.adapters.node.service import own_unit_text
+from fivespot.adapters.node.state_files import DAMAGE_LOG
 from fivespot.adapters.node.systemd import notify_ready
 from fivespot.adapters.node.waiting import WaitingFile
-from fivespot.adapters.node.weights import STATE
+from fivespot.adapters.node.weights import OWNER_FIRST_STATE_FOLDER
 from fivespot.adapters.options import setting
 from fivespot.agent.commands.options import Options, shared_options, while_labelled
 from fivespot.agent.commands.status_and_request import socket_option
@@ -30,7 +30,7 @@ from fivespot.agent.daemon.wiring import Daemon, Surroundings
 from fivespot.agent.telemetry import Telemetry
 from fivespot.core.agent.config.errors import UnusableConfig
 from fivespot.core.agent.config.node_list import COPY_PATH, FLAG
-from fivespot.core.agent.install.units import REMOVED, is_old_by_hand
+from fivespot.core.agent.install.units import EXIT_CODE_REMOVED, is_old_by_hand
 from fivespot.core.agent.resources.own_pods import OWN_PODS_NAME
 from fivespot.core.agent.state import STOP_DELAY, Settings
 from fivespot.core.agent.view import was_requested
@@ -84,7 +84,7 @@ from fivespot.core.agent.view import was_requested
 @setting(
     "--owner-first-dir",
     type=click.Path(readable=False, path_type=Path),
-    default=STATE,
+    default=OWNER_FIRST_STATE_FOLDER,
     metavar="DIR",
     help="The --state-dir of `owner-first`.",
 )
@@ -92,8 +92,9 @@ from fivespot.core.agent.view import was_requested
     "--while-exists",
     type=click.Path(readable=False),
     metavar="FILE",
-    help=f"Exit with status {REMOVED} when FILE has been missing for 10 seconds, and no kubelet or pod "
-    "runs. For example, name the kubelet's kubeconfig: it is deleted when the host leaves its cluster.",
+    help=f"Exit with status {EXIT_CODE_REMOVED} when FILE has been missing for 10 seconds, "
+    "and no kubelet or pod runs. For example, name the kubelet's kubeconfig: "
+    "it is deleted when the host leaves its cluster.",
 )
 @setting(
     "--stop-delay",
@@ -134,12 +135,12 @@ def command(
         raise click.UsageError(f"{FLAG} reads the list from the Node, and {why}; give only one")
     _install_exit_handlers(once=once)
     telemetry = Telemetry(as_json=_logs_as_json(log_format))
-    DAMAGE.write = functools.partial(telemetry.log, "warning")
+    DAMAGE_LOG.write = functools.partial(telemetry.log, "warning")
     if from_cluster:
         _copy_from_cluster(options, telemetry)
     is_service = not (dry_run or once)
     settings = Settings(
-        host=None if dry_run else options.host(),
+        expected_identity=None if dry_run else options.host(),
         list_file=None if options.from_node else options.config,
         dry_run=dry_run,
         once=once,
@@ -154,7 +155,7 @@ def command(
     surroundings = Surroundings(
         new_client=options.client,
         procfs=options.procfs,
-        choice=options.choice,
+        choice=options.detector_choice,
         processor_times=functools.partial(processor_times, options.load_cgroups),
         # Only the agent that has the socket uses `waiting_file`, so that two agents never share that file.
         files=StateFiles(list_copy, None if server is None else waiting_file, telemetry),
@@ -182,7 +183,7 @@ def _install_exit_handlers(*, once: bool) -> None:
     if not once:
         for number in (signal.SIGTERM, signal.SIGINT):
             signal.signal(number, lambda *_: sys.exit(0))
-    signal.signal(signal.SIGUSR1, lambda *_: sys.exit(REMOVED))
+    signal.signal(signal.SIGUSR1, lambda *_: sys.exit(EXIT_CODE_REMOVED))
 
 
 def _logs_as_json(log_format: str) -> bool:
@@ -197,7 +198,7 @@ def _file_to_watch(while_exists: str | None, telemetry: Telemetry) -> str:
     Release 0.1.0 wrote this option into the systemd unit of a manual installation, although the user had not
     asked for it. Such an agent must stay installed, so the option is ignored there.
     """
-    if while_exists and is_old_by_hand(own_unit()):
+    if while_exists and is_old_by_hand(own_unit_text()):
         text = "the unit is from 0.1.0, so --while-exists is ignored; run `5spot-agent install` again"
         telemetry.log("warning", text)
         return ""

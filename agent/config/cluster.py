@@ -11,12 +11,12 @@ from urllib.parse import quote
 
 import attrs
 
-from fivespot.adapters.kube.client.backoff import STREAM
+from fivespot.adapters.kube.client.backoff import STREAM_BACKOFF
 from fivespot.adapters.kube.client.errors import ApiError, ApiRequest
 from fivespot.agent.kube.access import Access, NoAccess
 from fivespot.agent.kube.client import ApiClient
 from fivespot.agent.telemetry import Telemetry
-from fivespot.core.agent.config.config_map import text_in
+from fivespot.core.agent.config.config_map import config_text_in
 from fivespot.core.agent.config.file import InvalidConfig, parse
 from fivespot.core.names import AGENT_CONFIG_KEY, AGENT_CONFIG_PREFIX, OWNER_FIRST_KEY, SYSTEM_NAMESPACE
 from fivespot.core.protocol.features import AGENT_FIELDS
@@ -73,7 +73,7 @@ def host_setups(
                 version, setup = config_map.read()
                 problem = _problem(setup.text)
                 message = f"{config_map.name}{problem}" if problem else ""
-                telemetry.problem("ConfigMap", message, level="warning")
+                telemetry.set_problem("ConfigMap", message, level="warning")
                 if not problem:
                     last_valid = setup
                 elif not setup.text:
@@ -85,10 +85,10 @@ def host_setups(
                 time.sleep(_PAUSE)
             except (ApiError, NoAccess) as error:
                 failures += 1
-                telemetry.problem("ConfigMap", str(error))
+                telemetry.set_problem("ConfigMap", str(error))
                 if last_valid is not None:
                     yield last_valid
-                time.sleep(STREAM.delay(failures, random))
+                time.sleep(STREAM_BACKOFF.delay(failures, random))
 
 
 def _problem(text: bytes) -> str:
@@ -138,5 +138,5 @@ def _decode_list(response: HTTPResponse) -> tuple[str, HostSetup]:
     listed = json.load(response)
     config_map = listed["items"][0] if listed["items"] else {}
     data = config_map.get("data") or {}
-    setup = HostSetup(text_in(data).encode(), data.get(OWNER_FIRST_KEY) == "true")
+    setup = HostSetup(config_text_in(data).encode(), data.get(OWNER_FIRST_KEY) == "true")
     return listed["metadata"]["resourceVersion"], setup

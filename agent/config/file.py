@@ -64,7 +64,7 @@ def parse_armed(data: bytes, path: str) -> AgentConfig:
         UnusableConfig: it is refused.
     """
     config = _parse(data, path)
-    if not config.armed:
+    if not config.has_program_or_trigger:
         raise NothingToMatch(f"{path}: it names no program to look for, so nothing can match; add a pattern")
     return config
 

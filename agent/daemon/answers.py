@@ -20,11 +20,11 @@ from fivespot.core.agent.events import Event, HostRequested, KeepRequested, Stat
 from fivespot.core.agent.owner import by_hand
 from fivespot.core.agent.owner.authors import Asker
 from fivespot.core.agent.owner.by_hand import CommandReply
-from fivespot.core.agent.owner.keeping import CANCELLED, why_not_until
+from fivespot.core.agent.owner.keeping import CANCELLED_KEEP_END, why_not_until
 from fivespot.core.agent.owner.status import Loan
-from fivespot.core.agent.rules.keeps import own_end
+from fivespot.core.agent.rules.keeps import owner_keep_end
 from fivespot.core.agent.view import loan_of, status_of
-from fivespot.core.instant import LAST_SECOND, from_seconds
+from fivespot.core.instant import LAST_SECOND, from_unix_seconds
 
 STATUS: Final = b"status"
 REQUEST: Final = b"request"
@@ -114,7 +114,7 @@ class Answers:
             return CommandReply(ok=False, lines=["The running agent does not know this command."])
         group = self._store.state.scans.config.request_group
         asker, refusal = self._authorize(caller, group)
-        until = from_seconds(min(int(end_seconds or 0), LAST_SECOND))
+        until = from_unix_seconds(min(int(end_seconds or 0), LAST_SECOND))
         if verb == KEEP and not refusal:
             problem = why_not_until(until, self._store.clocks().now)
             if problem:
@@ -146,7 +146,7 @@ class Answers:
         that may cancel another user's keep.
         """
         loan_before = self._send_and_read_loan(StatusAsked())
-        overruled_by, loan = self._request_keep(CANCELLED, asker)
+        overruled_by, loan = self._request_keep(CANCELLED_KEEP_END, asker)
         if overruled_by is not None:
             return by_hand.answer_to_overruled(overruled_by, group)
         return by_hand.answer_to_cancel(loan_before, loan)
@@ -157,7 +157,7 @@ class Answers:
         `group` is the Unix group that may shorten another user's keep. On a host that is in no cluster and
         had no keep, the new one is cancelled again, and the reply says that it has no effect.
         """
-        was_kept = own_end(self._store.state, self._store.clocks()) is not None
+        was_kept = owner_keep_end(self._store.state, self._store.clocks()) is not None
         if was_kept and not asker.is_privileged:
             # An administrator may just have removed the other user's end from the Node.
             self._send_and_read_loan(StatusAsked())
@@ -165,8 +165,8 @@ class Answers:
         if overruled_by is not None:
             return by_hand.answer_to_overruled(overruled_by, group)
         if by_hand.has_nothing_to_keep(loan, was_kept=was_kept):
-            self._store.send(KeepRequested(CANCELLED, asker))
-            loan = attrs.evolve(loan, waiting_until=None)
+            self._store.send(KeepRequested(CANCELLED_KEEP_END, asker))
+            loan = attrs.evolve(loan, undelivered_keep_end=None)
         return self._with_commands_to_end_pods(by_hand.answer_to_until(loan), loan)
 
     def _request_keep(self, until: datetime, asker: Asker) -> tuple[int | None, Loan]:
@@ -175,7 +175,7 @@ class Answers:
         Return the uid of another user who keeps the host for longer, or None, and the state of the loan.
         """
         sent = self._store.send_and_sync(KeepRequested(until, asker), _ANSWER_TIMEOUT)
-        return sent.state.keeping.overruled_by, self._current_loan(sent.at)
+        return sent.state.keep_state.overruled_by_uid, self._current_loan(sent.at)
 
     def _send_and_read_loan(self, event: Event) -> Loan:
         """Send an event to the decision, wait briefly for a new read of the Node, and return the loan."""
@@ -188,5 +188,5 @@ class Answers:
         with a wrong --node-name.
         """
         state = self._store.state
-        runs_kubernetes = state.known.node is None and self._procfs.kubernetes_process() is not None
+        runs_kubernetes = state.known_node.node is None and self._procfs.kubernetes_process() is not None
         return loan_of(state, self._store.clocks(), asked_at, runs_kubernetes=runs_kubernetes)

@@ -8,7 +8,7 @@ from fivespot.core.agent.actions import Action
 from fivespot.core.agent.decide import step
 from fivespot.core.agent.events import Event
 from fivespot.core.agent.state import AgentState, Clocks
-from fivespot.core.agent.view import is_fresh
+from fivespot.core.agent.view import has_synced_since
 
 
 class SentEvent(NamedTuple):
@@ -58,5 +58,5 @@ class StateStore:
             sent_at = self.clocks().uptime
             state_after_event = self.send(event)
             # Waiting releases the lock, so that the results of the sync can be sent.
-            self._state_changed.wait_for(lambda: is_fresh(self.state, sent_at), seconds)
+            self._state_changed.wait_for(lambda: has_synced_since(self.state, sent_at), seconds)
         return SentEvent(at=sent_at, state=state_after_event)

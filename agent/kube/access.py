@@ -77,18 +77,18 @@ def _find_context(given_paths: list[str], places: Sequence[str]) -> Context:
     # Record the state of missing files too, so that `Access.outdated` notices a kubeconfig that appears.
     files = Files()
     for place in given_paths or places:
-        files.note(Path(place))
+        files.remember_state(Path(place))
     if given_paths:
         merged = merge(given_paths, files)
     else:
         existing_places = [place for place in places if not _is_missing(place)]
         merged = merge(existing_places[:1], files)
-    if given_paths and not merged.found:
+    if given_paths and not merged.existing_paths:
         raise NotJoined(
             f"{', '.join(given_paths)} cannot be read: No such file or directory; check the path, "
             "or wait until this host joins a cluster"
         )
-    if not merged.found:
+    if not merged.existing_paths:
         raise NotJoined(
             f"there is no kubeconfig at {' or '.join(places)}; wait until this host joins a cluster, "
             "or name a kubeconfig with --kubeconfig"
@@ -97,7 +97,9 @@ def _find_context(given_paths: list[str], places: Sequence[str]) -> Context:
     only_context = min(merged.contexts) if len(merged.contexts) == 1 else ""
     name = merged.current or only_context
     if name not in merged.contexts:
-        raise NoAccess(f"{', '.join(merged.found)}: current-context: name one of the entries of contexts")
+        raise NoAccess(
+            f"{', '.join(merged.existing_paths)}: current-context: name one of the entries of contexts"
+        )
     return resolve(merged, ContextChoice(name))
 
 
@@ -122,7 +124,7 @@ def _access_for(context: Context) -> Access:
         tls = _tls(context) if context.server.startswith("https:") else None
         return Access(context=context, tls=tls, node_name=node_name_in(context.certificate.content))
     except (ValueError, ssl.SSLError) as error:
-        raise context.unusable(error) from None
+        raise context.unusable_tls_error(error) from None
 
 
 def _tls(context: Context) -> ssl.SSLContext:

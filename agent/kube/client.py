@@ -174,7 +174,7 @@ class NodeClient(ApiClient):
         """
         return self.patch(node_patch(node.uid, request_annotations(reason, at), node.resource_version))
 
-    def keep(self, node: NodeState, until: datetime, now: datetime) -> NodeState:
+    def write_kept_until(self, node: NodeState, until: datetime, now: datetime) -> NodeState:
         """Write on the Node until when the owner keeps the host, and return the updated Node.
 
         Raise Conflict if the Node has changed since `node` was read.

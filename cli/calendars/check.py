@@ -9,13 +9,13 @@ import click
 
 from fivespot.cli.calendars.remarks import event_warnings
 from fivespot.cli.calendars.sources import read_events, read_sessions
-from fivespot.cli.fleets import advice_last, load_fleet, require_sound
+from fivespot.cli.fleets import defer_skip_notes, load_fleet, require_valid_fleet
 from fivespot.cli.output import echo_remarks
 from fivespot.cli.terminal import fold_lines
-from fivespot.core.names import CALENDAR
+from fivespot.core.names import CALENDAR_ANNOTATION
 from fivespot.core.schedule import compile_schedule
 from fivespot.core.schedule.calendar_end import calendar_end
-from fivespot.core.text import counted, listed
+from fivespot.core.text import count_with_noun, join_first_names
 from fivespot.core.tools.calendar.events import EventCalendar
 from fivespot.core.tools.calendar.intervals import differences
 from fivespot.core.tools.calendar.origin import CalendarOrigin, origin_of
@@ -25,7 +25,7 @@ _MAX_SHOWN: Final = 20
 """The most differences that are printed for one schedule."""
 
 
-@advice_last()
+@defer_skip_notes()
 def compare_manifest(path: str, ics: Path | None) -> None:
     """Compare the schedules of a manifest with the file `ics`, or without it with their exchanges.
 
@@ -34,11 +34,13 @@ def compare_manifest(path: str, ics: Path | None) -> None:
         click.ClickException: there is no schedule to compare.
     """
     fleet = load_fleet([path])
-    require_sound(fleet, [path], "compared")
+    require_valid_fleet(fleet, [path], "compared")
     origins = [origin for provider in fleet.providers if (origin := origin_of(provider))]
     if not origins:
         remedy = "--check needs schedules that this command printed"
-        raise click.ClickException(f"no schedule in {path} has the annotation {CALENDAR}; {remedy}")
+        raise click.ClickException(
+            f"no schedule in {path} has the annotation {CALENDAR_ANNOTATION}; {remedy}"
+        )
     file_name = ics.name if ics is not None else None
     fold_lines(sys.stdout)
     chosen = [origin for origin in origins if origin.file == file_name]
@@ -57,7 +59,9 @@ def compare_manifest(path: str, ics: Path | None) -> None:
         remedy = "name that file with --ics" if ics is None else "compare them in a separate run"
         click.echo(f"Not compared: schedules that were made from {other_sources}; {remedy}.", err=True)
     if by_hand := [provider.label for provider in fleet.providers if not origin_of(provider)]:
-        click.echo(f"Not compared, because this command did not make them: {listed(by_hand)}.", err=True)
+        click.echo(
+            f"Not compared, because this command did not make them: {join_first_names(by_hand)}.", err=True
+        )
     if differing:
         raise click.exceptions.Exit(1)
 
@@ -90,11 +94,11 @@ def _report_differences(origin: CalendarOrigin, ics: Path | None) -> bool:
         echo_remarks(
             warnings=(f"{provider.label}: {text}" for text in event_warnings(file, calendar, margins))
         )
-    mismatches = differences(provider.kind, spec, calendar.open(), calendar.known())
+    mismatches = differences(provider.kind, spec, calendar.open_intervals(), calendar.covered_interval())
     if not mismatches:
         click.echo(f"{provider.label}: as {source}, {days[0]} to {days[1]}")
         return False
-    click.echo(f"{provider.label}: {counted(len(mismatches), 'difference')} to {source}:")
+    click.echo(f"{provider.label}: {count_with_noun(len(mismatches), 'difference')} to {source}:")
     for mismatch in mismatches[:_MAX_SHOWN]:
         click.echo(f"  {mismatch}, and should not be")
     if len(mismatches) > _MAX_SHOWN:

@@ -4,13 +4,13 @@ from collections.abc import Iterator
 from typing import Final
 
 from fivespot.adapters.calendars.ics import EventFile
-from fivespot.core.text import listed, one_line
+from fivespot.core.text import join_first_names, one_line
 from fivespot.core.tools.calendar.coverage import coverage_warnings
 from fivespot.core.tools.calendar.events import EventCalendar
 from fivespot.core.tools.calendar.margins import Margins
 from fivespot.core.zones import canonical
 
-_NAMED: Final = 10
+_MAX_NAMED: Final = 10
 """The most events that a note names. A shared calendar has thousands of events in other years."""
 
 
@@ -20,24 +20,27 @@ def event_warnings(file: EventFile, calendar: EventCalendar, margins: Margins) -
     `margins` has `--before` and `--after`. They give a length to an event that has none (`file.moments`).
     """
     yield from coverage_warnings(calendar)
-    if file.moments:
+    if file.names_without_length:
         effect = "last only for --before and --after" if margins else "are left out"
         yield (
-            f"events without a length {effect}: {', '.join(file.moments)}; "
+            f"events without a length {effect}: {', '.join(file.names_without_length)}; "
             "give them an end, or make them all-day events"
         )
-    yield from file.unread
+    yield from file.unread_part_warnings
 
 
 def event_notes(file: EventFile) -> Iterator[str]:
     """Yield notes on the events that are left out or changed, most likely as the user expects."""
     for what, names in (
-        ("left out, because they do not occur on these days, or have a newer version", file.unused),
-        ("counted, although they are marked as free or tentative", file.free),
-        ("lengthened to whole minutes, or from 23:59 to midnight", file.rounded),
+        (
+            "left out, because they do not occur on these days, or have a newer version",
+            file.names_outside_range,
+        ),
+        ("counted, although they are marked as free or tentative", file.free_or_tentative_names),
+        ("lengthened to whole minutes, or from 23:59 to midnight", file.rounded_names),
     ):
         if names:
-            yield f"Note: these events are {what}: {listed(names, _NAMED)}."
+            yield f"Note: these events are {what}: {join_first_names(names, _MAX_NAMED)}."
 
 
 def zone_warning(file: EventFile, *, has_timezone: bool, has_name: bool) -> str | None:

@@ -11,7 +11,7 @@ from fivespot.adapters.calendars.ics import EventFile, event_file
 from fivespot.cli.terminal import progress
 from fivespot.core.tools.calendar.coverage import days_of_events
 from fivespot.core.tools.calendar.events import EventCalendar
-from fivespot.core.tools.calendar.margins import REACH, Margins, around_sessions
+from fivespot.core.tools.calendar.margins import MAX_SESSION_REACH, Margins, around_sessions
 from fivespot.core.tools.calendar.origin import FIRST_YEAR, Days
 from fivespot.core.tools.calendar.sessions import SessionCalendar
 from fivespot.core.zones import zone
@@ -32,7 +32,9 @@ def read_events(
     with progress(f"reading {path}"):
         file = event_file(path, local_zone, first, last, margins)
     active = during == "open"
-    return file, EventCalendar(events=file.events, zone=file.zone, first=first, last=last, active=active)
+    return file, EventCalendar(
+        events=file.events, zone=file.zone, first=first, last=last, is_open_during_events=active
+    )
 
 
 def days_of_file(path: Path, timezone: str | None, margins: Margins) -> Days:
@@ -64,7 +66,7 @@ def read_sessions(
     by `--before` and `--after`. With margins or `closed`, the days beside the range are read too, because
     their sessions can affect it.
     """
-    extra_days = REACH if margins or during != "open" else timedelta()
+    extra_days = MAX_SESSION_REACH if margins or during != "open" else timedelta()
     with progress(f"reading the calendar of {exchange}"):
         source = exchange_calendar(exchange, *days, extra_days)
     return source, around_sessions(source.calendar, margins, active=during == "open")

@@ -18,15 +18,21 @@ from fivespot.cli.calendars.sources import days_of_file, read_events, read_sessi
 from fivespot.cli.fleets import kustomize_option
 from fivespot.cli.options.instants import SPAN, ZONE
 from fivespot.cli.options.objects import NAMESPACE, OBJECT
-from fivespot.cli.output import echo_json, echo_remarks, echo_yaml, output_option, span
+from fivespot.cli.output import echo_json, echo_remarks, echo_yaml, format_duration, output_option
 from fivespot.core.api.kinds import CAPITAL_MARKETS, TIME_BASED, Kind
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.names import CALENDAR, CALENDAR_DAYS, CALENDAR_DURING, CALENDAR_MARGINS, CALENDAR_SOURCE
-from fivespot.core.text import counted, one_line
+from fivespot.core.names import (
+    CALENDAR_ANNOTATION,
+    CALENDAR_DAYS,
+    CALENDAR_DURING,
+    CALENDAR_MARGINS,
+    CALENDAR_SOURCE,
+)
+from fivespot.core.text import count_with_noun, one_line
 from fivespot.core.tools.calendar.coverage import last_event_remark, later_term_warnings
 from fivespot.core.tools.calendar.events import EventCalendar, spec_of_events
 from fivespot.core.tools.calendar.margins import Margins
-from fivespot.core.tools.calendar.origin import DURING, Days, read_days
+from fivespot.core.tools.calendar.origin import DURING_CHOICES, Days, read_days
 from fivespot.core.tools.calendar.sessions import SessionCalendar, spec_of_sessions
 
 _OVERRIDES_NOTE: Final = (
@@ -81,7 +87,7 @@ def _parse_years(_ctx: click.Context, _param: click.Parameter, value: str | None
 )
 @click.option(
     "--during",
-    type=click.Choice(DURING),
+    type=click.Choice(DURING_CHOICES),
     help="With EXCHANGE: lend while the exchange is open, or closed. With --ics: "
     "whether the schedule is open or closed during the events.  [default: open; closed with --ics]",
 )
@@ -226,7 +232,7 @@ def _manifest_of_exchange(
     spec = spec_of_sessions(calendar)
     sessions = sum(calendar.first <= day <= calendar.last for day in source.calendar.sessions)
     comment(
-        f"# {source.name}, {calendar.first} to {calendar.last}: {counted(sessions, 'session')}, "
+        f"# {source.name}, {calendar.first} to {calendar.last}: {count_with_noun(sessions, 'session')}, "
         f"by {source.source}.\n"
         "# After the last day the week goes on without holidays: renew it before, and look at what changed."
     )
@@ -234,7 +240,8 @@ def _manifest_of_exchange(
     annotations = _source_annotations(source, calendar, margins)
     if during == "closed":
         comment(
-            f"# It is active from {span(margins.after)} after each close until {span(margins.before)} before "
+            f"# It is active from {format_duration(margins.after)} after each close until "
+            f"{format_duration(margins.before)} before "
             "the next open."
         )
         usual_name = f"{usual_name}-closed"
@@ -272,13 +279,13 @@ def _manifest_of_events(
     )
     if source.cancelled:
         comment(f"# Cancelled, and left out: {', '.join(source.cancelled)}.")
-    if source.moments and not margins:
-        comment(f"# Without length, and left out: {', '.join(source.moments)}.")
+    if source.names_without_length and not margins:
+        comment(f"# Without length, and left out: {', '.join(source.names_without_length)}.")
     if name is None:
         comment(f"# Put it into the spec of a schedule of the zone {calendar.zone}.")
         click.echo(_OVERRIDES_NOTE, err=True)
         return {"overrides": spec["overrides"]}
-    otherwise = "closed" if calendar.active else "open"
+    otherwise = "closed" if calendar.is_open_during_events else "open"
     comment(f"# After the last day it is {otherwise} for good: renew it before, and look at what changed.")
     return _schedule_manifest(
         TIME_BASED,
@@ -304,10 +311,10 @@ def _echo_event_remarks(
 
 def _why_no_events(path: Path, source: EventFile, calendar: EventCalendar) -> str:
     days = f"between {calendar.first} and {calendar.last}"
-    if left_out := source.cancelled + source.moments:
+    if left_out := source.cancelled + source.names_without_length:
         names = ", ".join(left_out)
         return f"each event of {path} {days} is cancelled or has no length: {names}; correct the file"
-    return f"{path} has no event {days}; check {'--years' if source.unused else 'the file'}"
+    return f"{path} has no event {days}; check {'--years' if source.names_outside_range else 'the file'}"
 
 
 def _source_annotations(
@@ -315,7 +322,7 @@ def _source_annotations(
 ) -> dict[str, str]:
     """Return the annotations that record the source of a schedule. `--check` reads them."""
     return {
-        CALENDAR: source.name,
+        CALENDAR_ANNOTATION: source.name,
         CALENDAR_SOURCE: source.source,
         CALENDAR_DAYS: f"{calendar.first}/{calendar.last}",
         **({CALENDAR_MARGINS: str(margins)} if margins else {}),

@@ -16,7 +16,7 @@ from fivespot.cli.options.election import election_options
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.options.instants import SPAN
 from fivespot.cli.options.process import ProcessOptions, process_options
-from fivespot.cli.process import restarts, serve
+from fivespot.cli.process import restarts_on_lost_lease, serve
 from fivespot.core.names import LEADER_LEASE
 
 if TYPE_CHECKING:
@@ -195,9 +195,14 @@ def run(
             async with asyncio.TaskGroup() as group:
                 group.create_task(lead(running, [controller], election=election, default_name=LEADER_LEASE))
                 if with_providers:
-                    group.create_task(provider.run_beside(running, election))
+                    group.create_task(provider.run_providers_in_controller(running, election))
         finally:
             # A restart may end before it has listed the machines.
             last_seen = controller.machines() or last_seen or []
 
-    serve(run_controllers, process, restart=restarts(on_lost_lease, trial=with_providers), at_end=at_end)
+    serve(
+        run_controllers,
+        process,
+        restart=restarts_on_lost_lease(on_lost_lease, trial=with_providers),
+        at_end=at_end,
+    )

@@ -12,7 +12,7 @@ import click
 
 from fivespot.adapters.streams import drop_output
 from fivespot.cli.compared_fleets import from_cluster, from_files, selected
-from fivespot.cli.fleets import advice_last, path_arguments, reader_warnings
+from fivespot.cli.fleets import defer_skip_notes, path_arguments, reader_warnings
 from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
 from fivespot.cli.options.election import lease_options
 from fivespot.cli.options.groups import group_options
@@ -28,7 +28,7 @@ from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import LEADER_LEASE
 from fivespot.core.tools.selection import Selection
-from fivespot.core.tools.views.difference import Difference, compare, shared_hosts
+from fivespot.core.tools.views.difference import Difference, compare, shared_host_warnings
 from fivespot.core.tools.views.first_drain import with_first_drains
 from fivespot.core.typed_time import TypedTime
 
@@ -99,7 +99,7 @@ def command(
         raise click.UsageError("--server-side and --field-manager need a cluster; leave out OLD")
     if force_conflicts and not server_side:
         raise click.UsageError("--force-conflicts only works with --server-side")
-    with _exit_with_2_on_error(), advice_last():
+    with _exit_with_2_on_error(), defer_skip_notes():
         with progress("comparing"):
             if old_paths:
                 change = from_files(old_paths[0], new_path, selection, allowed)
@@ -119,14 +119,14 @@ def command(
                 compare(old, new, begin, until, display_tz), old, new, change.nodes
             )
         outage_warnings = (f"{each.subject}: {each.message}" for each in change.obstacles.outages.findings)
-        all_machines = (*change.others.machines, *change.new.machines)
-        host_warnings = shared_hosts(all_machines, {each.key for each in new.machines})
+        all_machines = (*change.unselected_machines.machines, *change.new.machines)
+        host_warnings = shared_host_warnings(all_machines, {each.key for each in new.machines})
         # The reader of a pull request does not see standard error.
         file_warnings = reader_warnings() if output != "text" else ()
         difference = attrs.evolve(
             difference,
             warnings=(*file_warnings, *outage_warnings, *host_warnings, *difference.warnings),
-            guesses=change.guesses,
+            guesses=change.guess_warnings,
         )
         warn_unchecked(change.obstacles.unchecked)
         if kinds := sorted({*change.old.skipped, *change.new.skipped}):

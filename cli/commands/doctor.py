@@ -12,9 +12,9 @@ from fivespot.cli.options.election import lease_options
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.output import echo_json, echo_yaml, output_option
 from fivespot.cli.terminal import fold_lines, progress
-from fivespot.cli.views.words import finding_as_json, mark_of
+from fivespot.cli.views.words import finding_as_json, level_label_and_style
 from fivespot.core.names import LEADER_LEASE
-from fivespot.core.text import counted
+from fivespot.core.text import count_with_noun
 from fivespot.core.tools.doctor.checks import CheckLevel, CheckResult
 
 if TYPE_CHECKING:
@@ -129,7 +129,7 @@ def _lines(section: "Section") -> Iterator[str]:
     """Yield the text of one section of `5spot doctor`: its title, and each check result with its fix."""
     yield section.title
     for finding in section.findings:
-        label, _style = mark_of(finding.level)
+        label, _style = level_label_and_style(finding.level)
         yield f"  {label}  {finding.subject}: {finding.message}"
         if finding.fix:
             yield f"        fix: {finding.fix}"
@@ -140,5 +140,8 @@ def _summary(findings: list[CheckResult]) -> str:
     failures = sum(finding.level is CheckLevel.FAILED for finding in findings)
     warnings = sum(finding.level is CheckLevel.WARNING for finding in findings)
     if not failures and not warnings:
-        return f"{counted(len(findings), 'check')}, nothing to do"
-    return f"{counted(len(findings), 'check')}: {failures} failed, {counted(warnings, 'warning')}"
+        return f"{count_with_noun(len(findings), 'check')}, nothing to do"
+    return (
+        f"{count_with_noun(len(findings), 'check')}: {failures} failed, "
+        f"{count_with_noun(warnings, 'warning')}"
+    )

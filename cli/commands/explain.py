@@ -8,11 +8,11 @@ from typing import TYPE_CHECKING
 import attrs
 import click
 
-from fivespot.cli.fleets import PATH, advice_last, file_options, load_fleet, require_sound
+from fivespot.cli.fleets import PATH, defer_skip_notes, file_options, load_fleet, require_valid_fleet
 from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options, local_child_option
 from fivespot.cli.options.election import lease_options
 from fivespot.cli.options.groups import group_options
-from fivespot.cli.options.instants import TIME, ZONE, follow_clock, instant_of, present
+from fivespot.cli.options.instants import TIME, ZONE, current_time, instant_of, use_sandbox_clock_if_any
 from fivespot.cli.options.objects import MACHINE
 from fivespot.cli.options.selection import selection_options
 from fivespot.cli.output import echo_json, echo_remarks, output_option
@@ -20,7 +20,7 @@ from fivespot.cli.terminal import progress
 from fivespot.cli.views.explanation import as_json, as_lines
 from fivespot.cli.views.history import last_window_line, period_as_json
 from fivespot.cli.views.words import warn_unchecked
-from fivespot.core.folding import rows_of
+from fivespot.core.folding import wrap_into_rows
 from fivespot.core.names import LEADER_LEASE
 from fivespot.core.text import one_line
 from fivespot.core.tools.explanation import explain
@@ -77,7 +77,7 @@ def command(
     computes all answers, also for the past. `5spot history` shows the record of the past.
     """
     paths += more_paths
-    with advice_last():
+    with defer_skip_notes():
         if paths:
             fleet = load_fleet(paths, allowed)
             obstacles = Obstacles()
@@ -86,19 +86,19 @@ def command(
             fleet, obstacles = _from_cluster(
                 cluster, selection, allowed, lease, allow_local=allow_local_child
             )
-        require_sound(fleet, paths, "explained")
+        require_valid_fleet(fleet, paths, "explained")
         try:
             machine = one_called(fleet, selection.full_names()[0])
         except UnknownMachine as error:
             raise click.BadParameter(str(error), param_hint="'MACHINE'") from error
-        read_at = last_write(fleet) if paths else present()
+        read_at = last_write(fleet) if paths else current_time()
         sharing_host = [other for other in fleet.sharing_host(machine) if other is not machine]
         fleet = attrs.evolve(fleet, machines=(machine,))
-        when = instant_of(at, "--at", fleet, display_tz=display_tz) if at is not None else present()
+        when = instant_of(at, "--at", fleet, display_tz=display_tz) if at is not None else current_time()
         # A cluster's own answers need no computation, and its conditions say what is wrong with them.
         if paths or at is not None:
             echo_remarks(warnings=provider_warnings(fleet, through=when))
-        echo_remarks(warnings=past_warnings(fleet, when, present()))
+        echo_remarks(warnings=past_warnings(fleet, when, current_time()))
         warn_unchecked(obstacles.unchecked)
     explained = explain(
         attrs.evolve(fleet, machines=(machine, *sharing_host)), machine.key, when, stored=at is None
@@ -130,7 +130,7 @@ def _warnings_of_files(machine: Machine) -> list[str]:
 
 
 def _warnings_of_cluster(machine: Machine, fleet: Fleet, obstacles: Obstacles) -> list[str]:
-    findings = (*obstacles.outages.findings, *holdups(fleet, present()))
+    findings = (*obstacles.outages.findings, *holdups(fleet, current_time()))
     warnings = [one_line(f"{finding.subject}: {finding.message}") for finding in findings]
     if outage := node_outage(machine.view):
         warnings.append(one_line(f"it {outage.warning}"))
@@ -140,7 +140,7 @@ def _warnings_of_cluster(machine: Machine, fleet: Fleet, obstacles: Obstacles) -
 def _first_line_scrolls_away(lines: Sequence[str]) -> bool:
     width, height = shutil.get_terminal_size()
     # A prompt may take two rows.
-    return sys.stdout.isatty() and sum(len(rows_of(line, width)) for line in lines) > height - 2
+    return sys.stdout.isatty() and sum(len(wrap_into_rows(line, width)) for line in lines) > height - 2
 
 
 def _from_cluster(
@@ -168,7 +168,7 @@ def _from_cluster(
                 obstacles = await read_obstacles_and_owners(
                     gateway, fleet.machines, *lease, allow_local=allow_local
                 )
-                await follow_clock(gateway)
+                await use_sandbox_clock_if_any(gateway)
                 return fleet.with_pauses(obstacles.pauses), obstacles
 
     return asyncio.run(read())

@@ -6,11 +6,11 @@ from typing import TYPE_CHECKING
 
 import click
 
-from fivespot.cli.fleets import file_options, load_fleet, require_sound
+from fivespot.cli.fleets import file_options, load_fleet, require_valid_fleet
 from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
 from fivespot.cli.options.election import lease_options
 from fivespot.cli.options.groups import group_options
-from fivespot.cli.options.instants import ZONE, follow_clock, present
+from fivespot.cli.options.instants import ZONE, current_time, use_sandbox_clock_if_any
 from fivespot.cli.options.selection import machines_argument, selection_options
 from fivespot.cli.output import echo_json, echo_remarks, output_option
 from fivespot.cli.terminal import progress
@@ -18,7 +18,7 @@ from fivespot.cli.views import history as views
 from fivespot.cli.views.words import warn_of_outages
 from fivespot.core.decision.record.sums import month_before, month_of
 from fivespot.core.names import LEADER_LEASE
-from fivespot.core.text import counted, listed
+from fivespot.core.text import count_with_noun, join_first_names
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.history import histories, last_write
 from fivespot.core.tools.outages import Outages
@@ -89,7 +89,7 @@ def command(
         needs_zone = not display_tz and (output == "html" or len(selection.names) == 1)
         lease = (lease_namespace, lease_name)
         fleet, outages = asyncio.run(_from_cluster(cluster, selection, allowed, lease, needs_zone=needs_zone))
-        at = present()
+        at = current_time()
     if not fleet.machines:
         raise click.ClickException("no machine is selected; check -n and -l, or use -A")
     machine_histories = histories(fleet, at, led_until=outages.led_until)
@@ -109,8 +109,8 @@ def command(
     )
     warnings = [*map(str, fleet.problems)]
     if without_record := [each.machine for each in machine_histories if not each.windows]:
-        count = counted(len(without_record), "machine has", "machines have")
-        warnings.append(f"{count} no record: {listed(without_record)}. {_NO_RECORD}")
+        count = count_with_noun(len(without_record), "machine has", "machines have")
+        warnings.append(f"{count} no record: {join_first_names(without_record)}. {_NO_RECORD}")
     if label and not any(label in each.labels for each in machine_histories):
         warnings.append(f"no machine has the label {label!r}; see `kubectl get sm --show-labels`")
     warn_of_outages(outages)
@@ -164,9 +164,9 @@ def _from_files(
     such time, return the present.
     """
     whole = load_fleet(paths, allowed, selection.scope())
-    require_sound(whole, paths, "counted")
+    require_valid_fleet(whole, paths, "counted")
     try:
-        return selection.of(whole), last_write(whole) or present()
+        return selection.of(whole), last_write(whole) or current_time()
     except UnknownMachine as error:
         raise click.BadParameter(str(error), param_hint="'MACHINE'") from error
 
@@ -192,5 +192,5 @@ async def _from_cluster(
             read = read_fleet if needs_zone else read_machines
             fleet = await read(gateway, selection, allowed)
             outages = await read_outages(gateway, [each.view for each in fleet.machines], *lease)
-            await follow_clock(gateway)
+            await use_sandbox_clock_if_any(gateway)
             return fleet, outages

@@ -242,7 +242,7 @@ def command(
         pattern, notes = file_pattern(like, allowed, for_nodes=for_nodes)
     else:
         pattern, notes = built_in_pattern(cluster_name, timezone, k0s_version)
-    options.require_one_way(pattern)
+    options.require_one_way_of_lending(pattern)
     if cluster_name is not None:
         old_spec = pattern.machine["spec"]
         pattern = for_cluster(pattern, cluster_name)

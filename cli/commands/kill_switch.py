@@ -9,27 +9,27 @@ import click
 
 from fivespot.cli.machines import (
     MachineResult,
-    change_chosen,
     change_options,
+    change_selected_machines,
     confirm_option,
     exit_if_failed,
     exit_if_unconfirmed,
     owner_first,
-    report,
-    require_one_way,
-    stronger_rule,
-    worded,
+    print_outcomes,
+    require_one_selector_kind,
+    stronger_rule_text,
+    text_for_way_of_lending,
 )
 from fivespot.cli.options.cluster import ClusterAccess
-from fivespot.cli.options.instants import present
+from fivespot.cli.options.instants import current_time
 from fivespot.cli.options.selection import machines_argument
 from fivespot.cli.views.words import name_ranges
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.reconcile.hosts import killed_by
 from fivespot.core.tools.appliers import needs_ownership, undo_warning
-from fivespot.core.tools.keeping_out import kill_switch_change, lasting_way_out
+from fivespot.core.tools.keeping_out import kill_switch_change, lasting_keep_out_advice
 from fivespot.core.tools.machine_changes import current_override
-from fivespot.core.tools.outages import BY_HAND, why_pods_stay
+from fivespot.core.tools.outages import GIVE_BACK_BY_HAND_REMEDY, why_pods_stay
 from fivespot.core.tools.selection import Selection
 
 if TYPE_CHECKING:
@@ -65,7 +65,7 @@ def command(
     The change outlasts Flux, unless the machine's manifest has killSwitch. The command then warns you.
     It also warns of an outage, and exits with 1 if the controller cannot close a plain Node.
     """  # noqa: D301 - click keeps the lines after a backspace
-    require_one_way(selection, everything=everything)
+    require_one_selector_kind(selection, everything=everything)
     is_bulk = len(selection.names) != 1
     unconfirmed = is_bulk and not (yes or clear or dry_run)
     dry_run |= unconfirmed
@@ -89,7 +89,7 @@ def command(
         if not clear and _why_node_stays_open(machine):
             still_open.append(key)
         is_changed = machine.intent.kill_switch != change.value or needs_ownership(stored, change)
-        alternative = "" if clear else lasting_way_out(stored, "NAME" if is_bulk else key)
+        alternative = "" if clear else lasting_keep_out_advice(stored, "NAME" if is_bulk else key)
         return MachineResult(
             key,
             "changed" if is_changed else "unchanged",
@@ -99,13 +99,17 @@ def command(
 
     lease = (lease_namespace, lease_name)
     outcomes = asyncio.run(
-        change_chosen(cluster, selection, "setting kill switches", set_switch, lease, by_patch=not dry_run)
+        change_selected_machines(
+            cluster, selection, "setting kill switches", set_switch, lease, by_patch=not dry_run
+        )
     )
-    report(outcomes, selection, output, dry_run=dry_run)
+    print_outcomes(outcomes, selection, output, dry_run=dry_run)
     if unconfirmed:
         exit_if_unconfirmed(outcomes)
     if still_open and not dry_run:
-        raise click.ClickException(f"the Nodes of {name_ranges(still_open, 10)} may stay open; {BY_HAND}")
+        raise click.ClickException(
+            f"the Nodes of {name_ranges(still_open, 10)} may stay open; {GIVE_BACK_BY_HAND_REMEDY}"
+        )
     exit_if_failed(outcomes)
 
 
@@ -119,7 +123,7 @@ def _state_when_on(machine: MachineView) -> str:
     """Return the end of the message after the kill switch was turned on: what happens to the machine."""
     if why := _why_node_stays_open(machine):
         return f"on, but the controller cannot close its Node: {why}"
-    out = worded(machine, "out of the cluster", "closed")
+    out = text_for_way_of_lending(machine, "out of the cluster", "closed")
     return f"on: the controller has to end its pods at once, and keep it {out} until --clear"
 
 
@@ -128,6 +132,6 @@ def _state_when_off(machine: MachineView) -> str:
     if killed_by(machine):
         return "off, but that of another machine with the same host is on"
     after = attrs.evolve(machine, intent=attrs.evolve(machine.intent, kill_switch=False))
-    override = current_override(machine, present())
+    override = current_override(machine, current_time())
     decider = f"override '{override}'" if override else "schedule"
-    return f"off: its {decider} decides{stronger_rule(after)}{owner_first(after)}"
+    return f"off: its {decider} decides{stronger_rule_text(after)}{owner_first(after)}"

@@ -6,14 +6,14 @@ from typing import TYPE_CHECKING
 
 import click
 
-from fivespot.cli.fleets import advice_last, load_fleet, path_arguments, require_something
+from fivespot.cli.fleets import defer_skip_notes, load_fleet, path_arguments, require_nonempty_fleet
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.options.instants import TIME, instant_of
 from fivespot.cli.options.selection import selection_options
 from fivespot.cli.output import echo_json, output_option
 from fivespot.cli.terminal import progress
-from fivespot.core.errors import plain
-from fivespot.core.text import counted
+from fivespot.core.errors import as_json_scalar
+from fivespot.core.text import count_with_noun
 from fivespot.core.tools.linting import Finding, Level, lint
 from fivespot.core.tools.linting.repeats import as_lines
 from fivespot.core.tools.selection import Selection
@@ -57,11 +57,11 @@ def command(
 
     Exit status: 0 without errors, 1 with errors or if PATH has no object of 5-Spot.
     """
-    with advice_last():
+    with defer_skip_notes():
         whole = load_fleet(paths, allowed, selection.scope())
         fleet = selection.of(whole)
         namespace = selection.scope()
-        require_something(
+        require_nonempty_fleet(
             fleet, [f"namespace {namespace} of {path}" for path in paths] if namespace else paths
         )
         instant = instant_of(at, "--at", fleet)
@@ -74,8 +74,11 @@ def command(
             for line in as_lines(findings, piped=not sys.stdout.isatty()):
                 click.echo(line)
     counts = Counter(finding.level for finding in findings)
-    finding_counts = ", ".join(counted(counts[level], level.value) for level in Level)
-    accepted = f"{counted(len(fleet.machines), 'machine')} and {counted(len(fleet.providers), 'provider')}"
+    finding_counts = ", ".join(count_with_noun(counts[level], level.value) for level in Level)
+    accepted = (
+        f"{count_with_noun(len(fleet.machines), 'machine')} and "
+        f"{count_with_noun(len(fleet.providers), 'provider')}"
+    )
     click.echo(f"{finding_counts}; a cluster accepts {accepted}", err=True)
     if counts[Level.ERROR] or (strict and counts[Level.WARNING]):
         click.get_current_context().exit(1)
@@ -89,6 +92,6 @@ def _as_json(finding: Finding) -> dict[str, object]:
         "line": finding.line,
         "object": finding.object,
         "field": finding.field,
-        "value": plain(finding.value),
+        "value": as_json_scalar(finding.value),
         "text": finding.text,
     }

@@ -2,15 +2,15 @@
 
 import click
 
-from fivespot.cli.fleets import advice_last, load_documents, path_arguments, require_sound
+from fivespot.cli.fleets import defer_skip_notes, load_documents, path_arguments, require_valid_fleet
 from fivespot.cli.output import echo_manifests, echo_remarks, output_option
-from fivespot.core.text import listed, one_line
+from fivespot.core.text import join_first_names, one_line
 
 
 @click.command("migrate")
 @path_arguments("PATH...")
 @output_option("yaml", "json")
-@advice_last()
+@defer_skip_notes()
 def command(paths: tuple[str, ...], output: str) -> None:
     """Convert manifests of finos/5-spot v1alpha1 and of earlier releases.
 
@@ -35,14 +35,15 @@ def command(paths: tuple[str, ...], output: str) -> None:
     texts: dict[str, bytes] = {}
     documents, problems = load_documents(paths, lambda text: texts.update({text.file: text.content}))
     migrated = list(migrate(documents))
-    require_sound(Fleet.from_documents(migrated, problems), paths, "migrated")
+    require_valid_fleet(Fleet.from_documents(migrated, problems), paths, "migrated")
     converted = [without_credentials(document.body) for document in migrated]
     echo_manifests((body for body, _ in converted), output)
     notes = [note for _, note in converted if note]
     files = {document.origin.file for document in documents}
     if with_comments := [file for file in files if has_comments(texts[file])]:
         notes.append(
-            f"Note: the comments of {listed(with_comments, 10)} are left out; copy those that you need"
+            f"Note: the comments of {join_first_names(with_comments, 10)} are left out; "
+            "copy those that you need"
         )
     losses = filter(None, (loss_warning(document.body) for document in documents))
     echo_remarks(map(one_line, notes), warnings=map(one_line, losses))

@@ -18,13 +18,13 @@ from fivespot.cli.machines import (
     echo_notes,
     exit_if_failed,
     owner_first,
-    report,
-    require_one_way,
-    stronger_rule,
-    worded,
+    print_outcomes,
+    require_one_selector_kind,
+    stronger_rule_text,
+    text_for_way_of_lending,
 )
 from fivespot.cli.options.cluster import ClusterAccess
-from fivespot.cli.options.instants import TIME, instant_of, present
+from fivespot.cli.options.instants import TIME, current_time, instant_of
 from fivespot.cli.options.objects import MACHINE
 from fivespot.cli.options.selection import machines_argument
 from fivespot.cli.output import echo_remarks
@@ -37,7 +37,7 @@ from fivespot.core.instant import format_instant
 from fivespot.core.names import KUBECTL_FIELD_MANAGER
 from fivespot.core.tools.appliers import applied_by_flux, needs_ownership, undo_warning
 from fivespot.core.tools.fleet import Fleet
-from fivespot.core.tools.keeping_out import lasting_way_out, override_change
+from fivespot.core.tools.keeping_out import lasting_keep_out_advice, override_change
 from fivespot.core.tools.machine_changes import current_override, override_patch, shortens_off
 from fivespot.core.tools.selection import Selection
 from fivespot.core.typed_time import TypedTime
@@ -122,7 +122,7 @@ def command(
     if not clear and state is None:
         message = "write on, off or --clear after the machines, such as: 5spot override desk-7 on --until 2h"
         raise click.UsageError(message)
-    require_one_way(selection, everything=everything)
+    require_one_selector_kind(selection, everything=everything)
     many = len(selection.names) != 1
     lease = (lease_namespace, lease_name)
 
@@ -156,7 +156,7 @@ def command(
             click.echo(f"Note: give kubectl {KUBECTL_FIELD_MANAGER}, or Flux will undo this patch", err=True)
         echo_notes(outcomes)
     else:
-        report(outcomes, selection, output, dry_run=dry_run)
+        print_outcomes(outcomes, selection, output, dry_run=dry_run)
         exit_if_failed(outcomes)
 
 
@@ -174,7 +174,7 @@ async def _override_end(gateway: "Gateway", fleet: Fleet, until: TypedTime) -> d
             message = f"{until.text!r} needs a zone, such as '{until.text} UTC', since the schedules"
             raise click.BadParameter(f"{message} cannot be read: {fleet.problems[0]}", param_hint="'--until'")
     end = instant_of(until, "--until", fleet)
-    now = present()
+    now = current_time()
     if end <= now:
         message = f"{format_instant(end)} is not in the future: it is {format_instant(now)} now"
         raise click.BadParameter(message, param_hint="'--until'")
@@ -204,7 +204,7 @@ async def replace_override(
     from fivespot.adapters.kube.client.fleet import patch_machine  # noqa: PLC0415 - not for --help
     from fivespot.cli.deprecated import override as deprecated  # noqa: PLC0415
 
-    old = current_override(machine, present())
+    old = current_override(machine, current_time())
     if old is not None and many and shortens_off(old, override):
         override = old
         note = f"keeps its longer override '{old}'; to shorten it, name only this machine"
@@ -231,7 +231,7 @@ async def replace_override(
     )
     alternative = ""
     if override and not override.active:
-        alternative = lasting_way_out(stored, "NAME" if many else key)
+        alternative = lasting_keep_out_advice(stored, "NAME" if many else key)
     warning = undo_warning(stored, change, alternative)
     return MachineResult(
         key,
@@ -266,13 +266,15 @@ def _result_text(
     `schedule` decides without the override. `is_blocked` selects the text for an outage, in which no
     controller can act on the override.
     """
-    decides = f"{schedule.label if schedule is not None else 'its provider'} decides{stronger_rule(machine)}"
+    decides = (
+        f"{schedule.label if schedule is not None else 'its provider'} decides{stronger_rule_text(machine)}"
+    )
     if override is None:
         return f"{'would have' if dry_run else 'has'} no override: {decides}"
     if is_blocked:
         return f"{'would have' if dry_run else 'has'} the override '{override}', but that has no effect now"
     end = format_instant(override.until) if override.until else "the override is removed (--clear)"
     place = ("in the cluster", "open") if override.active else ("out of the cluster", "closed")
-    kept = f"{'would be' if dry_run else 'is'} kept {worded(machine, *place)}"
+    kept = f"{'would be' if dry_run else 'is'} kept {text_for_way_of_lending(machine, *place)}"
     owner_caveat = owner_first(machine) if override.active else ""
     return f"{kept} until {end}; then {decides}{owner_caveat}"

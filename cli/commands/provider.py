@@ -13,7 +13,7 @@ from fivespot.adapters.options import setting
 from fivespot.cli.deprecated.flags import allow_local_prometheus_option
 from fivespot.cli.options.election import election_options
 from fivespot.cli.options.process import ProcessOptions, process_options
-from fivespot.cli.process import restarts, serve
+from fivespot.cli.process import restarts_on_lost_lease, serve
 from fivespot.core.names import PROVIDER_LEASE
 from fivespot.core.provider.kinds import PROVIDER_KINDS
 from fivespot.core.text import is_one_word
@@ -138,10 +138,10 @@ def run(
         async with client as prometheus:
             await _run_providers(running, election, names, prometheus.run if prometheus else None)
 
-    serve(run_with_prometheus, process, restart=restarts(on_lost_lease))
+    serve(run_with_prometheus, process, restart=restarts_on_lost_lease(on_lost_lease))
 
 
-async def run_beside(controller: "Process", election: "Election") -> None:
+async def run_providers_in_controller(controller: "Process", election: "Election") -> None:
     """Run all providers in the process of the machine controller, until that process stops.
 
     The providers compete for their usual Lease, so they never publish at the same time as installed

@@ -13,21 +13,21 @@ from fivespot.cli.commands import reclaim_status
 from fivespot.cli.machines import (
     MachineResult,
     Outcomes,
-    change_chosen,
     change_each,
     change_options,
+    change_selected_machines,
     chosen_machines,
     confirm_option,
     exit_if_failed,
     exit_if_unconfirmed,
     owner_first,
-    report,
-    require_one_way,
-    stronger_rule,
-    worded,
+    print_outcomes,
+    require_one_selector_kind,
+    stronger_rule_text,
+    text_for_way_of_lending,
 )
 from fivespot.cli.options.cluster import ClusterAccess
-from fivespot.cli.options.instants import present
+from fivespot.cli.options.instants import current_time
 from fivespot.cli.options.selection import machines_argument
 from fivespot.cli.terminal import progress
 from fivespot.core.decision.observation import MachineView
@@ -44,7 +44,7 @@ from fivespot.core.tools.machine_changes import (
     node_for_request,
     returns_by_itself,
 )
-from fivespot.core.tools.outages import BY_HAND, why_pods_stay
+from fivespot.core.tools.outages import GIVE_BACK_BY_HAND_REMEDY, why_pods_stay
 from fivespot.core.tools.selection import Selection
 
 if TYPE_CHECKING:
@@ -108,7 +108,7 @@ def request(
     If deploy/node-agent is installed, you must be in the group 5spot:reclaimers of the child cluster. --as
     and --as-group apply to both clusters.
     """  # noqa: D301 - click keeps the lines after a backspace
-    require_one_way(selection, everything=everything)
+    require_one_selector_kind(selection, everything=everything)
     child_cluster = attrs.evolve(cluster, context=child_context or cluster.context)
     if child_kubeconfig is not None:
         child_cluster = attrs.evolve(cluster, kubeconfig=child_kubeconfig, context=child_context)
@@ -137,7 +137,7 @@ def request(
                 return await change_each(management, fleet, request_one, (lease_namespace, lease_name))
 
     outcomes = asyncio.run(run())
-    report(outcomes, selection, output, dry_run=dry_run or unconfirmed)
+    print_outcomes(outcomes, selection, output, dry_run=dry_run or unconfirmed)
     if unconfirmed:
         exit_if_unconfirmed(outcomes)
     exit_if_failed(outcomes)
@@ -160,7 +160,7 @@ async def _request(
         return _nothing_to_request(machine)
     node_name, uid = node_for_request(machine)
     if not dry_run:
-        patch = node_patch(uid, request_by_hand(machine, reason, present()))
+        patch = node_patch(uid, request_by_hand(machine, reason, current_time()))
         try:
             await child.merge_patch(NODES, None, node_name, patch, field_manager=RECLAIM_FIELD_MANAGER)
         except (NotFound, Invalid) as error:
@@ -175,13 +175,13 @@ async def _request(
     if why := why_pods_stay(machine):
         raise FivespotError(
             f"the request for {key} {'would wait' if dry_run else 'waits'} on the Node {node_name}, "
-            f"which the controller cannot reach: {why}; {BY_HAND}"
+            f"which the controller cannot reach: {why}; {GIVE_BACK_BY_HAND_REMEDY}"
         )
-    effect = worded(machine, "leave its cluster", "close its Node")
+    effect = text_for_way_of_lending(machine, "leave its cluster", "close its Node")
     if has_pods_while_closed(machine):
         effect = "end the pods on its closed Node that are not terminating yet, without a hold"
     text = f"{'would' if dry_run else 'will'} {effect}: {reason}"
-    override = current_override(machine, present())
+    override = current_override(machine, current_time())
     note = (
         f"has the override '{override}'; a reclaim has precedence over it"
         if override and override.active
@@ -196,7 +196,9 @@ async def _request(
 
 
 def _nothing_to_request(machine: MachineView) -> MachineResult:
-    state = worded(machine, "is out of its cluster already, or is leaving it", "is not lent, or is reclaimed")
+    state = text_for_way_of_lending(
+        machine, "is out of its cluster already, or is leaving it", "is not lent, or is reclaimed"
+    )
     note = "will be lent again by itself; to keep it out, use `5spot override` with off"
     return MachineResult(
         machine.metadata.key,
@@ -227,11 +229,11 @@ def release(
 
     If the program that caused the reclaim still runs, the machine leaves the cluster again.
     """  # noqa: D301 - click keeps the lines after a backspace
-    require_one_way(selection, everything=everything)
+    require_one_selector_kind(selection, everything=everything)
     change = functools.partial(_release, dry_run=dry_run)
     lease = (lease_namespace, lease_name)
-    outcomes = asyncio.run(change_chosen(cluster, selection, "releasing machines", change, lease))
-    report(outcomes, selection, output, dry_run=dry_run)
+    outcomes = asyncio.run(change_selected_machines(cluster, selection, "releasing machines", change, lease))
+    print_outcomes(outcomes, selection, output, dry_run=dry_run)
     exit_if_failed(outcomes)
 
 
@@ -248,7 +250,7 @@ async def _release(
     key = machine.metadata.key
     reclaim = reclaimed(machine)
     if reclaim is None:
-        owner_keeps = stored_need(machine, present()).keeping
+        owner_keeps = stored_need(machine, current_time()).keep_cause
         owner_caveat = owner_first(machine) if returns_by_itself(machine) or owner_keeps else ""
         return MachineResult(key, "unchanged", f"has no reclaim: nothing to release{owner_caveat}")
     change = annotation_change(RECLAIM_RELEASE, reclaim.release, RECLAIM_FIELD_MANAGER)
@@ -260,11 +262,11 @@ async def _release(
         return MachineResult(key, "changed", text, warning=warning, text_if_blocked=blocked_text)
     machine = await patch_machine(gateway, machine, stored, change)
     if reclaim.leaving:
-        leaving = worded(machine, "leaving its cluster", "closing its Node")
+        leaving = text_for_way_of_lending(machine, "leaving its cluster", "closing its Node")
         text = f"is still {leaving}; the release takes effect after that"
     else:
-        joins = worded(machine, "it joins its cluster", "its Node opens")
-        text = f"is released: {joins} when its schedule is active{stronger_rule(machine)}"
+        joins = text_for_way_of_lending(machine, "it joins its cluster", "its Node opens")
+        text = f"is released: {joins} when its schedule is active{stronger_rule_text(machine)}"
     text += owner_first(machine)
     return MachineResult(
         key,

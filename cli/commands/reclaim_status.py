@@ -5,11 +5,11 @@ import asyncio
 import attrs
 import click
 
-from fivespot.cli.machines import MachineResult, Outcomes, echo_notes, worded
+from fivespot.cli.machines import MachineResult, Outcomes, echo_notes, text_for_way_of_lending
 from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options, local_child_option
 from fivespot.cli.options.election import lease_options
 from fivespot.cli.options.selection import machines_argument, selection_options
-from fivespot.cli.output import columns, echo_json, echo_remarks, instant_or_null, output_option
+from fivespot.cli.output import aligned_lines, echo_json, echo_remarks, instant_or_null, output_option
 from fivespot.cli.terminal import progress
 from fivespot.cli.views.words import outages_as_json
 from fivespot.core.api import reasons
@@ -19,7 +19,7 @@ from fivespot.core.decision.reclaim import messages
 from fivespot.core.decision.reclaim.manual import ReclaimedMachine, reclaimed, release_command
 from fivespot.core.instant import format_instant
 from fivespot.core.names import LEADER_LEASE
-from fivespot.core.text import listed, one_line
+from fivespot.core.text import join_first_names, one_line
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.outages import Outages, WaitingOwner, node_outage
 from fivespot.core.tools.selection import Selection
@@ -171,7 +171,7 @@ def _print_table(with_states: list[tuple[ReclaimedMachine, str]], outages: Outag
     ]
     head = ("MACHINE", "STATE", "REASON", "SINCE", "UNTIL", "RELEASE WITH")
     if rows:
-        click.echo("\n".join(columns([head, *rows])))
+        click.echo("\n".join(aligned_lines([head, *rows])))
     elif outages.no_leader or outages.waiting or outages.unread_nodes:
         click.echo("No reclaim is on record, but an outage keeps requests from being answered.")
     else:
@@ -189,6 +189,6 @@ def _print_running_pods(machine: MachineView) -> None:
     if undisturbed := condition(machine.status.conditions, reasons.NODE_UNDISTURBED):
         click.echo(f"{machine.metadata.key}: {one_line(undisturbed.message)}", err=True)
     if pods := reclaim.running_pods:
-        on_plain_node = f"these pods may still run on the closed Node: {listed(pods, 10)}"
-        text = worded(machine, messages.running_until_reset(pods), on_plain_node)
+        on_plain_node = f"these pods may still run on the closed Node: {join_first_names(pods, 10)}"
+        text = text_for_way_of_lending(machine, messages.running_until_reset(pods), on_plain_node)
         click.echo(f"{machine.metadata.key}: {one_line(text)}", err=True)

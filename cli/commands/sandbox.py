@@ -8,9 +8,9 @@ from typing import TYPE_CHECKING
 import attrs
 import click
 
-from fivespot.cli.fleets import load_documents, path_arguments, require_sound
+from fivespot.cli.fleets import load_documents, path_arguments, require_valid_fleet
 from fivespot.cli.options.groups import group_options
-from fivespot.cli.options.instants import TIME, instant_of, present
+from fivespot.cli.options.instants import TIME, current_time, instant_of
 from fivespot.cli.terminal import fold_lines
 from fivespot.core.typed_time import TypedTime
 
@@ -87,9 +87,9 @@ def command(
         for document in loaded
     ]
     fleet = Fleet.from_documents(documents, problems, allowed)
-    require_sound(fleet, paths, "applied")
+    require_valid_fleet(fleet, paths, "applied")
     if paths or start:
-        begin = instant_of(start, "--start", fleet) if start else present()
+        begin = instant_of(start, "--start", fleet) if start else current_time()
         script = []
     else:
         begin = demo.START

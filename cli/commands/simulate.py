@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING
 import click
 
 from fivespot.adapters.options import is_given
-from fivespot.cli.fleets import PATH, advice_last, load_fleet, path_arguments, require_sound
+from fivespot.cli.fleets import PATH, defer_skip_notes, load_fleet, path_arguments, require_valid_fleet
 from fivespot.cli.options.groups import group_options
-from fivespot.cli.options.instants import SPAN, TIME, ZONE, instant_of, present
+from fivespot.cli.options.instants import SPAN, TIME, ZONE, current_time, instant_of
 from fivespot.cli.options.objects import MACHINE
 from fivespot.cli.options.selection import selection_options
 from fivespot.cli.options.time_range import range_options, time_range
@@ -20,7 +20,7 @@ from fivespot.cli.simulation.spreadsheet import print_records
 from fivespot.cli.simulation.timelines import print_run, remarks_of
 from fivespot.cli.simulation.verdicts import print_verdicts
 from fivespot.cli.terminal import progress
-from fivespot.core.text import counted, listed, warning
+from fivespot.core.text import count_with_noun, join_first_names, warning
 from fivespot.core.tools.explanation import answers, verdicts
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.history import past_warnings
@@ -31,7 +31,7 @@ from fivespot.core.tools.simulation.results import Run
 from fivespot.core.tools.simulation.run import simulate
 from fivespot.core.tools.simulation.script.events import ScriptEvent
 from fivespot.core.tools.simulation.script.reading import read_script
-from fivespot.core.tools.simulation.unknown_answers import paused_machines, unknown_answers
+from fivespot.core.tools.simulation.unknown_answers import paused_machine_warnings, unknown_answers
 from fivespot.core.typed_time import TypedTime
 
 if TYPE_CHECKING:
@@ -144,11 +144,11 @@ def command(
     # Refuse a wrong range before a large fleet is read, unless the range depends on the fleet.
     range_needs_fleet = start.needs_zone or end.needs_zone
     known_range = None if range_needs_fleet else time_range(start, end, Fleet(), display_tz)
-    with advice_last():
+    with defer_skip_notes():
         whole = load_fleet(paths, allowed, selection.scope())
-        require_sound(whole, paths, "simulated")
+        require_valid_fleet(whole, paths, "simulated")
         fleet = _selected(whole, selection)
-        echo_remarks(warnings=paused_machines(fleet))
+        echo_remarks(warnings=paused_machine_warnings(fleet))
         if at is not None:
             _print_instant(fleet, at, output, display_tz)
             return
@@ -163,7 +163,7 @@ def command(
             remarks.append(warning(text))
         echo_remarks([*remarks_of(run, display_tz), *remarks])
         echo_remarks(
-            warnings=(*past_warnings(fleet, begin, present()), *holiday_warnings(fleet, begin, until))
+            warnings=(*past_warnings(fleet, begin, current_time()), *holiday_warnings(fleet, begin, until))
         )
     if not is_given("output") and sys.stdout and sys.stdout.isatty():
         output = "calendar"
@@ -174,7 +174,7 @@ def _print_instant(fleet: Fleet, at: TypedTime, output: str, display_tz: str | N
     """Print the targets of the machines and the answers of the providers at the time of `--at`."""
     instant = instant_of(at, "--at", fleet, display_tz=display_tz)
     echo_remarks(
-        warnings=(*unknown_answers(fleet, through=instant), *past_warnings(fleet, instant, present()))
+        warnings=(*unknown_answers(fleet, through=instant), *past_warnings(fleet, instant, current_time()))
     )
     echo_remarks(warnings=holiday_warnings(fleet, instant, instant))
     with progress("simulating"):
@@ -237,5 +237,5 @@ def _selected_events(events: Sequence[ScriptEvent], fleet: Fleet) -> tuple[list[
             unselected.add(f"{namespace}/{name}")
     if not unselected:
         return kept, []
-    objects = counted(len(unselected), "unselected object")
-    return kept, [f"script:  left out the events of {objects}: {listed(unselected)}"]
+    objects = count_with_noun(len(unselected), "unselected object")
+    return kept, [f"script:  left out the events of {objects}: {join_first_names(unselected)}"]

@@ -12,7 +12,7 @@ from fivespot.adapters.kube.doctor.obstacles import read_obstacles_and_owners
 from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options, local_child_option
 from fivespot.cli.options.election import lease_options
 from fivespot.cli.options.groups import group_options
-from fivespot.cli.options.instants import ZONE, follow_clock, present
+from fivespot.cli.options.instants import ZONE, current_time, use_sandbox_clock_if_any
 from fivespot.cli.options.selection import machines_argument, selection_options
 from fivespot.cli.output import output_option
 from fivespot.cli.terminal import progress
@@ -20,7 +20,7 @@ from fivespot.cli.views.status_screen import StatusScreen
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import LEADER_LEASE
-from fivespot.core.text import listed
+from fivespot.core.text import join_first_names
 from fivespot.core.tools.selection import Selection
 from fivespot.core.tools.views.overview import Overview, of_cluster
 
@@ -71,12 +71,12 @@ def command(
 
             async def read() -> Overview:
                 """Read the selected fleet, its outages and its pauses, and return their overview."""
-                await follow_clock(gateway)
+                await use_sandbox_clock_if_any(gateway)
                 fleet = await read_fleet(gateway, selection, allowed)
                 obstacles = await read_obstacles_and_owners(
                     gateway, fleet.machines, lease_namespace, lease_name, allow_local=allow_local_child
                 )
-                return of_cluster(fleet, present(), obstacles)
+                return of_cluster(fleet, current_time(), obstacles)
 
             with progress("reading the cluster"):
                 first = await read()
@@ -99,7 +99,7 @@ def _describe_scope(selection: Selection, default: str) -> str:
     named = {key.rpartition("/")[0] for key in selection.full_names(default)}
     scopes = named or {selection.scope(default) or ""}
     noun = "namespaces" if len(scopes) > 1 else "namespace"
-    where = "all namespaces" if "" in scopes else f"{noun} {listed(scopes)}"
+    where = "all namespaces" if "" in scopes else f"{noun} {join_first_names(scopes)}"
     return f"{where} with {selection.selector}" if selection.selector else where
 
 

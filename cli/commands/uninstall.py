@@ -10,18 +10,18 @@ import click
 from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
 from fivespot.cli.options.instants import SPAN
 from fivespot.cli.options.selection import require_one_scope, selection_options
-from fivespot.cli.output import columns, echo_json, echo_remarks, output_option
+from fivespot.cli.output import aligned_lines, echo_json, echo_remarks, output_option
 from fivespot.cli.terminal import progress
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
 from fivespot.core.bodies import name_of
 from fivespot.core.decision.plain_node.messages import open_command
 from fivespot.core.decision.reading.child_cluster import read_node
-from fivespot.core.text import counted, listed, one_line
+from fivespot.core.text import count_with_noun, join_first_names, one_line
 from fivespot.core.tools.machine_changes import (
     closed_node_notes,
-    left_on_nodes,
+    node_cleanup_notes,
     node_warning,
-    plain_node,
+    plain_node_name,
     reset_warning,
     secret_of,
     what_stays,
@@ -100,14 +100,16 @@ def command(
         document = {"dryRun": not yes, "machines": entries}
         if open_nodes:
             document["nodes"] = [
-                {"node": each.node, "removed": each.removed, "error": each.spared} for each in cleanups
+                {"node": each.node, "removed": each.removed, "error": each.why_spared} for each in cleanups
             ]
         echo_json(document)
     elif machines:
         rows = [(name_of(each), _phase(each), what_stays(each, open_nodes=open_nodes)) for each in machines]
-        click.echo("\n".join(columns([("MACHINE", "PHASE", "WHAT STAYS"), *rows])))
+        click.echo("\n".join(aligned_lines([("MACHINE", "PHASE", "WHAT STAYS"), *rows])))
     click.echo(summary, err=output == "json")
-    if failures := [f"Node {each.node} is not opened: {each.spared}" for each in cleanups if each.spared]:
+    if failures := [
+        f"Node {each.node} is not opened: {each.why_spared}" for each in cleanups if each.why_spared
+    ]:
         raise click.ClickException("\n".join([*failures, "Correct that, and run this command again"]))
 
 
@@ -148,7 +150,7 @@ async def _uninstall(
             cleanups = await clean_nodes(gateway, namespace, (), (), dry_run=not is_confirmed)
             return [], cleanups, "\n".join([_NO_CRD, *cleanup_notes(cleanups, (), done=is_confirmed)])
         machines = list((await gateway.list(resource, namespace)).each())
-        count = counted(len(machines), "ScheduledMachine")
+        count = count_with_noun(len(machines), "ScheduledMachine")
         keys = set(map(name_of, machines))
         # Print the remarks now. They come from the machines' status, which is lost with the deletion, even if
         # the command fails afterwards.
@@ -165,9 +167,9 @@ async def _uninstall(
         with progress(f"deleting {count}"):
             for machine in machines:
                 await release(gateway, resource, machine, lambda text: echo_remarks(warnings=[text]))
-            capi_machines = [each for each in machines if not plain_node(each)]
+            capi_machines = [each for each in machines if not plain_node_name(each)]
             await _wait_for_collector(gateway, resource, namespace, capi_machines)
-        plain_machines = [*filter(plain_node, machines)]
+        plain_machines = [*filter(plain_node_name, machines)]
         await _wait_for_nodes(
             gateway, resource, namespace, plain_machines, drain_timeout, open_nodes=open_nodes
         )
@@ -184,7 +186,7 @@ async def _uninstall(
 def _echo_machine_remarks(machines: "Sequence[Object]") -> None:
     problems = {name_of(each): reset_warning(each) or node_warning(each) for each in machines}
     echo_remarks(
-        [f"note: {note}" for note in left_on_nodes(machines)],
+        [f"note: {note}" for note in node_cleanup_notes(machines)],
         warnings=[f"{name}: {one_line(text)}" for name, text in problems.items() if text],
     )
 
@@ -201,8 +203,8 @@ async def _next_step(gateway: "Gateway", resource: "Resource", advice: str) -> s
     except ApiError as error:
         return f"{_KEEP_CRDS}\nOther namespaces could not be checked for machines: {error.message}"
     if left:
-        count = counted(len(left), "ScheduledMachine is", "ScheduledMachines are")
-        return f"{_KEEP_CRDS}\n{count} left in {listed(sorted(set(left)))}: kubectl get sm -A"
+        count = count_with_noun(len(left), "ScheduledMachine is", "ScheduledMachines are")
+        return f"{_KEEP_CRDS}\n{count} left in {join_first_names(sorted(set(left)))}: kubectl get sm -A"
     return advice
 
 
@@ -225,16 +227,17 @@ async def _wait_for_nodes(
     if not machines:
         return
     click.echo(
-        f"Waiting for the controller to close {counted(len(machines), 'Node')}; {_START_CONTROLLER}", err=True
+        f"Waiting for the controller to close {count_with_noun(len(machines), 'Node')}; {_START_CONTROLLER}",
+        err=True,
     )
     click.echo(f"To see what a drain waits for: 5spot explain {name_of(machines[0])}", err=True)
     with progress("draining Nodes"):
         left = await wait_until_gone(gateway, resource, namespace, machines, drain_timeout.total_seconds())
     if left:
         # Print the command for all Nodes now: the next run cannot name those whose machines are gone by then.
-        by_hand = open_command(sorted(set(map(plain_node, machines))))
+        by_hand = open_command(sorted(set(map(plain_node_name, machines))))
         raise click.ClickException(
-            f"these Nodes may still be open: {listed(sorted(map(plain_node, left)), 20)}\n"
+            f"these Nodes may still be open: {join_first_names(sorted(map(plain_node_name, left)), 20)}\n"
             "A machine also stays while its closed Node has pods.\n"
             f"Only the controller closes them; {_START_CONTROLLER}. "
             f"Otherwise see `5spot explain {name_of(left[0])}`.\n"
@@ -274,7 +277,7 @@ async def _wait_for_collector(
 
     if not (left := await wait_until_gone(gateway, resource, namespace, machines, _COLLECTOR_TIMEOUT)):
         return
-    count = counted(len(left), "ScheduledMachine still exists", "ScheduledMachines still exist")
+    count = count_with_noun(len(left), "ScheduledMachine still exists", "ScheduledMachines still exist")
     raise click.ClickException(
         f"{count}, such as {name_of(left[0])}: Kubernetes' garbage collector has not released their "
         "machines. Do not delete the CRDs before it has; run this command again"

@@ -25,13 +25,13 @@ if TYPE_CHECKING:
     from fivespot.adapters.kube.client.gateway import Gateway
     from fivespot.adapters.kube.client.resources import Object
 
-UNCHECKED: Final = (
+NOTHING_PRINTED_TEXT: Final = (
     "nothing was printed, because it might replace a schedule or a machine; "
     "--overwrite prints it without this check, and `kubectl create` replaces nothing"
 )
 _RESPONSE_TIMEOUT: Final = 5
 """Seconds to wait for the first response of the cluster, if the command also works without it."""
-_REPLACES: Final = (
+_APPLY_REPLACES_TEXT: Final = (
     "an apply replaces schedules and machines of the same names; preview it with `5spot diff FILE`"
 )
 
@@ -57,7 +57,7 @@ class ClusterReading:
     notes: list[str] = attrs.field(factory=list)
 
     @property
-    def with_machine(self) -> set[str]:
+    def hosts_with_machine(self) -> set[str]:
         """The hosts that have a machine in a namespace of the sheet."""
         return {host_of(machine) for existing in self.existing.values() for machine in existing.here}
 
@@ -83,7 +83,7 @@ def _unread_note(what: str, why: str) -> str:
 
     `5spot init` then cannot check which stored objects an apply of its output would replace.
     """
-    return warning(f"{what} could not be read, so {_REPLACES}\n  {one_line(why)}")
+    return warning(f"{what} could not be read, so {_APPLY_REPLACES_TEXT}\n  {one_line(why)}")
 
 
 def read_cluster(
@@ -128,9 +128,9 @@ def read_cluster(
         asyncio.run(connect_and_read())
     except (FivespotError, TimeoutError) as error:
         if isinstance(error, NoKubeconfig) and not is_named:
-            reading.notes.append(f"there is no kubeconfig, so no cluster was read: {_REPLACES}")
+            reading.notes.append(f"there is no kubeconfig, so no cluster was read: {_APPLY_REPLACES_TEXT}")
         elif is_required:
-            raise FivespotError(f"{error}\n{UNCHECKED}") from error
+            raise FivespotError(f"{error}\n{NOTHING_PRINTED_TEXT}") from error
         else:
             reading.notes.append(
                 _unread_note("the cluster", str(error) or f"no answer within {timeout_seconds} s")
@@ -214,7 +214,7 @@ async def _read_nodes(gateway: "Gateway", reading: ClusterReading, machines: Seq
     reading.nodes = {name: node_list.view(name) for name in node_list.bodies}
     reading.node_labels = node_list.labels
     names = [name for name in map(host_of, machines) if name in reading.nodes]
-    with_machine = reading.with_machine
+    with_machine = reading.hosts_with_machine
     reading.pods = await existing.read_pods(
         gateway, [reading.nodes[name] for name in names if name not in with_machine]
     )

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 import attrs
 
-from fivespot.cli.init.cluster import UNCHECKED, read_forbidden_namespace, read_node_list
+from fivespot.cli.init.cluster import NOTHING_PRINTED_TEXT, read_forbidden_namespace, read_node_list
 from fivespot.cli.init.options import require_agent
 from fivespot.cli.init.pattern import InitOptions
 from fivespot.cli.options.cluster import ClusterAccess
@@ -14,16 +14,16 @@ from fivespot.cli.output import echo_manifests, echo_remarks
 from fivespot.cli.terminal import progress
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.errors import FivespotError
-from fivespot.core.text import counted, warning
-from fivespot.core.tools.inventory.addition import addition
-from fivespot.core.tools.inventory.choice import chosen
+from fivespot.core.text import count_with_noun, warning
+from fivespot.core.tools.inventory.addition import output_of_new_objects
+from fivespot.core.tools.inventory.choice import select_node_names
 from fivespot.core.tools.inventory.existing import Existing, Output, host_of, stored_machines
 from fivespot.core.tools.inventory.labels import without_host_metadata
 from fivespot.core.tools.inventory.node_notes import consent_notes, drain_notes
 from fivespot.core.tools.inventory.nodes import lendable, node_manifests, with_node_labels
 from fivespot.core.tools.inventory.reclaim import plain_node_notes, waits_for_owner
 from fivespot.core.tools.inventory.stock_schedule import with_stored_schedule
-from fivespot.core.tools.inventory.update import update
+from fivespot.core.tools.inventory.update import output_with_apply_notes
 
 if TYPE_CHECKING:
     from fivespot.adapters.kube.client.gateway import Gateway
@@ -64,7 +64,7 @@ async def _manifests_and_notes(
         with progress("reading the cluster"):
             node_list = await read_node_list(gateway)
             namespace = options.pattern.machine["metadata"].get("namespace") or gateway.namespace
-            names, choice_notes = chosen(node_arguments, node_list.labels)
+            names, choice_notes = select_node_names(node_arguments, node_list.labels)
             nodes, refusal_notes = lendable([node_list.view(name) for name in names])
             wanted = node_manifests(nodes, options.pattern, namespace)
             machines, label_notes = with_node_labels(wanted.machines, options.labels, node_list.labels)
@@ -76,7 +76,7 @@ async def _manifests_and_notes(
             # Only a Node without a stored machine has its first drain ahead, so only its pods are read.
             new_nodes = [node for node in nodes if node.name not in with_machine]
             pods = await read_pods(gateway, new_nodes)
-    heading = f"{counted(len(nodes), 'machine')} in namespace {namespace}"
+    heading = f"{count_with_noun(len(nodes), 'machine')} in namespace {namespace}"
     selection_notes = [*choice_notes, *refusal_notes, *label_notes, *access_notes, *output.notes]
     if not nodes:
         return output, [heading, *selection_notes]
@@ -100,13 +100,15 @@ def _manifests_to_print(
     """
     if options.overwrite:
         namespace = wanted.machines[0]["metadata"]["namespace"]
-        return update([*wanted.providers, *wanted.machines], {namespace: existing}, namespace, options.stock)
+        return output_with_apply_notes(
+            [*wanted.providers, *wanted.machines], {namespace: existing}, namespace, options.stock
+        )
     if options.stock is not None:
         wanted = with_stored_schedule(wanted, options.stock, existing.here)
     if wanted.follows_stored:
         # The machines use a stored schedule. The output only adds to the cluster, so it omits that schedule.
         wanted = attrs.evolve(wanted, providers=[])
-    return addition(wanted, nodes, existing)
+    return output_of_new_objects(wanted, nodes, existing)
 
 
 async def _read_existing(
@@ -124,7 +126,7 @@ async def _read_existing(
         return await read_existing(gateway, namespace, options.pattern.providers), []
     except Forbidden as error:
         if not options.overwrite:
-            raise FivespotError(f"{error}\n{UNCHECKED}") from error
+            raise FivespotError(f"{error}\n{NOTHING_PRINTED_TEXT}") from error
         warnings: list[str] = []
         schedules = await read_forbidden_namespace(gateway, namespace, options, error, warnings)
         return Existing(here=schedules), warnings

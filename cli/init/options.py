@@ -117,7 +117,7 @@ def require_one_source(sheet: BinaryIO | None, nodes: Sequence[str]) -> None:
         _refuse_options(_ONLY_WITH_SHEET | _ONLY_WITH_CLUSTER_API, "--nodes")
 
 
-def require_one_way(pattern: FleetPattern) -> None:
+def require_one_way_of_lending(pattern: FleetPattern) -> None:
     """Fail if an option for Cluster API is given for plain Nodes, or the other way round.
 
     `pattern` has the machine that `5spot init` copies for each host; it decides which of the two applies.

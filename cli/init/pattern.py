@@ -8,12 +8,12 @@ from typing import Final
 import attrs
 import click
 
-from fivespot.cli.fleets import load_documents, require_sound
+from fivespot.cli.fleets import load_documents, require_valid_fleet
 from fivespot.core import zones
 from fivespot.core.api.allowed import AllowedGroups
-from fivespot.core.errors import shown
+from fivespot.core.errors import short_repr_for_message
 from fivespot.core.names import MACHINE_KIND
-from fivespot.core.text import listed, warning
+from fivespot.core.text import join_first_names, warning
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.inventory.nodes import program_mistake
 from fivespot.core.tools.inventory.pattern import (
@@ -60,7 +60,7 @@ def built_in_pattern(
     hosts join that Cluster with the k0s `version`; without it, they are plain Nodes.
     """
     known_zone = timezone or _local_zone()
-    timezone = zones.canonical(known_zone or zones.DEFAULT).replace("Etc/UTC", "UTC")
+    timezone = zones.canonical(known_zone or zones.DEFAULT_ZONE).replace("Etc/UTC", "UTC")
     summary = f"for nights and weekends in {timezone}; see their week with `5spot simulate FILE`"
     pattern = attrs.evolve(default_pattern(cluster, timezone), summary=summary)
     notes: list[str] = []
@@ -98,7 +98,7 @@ def file_pattern(
     """
     documents, problems = load_documents([path])
     fleet = Fleet.from_documents(documents, problems, allowed)
-    require_sound(fleet, [path], "printed")
+    require_valid_fleet(fleet, [path], "printed")
     bodies = [document.body for document in documents]
     pattern, dropped_state = without_state(pattern_in(bodies, fleet, path, for_nodes=for_nodes))
     pattern = attrs.evolve(pattern, summary=f"like {pattern.machine['metadata']['name']}")
@@ -123,11 +123,16 @@ def _copy_warnings(pattern: FleetPattern, fleet: Fleet, path: str, dropped_state
     others = (*pattern.others, *(provider.body for provider in fleet.providers))
     if dropped := {key for body in others for key in dropped_annotations(body)}:
         notes.append(
-            warning(f"not copied from the other objects of {path}: the annotations {listed(dropped, 20)}")
+            warning(
+                f"not copied from the other objects of {path}: "
+                f"the annotations {join_first_names(dropped, 20)}"
+            )
         )
-    if unshared := pattern.unshared:
+    if unshared := pattern.differing_spec_fields:
         notes.append(
-            warning(f"the machines of {path} differ in {listed(unshared, 20)}; the copies follow {name}")
+            warning(
+                f"the machines of {path} differ in {join_first_names(unshared, 20)}; the copies follow {name}"
+            )
         )
     return notes
 
@@ -143,7 +148,9 @@ def with_programs(options: InitOptions) -> InitOptions:
     pattern_programs = options.pattern.machine["spec"].get("killIfCommands") or ()
     machine = with_value(options.pattern.machine, "spec.killIfCommands", list(options.programs))
     if (mistake := program_mistake(machine, options.allowed)) is not None:
-        raise click.BadParameter(f"{shown(mistake.value)}: {mistake.text}", param_hint="'--program'")
+        raise click.BadParameter(
+            f"{short_repr_for_message(mistake.value)}: {mistake.text}", param_hint="'--program'"
+        )
     notes = list(options.notes)
     if replaced := [program for program in pattern_programs if program not in options.programs]:
         notes.append(warning(f"--program replaces these programs of --like: {', '.join(replaced)}"))

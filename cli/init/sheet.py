@@ -14,7 +14,7 @@ from fivespot.cli.options.cluster import ClusterAccess
 from fivespot.cli.output import echo_manifests, echo_remarks
 from fivespot.cli.terminal import progress
 from fivespot.core.names import MACHINE_KIND
-from fivespot.core.text import counted, listed, warning
+from fivespot.core.text import count_with_noun, join_first_names, warning
 from fivespot.core.tools.inventory.columns import (
     ADDRESS_HEADINGS,
     CLUSTER_API_SHEET,
@@ -38,7 +38,7 @@ from fivespot.core.tools.inventory.reclaim import (
 )
 from fivespot.core.tools.inventory.sheet import MAX_BYTES, Sheet, column_name, filled_columns, read_sheet
 from fivespot.core.tools.inventory.spelling import label_key
-from fivespot.core.tools.inventory.update import update
+from fivespot.core.tools.inventory.update import output_with_apply_notes
 from fivespot.core.tools.linting.reservation import reserves_memory
 from fivespot.core.tools.remarks import grouped
 
@@ -62,17 +62,17 @@ def print_rows(
     )
     if reading.nodes is not None:
         require_no_problems(
-            [*node_problems(sheet.rows, reading.nodes, reading.with_machine, file.name)], "printed"
+            [*node_problems(sheet.rows, reading.nodes, reading.hosts_with_machine, file.name)], "printed"
         )
     if options.pattern.is_plain:
         node_label_keys = [key for key in options.labels if column_name(key) not in labels]
         manifests, node_label_notes = _with_node_labels(manifests, node_label_keys, reading)
         notes += node_label_notes
-    output = update(manifests, reading.existing, reading.namespace, options.stock)
+    output = output_with_apply_notes(manifests, reading.existing, reading.namespace, options.stock)
     if options.pattern.is_plain:
         output = _in_namespaces(output, reading.namespace)
         notes += _node_notes(output.machines, reading, options.pattern)
-    heading = counted(len(output.machines), "machine")
+    heading = count_with_noun(len(output.machines), "machine")
     with progress(f"writing {heading}"):
         echo_manifests([*output.providers, *output.machines], options.output)
     if not output.follows_stored:
@@ -129,7 +129,7 @@ def _parse_sheet(
 
 def _refuse_sheet_for_cluster_api(sheet: Sheet) -> None:
     """Fail if the sheet has addresses or SSH logins, and no column for the Node: `--cluster` is forgotten."""
-    name_heading = sheet.sources.get("name", "name")
+    name_heading = sheet.heading_by_column.get("name", "name")
     filled = filled_columns(sheet.rows)
     has_logins = any(name in ADDRESS_HEADINGS or name.startswith("ssh") for name in filled)
     if has_logins and name_heading not in NODE_HEADINGS:
@@ -170,7 +170,7 @@ def _manifests_and_notes(
     rows = sheet.rows
     prepare = _pattern_for_plain_nodes if options.pattern.is_plain else _pattern_for_cluster_api
     pattern, notes = prepare(options, sheet, labels, has_like=has_like)
-    with progress(f"checking {counted(len(rows), 'row')}"):
+    with progress(f"checking {count_with_noun(len(rows), 'row')}"):
         manifests, problems = manifests_of(
             sheet,
             pattern,
@@ -262,12 +262,14 @@ def _node_notes(machines: Sequence[Manifest], reading: ClusterReading, pattern: 
     nodes = reading.nodes
     if nodes is None:
         return unchecked_notes(hosts_by_namespace)
-    with_machine = reading.with_machine
+    with_machine = reading.hosts_with_machine
     new_nodes = [nodes[name] for name in map(host_of, machines) if name not in with_machine]
     notes = drain_notes(new_nodes, reading.pods, at_once=waits_for_owner(pattern.machine))
     if unregistered := [name for name in map(host_of, machines) if name not in nodes]:
         notes.append(
-            warning(f"these Nodes have a machine, but are not registered: {listed(unregistered, 20)}")
+            warning(
+                f"these Nodes have a machine, but are not registered: {join_first_names(unregistered, 20)}"
+            )
         )
     for namespace, members in hosts_by_namespace.items():
         notes += consent_notes(
@@ -286,7 +288,7 @@ def _copy_notes(pattern: FleetPattern) -> list[str]:
             f"the pattern's spec contains {word}, and so do the copies; "
             "for a key of each host, add the column ssh_secret"
         )
-        for word in pattern.repeated
+        for word in pattern.repeated_identity_values
     ]
 
 
@@ -314,7 +316,8 @@ def _require_labels(sheet: Sheet, labels: Sequence[str], mapped: Mapping[str, st
         option = "'--column'" if name in mapped else "'--label'"
         if name not in filled:
             message = (
-                f"{mapped.get(name, name)!r}: no such column has a value; there are {listed(filled, 20)}"
+                f"{mapped.get(name, name)!r}: no such column has a value; "
+                f"there are {join_first_names(filled, 20)}"
             )
             raise click.BadParameter(message, param_hint=option)
         first = column_by_key.setdefault(label_key(name), name)

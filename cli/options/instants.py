@@ -6,12 +6,12 @@ from typing import TYPE_CHECKING, Final, TypeVar
 
 import click
 
-from fivespot.cli.output import clock
+from fivespot.cli.output import format_local_time
 from fivespot.core import typed_time
-from fivespot.core.errors import InvalidSpec, shown
+from fivespot.core.errors import InvalidSpec, short_repr_for_message
 from fivespot.core.instant import format_instant
 from fivespot.core.typed_time import TypedTime
-from fivespot.core.zones import DEFAULT, zone
+from fivespot.core.zones import DEFAULT_ZONE, zone
 
 if TYPE_CHECKING:
     from fivespot.adapters.kube.client.gateway import Gateway
@@ -34,11 +34,11 @@ class Typed(click.ParamType[T]):
         try:
             return self._parse(value) if isinstance(value, str) else value
         except InvalidSpec as error:
-            self.fail(f"{shown(value)}: {error.remedy}", param, ctx)
+            self.fail(f"{short_repr_for_message(value)}: {error.remedy}", param, ctx)
 
 
-def present() -> datetime:
-    """Return the current time in whole seconds; after `follow_clock` on a sandbox, the sandbox's time.
+def current_time() -> datetime:
+    """Return the time in whole seconds: the sandbox's, if `use_sandbox_clock_if_any` has found one.
 
     Commands use this instead of `datetime.now`, because the cluster of `5spot sandbox` has a simulated clock.
     """
@@ -47,8 +47,8 @@ def present() -> datetime:
     return (of_sandbox or datetime.now(UTC)).replace(microsecond=0)
 
 
-async def follow_clock(gateway: "Gateway") -> None:
-    """If the cluster is a sandbox, read its simulated time, and make `present` return that from now on."""
+async def use_sandbox_clock_if_any(gateway: "Gateway") -> None:
+    """If the cluster is a sandbox, make `current_time` return its simulated time from now on."""
     from fivespot.adapters.kube.client.sandbox_time import sandbox_time  # noqa: PLC0415 - not for --help
 
     click.get_current_context().meta[_SANDBOX_TIME] = await sandbox_time(gateway)
@@ -80,12 +80,14 @@ def instant_of(
     if display_tz and len(zones) != 1:
         zones = {display_tz}
     try:
-        at = typed.resolve(present(), zones, after=after)
+        at = typed.resolve(current_time(), zones, after=after)
     except InvalidSpec as error:
         raise click.BadParameter(f"{typed.text!r}: {error.remedy}", param_hint=f"'{flag}'") from error
-    if typed.incomplete:
-        local = typed.zone or zone(min(zones, default=DEFAULT))
-        click.echo(f"{flag} {typed.text} is {format_instant(at)} ({clock(at, local)}, {local})", err=True)
+    if typed.lacks_date_or_zone:
+        local = typed.zone or zone(min(zones, default=DEFAULT_ZONE))
+        click.echo(
+            f"{flag} {typed.text} is {format_instant(at)} ({format_local_time(at, local)}, {local})", err=True
+        )
     return at
 
 

@@ -31,12 +31,13 @@ class PhaseChange:
 class Phases:
     """Records the phase changes of all machines, and reports each one to a callback.
 
-    `seen` has the phases of each machine so far, in order, each with the instant at which it began.
+    `phases_by_machine` has the phases of each machine so far, in order, each with the instant at which it
+    began.
     """
 
     _now: Callable[[], datetime]
     _report: Callable[[PhaseChange], None]
-    seen: dict[str, list[tuple[datetime, Phase]]] = attrs.field(factory=dict)
+    phases_by_machine: dict[str, list[tuple[datetime, Phase]]] = attrs.field(factory=dict)
 
     def follow(self, store: ObjectStore) -> None:
         """Subscribe to the store, and record each phase change of its machines from now on."""
@@ -45,7 +46,7 @@ class Phases:
     def hours_active(self, end: datetime) -> float:
         """Return the hours in phase Active until `end`, of all machines together."""
         active = timedelta()
-        for phases in self.seen.values():
+        for phases in self.phases_by_machine.values():
             for (at, phase), (until, _) in zip(phases, [*phases[1:], (end, None)], strict=True):
                 if phase is Phase.ACTIVE:
                     active += until - at
@@ -61,7 +62,7 @@ class Phases:
             return
         machine = "/".join(change.key)
         phase = Phase(status["phase"])
-        self.seen.setdefault(machine, []).append((self._now(), phase))
+        self.phases_by_machine.setdefault(machine, []).append((self._now(), phase))
         view = read_machine(change.new)
         reason = reason_of(view.status)
         remark = remark_on(view, reason, view.status.message or "")

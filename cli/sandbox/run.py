@@ -1,7 +1,6 @@
 """Run a sandbox from its start to its end."""
 
 import asyncio
-import signal
 import sys
 import time
 from collections.abc import Awaitable
@@ -12,6 +11,7 @@ from typing import Any, Final
 import attrs
 import click
 
+from fivespot.adapters.node.stop_signals import STOP_SIGNALS
 from fivespot.adapters.sandbox.virtual_time import IdleSelector, VirtualClock
 from fivespot.adapters.sandbox.virtual_time import run as run_loop
 from fivespot.cli.output import hours
@@ -21,8 +21,8 @@ from fivespot.cli.sandbox.demo import play
 from fivespot.cli.sandbox.phases import Phases
 from fivespot.cli.sandbox.screen import Screen
 from fivespot.cli.sandbox.story import Story, names_by_kind
-from fivespot.core.instant import later
-from fivespot.core.text import counted
+from fivespot.core.instant import add_clamped
+from fivespot.core.text import count_with_noun
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.simulation.delays import Delays
 from fivespot.core.tools.simulation.deviations import deviations
@@ -77,7 +77,7 @@ async def _run_with_live_table(
 
     `selector` advances the simulated `clock`. Return the exit status, which is 0.
     """
-    end = later(options.start, options.length) if options.length is not None else None
+    end = add_clamped(options.start, options.length) if options.length is not None else None
     async with sandbox(clock, manifests, options.kubeconfig, _DELAYS) as running:
         stop = _stop_on_signals()
         screen = Screen(running, clock, selector, stop.set, _timezones(manifests.fleet))
@@ -103,7 +103,7 @@ async def _run_with_log(
     same manifests, and the status is 1 if they differ. `selector` advances the simulated `clock`.
     """
     started_at = time.monotonic()
-    end = later(options.start, options.length or _DAY)
+    end = add_clamped(options.start, options.length or _DAY)
     expected = simulate(manifests.fleet, start=options.start, end=end, delays=_DELAYS, script=options.script)
     story = Story(_timezones(manifests.fleet))
     phases = Phases(clock.now, story.add)
@@ -112,7 +112,10 @@ async def _run_with_log(
         phases.follow(running.cluster.server.world.store)
         stop = _stop_on_signals()
         playing = play(
-            options.script, Actions(running.gateway, clock), clock, lambda text: story.tell(clock.now(), text)
+            options.script,
+            Actions(running.gateway, clock),
+            clock,
+            lambda text: story.print_outside_event(clock.now(), text),
         )
         await _run_until(clock, selector, end, running, stop.wait(), story.run(clock), playing)
     story.end()
@@ -145,7 +148,7 @@ def _stop_on_signals() -> asyncio.Event:
     """Return an event that SIGINT (Ctrl-C), SIGTERM and SIGHUP (a closed terminal) set."""
     stop = asyncio.Event()
     loop = asyncio.get_running_loop()
-    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+    for number in STOP_SIGNALS:
         loop.add_signal_handler(number, stop.set)
     return stop
 
@@ -189,13 +192,14 @@ def _timezones(fleet: Fleet) -> dict[str, str]:
 def _totals(expected: Run, phases: Phases, seconds: float) -> str:
     """Return the sandbox's summary line: the machines, their hours in phase Active, and the phase changes.
 
-    `expected` is the simulation of the same time range, and `seconds` is the real time that the run took.
+    `expected` is the simulation of the same time range, and `seconds` is the real time that the run
+    took.
     """
     active = phases.hours_active(expected.end)
-    changes = sum(len(seen) for seen in phases.seen.values())
+    changes = sum(len(seen) for seen in phases.phases_by_machine.values())
     return (
-        f"\n{counted(len(expected.machines), 'machine')}: {hours(active)} in the cluster in total, "
-        f"{counted(changes, 'change')}. It took {seconds:.0f} s."
+        f"\n{count_with_noun(len(expected.machines), 'machine')}: {hours(active)} in the cluster in total, "
+        f"{count_with_noun(changes, 'change')}. It took {seconds:.0f} s."
     )
 
 
@@ -205,13 +209,13 @@ def _report_deviations(expected: Run, phases: Phases) -> int:
     `phases` has what the real controllers did in the sandbox, and `expected` is the simulation of the same
     manifests. They are compared only after the first join, because a simulation begins with joined machines.
     """
-    settled = later(expected.start, _DELAYS.provision + _DELAYS.join + _TOLERANCE)
-    deviating = deviations(expected, phases.seen, settled=settled, tolerance=_TOLERANCE)
+    settled = add_clamped(expected.start, _DELAYS.provision + _DELAYS.join + _TOLERANCE)
+    deviating = deviations(expected, phases.phases_by_machine, settled=settled, tolerance=_TOLERANCE)
     if not deviating:
         click.echo("Every machine did what its schedule says.")
         return 0
     for deviation in deviating[:_MAX_DEVIATIONS]:
         click.echo(str(deviation), err=True)
     if len(deviating) > _MAX_DEVIATIONS:
-        click.echo(f"and {counted(len(deviating) - _MAX_DEVIATIONS, 'more machine')}", err=True)
+        click.echo(f"and {count_with_noun(len(deviating) - _MAX_DEVIATIONS, 'more machine')}", err=True)
     return 1

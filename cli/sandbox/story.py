@@ -10,9 +10,9 @@ import attrs
 import click
 
 from fivespot.cli.sandbox.phases import PhaseChange
-from fivespot.core.instant import format_instant, later
+from fivespot.core.instant import add_clamped, format_instant
 from fivespot.core.ports import Clock
-from fivespot.core.text import counted, listed
+from fivespot.core.text import count_with_noun, join_first_names
 from fivespot.core.tools.remarks import grouped, statements
 from fivespot.core.zones import zone
 
@@ -27,7 +27,7 @@ def names_by_kind(documents: Iterable[Mapping[str, Any]]) -> str:
     for document in documents:
         name = (document.get("metadata") or {}).get("name") or "without a name"
         kinds.setdefault(document["kind"], []).append(name)
-    return "; ".join(f"{kind} {listed(set(names))}" for kind, names in kinds.items())
+    return "; ".join(f"{kind} {join_first_names(set(names))}" for kind, names in kinds.items())
 
 
 @attrs.define
@@ -57,10 +57,10 @@ class Story:
         while True:
             await self._has_changes.wait()
             self._has_changes.clear()
-            await clock.sleep_until(later(clock.now(), _SAME_TIME))
+            await clock.sleep_until(add_clamped(clock.now(), _SAME_TIME))
             self._print_queued()
 
-    def tell(self, at: datetime, text: str) -> None:
+    def print_outside_event(self, at: datetime, text: str) -> None:
         """Print a line for an outside event, such as a scripted reclaim."""
         click.echo(f"* {format_instant(at.replace(microsecond=0))}  {text}")
 
@@ -68,7 +68,7 @@ class Story:
         """Print the remaining changes, and the number of those that the limit of lines has left out."""
         self._print_queued()
         if self._omitted_changes:
-            click.echo(f"  and {counted(self._omitted_changes, 'more change')}")
+            click.echo(f"  and {count_with_noun(self._omitted_changes, 'more change')}")
 
     def _print_queued(self) -> None:
         """Print the queued phase changes; machines with the same time zone, phase and cause share a line.
@@ -90,5 +90,5 @@ class Story:
                     self._omitted_changes += len(statement.remarks)
                 else:
                     self._printed_lines += 1
-                    click.echo(f"{start}  {listed(set(statement.machines))}: {statement.text}")
+                    click.echo(f"{start}  {join_first_names(set(statement.machines))}: {statement.text}")
         sys.stdout.flush()

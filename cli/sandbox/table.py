@@ -14,15 +14,15 @@ from rich.text import Text
 from fivespot.adapters.apiserver.errors import Object
 from fivespot.adapters.apiserver.store import ObjectStore
 from fivespot.adapters.kube.runtime.watch_state import Key
-from fivespot.cli.output import span
+from fivespot.cli.output import format_duration
 from fivespot.cli.sandbox.phases import MACHINES
 from fivespot.core.api.kinds import kind_of
 from fivespot.core.api.reasons import SPOT_SCHEDULE_RESOLVED
 from fivespot.core.decision.phase import Phase
-from fivespot.core.decision.reading.fields import condition_in, part
+from fivespot.core.decision.reading.fields import condition_in, mapping_field
 from fivespot.core.decision.want.messages import answer
 from fivespot.core.instant import format_instant, parse_instant
-from fivespot.core.text import counted, natural_order, one_line
+from fivespot.core.text import count_with_noun, natural_order, one_line
 from fivespot.core.zones import zone
 
 _KEYS: Final = (
@@ -140,7 +140,7 @@ class View:
         table.add_column("WHY", ratio=1, **shared)
         table.add_column("NEXT CHANGE", **shared)
         for place, (key, item) in enumerate(rows, first):
-            status = part(item, "status")
+            status = mapping_field(item, "status")
             phase = status.get("phase")
             table.add_row(
                 names[key],
@@ -156,7 +156,7 @@ class View:
 
         If the terminal is `wide`, add the local time in the provider's zone. Empty if no change is announced.
         """
-        if not (at := part(item, "status").get("nextTransition")):
+        if not (at := mapping_field(item, "status").get("nextTransition")):
             return ""
         schedule = item["spec"]["schedule"]
         instant = parse_instant(at)
@@ -166,11 +166,11 @@ class View:
             self.store.get(f"{kind.plural}.{kind.group}", (namespace, schedule["name"])) if kind else None
         )
         fallback = self.timezones.get(f"{namespace}/{item['metadata']['name']}", "UTC")
-        timezone = part(provider, "status").get("effectiveTimezone") or fallback
+        timezone = mapping_field(provider, "status").get("effectiveTimezone") or fallback
         local = f"{instant.astimezone(zone(timezone)):%a %H:%M} {timezone}"
         # Seconds would change too fast to read.
         time_left = timedelta(minutes=(instant - now) // _MINUTE)
-        soon = f"in {span(time_left)}" if time_left > timedelta() else "now"
+        soon = f"in {format_duration(time_left)}" if time_left > timedelta() else "now"
         return f"{soon}, {local}" if wide else soon
 
 
@@ -193,13 +193,13 @@ def _display_names(keys: Sequence[Key], room: int) -> dict[Key, str]:
 
 def _provider_fault(item: Object) -> str:
     """Return the reason why the provider of a machine cannot be read; empty if it can."""
-    resolved = condition_in(part(item, "status"), SPOT_SCHEDULE_RESOLVED)
+    resolved = condition_in(mapping_field(item, "status"), SPOT_SCHEDULE_RESOLVED)
     return str(resolved["reason"]) if resolved.get("status") == "False" else ""
 
 
 def _why_cell(item: Object) -> Text:
     """Return the cell WHY: the status message of a machine, after the fault of its provider, if any."""
-    message = one_line(part(item, "status").get("message") or "")
+    message = one_line(mapping_field(item, "status").get("message") or "")
     schedule = item["spec"]["schedule"]
     if message == answer(f"{schedule['kind']}/{schedule['name']}", active=False):
         # The kind of the provider would fill the column.
@@ -213,10 +213,10 @@ def _summary_line(machines: Sequence[tuple[Key, Object]], rows: str) -> Text:
 
     `rows` is appended. It says which rows are visible, if not all fit.
     """
-    phases = Counter(part(item, "status").get("phase") or "new" for _, item in machines)
+    phases = Counter(mapping_field(item, "status").get("phase") or "new" for _, item in machines)
     broken = sum(bool(_provider_fault(item)) for _, item in machines)
     return Text.assemble(
-        f"{counted(len(machines), 'machine')}: "
+        f"{count_with_noun(len(machines), 'machine')}: "
         f"{', '.join(f'{count} {phase}' for phase, count in sorted(phases.items()))}",
         (f"; {broken} with a broken provider" if broken else "", "red"),
         rows,

@@ -8,10 +8,10 @@ from typing import NamedTuple
 import attrs
 import click
 
-from fivespot.cli.output import clock, columns, hours, span
+from fivespot.cli.output import aligned_lines, format_duration, format_local_time, hours
 from fivespot.cli.simulation.streaming import echo_with_machines, entry_text
 from fivespot.core.instant import format_instant
-from fivespot.core.text import counted, warning
+from fivespot.core.text import count_with_noun, warning
 from fivespot.core.tools.simulation.as_json import as_json, story_as_json
 from fivespot.core.tools.simulation.grouping import once_per_group
 from fivespot.core.tools.simulation.results import MachineStory, ProviderStory, Run
@@ -45,7 +45,7 @@ def remarks_of(run: Run, display_tz: str | None) -> Iterator[str]:
     """
     yield from map(warning, run.warnings)
     for event in run.script:
-        text = f"{clock(event.at, zone(display_tz or event.timezone))}  {event}"
+        text = f"{format_local_time(event.at, zone(display_tz or event.timezone))}  {event}"
         yield warning(f"{text} has no effect: {event.ignored}") if event.ignored else f"script:  {text}"
 
 
@@ -72,9 +72,10 @@ def _summary(run: Run, display_tz: str | None) -> list[str]:
     total = sum(story.hours_active for story in run.machines)
     changes = sum(story.transitions for story in run.machines)
     lines.append(
-        f"{counted(len(run.machines), 'machine')}, {counted(len(run.providers), 'provider')}, "
+        f"{count_with_noun(len(run.machines), 'machine')}, "
+        f"{count_with_noun(len(run.providers), 'provider')}, "
         f"{format_instant(run.start)} to {format_instant(run.end)}: "
-        f"{hours(total)} up in total, {counted(changes, 'change')}"
+        f"{hours(total)} up in total, {count_with_noun(changes, 'change')}"
     )
     return lines
 
@@ -93,10 +94,10 @@ def _story_as_lines(
     local = zone(display_tz or timezone or "UTC")
     rows = sorted([*_phase_rows(story, end, provider_label), *_notice_rows(story)], key=lambda row: row.at)
     table = [(*_times(row.at, local), row.phase, row.length, row.why) for row in rows]
-    up = f"{hours(story.hours_active)} up, {counted(story.transitions, 'change')}"
+    up = f"{hours(story.hours_active)} up, {count_with_noun(story.transitions, 'change')}"
     return [
         f"{story.key}  {provider_label} {zone_label}  {up}",
-        *columns([("UTC", f"LOCAL ({local.key})", "PHASE", "FOR", "WHY"), *table], indent="  "),
+        *aligned_lines([("UTC", f"LOCAL ({local.key})", "PHASE", "FOR", "WHY"), *table], indent="  "),
         "",
     ]
 
@@ -112,20 +113,20 @@ def _phase_rows(story: MachineStory, end: datetime, provider: str) -> Iterator[_
     ends = [*(change.at for change in story.changes[1:]), end]
     for change, until in zip(story.changes, ends, strict=True):
         phase = change.after.value if change.after is not None else "gone"
-        length = span(until - change.at) + ("+" if until is end else "")
+        length = format_duration(until - change.at) + ("+" if until is end else "")
         yield _Row(change.at, phase, length, short_cause(change, provider))
 
 
 def _notice_rows(story: MachineStory) -> Iterator[_Row]:
     for notice in story.notices:
-        length = span(max(notice.leaves_at - notice.at, timedelta()))
+        length = format_duration(max(notice.leaves_at - notice.at, timedelta()))
         yield _Row(notice.at, "(notice)", length, "the Node takes no new pods")
 
 
 @functools.lru_cache(maxsize=4096)
 def _times(at: datetime, local: tzinfo) -> tuple[str, str]:
     """Return the cells UTC and LOCAL of an instant. They are cached: many machines change together."""
-    return format_instant(at), clock(at, local)
+    return format_instant(at), format_local_time(at, local)
 
 
 def _answers_as_lines(story: ProviderStory, display_tz: str | None) -> list[str]:
@@ -135,13 +136,13 @@ def _answers_as_lines(story: ProviderStory, display_tz: str | None) -> list[str]
         (
             *_times(interval.start, local),
             _VERDICT_NAMES[interval.active],
-            span(interval.end - interval.start),
+            format_duration(interval.end - interval.start),
         )
         for interval in story.intervals
     ]
     return [
         f"{story.namespace}/{story.name}  {story.kind} ({story.timezone})",
-        *columns([("UTC", f"LOCAL ({local.key})", "ANSWER", "FOR"), *rows], indent="  "),
+        *aligned_lines([("UTC", f"LOCAL ({local.key})", "ANSWER", "FOR"), *rows], indent="  "),
         "",
     ]
 

@@ -5,10 +5,10 @@ from typing import Any
 
 import click
 
-from fivespot.cli.output import clock, columns, instant_or_null
+from fivespot.cli.output import aligned_lines, format_local_time, instant_or_null
 from fivespot.cli.simulation.streaming import echo_with_machines, entry_text
 from fivespot.core.instant import format_instant
-from fivespot.core.tools.explanation import STORED, Answer, Explanation
+from fivespot.core.tools.explanation import DECIDED_BY_STORED_STATUS, Answer, Explanation
 from fivespot.core.zones import zone
 
 
@@ -27,9 +27,9 @@ def print_verdicts(
         return
     lines: list[str] = []
     if machines:
-        lines += [*columns([_MACHINES, *(_machine_row(each, display_tz) for each in machines)]), ""]
+        lines += [*aligned_lines([_MACHINES, *(_machine_row(each, display_tz) for each in machines)]), ""]
     if providers:
-        lines += [*columns([_PROVIDERS, *(_provider_row(each, display_tz) for each in providers)]), ""]
+        lines += [*aligned_lines([_PROVIDERS, *(_provider_row(each, display_tz) for each in providers)]), ""]
     click.echo("\n".join(lines[:-1]))
 
 
@@ -52,7 +52,7 @@ def _machine_row(explained: Explanation, display_tz: str | None) -> tuple[str, .
 
 def _provider_row(answer: Answer, display_tz: str | None) -> tuple[str, ...]:
     """Return a provider's row of `simulate --at`: its answer, until when that lasts, and why."""
-    how = "according to its status" if answer.decided_by == STORED else answer.why
+    how = "according to its status" if answer.decided_by == DECIDED_BY_STORED_STATUS else answer.why
     return (
         f"{answer.namespace}/{answer.name}",
         answer.kind,
@@ -66,7 +66,7 @@ def _provider_row(answer: Answer, display_tz: str | None) -> tuple[str, ...]:
 
 def _until(at: datetime | None, timezone: str) -> tuple[str, str]:
     """Return the cells UNTIL (UTC) and UNTIL (LOCAL); dashes if no end is known."""
-    return (format_instant(at), clock(at, zone(timezone))) if at is not None else ("-", "-")
+    return (format_instant(at), format_local_time(at, zone(timezone))) if at is not None else ("-", "-")
 
 
 def verdict_text(subject: Explanation | Answer) -> str:

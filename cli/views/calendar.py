@@ -6,11 +6,11 @@ from typing import Final
 
 from rich.text import Text
 
-from fivespot.cli.output import span
+from fivespot.cli.output import format_duration
 from fivespot.cli.terminal import console, folded_text, terminal_width
 from fivespot.cli.views.symbols import SYMBOLS, legend
-from fivespot.cli.views.words import amount, day_name, moment, name_ranges
-from fivespot.core.text import counted
+from fivespot.cli.views.words import day_name, format_day_and_time, format_hours_number, name_ranges
+from fivespot.core.text import count_with_noun
 from fivespot.core.tools.simulation.results import Run
 from fivespot.core.tools.views.half_hours import Cell, DayRow, rows
 from fivespot.core.tools.views.timelines import Timeline, machine_hours, main_zone, timelines
@@ -42,11 +42,15 @@ def print_calendar(run: Run, display_tz: str | None) -> None:
     )
     timezone = display_tz or main_zone(groups)
     out.print(
-        f"{counted(len(run.machines), 'machine')}, {amount(machine_hours(groups))} machine-hours lent",
+        (
+            f"{count_with_noun(len(run.machines), 'machine')}, "
+            f"{format_hours_number(machine_hours(groups))} machine-hours lent"
+        ),
         style="bold",
     )
     out.print(
-        f"{moment(run.start, timezone, year=True)} to {moment(run.end, timezone, year=True)} ({timezone})"
+        f"{format_day_and_time(run.start, timezone, year=True)} to "
+        f"{format_day_and_time(run.end, timezone, year=True)} ({timezone})"
     )
     out.print("A cell is half an hour. For exact times and causes, add -o table.", style="dim")
 
@@ -54,11 +58,14 @@ def print_calendar(run: Run, display_tz: str | None) -> None:
 def _heading(group: Timeline, timezone: str) -> Text:
     """Return the heading of the calendar of machines that behave alike: schedule, names and hours lent."""
     machines = (
-        f"{counted(len(group.names), 'machine')}: {name_ranges(group.names)}" if group.names else "no machine"
+        f"{count_with_noun(len(group.names), 'machine')}: {name_ranges(group.names)}"
+        if group.names
+        else "no machine"
     )
     each = " each" if len(group.names) > 1 else ""
     return Text.assemble(
-        (group.schedule, "bold"), f" ({timezone})\n{machines}, lent {amount(group.hours)} h{each}"
+        (group.schedule, "bold"),
+        f" ({timezone})\n{machines}, lent {format_hours_number(group.hours)} h{each}",
     )
 
 
@@ -71,7 +78,7 @@ def _line(row: DayRow) -> Text:
     for cell, alike in groupby(row.cells):
         symbol, style = SYMBOLS[cell]
         line.append(symbol * len(list(alike)), style)
-    line.append(f"{amount(row.hours):>6} h")
+    line.append(f"{format_hours_number(row.hours):>6} h")
     if change := row.day.clock_change:
-        line.append(f" clock {'+' if change > timedelta() else '-'}{span(abs(change))}", "yellow")
+        line.append(f" clock {'+' if change > timedelta() else '-'}{format_duration(abs(change))}", "yellow")
     return line

@@ -6,11 +6,17 @@ from typing import Any, Final
 
 from rich.text import Text
 
-from fivespot.cli.output import columns
+from fivespot.cli.output import aligned_lines
 from fivespot.cli.views.edited_fields import Quote, field_lines, loss_lines
-from fivespot.cli.views.words import amount, day_name, if_away, moment, name_ranges
+from fivespot.cli.views.words import (
+    day_name,
+    format_day_and_time,
+    format_hours_number,
+    name_ranges,
+    owners_away_suffix,
+)
 from fivespot.core.instant import format_instant
-from fivespot.core.text import counted, one_line
+from fivespot.core.text import count_with_noun, one_line
 from fivespot.core.tools.calendar.intervals import Interval
 from fivespot.core.tools.remarks import grouped
 from fivespot.core.tools.views.difference import ChangedDay, Difference
@@ -19,7 +25,7 @@ from fivespot.core.zones import zone
 _HEADINGS: Final = ("Day", "Machines", "Gained", "Lost", "When")
 _TEXT_LIMIT: Final = 2
 """How many reasons of a section, and how many times of a day, the text output lists."""
-_LABELS: Final = 5
+_MAX_LABELS_SHOWN: Final = 5
 _MARKDOWN_LIMIT: Final = 10
 """How many of them the markdown output lists. A comment on GitHub has at most 65,536 characters."""
 _MAX_GUESSES: Final = 10
@@ -45,7 +51,7 @@ def as_text(difference: Difference, *, warnings_first: bool = False) -> Iterator
     yield Text(_range_text(difference))
     yield Text(_hours_text(difference), "bold")
     if difference.days:
-        heading, *lines = columns(
+        heading, *lines = aligned_lines(
             [[*map(str.upper, _HEADINGS)], *(_day_cells(day, _TEXT_LIMIT) for day in difference.days)],
             indent="  ",
         )
@@ -176,7 +182,11 @@ def _sections(difference: Difference) -> Iterator[tuple[str, str, Mapping[str, s
         ("join", difference.joining, "green"),
     ):
         if machines:
-            yield f"{counted(len(machines), 'machine')} would {verb} right now", f"bold {colour}", machines
+            yield (
+                f"{count_with_noun(len(machines), 'machine')} would {verb} right now",
+                f"bold {colour}",
+                machines,
+            )
     if not difference.leaving and not difference.joining:
         uncertain = difference.possible or difference.may_drain
         yield f"No machine {'is certain to' if uncertain else 'would'} leave or join right now", "bold", {}
@@ -186,26 +196,32 @@ def _sections(difference: Difference) -> Iterator[tuple[str, str, Mapping[str, s
         (difference.possible, "may change, depending on an answer that cannot be foreseen"),
     ):
         if machines:
-            yield f"{counted(len(machines), 'machine')} {words}", "bold yellow", machines
+            yield f"{count_with_noun(len(machines), 'machine')} {words}", "bold yellow", machines
 
 
 def _loss_title(difference: Difference) -> str:
-    return f"{counted(len(difference.lost_protection), 'machine')} would lose a protection of the owner"
+    return (
+        f"{count_with_noun(len(difference.lost_protection), 'machine')} would lose a protection of the owner"
+    )
 
 
 def _range_text(difference: Difference) -> str:
     """Return the report's time range, and whether its hours assume that the owners are away."""
-    start, end = (moment(at, difference.timezone, year=True) for at in (difference.start, difference.end))
-    return f"{start} to {end} ({difference.timezone}){if_away(difference.awaits_owners)}"
+    start, end = (
+        format_day_and_time(at, difference.timezone, year=True) for at in (difference.start, difference.end)
+    )
+    return f"{start} to {end} ({difference.timezone}){owners_away_suffix(difference.awaits_owners)}"
 
 
 def _hours_text(difference: Difference) -> str:
     """Return the report's line on the lent machine-hours: how many the change gains and loses."""
     if not difference.days:
-        return f"Machine-hours: {amount(difference.hours_after)}, and no day changes"
+        return f"Machine-hours: {format_hours_number(difference.hours_after)}, and no day changes"
     return (
-        f"Machine-hours: {amount(difference.hours_gained)} gained, {amount(difference.hours_lost)} lost "
-        f"({amount(difference.hours_before)} before, {amount(difference.hours_after)} after)"
+        f"Machine-hours: {format_hours_number(difference.hours_gained)} gained, "
+        f"{format_hours_number(difference.hours_lost)} lost "
+        f"({format_hours_number(difference.hours_before)} before, "
+        f"{format_hours_number(difference.hours_after)} after)"
     )
 
 
@@ -224,8 +240,8 @@ def _day_cells(changed: ChangedDay, limit: int) -> tuple[str, ...]:
     return (
         day_name(day.date),
         f"{changed.machines:,}",
-        f"+{amount(changed.hours_gained)}" if changed.gained else "0",
-        f"-{amount(changed.hours_lost)}" if changed.lost else "0",
+        f"+{format_hours_number(changed.hours_gained)}" if changed.gained else "0",
+        f"-{format_hours_number(changed.hours_lost)}" if changed.lost else "0",
         " ".join(times) + (f" and {len(spans) - limit} more" if len(spans) > limit else ""),
     )
 
@@ -245,7 +261,7 @@ def _remarks(difference: Difference, limit: int, quoted: Quote) -> Iterator[str]
         if names:
             yield f"{title}: {quoted(one_line(name_ranges(names, limit)))}"
     yield from field_lines(difference, quoted)
-    for keys, change in _by_reason(difference.relabelled, max(limit, _LABELS)):
+    for keys, change in _by_reason(difference.relabelled, max(limit, _MAX_LABELS_SHOWN)):
         yield f"Labels of {quoted(keys)}: {quoted(change)}"
 
 

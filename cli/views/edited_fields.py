@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 
 from fivespot.cli.views.words import name_ranges
 from fivespot.core.names import MACHINE_KIND
-from fivespot.core.text import counted, one_line
+from fivespot.core.text import count_with_noun, one_line
 from fivespot.core.tools.remarks import grouped
 from fivespot.core.tools.views.difference import Difference
 from fivespot.core.tools.views.edits import HIDDEN, Edit
@@ -82,7 +82,7 @@ def _lines_that_fit(rows: Iterable[_Row], limits: Sequence[int], quoted: Quote) 
             omitted_fields = omitted_fields - 1
         if not omitted_fields:
             return lines
-    return [*lines, f"and {counted(omitted_fields, 'more field')}; see -o json"]
+    return [*lines, f"and {count_with_noun(omitted_fields, 'more field')}; see -o json"]
 
 
 def _lines_of_field(field: str, groups: list[list[_Row]], limit: int, quoted: Quote) -> Iterator[str]:
@@ -102,7 +102,7 @@ def _lines_of_field(field: str, groups: list[list[_Row]], limit: int, quoted: Qu
     for rows in groups[:limit]:
         yield line(rows, f"{rows[0].field}: {rows[0].text}")
     if others := [row for rows in groups[limit:] for row in rows]:
-        yield line(others, f"{field}: {counted(len(others), 'more edit')}; see -o json")
+        yield line(others, f"{field}: {count_with_noun(len(others), 'more edit')}; see -o json")
 
 
 def _old_and_new(edit: Edit) -> str:
@@ -118,7 +118,10 @@ def _old_and_new(edit: Edit) -> str:
             for entries in (edit.old, edit.new)
         )
         if max(len(old), len(new)) <= _LONGEST_VALUE:
-            return f"{old} -> {new} (and {counted(len(unchanged), 'unchanged entry', 'unchanged entries')})"
+            return (
+                f"{old} -> {new} (and "
+                f"{count_with_noun(len(unchanged), 'unchanged entry', 'unchanged entries')})"
+            )
     start = max(0, len(commonprefix([old, new])) - _CONTEXT)  # noqa: RUF071 - these are no paths
     end = start + _LONGEST_VALUE
     return f"{_excerpt(old, start, end)} -> {_excerpt(new, start, end)} (cut; see -o json)"

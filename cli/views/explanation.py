@@ -6,7 +6,7 @@ from typing import assert_never
 
 import attrs
 
-from fivespot.cli.output import clock, columns, instant_or_null, span
+from fivespot.cli.output import aligned_lines, format_duration, format_local_time, instant_or_null
 from fivespot.cli.simulation.verdicts import verdict_text
 from fivespot.cli.trees import tree_as_lines
 from fivespot.core.agent.owner.load import WINDOW as LOAD_WINDOW
@@ -14,11 +14,11 @@ from fivespot.core.api.codec import encode
 from fivespot.core.api.machine_status import Decider, ReclaimState, Shutdown
 from fivespot.core.decision.node.notice import Notice
 from fivespot.core.decision.reclaim.manual import release_command
-from fivespot.core.decision.reclaim.request import repeats_of
+from fivespot.core.decision.reclaim.request import hold_doublings
 from fivespot.core.instant import NO_END, format_instant
 from fivespot.core.names import OVERRIDE
 from fivespot.core.protocol.features import AWAY_FOR, KEEP_AWAKE, WAKE_UP, events_of
-from fivespot.core.text import counted, listed
+from fivespot.core.text import count_with_noun, join_first_names
 from fivespot.core.tools.explanation import Explanation
 from fivespot.core.zones import zone
 
@@ -35,13 +35,13 @@ def as_lines(
     def instant(at: datetime) -> str:
         """Format a time in UTC and in local time, with its distance from the explained instant."""
         at = at.replace(microsecond=0)
-        return f"{format_instant(at)} ({clock(at, local)}), {_distance(at, explained.at)}"
+        return f"{format_instant(at)} ({format_local_time(at, local)}), {_distance(at, explained.at)}"
 
     yield f"{explained.machine} should be {'up' if explained.target.up else 'down'}: {explained.target.why}"
     yield ""
     tree = explained.tree
     facts = [
-        ("at", f"{format_instant(explained.at)} ({clock(explained.at, local)}, {local.key})"),
+        ("at", f"{format_instant(explained.at)} ({format_local_time(explained.at, local)}, {local.key})"),
         *_state_facts(explained, instant),
         *(("warning", text) for text in (*warnings, explained.agent_report)),
         *_notice_facts(explained.notice, instant),
@@ -50,7 +50,7 @@ def as_lines(
         *(("" if number else "node agent", text) for number, text in enumerate(_agent_lines(explained))),
         ("last window", last_window),
     ]
-    yield from columns([(label, text) for label, text in facts if text], indent="  ")
+    yield from aligned_lines([(label, text) for label, text in facts if text], indent="  ")
     yield ""
     if tree is not None and tree.members:
         yield from (f"  {line}" for line in tree_as_lines(tree))
@@ -58,14 +58,14 @@ def as_lines(
     yield "  The first of these that applies decides:"
     first = next((step for step in explained.steps if step.decides), None)
     rows = [("=>" if step is first else "  ", step.decider.value, step.text) for step in explained.steps]
-    yield from columns(rows, indent="  ")
+    yield from aligned_lines(rows, indent="  ")
 
 
 def _distance(at: datetime, now: datetime) -> str:
     if at > now:
-        return f"in {span(at - now)}"
+        return f"in {format_duration(at - now)}"
     if at < now:
-        return f"{span(now - at)} ago"
+        return f"{format_duration(now - at)} ago"
     return "now"
 
 
@@ -235,7 +235,7 @@ def _removal_facts(
     if shutdown.deadline is not None:
         yield "", f"ends at the latest {instant(shutdown.deadline)}"
     if shutdown.remaining_pods:
-        yield "", f"{counted(shutdown.remaining_pods, 'pod')} left"
+        yield "", f"{count_with_noun(shutdown.remaining_pods, 'pod')} left"
     for protected in shutdown.blocked_by:
         yield "", f"protected: {protected}"
 
@@ -257,9 +257,9 @@ def _reclaim_facts(explained: Explanation, instant: Callable[[datetime], str]) -
     if reclaim.observed_at is not None:
         yield "", f"noticed {instant(reclaim.observed_at)}"
     if reclaim.running_pods:
-        yield "", f"it has not ended these pods: {listed(reclaim.running_pods, 10)}"
-    if repeats := repeats_of(reclaim):
-        yield "", f"a repeated reclaim: rejoinAfter is doubled {counted(repeats, 'time')}, up to 24h"
+        yield "", f"it has not ended these pods: {join_first_names(reclaim.running_pods, 10)}"
+    if repeats := hold_doublings(reclaim):
+        yield "", f"a repeated reclaim: rejoinAfter is doubled {count_with_noun(repeats, 'time')}, up to 24h"
 
 
 def as_json(explained: Explanation) -> dict[str, object]:

@@ -7,14 +7,20 @@ from collections.abc import Iterable, Iterator, Mapping
 from datetime import datetime
 from typing import Any, Final
 
-from fivespot.cli.output import columns
+from fivespot.cli.output import aligned_lines
 from fivespot.cli.spreadsheet import csv_line
-from fivespot.cli.views.words import amount, moment
+from fivespot.cli.views.words import format_day_and_time, format_hours_number
 from fivespot.core.api.machine_record import Period
-from fivespot.core.decision.record.sums import WINDOWS, total
+from fivespot.core.decision.record.sums import MAX_RECORDED_WINDOWS, total
 from fivespot.core.instant import format_instant
-from fivespot.core.text import counted
-from fivespot.core.tools.history import USES, MachineHistory, fault_reasons, flat, worst_first
+from fivespot.core.text import count_with_noun
+from fivespot.core.tools.history import (
+    TIME_USE_NAMES,
+    MachineHistory,
+    fault_reasons,
+    period_as_row,
+    worst_first,
+)
 from fivespot.core.tools.views.history_report import (
     HistoryReport,
     WindowOutcome,
@@ -24,18 +30,18 @@ from fivespot.core.tools.views.history_report import (
     why_not_lent,
 )
 
-NOT_USED: Final = "Lent means that a Node could take pods, and not that any ran."
-GAP: Final = "no controller or provider; windows may be missing"
+LENT_IS_NOT_USED_TEXT: Final = "Lent means that a Node could take pods, and not that any ran."
+RECORD_GAP_TEXT: Final = "no controller or provider; windows may be missing"
 _MARKS: Final = dict(zip(WindowOutcome, "█▄·!?", strict=True))
 _ASCII_MARKS: Final = dict(zip(WindowOutcome, "#+.!?", strict=True))
-_SHOWN_USES: Final = USES[:-1]
-_ON_A_SCREEN: Final = 40
+_SHOWN_USES: Final = TIME_USE_NAMES[:-1]
+_MAX_TERMINAL_ROWS: Final = 40
 """The most rows that a table has on a terminal, so that the worst hosts do not scroll out of sight."""
 
 
 def hours(seconds: int) -> str:
     """Return seconds as hours, such as `6,480.0`."""
-    return amount(seconds / 3600)
+    return format_hours_number(seconds / 3600)
 
 
 def month_name(month: datetime) -> str:
@@ -45,7 +51,7 @@ def month_name(month: datetime) -> str:
 
 def window_name(window: Period, timezone: str) -> str:
     """Return the local start and end of a window, such as `Mon 02 Mar 19:00 to Tue 03 Mar 07:00`."""
-    return f"{moment(window.start, timezone)} to {moment(window.end, timezone)}"
+    return f"{format_day_and_time(window.start, timezone)} to {format_day_and_time(window.end, timezone)}"
 
 
 def last_window_line(history: MachineHistory, timezone: str) -> str:
@@ -69,17 +75,17 @@ def fleet_table(report: HistoryReport) -> Iterator[str]:
     last = report.last_windows()
     if (sums := total(last)) is not None:
         title = "Last or present window" if any(each.is_open for each in report.histories) else "Last window"
-        hosts = f"{sum(each.lent > 0 for each in last)} of {counted(len(last), 'host')}"
+        hosts = f"{sum(each.lent > 0 for each in last)} of {count_with_noun(len(last), 'host')}"
         yield f"{title}: {hosts} lent, for {hours(sums.lent)} of {hours(sums.offered)} hours."
     yield _month_line(report)
     yield ""
-    head = ("MACHINE", f"LAST {WINDOWS} WINDOWS", "LAST", "THIS MONTH", "NOT LENT BECAUSE")
+    head = ("MACHINE", f"LAST {MAX_RECORDED_WINDOWS} WINDOWS", "LAST", "THIS MONTH", "NOT LENT BECAUSE")
     yield from _table_for_screen(
         head, [_fleet_row(each, report, marks) for each in worst_first(report.histories)]
     )
     yield ""
     yield "   ".join(f"{mark} {result.value}" for result, mark in marks.items())
-    yield NOT_USED
+    yield LENT_IS_NOT_USED_TEXT
 
 
 def _fleet_row(
@@ -93,7 +99,7 @@ def _fleet_row(
     periods = (history.last_window, history.month(report.month))
     return [
         history.machine,
-        "".join(marks[result_of(each)] for each in history.windows).rjust(WINDOWS),
+        "".join(marks[result_of(each)] for each in history.windows).rjust(MAX_RECORDED_WINDOWS),
         *(f"{hours(each.lent)} h" if each is not None else "-" for each in periods),
         why_not_lent(history),
     ]
@@ -105,7 +111,10 @@ def windows_table(report: HistoryReport) -> Iterator[str]:
     A window is a stretch of time in which the host was offered. An `unwatched` one is a gap in the record.
     """
     (history,) = report.histories
-    yield f"{history.machine}, in hours until {moment(report.at, report.timezone)} ({report.timezone})"
+    yield (
+        f"{history.machine}, "
+        f"in hours until {format_day_and_time(report.at, report.timezone)} ({report.timezone})"
+    )
     yield ""
     rows = [
         [
@@ -118,9 +127,9 @@ def windows_table(report: HistoryReport) -> Iterator[str]:
     rows += [
         [f"{month_name(each.start)} (UTC)", *_hour_cells(each), _faults_cell(each)] for each in history.months
     ]
-    yield from columns([["PERIOD", *map(str.upper, _SHOWN_USES), "NOT LENT BECAUSE"], *rows])
+    yield from aligned_lines([["PERIOD", *map(str.upper, _SHOWN_USES), "NOT LENT BECAUSE"], *rows])
     yield ""
-    yield NOT_USED
+    yield LENT_IS_NOT_USED_TEXT
 
 
 def month_table(report: HistoryReport) -> Iterator[str]:
@@ -138,7 +147,7 @@ def month_table(report: HistoryReport) -> Iterator[str]:
     ]
     yield from _table_for_screen([*names, *map(str.upper, _SHOWN_USES), "FAULTS"], rows)
     yield ""
-    yield NOT_USED
+    yield LENT_IS_NOT_USED_TEXT
 
 
 def _group_cells(report: HistoryReport, name: str, hosts: int) -> list[str | int]:
@@ -155,7 +164,7 @@ def _month_line(report: HistoryReport) -> str:
     sums = report.month_total()
     if sums is None:
         return f"{title}: no offered time is on record."
-    gaps = f" For {hours(sums.unwatched)} more hours, {GAP}." if sums.unwatched else ""
+    gaps = f" For {hours(sums.unwatched)} more hours, {RECORD_GAP_TEXT}." if sums.unwatched else ""
     return f"{title}: {hours(sums.lent)} of {hours(sums.offered)} offered hours lent.{gaps}"
 
 
@@ -166,7 +175,7 @@ def _hour_cells(period: Period | None) -> list[str]:
 
 def _causes_cell(window: Period) -> str:
     """Return the cell NOT LENT BECAUSE of a window: the causes, or that it is a gap in the record."""
-    return GAP if window.unwatched else "; ".join(causes_of(window))
+    return RECORD_GAP_TEXT if window.unwatched else "; ".join(causes_of(window))
 
 
 def _faults_cell(period: Period | None) -> str:
@@ -175,12 +184,12 @@ def _faults_cell(period: Period | None) -> str:
 
 
 def _table_for_screen(head: Iterable[str], rows: list[list[str]]) -> Iterator[str]:
-    """Yield the lines of a table. On a terminal, show only the first `_ON_A_SCREEN` rows.
+    """Yield the lines of a table. On a terminal, show only the first `_MAX_TERMINAL_ROWS` rows.
 
     The worst hosts are at the top, and must not scroll out of sight.
     """
-    shown = rows[:_ON_A_SCREEN] if sys.stdout.isatty() else rows
-    yield from columns([[*head], *shown])
+    shown = rows[:_MAX_TERMINAL_ROWS] if sys.stdout.isatty() else rows
+    yield from aligned_lines([[*head], *shown])
     if more := len(rows) - len(shown):
         yield f"and {more:,} more, with fewer faults or none; a pipe gets all rows"
 
@@ -205,13 +214,13 @@ def as_csv(report: HistoryReport, *, by_month: bool) -> Iterator[str]:
     if by_month:
         names = [report.label, "hosts"] if report.label else ["machine"]
         rows = (
-            [*_group_cells(report, group.name, group.hosts), *flat(group.sums or empty).values()]
+            [*_group_cells(report, group.name, group.hosts), *period_as_row(group.sums or empty).values()]
             for group in report.groups()
         )
     else:
         names = ["machine"]
         rows = ([*record.values()] for each in report.histories for record in each.records())
-    yield csv_line([*names, *flat(empty)])
+    yield csv_line([*names, *period_as_row(empty)])
     yield from map(csv_line, rows)
 
 
@@ -243,11 +252,12 @@ def as_json(report: HistoryReport) -> dict[str, Any]:
 def period_as_json(period: Period) -> dict[str, object]:
     """Return one window or month as a JSON value.
 
-    A window is a stretch in which a host was offered. `seconds` says how its time was used, such as `lent`.
+    A window is a stretch in which a host was offered. `seconds` says how its time was used, such as
+    `lent`.
     """
     return {
         "start": format_instant(period.start),
         "end": format_instant(period.end),
-        "seconds": {use: getattr(period, use) for use in USES},
+        "seconds": {use: getattr(period, use) for use in TIME_USE_NAMES},
         "faults": {each.reason: each.seconds for each in period.faults},
     }

@@ -3,11 +3,11 @@
 from collections.abc import Iterator
 from typing import Final
 
-from fivespot.cli.views.history import GAP, NOT_USED, hours, month_name, window_name
+from fivespot.cli.views.history import LENT_IS_NOT_USED_TEXT, RECORD_GAP_TEXT, hours, month_name, window_name
 from fivespot.cli.views.page import template_file, template_named
-from fivespot.cli.views.words import moment
+from fivespot.cli.views.words import format_day_and_time
 from fivespot.core.api.machine_record import Period
-from fivespot.core.decision.record.sums import WINDOWS
+from fivespot.core.decision.record.sums import MAX_RECORDED_WINDOWS
 from fivespot.core.tools.history import is_lost, longest_faults, worst_first
 from fivespot.core.tools.views.history_report import (
     HistoryReport,
@@ -39,7 +39,7 @@ def page_of_history(report: HistoryReport) -> str:
         report=report,
         title="Lent computers",
         range=month_name(report.month),
-        made=moment(report.at, report.timezone, year=True),
+        made=format_day_and_time(report.at, report.timezone, year=True),
         totals=[*_totals(report, sums)],
         sums=sums,
         parts=[(use, name, seconds) for use, name in _USES.items() if (seconds := getattr(sums, use))],
@@ -47,9 +47,9 @@ def page_of_history(report: HistoryReport) -> str:
         first_hosts=hosts[:_OPEN_ROWS],
         other_hosts=hosts[_OPEN_ROWS:],
         results=[*WindowOutcome],
-        windows=WINDOWS,
-        gap=GAP,
-        not_used=NOT_USED,
+        windows=MAX_RECORDED_WINDOWS,
+        gap=RECORD_GAP_TEXT,
+        not_used=LENT_IS_NOT_USED_TEXT,
         hours=hours,
         share=_share,
         result_of=result_of,

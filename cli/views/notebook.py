@@ -6,7 +6,7 @@ from typing import Final
 import attrs
 
 from fivespot.cli.views.page import page_of
-from fivespot.core.arguments import require
+from fivespot.core.arguments import require_type
 from fivespot.core.tools.simulation.results import Run
 from fivespot.core.tools.views.overview import of_run
 
@@ -38,8 +38,8 @@ class Page:
 
 def page_of_run(run: Run, timezone: str | None) -> Page:
     """Return the HTML page of a simulation. It shows only the machines that are in `run.machines`."""
-    require("run", run, Run, "a Run, as `simulate` returns it")
-    require("timezone", timezone, str | None, "the name of a time zone, such as Europe/London")
+    require_type("run", run, Run, "a Run, as `simulate` returns it")
+    require_type("timezone", timezone, str | None, "the name of a time zone, such as Europe/London")
     kept = {story.key for story in run.machines}
     fleet = attrs.evolve(run.fleet, machines=tuple(it for it in run.fleet.machines if it.key in kept))
     # Show the manifests that could not be simulated, so that the page is not mistaken for the whole fleet.

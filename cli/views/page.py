@@ -9,8 +9,8 @@ from importlib.resources import files
 import jinja2
 
 from fivespot.cli.views.page_data import NAMES_OF_STYLES, UNANSWERED, PageData, style_of
-from fivespot.cli.views.words import moment
-from fivespot.core.text import counted, one_line
+from fivespot.cli.views.words import format_day_and_time
+from fivespot.core.text import count_with_noun, one_line
 from fivespot.core.tools.views.activity import Activity
 from fivespot.core.tools.views.overview import Overview
 from fivespot.core.tools.views.timelines import machine_hours, main_zone
@@ -26,7 +26,7 @@ def page_of(overview: Overview, display_tz: str | None, scope: str = "") -> str:
     data = PageData(overview, timezone)
     capacity = overview.capacity()
     peak_at, peak = max(capacity, key=lambda step: step[1])
-    start, end = (moment(at, timezone, year=True) for at in (overview.start, overview.end))
+    start, end = (format_day_and_time(at, timezone, year=True) for at in (overview.start, overview.end))
     return template_named("page.html").render(
         style=template_file("page.css"),
         script=template_file("page.js"),
@@ -57,7 +57,7 @@ def _totals(
     average = hours / ((overview.end - overview.start) / timedelta(hours=1))
     share = average / (machines or 1)
     yield "Machine-hours", f"{hours:,.0f}", f"as much as {average:,.1f} full-time machines"
-    schedules = counted(len({group.provider for group in overview.groups}), "schedule")
+    schedules = count_with_noun(len({group.provider for group in overview.groups}), "schedule")
     yield "Machines", f"{machines:,}", f"on {schedules}, lent {share:.0%} of the time"
     others = (
         f"{count:,} {each.value}"
@@ -67,7 +67,11 @@ def _totals(
     lent = overview.totals.get(Activity.LENT, 0)
     at = f"{overview.start.astimezone(zone(timezone)):%H:%M}" if overview.live else "the start"
     yield f"Lent at {at}", f"{lent:,}", ", ".join(others) or ("all machines" if lent else "")
-    yield "Most lent at once", f"{peak:,}", f"first on {moment(peak_at, timezone)}" if peak else ""
+    yield (
+        "Most lent at once",
+        f"{peak:,}",
+        f"first on {format_day_and_time(peak_at, timezone)}" if peak else "",
+    )
 
 
 def _legend(overview: Overview) -> list[tuple[str, str]]:

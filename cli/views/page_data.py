@@ -5,7 +5,7 @@ from collections.abc import Hashable, Iterator
 from datetime import datetime
 from typing import Any, Final
 
-from fivespot.cli.views.words import amount, name_ranges
+from fivespot.cli.views.words import format_hours_number, name_ranges
 from fivespot.core.text import one_line
 from fivespot.core.tools.explanation import Explanation
 from fivespot.core.tools.views.activity import Activity, activity_of
@@ -89,7 +89,7 @@ class PageData:
             "names": group.names,
             "ranges": name_ranges(group.names, len(group.names)),
             "schedule": group.schedule,
-            "hours": amount(group.hours),
+            "hours": format_hours_number(group.hours),
             "periods": [self._period_index(period, indexes[period.cause]) for period in group.periods],
             "unanswered": [(self.seconds(start), self.seconds(end)) for start, end in group.unanswered],
         }

@@ -9,17 +9,24 @@ from typing import Any, Final
 
 from rich.text import Text
 
-from fivespot.cli.output import columns, span
+from fivespot.cli.output import aligned_lines, format_duration
 from fivespot.cli.views.symbols import legend
-from fivespot.cli.views.words import amount, finding_as_json, if_away, mark_of, moment, name_ranges
+from fivespot.cli.views.words import (
+    finding_as_json,
+    format_day_and_time,
+    format_hours_number,
+    level_label_and_style,
+    name_ranges,
+    owners_away_suffix,
+)
 from fivespot.core.instant import format_instant
-from fivespot.core.text import counted, one_line
+from fivespot.core.text import count_with_noun, one_line
 from fivespot.core.tools.doctor.checks import CheckResult
 from fivespot.core.tools.views.activity import Activity
 from fivespot.core.tools.views.overview import FORECAST, Overview
 from fivespot.core.tools.views.timelines import machine_hours, main_zone
 
-_CHANGES: Final = 5
+_MAX_CHANGES_SHOWN: Final = 5
 _INDENT: Final = " " * 8
 _MINUTE: Final = timedelta(minutes=1)
 
@@ -30,9 +37,9 @@ def as_text(overview: Overview, display_tz: str | None, scope: str, width: int) 
     This is the text of `5spot status`. `scope` names the selection, such as `namespace floor-2`.
     """
     timezone = display_tz or main_zone(overview.groups)
-    machines = counted(len(overview.fleet.machines), "machine")
+    machines = count_with_noun(len(overview.fleet.machines), "machine")
     yield Text.assemble(
-        (f"{machines} in {scope}", "bold"), f", {moment(overview.start, timezone)} ({timezone})"
+        (f"{machines} in {scope}", "bold"), f", {format_day_and_time(overview.start, timezone)} ({timezone})"
     )
     if overview.fleet.machines:
         totals = [
@@ -41,8 +48,8 @@ def as_text(overview: Overview, display_tz: str | None, scope: str, width: int) 
             if (count := overview.totals.get(activity))
         ]
         yield legend(totals, width)
-        hours = amount(machine_hours(overview.groups))
-        assumed = if_away(overview.fleet.awaits_owners)
+        hours = format_hours_number(machine_hours(overview.groups))
+        assumed = owners_away_suffix(overview.fleet.awaits_owners)
         yield Text(f"{hours} machine-hours to be lent in the next {FORECAST.days} days{assumed}")
     if overview.fleet.machines or overview.attention:
         yield Text()
@@ -75,7 +82,9 @@ def _findings(
         lines = textwrap.wrap(
             message, max(width - len(_INDENT), 1), break_long_words=False, break_on_hyphens=False
         )
-        yield Text.assemble("  ", mark or mark_of(finding.level), "  ", f"\n{_INDENT}".join(lines))
+        yield Text.assemble(
+            "  ", mark or level_label_and_style(finding.level), "  ", f"\n{_INDENT}".join(lines)
+        )
         # The remedy stays on one line, so that its command can be copied.
         yield Text(f"{_INDENT}fix: {one_line(finding.fix)}", "cyan")
 
@@ -83,22 +92,22 @@ def _findings(
 def _next_changes(overview: Overview, timezone: str) -> Iterator[Text]:
     """Yield the section of `5spot status` with the next few times at which machines join or leave."""
     rows = []
-    for change in islice(overview.next_changes(), _CHANGES):
+    for change in islice(overview.next_changes(), _MAX_CHANGES_SHOWN):
         minutes = math.ceil((change.at - overview.start) / _MINUTE)
         singular, plural = ("joins", "join") if change.joins else ("leaves", "leave")
         rows.append(
             (
-                moment(change.at, timezone),
-                f"in {span(minutes * _MINUTE)}",
-                counted(len(change.machines), singular, plural),
+                format_day_and_time(change.at, timezone),
+                f"in {format_duration(minutes * _MINUTE)}",
+                count_with_noun(len(change.machines), singular, plural),
                 name_ranges(change.machines, 1),
             )
         )
     if not rows:
         yield Text(f"No change is foreseen in the next {FORECAST.days} days.")
         return
-    yield Text(f"Next changes{if_away(overview.fleet.awaits_owners)}", "bold")
-    yield from map(Text, columns(rows, indent="  "))
+    yield Text(f"Next changes{owners_away_suffix(overview.fleet.awaits_owners)}", "bold")
+    yield from map(Text, aligned_lines(rows, indent="  "))
 
 
 def as_json(overview: Overview) -> dict[str, Any]:
@@ -119,7 +128,7 @@ def as_json(overview: Overview) -> dict[str, Any]:
                 "change": "join" if each.joins else "leave",
                 "machines": each.machines,
             }
-            for each in islice(overview.next_changes(), _CHANGES)
+            for each in islice(overview.next_changes(), _MAX_CHANGES_SHOWN)
         ],
     }
 

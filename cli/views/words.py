@@ -18,13 +18,13 @@ def day_name(day: date) -> str:
     return f"{day:%a %d %b}"
 
 
-def moment(at: datetime, timezone: str, *, year: bool = False) -> str:
+def format_day_and_time(at: datetime, timezone: str, *, year: bool = False) -> str:
     """Return the local time: `Mon 02 Mar 18:30`, or `Mon 02 Mar 2026 18:30`."""
     local = at.astimezone(zone(timezone))
     return f"{day_name(local)}{f' {local.year}' if year else ''} {local:%H:%M}"
 
 
-def amount(hours: float) -> str:
+def format_hours_number(hours: float) -> str:
     """Format a number of hours as in `6,480.0`.
 
     A few minutes get two decimals, so that they are not shown as 0.0.
@@ -33,7 +33,7 @@ def amount(hours: float) -> str:
     return f"{hours:,.{decimals}f}"
 
 
-def if_away(assumed: bool) -> str:
+def owners_away_suffix(assumed: bool) -> str:
     """Return `, if the owners are away` to append to a forecast that assumes this; else ""."""
     return ", if the owners are away" if assumed else ""
 
@@ -111,7 +111,7 @@ def _split(name: str) -> tuple[str, str]:
     return stem, name[len(stem) :]
 
 
-def mark_of(level: CheckLevel) -> tuple[str, str]:
+def level_label_and_style(level: CheckLevel) -> tuple[str, str]:
     """Return the four-character label of a check level, such as `FAIL`, and its style on a terminal."""
     match level:
         case CheckLevel.OK:

@@ -153,13 +153,13 @@ class BeginScan:
     """Match the running processes with this list: `Matched` for each new match, and then `ScanFinished`.
 
     Attributes:
-        whole: whether to read every process, and not only those that are due.
-        again: whether to report the matches that are reported already.
+        reads_all_processes: whether to read every process, and not only those that are due.
+        reports_known_matches: whether to report the matches that are reported already.
     """
 
     config: AgentConfig
-    whole: bool = False
-    again: bool = False
+    reads_all_processes: bool = False
+    reports_known_matches: bool = False
 
 
 @attrs.frozen

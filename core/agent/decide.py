@@ -99,17 +99,17 @@ def start(
     actions: list[Action] = [] if settings.dry_run else [SetProblem("node", not_read_yet, "info")]
     if isinstance(listed, str):
         stored_list = scans.read_node_list(listed)
-        first_scans = Scans(config=stored_list.config or AgentConfig(), node_text=listed)
+        first_scans = Scans(config=stored_list.config or AgentConfig(), node_config_text=listed)
         actions.append(SetProblem("configuration", stored_list.problem))
     else:
         first_scans = Scans(config=listed)
     state = AgentState(
         settings=settings,
-        known=KnownNode(name=node_name, error=not_read_yet),
-        requests=Requests(waiting=waiting, shown=waiting[0] if waiting else None),
-        keeping=Keeping(keep=keep, has_plain_node=keep is not None and bool(keep.node_uid)),
+        known_node=KnownNode(name=node_name, error=not_read_yet),
+        requests=Requests(waiting_matches=waiting, match_for_status=waiting[0] if waiting else None),
+        keep_state=Keeping(keep=keep, has_plain_node=keep is not None and bool(keep.node_uid)),
         scans=first_scans,
-        watch=Watch(progress_at=clocks.awake),
+        host_watch=Watch(progress_at=clocks.awake_seconds),
     )
     return StepResult(state, tuple(actions))
 
@@ -134,7 +134,7 @@ def step(state: AgentState, event: events.Event, clocks: Clocks) -> StepResult:
 
 def _file_writes(before: AgentState, after: AgentState) -> Iterator[Action]:
     """Yield the writes by which the owner's requests outlast a restart of the agent."""
-    if after.requests.waiting != before.requests.waiting:
-        yield StoreMatches(after.requests.waiting)
-    if after.keeping.keep != before.keeping.keep:
-        yield StoreKeep(after.keeping.keep)
+    if after.requests.waiting_matches != before.requests.waiting_matches:
+        yield StoreMatches(after.requests.waiting_matches)
+    if after.keep_state.keep != before.keep_state.keep:
+        yield StoreKeep(after.keep_state.keep)

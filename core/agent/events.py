@@ -11,7 +11,7 @@ from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner.authors import Asker
 from fivespot.core.agent.owner.power import Lid
-from fivespot.core.agent.owner.presence import Sign
+from fivespot.core.agent.owner.presence import PresenceSign
 from fivespot.core.agent.owner.sessions import Session
 
 
@@ -29,11 +29,11 @@ class Desktop:
 
     Attributes:
         problem: why no unlock would be noticed; empty if it would. None until logind has answered.
-        sign: what the sessions show of the owner; None if no session is in use.
+        presence_sign: what the sessions show of the owner; None if no session is in use.
     """
 
     problem: str | None = None
-    sign: Sign | None = Sign.UNKNOWN
+    presence_sign: PresenceSign | None = PresenceSign.UNKNOWN
 
 
 @attrs.frozen(kw_only=True)
@@ -42,15 +42,15 @@ class HostChecked:
 
     Attributes:
         program_runs: whether a process that has matched still runs.
-        unread_arguments: why the arguments of processes are not read; empty if they are.
-        reading_since: `Clocks.awake` at the start of the oldest unfinished read of a process.
+        why_arguments_unread: why the arguments of processes are not read; empty if they are.
+        reading_since: `Clocks.awake_seconds` at the start of the oldest unfinished read of a process.
         processor_times: the seconds of each of the owner's control groups; None if they were not read.
         load_problem: why that read has failed.
         file_is_missing: whether the file of `--while-exists` is missing.
     """
 
     program_runs: bool = False
-    unread_arguments: str = ""
+    why_arguments_unread: str = ""
     reading_since: float = math.inf
     desktop: Desktop = Desktop()
     processor_times: Mapping[str, float] | None = None
@@ -78,11 +78,11 @@ class ScanFinished:
     """The last `BeginScan` has ended.
 
     Attributes:
-        hidden: why the processes of other users cannot be seen; empty if they can.
+        why_incomplete: why the processes of other users cannot be seen; empty if they can.
         owner_first: whether the owner has precedence over the pods.
     """
 
-    hidden: str = ""
+    why_incomplete: str = ""
     owner_first: bool = False
 
 
@@ -168,10 +168,10 @@ class NodeRead:
 
 @attrs.frozen
 class NodeMissing:
-    """The Node does not exist. If the host is in no cluster at all, `not_joined` says why."""
+    """The Node does not exist. If the host is in no cluster at all, `why_not_joined` says why."""
 
     name: str
-    not_joined: str = ""
+    why_not_joined: str = ""
 
 
 class CallFailure(Enum):

@@ -9,8 +9,8 @@ from typing import Any, Final, NamedTuple
 import attrs
 
 from fivespot.core.api.duration import Duration
-from fivespot.core.instant import instant_or_none, later
-from fivespot.core.names import AGENT_CONFIG, CLAIMED_BY, LENT_SINCE, RECLAIM_HOLD
+from fivespot.core.instant import add_clamped, instant_or_none
+from fivespot.core.names import AGENT_CONFIG_ANNOTATION, CLAIMED_BY_ANNOTATION, LENT_SINCE, RECLAIM_HOLD
 from fivespot.core.protocol import keys
 from fivespot.core.protocol.heartbeat import Heartbeat
 from fivespot.core.protocol.node_metadata import is_closed, is_labelled, is_managed
@@ -43,51 +43,51 @@ class NodeState:
     Attributes:
         uid: the Node's `metadata.uid`.
         resource_version: the resourceVersion at which the Node was read.
-        labelled: whether it has the label that asks for an agent.
-        requested: whether it carries a reclaim request.
+        has_agent_label: whether it has the label that asks for an agent.
+        has_reclaim_request: whether it carries a reclaim request.
         identity: the ids of its host, from `status.nodeInfo`.
-        reason: the reason in the reclaim request; empty without one.
+        request_reason: the reason in the reclaim request; empty without one.
         cordoned: whether it takes no new pods.
         heartbeat: the last heartbeat that an agent has written.
-        config: the program list that the controller has written; empty without one.
+        config_text: the program list that the controller has written; empty without one.
         age: whole seconds since its creation, by the API server's clock; 0 if unknown.
         closed: whether it stays registered, and is not lent now.
         lent_since: the value of the annotation; empty unless the Node stays registered, and is lent.
-        lent_for: whole seconds from `lent_since` to the API server's time; None if unknown.
+        lent_seconds: whole seconds from `lent_since` to the API server's time; None if unknown.
         requested_at: the time in the request.
-        hold: the cause of the hold that keeps it closed.
+        hold_cause: the cause of the hold that keeps it closed.
         pods: the state of the borrowers' pods that remain on a closed Node; None if the controller reports
             none.
         managed: whether a machine may act on it. Otherwise no controller answers a request.
         claimed: whether a machine lends it by `spec.node`.
         away_for: `spec.reclaim.awayFor` of its machine.
         load_limit: `spec.reclaim.onLoad`, in cores.
-        skew: how far the API server's clock is ahead of the host's.
+        clock_skew: how far the API server's clock is ahead of the host's.
         wanted_until, kept_until, awake_until, wake_at, recheck_at: the instants in these annotations, by the
             host's clock.
     """
 
     uid: str
     resource_version: str
-    labelled: bool
-    requested: bool
+    has_agent_label: bool
+    has_reclaim_request: bool
     identity: HostIdentity
-    reason: str = ""
+    request_reason: str = ""
     cordoned: bool = False
     heartbeat: Heartbeat | None = None
     age: float = 0.0
     closed: bool = False
     lent_since: str = ""
-    lent_for: float | None = None
-    config: str = ""
+    lent_seconds: float | None = None
+    config_text: str = ""
     requested_at: datetime | None = None
-    hold: RequestCause | None = None
+    hold_cause: RequestCause | None = None
     pods: ClosedPods | None = None
     managed: bool = True
     claimed: bool = False
     away_for: Duration | None = None
     load_limit: float | None = None
-    skew: timedelta = timedelta()
+    clock_skew: timedelta = timedelta()
     wanted_until: datetime | None = None
     kept_until: datetime | None = None
     awake_until: datetime | None = None
@@ -100,7 +100,7 @@ class NodeState:
         return self.closed or bool(self.lent_since)
 
     @property
-    def is_idle(self) -> bool:
+    def is_closed_and_idle(self) -> bool:
         """Whether the Node is closed, and has no pod that a reclaim request would end."""
         return self.closed and self.pods is not ClosedPods.STOPPABLE
 
@@ -109,7 +109,7 @@ class NodeState:
         """Whether the Node has `wake-at` or `recheck-at`, and so asks for a wake-up timer."""
         return self.wake_at is not None or self.recheck_at is not None
 
-    def is_asked(self, now: datetime) -> bool:
+    def asks_if_owner_is_away(self, now: datetime) -> bool:
         """Whether the controller wants to know if the owner is away."""
         return self.away_for is not None and self.wanted_until is not None and now < self.wanted_until
 
@@ -139,7 +139,7 @@ def node_state(
 
     def by_host_clock(at: datetime | None) -> datetime | None:
         """Convert a time from the cluster's clock to the host's, which may be wrong."""
-        return later(at, -skew) if at is not None else None
+        return add_clamped(at, -skew) if at is not None else None
 
     metadata = node["metadata"]
     meta = _Metadata(metadata.get("labels") or {}, metadata.get("annotations") or {})
@@ -150,29 +150,31 @@ def node_state(
     return NodeState(
         uid=metadata["uid"],
         resource_version=metadata["resourceVersion"],
-        labelled=is_labelled(meta.labels),
-        requested=request is not None,
-        reason=request.text if request else "",
+        has_agent_label=is_labelled(meta.labels),
+        has_reclaim_request=request is not None,
+        request_reason=request.text if request else "",
         requested_at=request.at if request else None,
         cordoned=node.get("spec", {}).get("unschedulable") is True,
-        heartbeat=keys.HEARTBEAT.on(meta),
-        config=meta.annotations.get(AGENT_CONFIG, ""),
+        heartbeat=keys.HEARTBEAT.value_on(meta),
+        config_text=meta.annotations.get(AGENT_CONFIG_ANNOTATION, ""),
         age=_seconds_since(instant_or_none(metadata.get("creationTimestamp")), server_time) or 0.0,
         closed=closed,
         lent_since=meta.annotations.get(LENT_SINCE, ""),
-        lent_for=_seconds_since(keys.LENT_SINCE.on(meta), server_time),
-        hold=_cause_of_hold(meta.annotations[RECLAIM_HOLD]) if RECLAIM_HOLD in meta.annotations else None,
-        pods=keys.HAS_PODS.on(meta) if closed else None,
+        lent_seconds=_seconds_since(keys.LENT_SINCE.value_on(meta), server_time),
+        hold_cause=_cause_of_hold(meta.annotations[RECLAIM_HOLD])
+        if RECLAIM_HOLD in meta.annotations
+        else None,
+        pods=keys.HAS_PODS.value_on(meta) if closed else None,
         managed=is_managed(meta.labels, meta.annotations, closed=closed),
-        claimed=CLAIMED_BY in meta.annotations,
-        away_for=keys.AWAY_FOR.on(meta),
-        load_limit=keys.ON_LOAD.on(meta),
-        skew=skew,
-        wanted_until=by_host_clock(keys.WANTED_UNTIL.on(meta)),
-        kept_until=by_host_clock(keys.KEPT_UNTIL.on(meta)),
-        awake_until=by_host_clock(keys.AWAKE_UNTIL.on(meta)),
-        wake_at=by_host_clock(keys.WAKE_AT.on(meta)),
-        recheck_at=by_host_clock(keys.RECHECK_AT.on(meta)),
+        claimed=CLAIMED_BY_ANNOTATION in meta.annotations,
+        away_for=keys.AWAY_FOR.value_on(meta),
+        load_limit=keys.ON_LOAD.value_on(meta),
+        clock_skew=skew,
+        wanted_until=by_host_clock(keys.WANTED_UNTIL.value_on(meta)),
+        kept_until=by_host_clock(keys.KEPT_UNTIL.value_on(meta)),
+        awake_until=by_host_clock(keys.AWAKE_UNTIL.value_on(meta)),
+        wake_at=by_host_clock(keys.WAKE_AT.value_on(meta)),
+        recheck_at=by_host_clock(keys.RECHECK_AT.value_on(meta)),
         identity=HostIdentity(
             machine_id=info.get("machineID", ""),
             system_uuid=info.get("systemUUID", ""),

@@ -34,16 +34,16 @@ class Clocks(NamedTuple):
     Attributes:
         now: the wall clock. It may be wrong, and may be set.
         uptime: seconds since the boot, including those of a suspend.
-        awake: seconds since the boot, without those of a suspend.
+        awake_seconds: seconds since the boot, without those of a suspend.
     """
 
     now: datetime
     uptime: float
-    awake: float
+    awake_seconds: float
 
     def has_slept_since(self, earlier: "Clocks") -> bool:
         """Whether the host was suspended between the two instants."""
-        return (self.uptime - earlier.uptime) - (self.awake - earlier.awake) > _SHORTEST_SLEEP
+        return (self.uptime - earlier.uptime) - (self.awake_seconds - earlier.awake_seconds) > _SHORTEST_SLEEP
 
 
 @attrs.frozen(kw_only=True)
@@ -51,7 +51,7 @@ class Settings:
     """The options of `5spot-agent run` that rules depend on.
 
     Attributes:
-        host: the identity that the Node has to match; None skips this check.
+        expected_identity: the identity that the Node has to match; None skips this check.
         list_file: the path of the program list; None if the agent takes the list from its Node.
         dry_run: whether the agent has no cluster.
         once: whether it ends after one scan. Then it writes no heartbeat, and sets no lock or timer.
@@ -60,7 +60,7 @@ class Settings:
         stop_delay: the most seconds for which it delays a suspend or a shutdown.
     """
 
-    host: HostIdentity | None = None
+    expected_identity: HostIdentity | None = None
     list_file: str | None = None
     dry_run: bool = False
     once: bool = False
@@ -75,23 +75,23 @@ class KnownNode:
 
     Attributes:
         node: the Node at its last read; None if there is none, or if it has not been read.
-        mismatch: why it is not the Node of this host; empty if it is.
-        absence: why there is no Node; empty if there is one, or if that is unknown.
+        identity_problem: why it is not the Node of this host; empty if it is.
+        why_no_node: why there is no Node; empty if there is one, or if that is unknown.
         is_deleted: whether the cluster itself has said that there is none.
         error: why the last sync has failed; empty if it has not.
     """
 
     name: str
     node: NodeState | None = None
-    mismatch: str = ""
-    absence: str = ""
+    identity_problem: str = ""
+    why_no_node: str = ""
     is_deleted: bool = False
     error: str = ""
 
     @property
     def problem(self) -> str:
         """Why the agent cannot rely on `node`; empty if it can."""
-        return self.error or self.mismatch
+        return self.error or self.identity_problem
 
 
 @attrs.frozen(kw_only=True)
@@ -99,7 +99,7 @@ class Sync:
     """The progress of the agent's read and writes of its Node (`rules/node_sync.py`).
 
     Attributes:
-        call: the API call in flight; None if there is none.
+        call_in_flight: the API call in flight; None if there is none.
         begun_at: when the present sync began.
         matches: the matches that were waiting at `begun_at`. The present sync handles only these.
         fresh_as_of: when the last finished sync began.
@@ -111,7 +111,7 @@ class Sync:
         tick_at: the time of the last `ScheduleTick`.
     """
 
-    call: NodeCall | None = None
+    call_in_flight: NodeCall | None = None
     begun_at: float = 0.0
     matches: tuple[Match, ...] = ()
     fresh_as_of: float = -math.inf
@@ -128,16 +128,17 @@ class Requests:
     """The owner's requests for the host (`rules/requests.py`).
 
     Attributes:
-        waiting: the first and the latest match that no sync has handled. The first may precede the loan.
-        sent: the match of a write whose result is unknown.
-        shown: the cause of the request on the Node, else the last match.
+        waiting_matches: the first and the latest match that no sync has handled. The first may precede the
+            loan.
+        unconfirmed_match: the match of a write whose result is unknown.
+        match_for_status: the cause of the request on the Node, else the last match.
         written_at: when the agent has last seen a request of its own arrive.
         by_hand_at: when a user has last run `request` without an end.
     """
 
-    waiting: tuple[Match, ...] = ()
-    sent: Match | None = None
-    shown: Match | None = None
+    waiting_matches: tuple[Match, ...] = ()
+    unconfirmed_match: Match | None = None
+    match_for_status: Match | None = None
     written_at: float = -math.inf
     by_hand_at: datetime | None = None
 
@@ -149,15 +150,15 @@ class Keeping:
     Attributes:
         keep: the owner's last `--until` or `--cancel` until a Node has it; from then on, the Node's keep.
         has_plain_node: whether the host is known to stay in its cluster.
-        overruled_by: the uid of the user whose later end has outlasted the last request.
-        has_failed: whether the last write has failed.
+        overruled_by_uid: the uid of the user whose later end has outlasted the last request.
+        last_write_failed: whether the last write has failed.
         refusals: how many writes in a row were refused.
     """
 
     keep: Keep | None = None
     has_plain_node: bool = False
-    overruled_by: int | None = None
-    has_failed: bool = False
+    overruled_by_uid: int | None = None
+    last_write_failed: bool = False
     refusals: int = 0
 
 
@@ -167,24 +168,24 @@ class Scans:
 
     Attributes:
         config: the program list that the agent uses now.
-        node_text: the last text of the Node's list, also if it was refused.
+        node_config_text: the last text of the Node's list, also if it was refused.
         list_is_new: whether no whole scan has begun with `config`.
         loan_id: the Node's `loan_id` at the last full scan; None if `request_would_end_pods` has been false
             since.
-        result: what the last scan contributes to a heartbeat; None if there is no valid scan.
+        heartbeat_part: what the last scan contributes to a heartbeat; None if there is no valid scan.
         finished_at: when that scan has ended.
         due_at: when the next regular scan begins.
-        hidden: why the last scan could not see all processes; empty if it could.
+        why_incomplete: why the last scan could not see all processes; empty if it could.
     """
 
     config: AgentConfig = AgentConfig()
-    node_text: str = ""
+    node_config_text: str = ""
     list_is_new: bool = True
     loan_id: str | None = None
-    result: Heartbeat | None = None
+    heartbeat_part: Heartbeat | None = None
     finished_at: float = 0.0
     due_at: float = 0.0
-    hidden: str = ""
+    why_incomplete: str = ""
 
 
 @attrs.frozen(kw_only=True)
@@ -194,8 +195,8 @@ class Watch:
     Attributes:
         usage: the processor time of the owner's programs.
         load_problem: why that was not measured; empty if it was. None if the agent has not tried.
-        unread_arguments: why the arguments of processes are not read; empty if they are.
-        progress_at: the `Clocks.awake` until which every read of the host has ended.
+        why_arguments_unread: why the arguments of processes are not read; empty if they are.
+        progress_at: the `Clocks.awake_seconds` until which every read of the host has ended.
         checked_at: the time of the check; None before the first.
         problems: the parts of /readyz that the check has reported, with their texts.
     """
@@ -204,7 +205,7 @@ class Watch:
     desktop: Desktop = Desktop()
     usage: ProcessorUsage = attrs.Factory(ProcessorUsage)
     load_problem: str | None = None
-    unread_arguments: str = ""
+    why_arguments_unread: str = ""
     progress_at: float = 0.0
     checked_at: Clocks | None = None
     problems: tuple[tuple[str, str], ...] = ()
@@ -215,15 +216,15 @@ class Heartbeats:
     """When and what the agent has last written as its heartbeat (`rules/heartbeats.py`).
 
     Attributes:
-        shortage: the memory shortage that `owner-first` reports, as text for the heartbeat.
-        tried: the last heartbeat that the agent has tried to write since the last scan.
+        memory_shortage_words: the memory shortage that `owner-first` reports, as text for the heartbeat.
+        last_attempted: the last heartbeat that the agent has tried to write since the last scan.
         renew_at: when an unchanged heartbeat is written again.
         expects_loan_until: until when a loan is likely to begin, because the agent has just reported that the
             owner is away.
     """
 
-    shortage: str = ""
-    tried: Heartbeat | None = None
+    memory_shortage_words: str = ""
+    last_attempted: Heartbeat | None = None
     renew_at: float = 0.0
     expects_loan_until: float = 0.0
 
@@ -235,12 +236,12 @@ class SleepLock:
     Attributes:
         state: what logind has confirmed.
         wanted: what cluster and owner asked for at the last check, regardless of lid and battery.
-        call: the call of logind in flight; None if there is none.
+        call_in_flight: the call of logind in flight; None if there is none.
         checked_at: the time of the last check; None while no checks are needed.
         due_at: when the next check begins.
         kept_awake: whether the agent's lock or timer has kept the host awake until that check.
-        owed_since: since when the agent has to make up for a suspend that it has prevented.
-        lease: the Node's `awake-until`, by the cluster's clock.
+        suspend_owed_since: since when the agent has to make up for a suspend that it has prevented.
+        awake_until: the Node's `awake-until`, by the cluster's clock.
         lease_seen_at: when the agent has first seen that value.
         lid: the state of the lid at the last check; None if it may have been closed unnoticed.
         blocks_idle: whether the last lock was to stop Plasma's idle timer, too.
@@ -249,12 +250,12 @@ class SleepLock:
 
     state: Sleep = Sleep.ALLOWED
     wanted: Sleep = Sleep.ALLOWED
-    call: SleepCall | None = None
+    call_in_flight: SleepCall | None = None
     checked_at: Clocks | None = None
     due_at: float = 0.0
     kept_awake: bool = False
-    owed_since: datetime | None = None
-    lease: datetime | None = None
+    suspend_owed_since: datetime | None = None
+    awake_until: datetime | None = None
     lease_seen_at: float = 0.0
     lid: Lid | None = None
     blocks_idle: bool = False
@@ -306,54 +307,55 @@ class Lifetime:
     """Whether the agent is still wanted on its host (`rules/lifetime.py`).
 
     Attributes:
-        file_missing_since: the `Clocks.awake` from which the file of `--while-exists` has been missing.
+        file_missing_since: the `Clocks.awake_seconds` from which the file of `--while-exists` has been
+            missing.
         node_was_deleted: whether the Node was deleted, and has not had the agent's label since.
         awaited_pid: the process of Kubernetes for whose end the agent waits; 0 for none.
-        search_at: when to search for such a process again; never while a search is in flight.
-        hang_seen_at: the `Clocks.awake` at which the agent has noticed that it hangs.
+        next_kubernetes_search_at: when to search for such a process again; never while a search is in flight.
+        hang_seen_at: the `Clocks.awake_seconds` at which the agent has noticed that it hangs.
         has_ended: whether `Exit` was returned.
     """
 
     file_missing_since: float | None = None
     node_was_deleted: bool = False
     awaited_pid: int = 0
-    search_at: float = 0.0
+    next_kubernetes_search_at: float = 0.0
     hang_seen_at: float | None = None
     has_ended: bool = False
 
 
 @attrs.frozen(kw_only=True)
 class AgentState:
-    """The whole state. `timer` is None until a Node has asked for one."""
+    """The whole state. `wake_timer` is None until a Node has asked for one."""
 
     settings: Settings
-    known: KnownNode
+    known_node: KnownNode
     sync: Sync = Sync()
     requests: Requests = Requests()
-    keeping: Keeping = Keeping()
+    keep_state: Keeping = Keeping()
     scans: Scans = Scans()
-    watch: Watch = attrs.Factory(Watch)
+    host_watch: Watch = attrs.Factory(Watch)
     heartbeats: Heartbeats = Heartbeats()
-    lock: SleepLock = SleepLock()
-    timer: WakeTimer | None = None
-    stop: HostStop = HostStop()
+    sleep_lock: SleepLock = SleepLock()
+    wake_timer: WakeTimer | None = None
+    host_stop: HostStop = HostStop()
     lifetime: Lifetime = Lifetime()
 
     @property
     def node(self) -> NodeState | None:
         """The Node of this host at its last read; None if there was none, or if it is another host's."""
-        return None if self.known.mismatch else self.known.node
+        return None if self.known_node.identity_problem else self.known_node.node
 
     @property
-    def is_stopping(self) -> bool:
+    def host_is_stopping(self) -> bool:
         """Whether the host is about to sleep or shut down."""
-        return self.stop.announced_at is not None
+        return self.host_stop.announced_at is not None
 
     @property
     def request_would_end_pods(self) -> bool:
         """Whether a new reclaim request would end pods, judging by the last read of the Node."""
         node = self.node
-        return node is not None and not node.requested and not node.is_idle
+        return node is not None and not node.has_reclaim_request and not node.is_closed_and_idle
 
 
 class StepResult(NamedTuple):
@@ -362,7 +364,7 @@ class StepResult(NamedTuple):
     state: AgentState
     actions: tuple[Action, ...] = ()
 
-    def after(self, *earlier: Action) -> "StepResult":
+    def with_earlier_actions(self, *earlier: Action) -> "StepResult":
         """Return this result with the actions `earlier` in front of its own."""
         return StepResult(self.state, (*earlier, *self.actions))
 

@@ -18,7 +18,7 @@ _JUST_NOW: Final = 3.0
 """Seconds before a user's command. A request that was written since then counts as that command's."""
 
 
-def is_fresh(state: AgentState, asked_at: float) -> bool:
+def has_synced_since(state: AgentState, asked_at: float) -> bool:
     """Whether a sync with the API server has finished that began at the uptime `asked_at` or later.
 
     Only then does the agent know the Node as it was after a user's command.
@@ -31,8 +31,8 @@ def was_requested(state: AgentState) -> bool:
 
     The second case matters because a controller may remove the request at once.
     """
-    node = state.known.node
-    return state.requests.written_at > -math.inf or (node is not None and node.requested)
+    node = state.known_node.node
+    return state.requests.written_at > -math.inf or (node is not None and node.has_reclaim_request)
 
 
 def loan_of(state: AgentState, clocks: Clocks, asked_at: float, *, runs_kubernetes: bool = False) -> Loan:
@@ -44,30 +44,32 @@ def loan_of(state: AgentState, clocks: Clocks, asked_at: float, *, runs_kubernet
         asked_at: the uptime of the user's question. What the agent has read before may be wrong by now.
         runs_kubernetes: whether a kubelet or a pod runs although the agent has no Node.
     """
-    known = state.known
-    keep = state.keeping.keep
+    known = state.known_node
+    keep = state.keep_state.keep
     presence = watch.presence_now(state, clocks)
     problem = known.problem
-    if not problem and not is_fresh(state, asked_at):
+    if not problem and not has_synced_since(state, asked_at):
         problem = "the cluster does not answer"
     return Loan(
         name=known.name,
         at=clocks.now,
         node=_shown_node(state),
         problem=problem,
-        match=state.requests.shown,
-        undelivered=bool(state.requests.waiting),
-        undelivered_for=max((clocks.uptime - match.uptime for match in state.requests.waiting), default=0.0),
+        match=state.requests.match_for_status,
+        has_undelivered_request=bool(state.requests.waiting_matches),
+        undelivered_for=max(
+            (clocks.uptime - match.uptime for match in state.requests.waiting_matches), default=0.0
+        ),
         just_requested=asked_at - state.requests.written_at < _JUST_NOW,
-        waiting_until=_waiting_until(state, clocks),
-        was_delivered=keep is not None and bool(keep.node_uid),
-        refused=state.keeping.refusals > 0,
-        absence=known.absence,
+        undelivered_keep_end=_waiting_until(state, clocks),
+        keep_was_delivered=keep is not None and bool(keep.node_uid),
+        keep_was_refused=state.keep_state.refusals > 0,
+        why_no_node=known.why_no_node,
         runs_kubernetes=runs_kubernetes,
-        signs=presence.signs,
-        away=presence.absence(clocks.uptime),
-        sleep=state.lock.state,
-        alarm=wake_timer.confirmed_alarm(state),
+        presence_signs=presence.signs,
+        owner_away_seconds=presence.away_seconds(clocks.uptime),
+        sleep=state.sleep_lock.state,
+        wake_alarm_at=wake_timer.confirmed_alarm(state),
         expects_loan=_expects_loan(state, clocks),
         alarm_problem=wake_timer.timer_problem(state),
     )
@@ -79,11 +81,11 @@ def status_of(state: AgentState, clocks: Clocks, loan: Loan) -> list[str]:
     failures = {}
     for trigger, trigger_state in triggers.items():
         problem = trigger_state.problem
-        failures[trigger] = f"{trigger.word} has not answered yet" if problem is None else problem
+        failures[trigger] = f"{trigger.heartbeat_word} has not answered yet" if problem is None else problem
     lines = status_lines(
         loan,
         attrs.evolve(state.scans.config, triggers=tuple(triggers)),
-        hangs=watch.hangs(state, clocks),
+        hangs=watch.host_read_hangs(state, clocks),
         why_blind=watch.why_blind(state),
         failures=failures,
         source=list_source(state),
@@ -94,23 +96,23 @@ def status_of(state: AgentState, clocks: Clocks, loan: Loan) -> list[str]:
 
 def _shown_node(state: AgentState) -> NodeState | None:
     """Return the Node for `status`. A plain Node that is not claimed again yet counts as unmanaged."""
-    node = state.known.node
+    node = state.known_node.node
     # A plain Node that registers again may have the agent's label before its machine claims it. It then looks
     # like a managed Node of Cluster API, but no controller would obey a request on it.
-    if node is not None and state.keeping.has_plain_node and not (node.is_plain or node.claimed):
+    if node is not None and state.keep_state.has_plain_node and not (node.is_plain or node.claimed):
         return attrs.evolve(node, managed=False)
     return node
 
 
 def _waiting_until(state: AgentState, clocks: Clocks) -> datetime | None:
     """Return the end of a `request --until` that has yet to reach the Node; None if there is none."""
-    node = state.known.node
+    node = state.known_node.node
     # A Node that has registered again gets the keep only after its machine has claimed it.
     is_unclaimed = node is not None and not node.is_plain and node.kept_until is None
-    has_no_node = bool(state.known.absence)
+    has_no_node = bool(state.known_node.why_no_node)
     if has_no_node or is_unclaimed:
         # No Node has the keep, so it waits even if an earlier Node had it.
-        return keeps.own_end(state, clocks)
+        return keeps.owner_keep_end(state, clocks)
     return keeps.undelivered_end(state, clocks)
 
 

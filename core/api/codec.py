@@ -23,7 +23,7 @@ from fivespot.core.api.duration import Duration
 from fivespot.core.api.pruning import pruned
 from fivespot.core.api.schema import schema_of, wire_name
 from fivespot.core.api.validate import problems_of
-from fivespot.core.errors import InvalidSpec, shown
+from fivespot.core.errors import InvalidSpec, short_repr_for_message
 from fivespot.core.instant import format_instant, parse_instant
 from fivespot.core.values import TextEnum
 
@@ -116,7 +116,7 @@ def _as_invalid_spec(value: Any, model: Any, error: Exception) -> InvalidSpec:
 def _decode_str(value: Any, _: Any) -> str:
     """Decode a JSON string for cattrs, whose own hook would turn any value into a string."""
     if value.__class__ is not str:
-        raise TypeError(f"{shown(value)} is not a str")
+        raise TypeError(f"{short_repr_for_message(value)} is not a str")
     # Ten thousand machines repeat a few hundred words and their own names.
     return sys.intern(value)
 
@@ -126,7 +126,7 @@ def _decode_int(value: Any, _: Any = None) -> int:
     # JSON does not distinguish 50.0 from 50.
     if value.__class__ is int or (isinstance(value, float) and value.is_integer()):
         return int(value)
-    raise TypeError(f"{shown(value)} is not a whole number")
+    raise TypeError(f"{short_repr_for_message(value)} is not a whole number")
 
 
 def _decode_optional_instant(value: Any) -> datetime | None:
@@ -138,7 +138,7 @@ def _decode_optional_str(value: Any) -> str:
     if value is None:
         return ""
     if value.__class__ is not str:
-        raise TypeError(f"{shown(value)} is not a text")
+        raise TypeError(f"{short_repr_for_message(value)} is not a text")
     return sys.intern(value)
 
 
@@ -146,7 +146,7 @@ def _decode_list(value: Any) -> list[Any]:
     if value is None:
         return []
     if not isinstance(value, list):
-        raise TypeError(f"{shown(value)} is not a list")
+        raise TypeError(f"{short_repr_for_message(value)} is not a list")
     return value
 
 
@@ -170,7 +170,7 @@ def _require_mapping(value: Any, _: Any = None) -> Mapping[str, Any]:
     """Return the value if it is a mapping, whatever its content; else raise TypeError."""
     # Compare the class first: isinstance with an abstract class takes longer than the rest of a small object.
     if value.__class__ is not dict and not isinstance(value, Mapping):
-        raise TypeError(f"{shown(value)} is not a mapping")
+        raise TypeError(f"{short_repr_for_message(value)} is not a mapping")
     mapping: Mapping[str, Any] = value
     return mapping
 
@@ -190,7 +190,7 @@ def _decode_bool(value: Any, _: Any) -> bool:
     """Decode a JSON boolean for cattrs, whose own hook would read the string "false" as true."""
     if value is True or value is False:
         return value
-    raise TypeError(f"{shown(value)} is not a bool")
+    raise TypeError(f"{short_repr_for_message(value)} is not a bool")
 
 
 def _is_enum(hint: Any) -> bool:

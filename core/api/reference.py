@@ -86,7 +86,7 @@ _NAMES: Final[Sequence[tuple[str, str]]] = (
     (names.MACHINE_LABEL, "label on the bootstrap, infrastructure and Machine objects of a ScheduledMachine"),
     (names.CLUSTER_LABEL, "label on the same, for Cluster API"),
     (
-        names.CREATED_FROM,
+        names.CREATED_FROM_ANNOTATION,
         (
             "annotation on a Machine and its bootstrap and infrastructure objects: "
             "digests of the spec that they were created from"
@@ -116,9 +116,12 @@ _NAMES: Final[Sequence[tuple[str, str]]] = (
             "or either with an end (`on until 2026-03-02T18:00:00Z`), whatever the provider says"
         ),
     ),
-    (names.PAUSED, "annotation on a ScheduledMachine or Machine: nothing is created, drained or deleted"),
-    (names.DRAIN, "label on a pod: with `skip` or `wait-completed`, a drain does not evict it"),
-    (names.UNPAUSED, "annotation on a Machine: makes Cluster API reconcile it after a pause"),
+    (
+        names.CAPI_PAUSED_ANNOTATION,
+        "annotation on a ScheduledMachine or Machine: nothing is created, drained or deleted",
+    ),
+    (names.CAPI_DRAIN_LABEL, "label on a pod: with `skip` or `wait-completed`, a drain does not evict it"),
+    (names.UNPAUSED_ANNOTATION, "annotation on a Machine: makes Cluster API reconcile it after a pause"),
     (names.FINALIZER, "finalizer of a ScheduledMachine"),
     (
         f"<clusterName>{names.KUBECONFIG_SECRET_SUFFIX}",

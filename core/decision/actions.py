@@ -14,7 +14,7 @@ from fivespot.core.api.common import ObjectReference
 from fivespot.core.api.machine_status import ReclaimedNode, ScheduledMachineStatus, Taint
 from fivespot.core.api.reasons import event_type
 from fivespot.core.decision.observation import FoundTaint
-from fivespot.core.names import AGENT_CONFIG, AGENT_LABEL, AGENT_LABEL_VALUE
+from fivespot.core.names import AGENT_CONFIG_ANNOTATION, AGENT_LABEL, AGENT_LABEL_VALUE
 from fivespot.core.protocol.keys import REQUEST, NodeStep
 from fivespot.core.values import TextEnum, short_repr
 
@@ -226,7 +226,7 @@ class LabelNode:
     @property
     def annotations(self) -> Mapping[str, str | None]:
         """The patch of the Node's annotation with the agent's configuration; None removes it."""
-        return {AGENT_CONFIG: self.config}
+        return {AGENT_CONFIG_ANNOTATION: self.config}
 
 
 class PodEndCause(TextEnum):
@@ -297,7 +297,7 @@ class ClearReclaimRequest:
     requested_at: str | None = None
 
 
-NO_REQUEST: Final[Mapping[str, None]] = dict.fromkeys(key.name for key in REQUEST)
+REQUEST_REMOVAL_PATCH: Final[Mapping[str, None]] = dict.fromkeys(key.name for key in REQUEST)
 """The change of annotations that removes a reclaim request from a Node."""
 
 ManagementAction: TypeAlias = (
@@ -330,7 +330,7 @@ Action: TypeAlias = (
 )
 
 
-UPKEEP: Final = (
+UPKEEP_ACTION_TYPES: Final = (
     AddFinalizer, AdoptOwner, AnnotateMachine, LabelMachine, Cordon, Uncordon, SetTaints, SetLabels,
     WriteAgentConfig, DeleteAgentConfig, LabelNode, CopyHold,
 )  # fmt: skip
@@ -405,7 +405,7 @@ class Decision:
         return all(isinstance(action, AnnotateMachine) for action in actions_in(self.groups))
 
 
-def differing(found: Mapping[str, str], wanted: Mapping[str, str | None]) -> Mapping[str, str | None]:
+def minimal_patch(found: Mapping[str, str], wanted: Mapping[str, str | None]) -> Mapping[str, str | None]:
     """Return the entries of `wanted` that differ from `found`. The value None removes a key.
 
     The result is a minimal patch of labels or annotations. If it is empty, no request is needed.

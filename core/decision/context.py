@@ -25,8 +25,8 @@ class ReconcileContext(ABC):
 
     Attributes:
         node: the Node of the machine.
-        joined: the same Node as `node`, or a Node that can already have pods and reclaim requests before the
-            machine is Active.
+        joined_node: the same Node as `node`, or a Node that can already have pods and reclaim requests before
+            the machine is Active.
         schedule_status: the new `status.spotSchedule`.
         request: any reclaim request on the Node. `facts.requested` is set only if it starts a reclaim now.
         paused_by: what pauses this machine, for a message; None if nothing does.
@@ -46,7 +46,7 @@ class ReconcileContext(ABC):
     facts: targets.Facts
     target: targets.Target
     node: Known[NodeView]
-    joined: NodeView | None
+    joined_node: NodeView | None
     request: Request | None
     paused_by: str | None
     adoptions: tuple[AdoptOwner, ...] = ()
@@ -62,7 +62,7 @@ class ReconcileContext(ABC):
         return value_of(self.obs.pods) or ()
 
     @property
-    def removal_time(self) -> datetime:
+    def now_on_removal_clock(self) -> datetime:
         """The present time to compare with a removal's deadlines.
 
         It is the wall clock, minus any jumps of that clock since the removal began.
@@ -96,11 +96,11 @@ class ReconcileContext(ABC):
 
     @property
     @abstractmethod
-    def loan_began(self) -> datetime | None:
+    def loan_began_at(self) -> datetime | None:
         """When the present loan began; None without one."""
 
     @property
-    def is_recorded(self) -> bool:
+    def is_loan_in_status(self) -> bool:
         """Whether status records the present loan.
 
         Only then do the times in the stored status say anything about this loan.
@@ -108,7 +108,7 @@ class ReconcileContext(ABC):
         return is_lent(self.status)
 
     @property
-    def hold_on_host(self) -> str | None:
+    def hold_copy_on_node(self) -> str | None:
         """The copy of a hold in the Node's annotation, kept for the next machine; None without one.
 
         Only a plain Node outlasts its ScheduledMachine, so this default is None.
@@ -157,7 +157,7 @@ class ReconcileContext(ABC):
         return intent.enabled and not intent.kill_switch and not self.machine.metadata.deleting
 
     @property
-    def no_access(self) -> Unknown | None:
+    def child_access_failure(self) -> Unknown | None:
         """Why the child cluster is out of reach; None if it is not."""
         node = self.obs.node
         return node if isinstance(node, Unknown) and node.reason in CHILD_OUT_OF_REACH else None

@@ -15,8 +15,16 @@ from fivespot.core.api.reasons import (
     NODE_LEFT_OPEN,
     PODS_WAIT_FOR_HOST,
 )
-from fivespot.core.arguments import require
-from fivespot.core.decision.actions import UPKEEP, AddFinalizer, Decision, Event, EventType, Group, actions_in
+from fivespot.core.arguments import require_type
+from fivespot.core.decision.actions import (
+    UPKEEP_ACTION_TYPES,
+    AddFinalizer,
+    Decision,
+    Event,
+    EventType,
+    Group,
+    actions_in,
+)
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.lending import is_let_go
 from fivespot.core.decision.node.absent_host import with_pods_ended
@@ -32,11 +40,11 @@ from fivespot.core.decision.status.report import Report, report
 from fivespot.core.decision.want import verdict as verdicts
 from fivespot.core.decision.want.override import Override
 from fivespot.core.decision.ways import Way, way_of
-from fivespot.core.instant import later, require_aware
-from fivespot.core.names import FINALIZER, ORPHAN
+from fivespot.core.instant import add_clamped, require_aware
+from fivespot.core.names import FINALIZER, ORPHAN_FINALIZER
 
-_LEFT_BEHIND: Final = (HOST_UNREACHABLE, NODE_LEFT_CLOSED, NODE_LEFT_OPEN, PODS_WAIT_FOR_HOST)
-_SHORT_LIVED_FINALIZERS: Final = frozenset({FINALIZER, ORPHAN, "foregroundDeletion"})
+_LEFT_BEHIND_REASONS: Final = (HOST_UNREACHABLE, NODE_LEFT_CLOSED, NODE_LEFT_OPEN, PODS_WAIT_FOR_HOST)
+_SHORT_LIVED_FINALIZERS: Final = frozenset({FINALIZER, ORPHAN_FINALIZER, "foregroundDeletion"})
 """Our finalizer, and those of the garbage collector."""
 _REPORTING_FIELDS: Final = frozenset(
     {"phase", "ready", "in_schedule", "message", "observed_generation", "conditions"}
@@ -65,7 +73,7 @@ def decide(observation: Observation, now: datetime, policy: Policy = DEFAULT_POL
         TypeError: `now` has no time zone, or an argument or a part of the observation has the wrong type.
     """
     require_observation(observation)
-    require("policy", policy, Policy, "a Policy")
+    require_type("policy", policy, Policy, "a Policy")
     way = way_of(observation.machine)
     context = way.context_of(observation, require_aware(now, "now"), policy)
     for step in _BEFORE_THE_PLAN:
@@ -174,7 +182,7 @@ def _to_decision(way: Way[Any], context: ReconcileContext, plan: Plan) -> Decisi
     """Turn a plan into a Decision: add the new status, the Events, and the time to requeue."""
     if not plan.write_status:
         # The plan creates objects. The next reconcile sees them, and reports.
-        wake_at = _next_wake(context, plan, (verdicts.stale_until(context.verdict, context.now),))
+        wake_at = _next_requeue_at(context, plan, (verdicts.stale_until(context.verdict, context.now),))
         return Decision(status=context.status, intent=False, groups=plan.groups, wake_at=wake_at)
     findings = way.findings_of(context, plan)
     reported = report(context, plan, findings)
@@ -194,7 +202,7 @@ def _to_decision(way: Way[Any], context: ReconcileContext, plan: Plan) -> Decisi
         intent=stores_status_first,
         groups=ownership_retries + plan.groups,
         events=() if skips_write else reported.events,
-        wake_at=_next_wake(context, plan, (*reported.wakes, findings.check_at)),
+        wake_at=_next_requeue_at(context, plan, (*reported.requeue_times, findings.check_at)),
         late_at=reported.late_at,
         check_spec=findings.check_at is not None and findings.check_at <= context.now,
     )
@@ -202,7 +210,7 @@ def _to_decision(way: Way[Any], context: ReconcileContext, plan: Plan) -> Decisi
 
 def _last_status_matters(context: ReconcileContext, reported: Report) -> bool:
     """Whether to write the status of a ScheduledMachine although it is about to be deleted."""
-    leaves_host_to_a_person = any(event.reason in _LEFT_BEHIND for event in reported.events)
+    leaves_host_to_a_person = any(event.reason in _LEFT_BEHIND_REASONS for event in reported.events)
     # If another finalizer keeps the object, its last status must not say that the host is lent.
     has_other_finalizer = not _SHORT_LIVED_FINALIZERS.issuperset(context.machine.metadata.finalizers)
     return leaves_host_to_a_person or (has_other_finalizer and reported.status != context.status)
@@ -228,7 +236,9 @@ def _must_store_status_first(
     # LENT_TOO_LONG is exempt: the removal is late already, and must not also wait for this warning.
     if any(event.severity is EventType.WARNING and event.reason != LENT_TOO_LONG for event in events):
         return True
-    does_more_than_upkeep = any(not isinstance(action, UPKEEP) for action in actions_in(plan.groups))
+    does_more_than_upkeep = any(
+        not isinstance(action, UPKEEP_ACTION_TYPES) for action in actions_in(plan.groups)
+    )
     return does_more_than_upkeep and status is not context.status and _successor_needs(context.status, status)
 
 
@@ -251,7 +261,7 @@ def _essentials(shutdown: Shutdown | None) -> Shutdown | None:
     return attrs.evolve(shutdown, remaining_pods=pods, blocked_by=(), cordoned=False)
 
 
-def _next_wake(
+def _next_requeue_at(
     context: ReconcileContext, plan: Plan, other_times: tuple[datetime | None, ...]
 ) -> datetime | None:
     """Return the next instant at which time alone could change the decision; None for never.
@@ -259,12 +269,14 @@ def _next_wake(
     The machine is requeued then. Some waits apply to every plan, such as a hold or an override.
     """
     override = context.facts.override
-    host = context.facts.need.host
+    host = context.facts.owner_need.host
     # Pods that return after each eviction are evicted again at `evicted_at`. That time moves with any change
     # of the wall clock.
-    next_evictions = [later(pods.evicted_at, context.obs.clock_set_by) for pods in context.obs.returning]
+    next_evictions = [
+        add_clamped(pods.evicted_at, context.obs.clock_set_by) for pods in context.obs.returning
+    ]
     candidates = (
-        *plan.wakes,
+        *plan.requeue_times,
         *other_times,
         *next_evictions,
         verdicts.overdue_at(context.verdict),

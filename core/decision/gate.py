@@ -16,14 +16,14 @@ class Obstacle(NamedTuple):
     """Why a host is not lent yet.
 
     Attributes:
-        if_stalled: what a user can do if this lasts; empty if the user has caused it, and knows.
-        hands_off: whether the leftovers of an earlier loan must not be cleaned up either.
+        remedy_if_stalled: what a user can do if this lasts; empty if the user has caused it, and knows.
+        leaves_orphan_alone: whether the leftovers of an earlier loan must not be cleaned up either.
     """
 
     reason: str
     message: str
-    if_stalled: str = ""
-    hands_off: bool = False
+    remedy_if_stalled: str = ""
+    leaves_orphan_alone: bool = False
 
 
 def obstacle_to_loan(context: ReconcileContext) -> Obstacle | None:
@@ -38,23 +38,23 @@ def obstacle_to_loan(context: ReconcileContext) -> Obstacle | None:
 def _paused(context: ReconcileContext) -> Obstacle | None:
     """Return an obstacle to a new loan if the machine is paused.
 
-    An orphaned Node is left alone then, too (`hands_off`).
+    An orphaned Node is left alone then, too (`leaves_orphan_alone`).
     """
     if context.paused_by is None:
         return None
-    return Obstacle(reasons.PAUSED, messages.paused(context.paused_by), hands_off=True)
+    return Obstacle(reasons.PAUSED, messages.paused(context.paused_by), leaves_orphan_alone=True)
 
 
 def _invalid(context: ReconcileContext) -> Obstacle | None:
     """Return an obstacle to a new loan if the spec is invalid.
 
-    An orphaned Node is left alone then, too (`hands_off`).
+    An orphaned Node is left alone then, too (`leaves_orphan_alone`).
     """
     problems = context.machine.problems
     if context.machine.spec is not None and not problems:
         return None
     text = str(problems[0]) if problems else messages.INVALID_SPEC
-    return Obstacle(reasons.REFERENCES_INVALID, text, hands_off=True)
+    return Obstacle(reasons.REFERENCES_INVALID, text, leaves_orphan_alone=True)
 
 
 def _no_access(context: ReconcileContext) -> Obstacle | None:
@@ -63,14 +63,14 @@ def _no_access(context: ReconcileContext) -> Obstacle | None:
     Reclaim requests, taints and a plain Node need the child cluster. A host is lent only if it can be taken
     back.
     """
-    fault = context.obs.access_lost or context.no_access
+    fault = context.obs.access_lost or context.child_access_failure
     if fault is None:
         return None
     machine = context.machine
     is_plain_node = not context.resets_host_after_loan  # only a host of Cluster API is reset after each loan
     has_taints = machine.spec is not None and bool(machine.spec.node_taints)
     if is_plain_node or machine.intent.reclaim_enabled or has_taints:
-        return Obstacle(fault.reason, messages.no_access(fault.why), if_stalled=messages.RUN_DOCTOR)
+        return Obstacle(fault.reason, messages.no_access(fault.why), remedy_if_stalled=messages.RUN_DOCTOR)
     return None
 
 
@@ -86,7 +86,7 @@ def _answer_expired(context: ReconcileContext) -> Obstacle | None:
     if not is_punctual(context.machine.intent.schedule):
         return None
     text = messages.answer_expired(context.schedule_status.held_from, end)
-    return Obstacle(reasons.PROVIDER_STALE, text, if_stalled=messages.RUN_DOCTOR)
+    return Obstacle(reasons.PROVIDER_STALE, text, remedy_if_stalled=messages.RUN_DOCTOR)
 
 
 _RULES: Final = (_paused, _invalid, _no_access, _answer_expired)

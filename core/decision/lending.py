@@ -23,7 +23,7 @@ def is_lent(status: ScheduledMachineStatus) -> bool:
     return status.machine_ref is not None or status.lent_since is not None
 
 
-def lost_access(status: ScheduledMachineStatus) -> Condition | None:
+def lost_access_condition(status: ScheduledMachineStatus) -> Condition | None:
     """Return the condition which says that the Node of a lent host is out of reach; else None.
 
     The controller cannot give such a host back: it lacks the connection, or may no longer touch the Node.

@@ -8,17 +8,17 @@ from datetime import datetime
 from typing import Final
 
 from fivespot.core.instant import format_instant
-from fivespot.core.names import PAUSED
+from fivespot.core.names import CAPI_PAUSED_ANNOTATION
 
 RUN_DOCTOR: Final = "To find the cause: 5spot doctor"
 PRINT_ROLES: Final = "5spot doctor --print-roles | kubectl apply -f -"
 """The command that grants the Secrets with kubeconfigs."""
-LEND_NODES: Final = (
+GRANT_NODE_RIGHTS_REMEDY: Final = (
     "kubectl apply -k deploy/own-cluster, or install with the chart's lendNodes=true or "
     "`5spot manifests --lend-nodes --image IMAGE`; in a terminal, run the controller as an administrator"
 )
 """How to grant the rights in the controller's own cluster."""
-PAUSED_ITSELF: Final = f"the annotation {PAUSED} on this object"
+PAUSED_ITSELF: Final = f"the annotation {CAPI_PAUSED_ANNOTATION} on this object"
 KILLED: Final = "removed by the kill switch; to use the machine again, set spec.killSwitch to false"
 INVALID_SPEC: Final = "the spec is invalid"
 DISABLED: Final = "disabled: spec.enabled is false"
@@ -59,7 +59,7 @@ def node_not_ready(node: str) -> str:
     return f"Node {node} is not Ready"
 
 
-def stuck(command: str) -> str:
+def stuck_deletion_remedy(command: str) -> str:
     """Return the advice to append if a deletion is overdue. `command` removes the finalizers by hand."""
     return f". If this does not end, check the host. To delete this ScheduledMachine anyway: {command}"
 

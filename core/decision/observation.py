@@ -520,13 +520,15 @@ def machine_named_by(node: NodeView) -> str:
 
     Cluster API annotates the Node of a Machine, k0smotron labels it, and our cordon marks it.
     """
-    if name := node.annotations.get(names.NODE_MACHINE):
+    if name := node.annotations.get(names.NODE_MACHINE_ANNOTATION):
         return f"{node.annotations.get(names.NODE_CLUSTER_NAMESPACE, '')}/{name}"
     if name := node.labels.get(names.K0SMOTRON_MACHINE):
         return f"/{name}"
     # A plain Node, which has `claimed-by`, names no machine by its cordon. Otherwise it would be cleaned up
     # as a leftover of Cluster API if its machine vanished during a drain.
-    return "" if names.CLAIMED_BY in node.annotations else node.annotations.get(names.CORDONED_BY, "")
+    return (
+        "" if names.CLAIMED_BY_ANNOTATION in node.annotations else node.annotations.get(names.CORDONED_BY, "")
+    )
 
 
 def names_of(machine: Metadata) -> tuple[str, str]:

@@ -4,7 +4,7 @@ from operator import attrgetter
 from typing import Final
 
 from fivespot.core.api.machine_status import ScheduledMachineStatus
-from fivespot.core.arguments import require, require_flag, wrong_type
+from fivespot.core.arguments import require_flag, require_type, wrong_type
 from fivespot.core.decision.knowledge import Absent, Present, Unknown
 from fivespot.core.decision.observation import (
     AgentConfigView,
@@ -37,14 +37,16 @@ def require_observation(obs: Observation) -> None:
 
     `decide` would otherwise take a part of the wrong type for an absent object.
     """
-    require("observation", obs, Observation, "an Observation")
-    require("observation.machine", obs.machine, MachineView, "a MachineView, such as the `view` of a Machine")
-    require(
+    require_type("observation", obs, Observation, "an Observation")
+    require_type(
+        "observation.machine", obs.machine, MachineView, "a MachineView, such as the `view` of a Machine"
+    )
+    require_type(
         "observation.machine.status", obs.machine.status, ScheduledMachineStatus, "a status, as in a Decision"
     )
     if isinstance(obs.cluster, Present) and isinstance(obs.cluster.value, ClusterView):
         require_flag("observation.cluster.paused", obs.cluster.value.paused)
-    require("observation.slot", obs.slot, Slot, "a Slot")
+    require_type("observation.slot", obs.slot, Slot, "a Slot")
     for part, (name, kinds) in zip(_PARTS_OF(obs), _PARTS.items(), strict=True):
         if part.__class__ is Absent:  # the most frequent case, by the fastest test
             continue

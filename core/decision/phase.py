@@ -25,7 +25,7 @@ class Phase(TextEnum):
     ERROR = "Error"
 
 
-RESTING: Final = frozenset({Phase.INACTIVE, Phase.DISABLED, Phase.TERMINATED})
+PHASES_WITHOUT_OBJECTS: Final = frozenset({Phase.INACTIVE, Phase.DISABLED, Phase.TERMINATED})
 """Phases in which no object of the machine exists."""
 
 

@@ -45,8 +45,8 @@ class Findings:
         machine_ref, bootstrap_ref, infrastructure_ref, provider_id, lent_since, spec_check: the new values of
             these fields of status.
         check_at: when the spec needs a dry run.
-        references: the condition ReferencesValid, if an object that the spec names has a problem.
-        host_shared: why another machine or object has the same host; empty if none has.
+        references_condition: the condition ReferencesValid, if an object that the spec names has a problem.
+        host_shared_text: why another machine or object has the same host; empty if none has.
         spec_accepted, host_reset: the conditions SpecAccepted and HostReset; None for no condition.
         node_stays: whether a Node is in the cluster although the host is not lent.
         has_cluster: whether the cluster exists, so that missing access to it matters between two loans.
@@ -59,8 +59,8 @@ class Findings:
     lent_since: datetime | None = None
     spec_check: SpecCheck | None = None
     check_at: datetime | None = None
-    references: ConditionState | None = None
-    host_shared: str = ""
+    references_condition: ConditionState | None = None
+    host_shared_text: str = ""
     spec_accepted: ConditionState | None = None
     host_reset: ConditionState | None = None
     node_stays: bool = False
@@ -77,7 +77,8 @@ class Plan:
         reason: the reason of the Ready condition.
         message: one sentence: the state of the machine, or what it waits for.
         remedy: the end of the message: how a user can end the wait. It is also shown if a step fails.
-        if_stalled: what a user can do if this wait lasts too long (`status/progress.py`); empty if no wait.
+        remedy_if_stalled: what a user can do if this wait lasts too long (`status/progress.py`); empty if no
+            wait.
         nothing_exists: whether nothing is left of the machine. Status then drops its references, Node,
             provider id and taints.
         shutdown, reclaim, provisioning, last_node, node_ref: the new values of these parts of status.
@@ -86,11 +87,11 @@ class Plan:
         disturbed: the NodeUndisturbed condition; None for no condition.
         scheduled: the message of the Scheduled condition; empty for the target's own sentence.
         taints: the taints to report in status. None keeps the stored taints and their condition.
-        closes: whether the Node is leaving, or has to stay cordoned. Its upkeep does not open it then.
+        closes_node: whether the Node is leaving, or has to stay cordoned. Its upkeep does not open it then.
         replace: whether the Machine has to be removed now, although it is wanted.
         write_status: whether to write status now. False leaves the write to the next reconcile, which has
             more to report.
-        wakes: when to requeue the machine, because time alone could change the decision.
+        requeue_times: when to requeue the machine, because time alone could change the decision.
         parts_to_read: parts to read live before the next decision. With any, the rest of the plan is ignored.
     """
 
@@ -98,7 +99,7 @@ class Plan:
     reason: str
     message: str
     remedy: str = ""
-    if_stalled: str = ""
+    remedy_if_stalled: str = ""
     groups: tuple[Group, ...] = ()
     events: tuple[Event, ...] = ()
     nothing_exists: bool = False
@@ -112,10 +113,10 @@ class Plan:
     disturbed: ConditionState | None = None
     scheduled: str = ""
     taints: Taints | None = None
-    closes: bool = False
+    closes_node: bool = False
     replace: bool = False
     write_status: bool = True
-    wakes: tuple[datetime, ...] = ()
+    requeue_times: tuple[datetime, ...] = ()
     parts_to_read: tuple[Part, ...] = ()
 
 

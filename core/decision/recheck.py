@@ -3,7 +3,7 @@
 from datetime import datetime, timedelta
 from typing import Final
 
-from fivespot.core.instant import later
+from fivespot.core.instant import add_clamped
 
 _SHORTEST_WAIT: Final = timedelta(seconds=30)
 _LONGEST_WAIT: Final = timedelta(minutes=10)
@@ -17,4 +17,4 @@ def recheck_at(since: datetime, checked: datetime) -> datetime:
     """
     fault_age = checked - since
     wait = max(_SHORTEST_WAIT, min(fault_age, _LONGEST_WAIT))
-    return later(checked, wait)
+    return add_clamped(checked, wait)

@@ -5,7 +5,7 @@ from fivespot.core.api.machine_status import LastNode, NodeReference, Reclaim
 from fivespot.core.decision.actions import Event
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.observation import NodeView
-from fivespot.core.decision.owner.ends import follow_host, is_released
+from fivespot.core.decision.owner.ends import follow_host, is_hold_over
 from fivespot.core.decision.owner.next_window import follow_provider
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.reclaim.messages import reclaim_in_progress, reclaimed_again
@@ -50,16 +50,16 @@ def reclaim_record(context: ReconcileContext) -> Reclaim | None:
     record = context.status.reclaim
     if record is None or not reclaims.held(record):
         return record
-    if is_released(context.machine, context.now):
+    if is_hold_over(context.machine, context.now):
         return reclaims.release(record)
     with_next_window = follow_provider(context, record)
-    return follow_host(context.machine, context.facts.need.host, with_next_window, context.now)
+    return follow_host(context.machine, context.facts.owner_need.host, with_next_window, context.now)
 
 
 def new_reclaim(context: ReconcileContext, request: Request, node: NodeView) -> Reclaim:
     """Return `status.reclaim` for a request that starts a reclaim now."""
     received = reclaims.received_at(context.machine, node, context.now)
-    return reclaims.begin(request, context.status.reclaim, node, context.now, received)
+    return reclaims.begin_reclaim(request, context.status.reclaim, node, context.now, received)
 
 
 def reclaim_events(context: ReconcileContext, record: Reclaim) -> tuple[Event, ...]:

@@ -59,12 +59,12 @@ def why_not_lent(context: ReconcileContext) -> tuple[str, str]:
 
     They go into the condition Ready. The message also names the owner's keep, if there is one.
     """
-    need = context.facts.need
+    need = context.facts.owner_need
     if context.target.decider is Decider.OWNER:
         return need.reason, context.target.why
     reason, text = _why_kept_out_by_rule(context)
-    if need.keeping:
-        text = f"{text}; {need.keeping.message}"
+    if need.keep_cause:
+        text = f"{text}; {need.keep_cause.message}"
     return reason, text
 
 

@@ -6,8 +6,13 @@ from typing import Final
 from fivespot.core.api.machine_status import Shutdown
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.observation import CapiMachineView
-from fivespot.core.instant import later
-from fivespot.core.names import CREATED_FROM, EXCLUDE_NODE_DRAINING, EXCLUDE_VOLUME_DETACH, SKIP_REMEDIATION
+from fivespot.core.instant import add_clamped
+from fivespot.core.names import (
+    CREATED_FROM_ANNOTATION,
+    EXCLUDE_NODE_DRAINING,
+    EXCLUDE_VOLUME_DETACH,
+    SKIP_REMEDIATION,
+)
 
 WAITING_FOR_AGENT: Final = "waiting for the node agent to remove itself from the host"
 _FIRST_DIGEST: Final = "bootstrapSpec="
@@ -26,7 +31,9 @@ def empty_annotations(context: ReconcileContext, capi: CapiMachineView) -> tuple
     * the machine's own template does not have it.
     """
     annotations = capi.metadata.annotations
-    if context.status.shutdown is None or not annotations.get(CREATED_FROM, "").startswith(_FIRST_DIGEST):
+    if context.status.shutdown is None or not annotations.get(CREATED_FROM_ANNOTATION, "").startswith(
+        _FIRST_DIGEST
+    ):
         return ()
     keys = _BEFORE_DELETION if all(key in annotations for key in _BEFORE_DELETION) else (SKIP_REMEDIATION,)
     template = context.machine.spec.machine_template if context.machine.spec else None
@@ -51,5 +58,5 @@ def agent_wait_ends(context: ReconcileContext, shutdown: Shutdown) -> datetime |
     """
     if not context.obs.agent_present or shutdown.drained_at is None:
         return None
-    end = later(shutdown.drained_at, context.policy.agent_grace)
-    return end if context.removal_time < end else None
+    end = add_clamped(shutdown.drained_at, context.policy.agent_grace)
+    return end if context.now_on_removal_clock < end else None

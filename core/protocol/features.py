@@ -8,7 +8,7 @@ from typing import Final
 
 import attrs
 
-from fivespot.core.names import ON_LOAD
+from fivespot.core.names import ON_LOAD_ANNOTATION
 
 _LOGIND: Final = "on the host, run: systemctl status dbus systemd-logind"
 
@@ -19,14 +19,14 @@ class AgentFeature:
 
     Attributes:
         field: the name of the field in `spec.reclaim`.
-        word: the word that confirms the feature in the heartbeat. `no-` in front says that the agent has
-            tried and failed. An agent that ignores the field writes neither.
+        heartbeat_word: the word that confirms the feature in the heartbeat. `no-` in front says that the
+            agent has tried and failed. An agent that ignores the field writes neither.
         failure, remedy: texts for a message: what an agent that has failed cannot do, and what a person can
             do then.
     """
 
     field: str
-    word: str
+    heartbeat_word: str
     failure: str = ""
     remedy: str = ""
 
@@ -68,7 +68,7 @@ class Trigger(AgentFeature):
 UNLOCK: Final = Trigger(
     field="onUnlock",
     key="on_unlock",
-    word="logind",
+    heartbeat_word="logind",
     reason="desktop-session",
     event="an unlock or a login",
     failure="cannot reach logind",
@@ -80,8 +80,8 @@ UNLOCK: Final = Trigger(
 LOAD: Final = Trigger(
     field="onLoad",
     key="on_load",
-    annotation=ON_LOAD,
-    word="load",
+    annotation=ON_LOAD_ANNOTATION,
+    heartbeat_word="load",
     reason="owner-load",
     event="a high load of the owner",
     failure="cannot measure the owner's load",
@@ -93,16 +93,16 @@ TRIGGERS: Final = (UNLOCK, LOAD)
 FLAG_TRIGGERS: Final = tuple(it for it in TRIGGERS if not it.annotation)
 
 # These have no key. The controller asks for them on the Node, so an agent with its own list obeys, too.
-AWAY_FOR: Final = AgentFeature(field="awayFor", word="away-for")
+AWAY_FOR: Final = AgentFeature(field="awayFor", heartbeat_word="away-for")
 KEEP_AWAKE: Final = AgentFeature(
     field="keepAwake",
-    word="keep-awake",
+    heartbeat_word="keep-awake",
     failure="gets no sleep lock from logind",
     remedy=f"the agent of deploy/node-agent-pod is not root, so use deploy/node-agent; else, {_LOGIND}",
 )
 WAKE_UP: Final = AgentFeature(
     field="wakeUp",
-    word="wake-up",
+    heartbeat_word="wake-up",
     failure="gets no timer from systemd",
     remedy="the host may lack a hardware clock; run `5spot-agent check` there",
 )

@@ -49,7 +49,7 @@ class Heartbeat:
     fulfilled: frozenset[AgentFeature] = frozenset()
     failed: frozenset[AgentFeature] = frozenset()
     owner_first: bool = False
-    answer: OwnerReport | None = None
+    owner_report: OwnerReport | None = None
     memory_short: bool = False
     pods_to_end: frozenset[str] = frozenset()
     host_stops: bool = False
@@ -63,7 +63,7 @@ class Heartbeat:
             fulfilled=self.fulfilled | other.fulfilled,
             failed=self.failed | other.failed,
             owner_first=self.owner_first or other.owner_first,
-            answer=self.answer or other.answer,
+            owner_report=self.owner_report or other.owner_report,
             memory_short=self.memory_short or other.memory_short,
             pods_to_end=self.pods_to_end | other.pods_to_end,
             host_stops=self.host_stops or other.host_stops,
@@ -72,7 +72,7 @@ class Heartbeat:
     @property
     def is_away(self) -> bool:
         """Whether the owner has been away for `spec.reclaim.awayFor`."""
-        return self.answer is OwnerReport.AWAY
+        return self.owner_report is OwnerReport.AWAY
 
     def confirms(self, feature: AgentFeature) -> bool | None:
         """Return True if a feature works, False if it has failed, and None if the agent ignores it."""
@@ -92,7 +92,7 @@ class Heartbeat:
             *map(self._word_for, TRIGGERS),
             _OWNER_FIRST if self.owner_first else "",
             self._word_for(AWAY_FOR),
-            self.answer.value if self.answer else "",
+            self.owner_report.value if self.owner_report else "",
             self._word_for(KEEP_AWAKE),
             self._word_for(WAKE_UP),
             _HOST_STOPS if self.host_stops else "",
@@ -110,24 +110,26 @@ class Heartbeat:
         works = self.confirms(feature)
         if works is None:
             return ""
-        return feature.word if works else f"no-{feature.word}"
+        return feature.heartbeat_word if works else f"no-{feature.heartbeat_word}"
 
 
 EMPTY_HEARTBEAT: Final = Heartbeat()
 
 
 @functools.cache
-def of_feature(feature: AgentFeature, *, works: bool = True, answer: OwnerReport | None = None) -> Heartbeat:
+def heartbeat_for_feature(
+    feature: AgentFeature, *, works: bool = True, answer: OwnerReport | None = None
+) -> Heartbeat:
     """Return a partial heartbeat that tells the controller whether one feature works on this host.
 
     The agent merges such parts with `|`. `answer` is its reply to the ask whether the owner is away; a
     feature that has failed gives none.
     """
     one: frozenset[AgentFeature] = frozenset({feature})
-    return Heartbeat(fulfilled=one, answer=answer) if works else Heartbeat(failed=one)
+    return Heartbeat(fulfilled=one, owner_report=answer) if works else Heartbeat(failed=one)
 
 
-def of_words(words: Collection[str], digest: str = "") -> Heartbeat:
+def heartbeat_from_words(words: Collection[str], digest: str = "") -> Heartbeat:
     """Return the Heartbeat that the words of an annotation encode. Unknown words are ignored.
 
     `words` are the parts of the agent's heartbeat annotation, split at blanks. `digest`, the first part,
@@ -135,10 +137,10 @@ def of_words(words: Collection[str], digest: str = "") -> Heartbeat:
     """
     return Heartbeat(
         digest=digest,
-        fulfilled=frozenset([feature for feature in _FEATURES if feature.word in words]),
-        failed=frozenset([feature for feature in _FEATURES if f"no-{feature.word}" in words]),
+        fulfilled=frozenset([feature for feature in _FEATURES if feature.heartbeat_word in words]),
+        failed=frozenset([feature for feature in _FEATURES if f"no-{feature.heartbeat_word}" in words]),
         owner_first=_OWNER_FIRST in words,
-        answer=next((report for report in OwnerReport if report.value in words), None),
+        owner_report=next((report for report in OwnerReport if report.value in words), None),
         memory_short=_MEMORY_SHORT in words,
         host_stops=_HOST_STOPS in words,
         pods_to_end=frozenset([word.removeprefix(_END) for word in words if word.startswith(_END)]),
@@ -149,4 +151,4 @@ def of_words(words: Collection[str], digest: str = "") -> Heartbeat:
 def read_heartbeat(text: str) -> Heartbeat | None:
     """Return the heartbeat in an annotation; None if that is blank."""
     words = text.split()
-    return of_words(words[1:], words[0]) if words else None
+    return heartbeat_from_words(words[1:], words[0]) if words else None

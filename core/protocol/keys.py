@@ -15,7 +15,7 @@ from fivespot.core import names
 from fivespot.core.api.cores import cores_in
 from fivespot.core.api.duration import Duration
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.instant import from_seconds, instant_or_none
+from fivespot.core.instant import from_unix_seconds, instant_or_none
 from fivespot.core.protocol.heartbeat import read_heartbeat
 from fivespot.core.protocol.pods import read_closed_pods
 from fivespot.core.values import TextEnum
@@ -77,7 +77,7 @@ class Key(Generic[T]):
     removed_by: Collection[NodeStep]
     meaning: str
 
-    def on(self, node: HasMetadata) -> T | None:
+    def value_on(self, node: HasMetadata) -> T | None:
         """Return the parsed value of this label or annotation on `node`; None if missing or malformed."""
         text = (node.labels if self.place is KeyLocation.LABEL else node.annotations).get(self.name)
         return None if text is None else self.read(text)
@@ -85,7 +85,7 @@ class Key(Generic[T]):
 
 def _unix_time(text: str) -> datetime | None:
     try:
-        return from_seconds(int(text))
+        return from_unix_seconds(int(text))
     except (ValueError, OverflowError):
         return None
 
@@ -105,25 +105,25 @@ _LEND, _RETURN, _LEAVE = ({step} for step in (NodeStep.LEND, NodeStep.RETURN, No
 # fmt: off
 HEARTBEAT: Final = Key(names.AGENT_HEARTBEAT, _ANNOTATION, _AGENT, read_heartbeat, _LEND | _LEAVE,
     "what the agent watches for; renewed every two minutes")
-KEPT_UNTIL: Final = Key(names.KEPT_UNTIL, _ANNOTATION, _REQUESTER, instant_or_none, _NONE,
+KEPT_UNTIL: Final = Key(names.KEPT_UNTIL_ANNOTATION, _ANNOTATION, _REQUESTER, instant_or_none, _NONE,
     "the owner of a plain Node keeps it closed until then; the controller lowers an end beyond a week")
 LENT_SINCE: Final = Key(names.LENT_SINCE, _ANNOTATION, _CONTROLLER, instant_or_none, _RETURN,
     "when the loan of a plain Node began; it stays until the end of the drain")
-AWAY_FOR: Final = Key(names.AWAY_FOR, _ANNOTATION, _CONTROLLER, _duration, _LEAVE,
+AWAY_FOR: Final = Key(names.AWAY_FOR_ANNOTATION, _ANNOTATION, _CONTROLLER, _duration, _LEAVE,
     "the value of `spec.reclaim.awayFor`")
-ON_LOAD: Final = Key(names.ON_LOAD, _ANNOTATION, _CONTROLLER, cores_in, _LEAVE,
+ON_LOAD: Final = Key(names.ON_LOAD_ANNOTATION, _ANNOTATION, _CONTROLLER, cores_in, _LEAVE,
     "the value of `spec.reclaim.onLoad`")
-WANTED_UNTIL: Final = Key(names.WANTED_UNTIL, _ANNOTATION, _CONTROLLER, instant_or_none, _LEAVE,
+WANTED_UNTIL: Final = Key(names.WANTED_UNTIL_ANNOTATION, _ANNOTATION, _CONTROLLER, instant_or_none, _LEAVE,
     "until then, the agent of a plain Node reports if the owner is away")
-HAS_PODS: Final = Key(names.HAS_PODS, _ANNOTATION, _CONTROLLER, read_closed_pods, _LEND | _LEAVE,
+HAS_PODS: Final = Key(names.HAS_PODS_ANNOTATION, _ANNOTATION, _CONTROLLER, read_closed_pods, _LEND | _LEAVE,
     "a closed Node has pods of borrowers. `true`: its agent writes requests as during a loan; "
     "`staying`: a pod runs on; `ending`: each pod is ending")
-AWAKE_UNTIL: Final = Key(names.AWAKE_UNTIL, _LABEL, _CONTROLLER, _unix_time, _RETURN | _LEAVE,
+AWAKE_UNTIL: Final = Key(names.AWAKE_UNTIL_ANNOTATION, _LABEL, _CONTROLLER, _unix_time, _RETURN | _LEAVE,
     "the agent of a lent Node holds the sleep lock until then, in Unix seconds")
-WAKE_AT: Final = Key(names.WAKE_AT, _ANNOTATION, _CONTROLLER, instant_or_none, _LEAVE,
+WAKE_AT: Final = Key(names.WAKE_AT_ANNOTATION, _ANNOTATION, _CONTROLLER, instant_or_none, _LEAVE,
     "with `spec.reclaim.wakeUp`, no loan of the plain Node begins before then, so its agent sets a timer; "
     "renewed each hour while the Node waits for its owner to leave")
-RECHECK_AT: Final = Key(names.RECHECK_AT, _ANNOTATION, _CONTROLLER, instant_or_none, _LEAVE,
+RECHECK_AT: Final = Key(names.RECHECK_AT_ANNOTATION, _ANNOTATION, _CONTROLLER, instant_or_none, _LEAVE,
     "with `spec.reclaim.wakeUp`, the schedule is known only until then, so the host wakes to read its Node "
     "again; a `wake-at` of the same time announces no loan")
 REQUEST: Final = (
@@ -139,9 +139,9 @@ TABLE: Final[tuple[Key[Any], ...]] = (
     WAKE_AT, RECHECK_AT,
     Key(names.AGENT_LABEL, _LABEL, _CONTROLLER, str, _LEAVE,
         f"with the value `{names.AGENT_LABEL_VALUE}`, the node agent runs here"),
-    Key(names.AGENT_CONFIG, _ANNOTATION, _CONTROLLER, str, _LEAVE,
+    Key(names.AGENT_CONFIG_ANNOTATION, _ANNOTATION, _CONTROLLER, str, _LEAVE,
         "the list for a node agent that has none of its own"),
-    Key(names.CLAIMED_BY, _ANNOTATION, _CONTROLLER, str, _LEAVE,
+    Key(names.CLAIMED_BY_ANNOTATION, _ANNOTATION, _CONTROLLER, str, _LEAVE,
         "the machine that opens and closes a plain Node"),
     Key(names.RECLAIM_HOLD, _ANNOTATION, _CONTROLLER, str, _NONE,
         "a copy of the hold, for the next machine that lends a plain Node"),
@@ -149,15 +149,15 @@ TABLE: Final[tuple[Key[Any], ...]] = (
         "5-Spot has cordoned the Node"),
     Key(names.APPLIED_TAINTS, _ANNOTATION, _CONTROLLER, str, _LEAVE,
         "the taints that 5-Spot has set, as JSON"),
-    Key(names.LENT, _LABEL, _CONTROLLER, str, _RETURN | _LEAVE,
+    Key(names.LENT_LABEL_AND_TAINT, _LABEL, _CONTROLLER, str, _RETURN | _LEAVE,
         "the Node is lent; `5spot init --taint` uses the same key for a taint"),
-    Key(names.HOURS_LEFT, _LABEL, _CONTROLLER, str, _RETURN | _LEAVE,
+    Key(names.HOURS_LEFT_LABEL, _LABEL, _CONTROLLER, str, _RETURN | _LEAVE,
         "with `spec.notice`, the whole hours that the loan still lasts"),
     *(Key(name, _LABEL, _CONTROLLER, str, _RETURN | _LEAVE, f"`hours-left` is at least {hours}")
-        for name, hours in names.STAYS.items()),
+        for name, hours in names.HOURS_BY_STAYS_LABEL.items()),
     Key(names.LEAVES_AT, _LABEL, _CONTROLLER, _unix_time, _RETURN | _LEAVE,
         "with `spec.notice`, the announced end, in Unix seconds"),
-    Key(names.CONSENT, _LABEL, _ADMINISTRATOR, str, _NONE,
+    Key(names.CONSENT_LABEL, _LABEL, _ADMINISTRATOR, str, _NONE,
         "the namespace whose machines may lend a plain Node"),
     Key(names.CLOSED_TAINT, _TAINT, _CONTROLLER, str, _NONE,
         "a plain Node is not lent"),

@@ -7,13 +7,13 @@ from typing import Any, Final
 from fivespot.core.names import (
     AGENT_LABEL,
     AGENT_LABEL_VALUE,
-    CLAIMED_BY,
+    CLAIMED_BY_ANNOTATION,
     CLOSED_TAINT,
-    CONSENT,
+    CONSENT_LABEL,
     K0SMOTRON_MACHINE,
-    LENT,
+    LENT_LABEL_AND_TAINT,
     LENT_SINCE,
-    NODE_MACHINE,
+    NODE_MACHINE_ANNOTATION,
 )
 
 LONGEST_KEEP: Final = timedelta(days=7)
@@ -37,7 +37,7 @@ def is_closed(taints: Iterable[tuple[str, str]], annotations: Mapping[str, str])
 
 def has_capi_metadata(labels: Mapping[str, str], annotations: Mapping[str, str]) -> bool:
     """Whether Cluster API or k0smotron has marked the Node as a Machine's."""
-    return bool(annotations.get(NODE_MACHINE) or labels.get(K0SMOTRON_MACHINE))
+    return bool(annotations.get(NODE_MACHINE_ANNOTATION) or labels.get(K0SMOTRON_MACHINE))
 
 
 def is_managed(labels: Mapping[str, str], annotations: Mapping[str, str], *, closed: bool) -> bool:
@@ -47,9 +47,11 @@ def is_managed(labels: Mapping[str, str], annotations: Mapping[str, str], *, clo
     `closed` by our taint or has our annotations, needs two marks: the administrator's consent label, which
     names a namespace, and the `claimed-by` annotation of a machine in that namespace.
     """
-    if closed or LENT_SINCE in annotations or CLAIMED_BY in annotations:
-        return CONSENT in labels and annotations.get(CLAIMED_BY, "").startswith(f"{labels[CONSENT]}/")
-    return has_capi_metadata(labels, annotations) or is_labelled(labels) or LENT in labels
+    if closed or LENT_SINCE in annotations or CLAIMED_BY_ANNOTATION in annotations:
+        return CONSENT_LABEL in labels and annotations.get(CLAIMED_BY_ANNOTATION, "").startswith(
+            f"{labels[CONSENT_LABEL]}/"
+        )
+    return has_capi_metadata(labels, annotations) or is_labelled(labels) or LENT_LABEL_AND_TAINT in labels
 
 
 def node_patch(uid: str, annotations: Mapping[str, str | None], resource_version: str = "") -> dict[str, Any]:

@@ -47,12 +47,13 @@ class Prediction:
 
     Attributes:
         active: the predicted answer; None if there is no answer, or if it is unknown.
-        edge: until when the answer lasts at least, or since when if the forecast looks back; None for ever.
+        may_change_at: until when the answer lasts at least, or since when if the forecast looks back; None
+            for ever.
         abstains: whether the provider abstains on purpose.
     """
 
     active: bool | None
-    edge: datetime | None = None
+    may_change_at: datetime | None = None
     abstains: bool = False
 
 
@@ -92,15 +93,16 @@ class Members:
     """The other providers of the same namespace, as they are known now.
 
     Attributes:
-        seen: returns what a provider publishes.
-        logic: returns the logic of its spec; None if it is missing, refused, or of a kind that is not ours.
-        shared: a cache of results from `seen` and `logic`. Make new Members when a spec changes, or the
-            status of a provider that has no logic.
+        published_view_of: returns what a provider publishes.
+        logic_of: returns the logic of its spec; None if it is missing, refused, or of a kind that is not
+            ours.
+        shared_cache: a cache of results from `published_view_of` and `logic_of`. Make new Members when a spec
+            changes, or the status of a provider that has no logic.
     """
 
-    seen: Callable[[ScheduleReference], Known[ProviderView]]
-    logic: "Callable[[ScheduleReference], Logic | None]"
-    shared: Shared = attrs.field(factory=Shared)
+    published_view_of: Callable[[ScheduleReference], Known[ProviderView]]
+    logic_of: "Callable[[ScheduleReference], Logic | None]"
+    shared_cache: Shared = attrs.field(factory=Shared)
 
 
 @attrs.frozen(kw_only=True)
@@ -110,12 +112,12 @@ class Inputs:
     Attributes:
         members: the other providers of its namespace.
         query_history: the results of the logic's query; None before the first result, and without a query.
-        published: the answer that the provider publishes now; None if it never published one.
+        published_active: the answer that the provider publishes now; None if it never published one.
     """
 
     members: Members
     query_history: QueryHistory | None = None
-    published: bool | None = None
+    published_active: bool | None = None
 
 
 class Outlook(Protocol):
@@ -166,13 +168,14 @@ class StandaloneLogic(ABC):
     def predict(self, at: datetime, forecast: Outlook) -> Prediction | None:
         """Return the provider's answer at another instant, so that a composite can find its next change.
 
-        The prediction's `edge` is the next instant at which the answer may change. A search of the past
-        would need the instant at which the answer began. That is unknown, so `edge` is then None.
+        The prediction's `may_change_at` is the next instant at which the answer may change. A search of the
+        past would need the instant at which the answer began. That is unknown, so `may_change_at` is then
+        None.
         """
         answer = self.answer(at, Inputs(members=forecast.members))
         return Prediction(
             active=answer.active,
-            edge=None if forecast.searches_past else answer.wake_at,
+            may_change_at=None if forecast.searches_past else answer.wake_at,
             abstains=answer.reason == reasons.EXPIRED,
         )
 

@@ -18,10 +18,10 @@ from fivespot.core.api.providers import CompositeSpec
 from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.want import messages
 from fivespot.core.decision.want.verdict import STALE_GRACE, Verdict, is_punctual, stale_until, verdict_of
-from fivespot.core.instant import format_instant, later
+from fivespot.core.instant import add_clamped, format_instant
 from fivespot.core.provider.answer import Inputs, LogicAnswer, Members, Outlook, Prediction
 from fivespot.core.provider.forecast import Forecast
-from fivespot.core.provider.nesting import refusal_of
+from fivespot.core.provider.nesting import answer_if_badly_nested
 from fivespot.core.provider.publish import stored_status
 
 _MAX_NAMED: Final = 5
@@ -93,14 +93,14 @@ class Composite:
         """
         members = inputs.members
         member_answers = [_read_member(reference, members, now) for reference in self.references]
-        refusal = refusal_of(self.references, members)
+        refusal = answer_if_badly_nested(self.references, members)
         if refusal is not None:
             return refusal
         outcome = self._combine(member_answers)
         if outcome.active is None:
             return self._unresolved_answer(outcome, now)
         causes = ", ".join(messages.answer(member.name, bool(member.active)) for member in outcome.deciding)
-        next_transition = Forecast(members, now).change(self, outcome.active)
+        next_transition = Forecast(members, now).find_change_time(self, outcome.active)
         lasts_until = (
             Forecast(members, now, only_announced=True).active_until(self, next_transition)
             if outcome.active
@@ -122,16 +122,16 @@ class Composite:
         the nearest.
         """
         outcome = self._combine([forecast.predict(reference, at) for reference in self.references])
-        edges = [prediction.edge for prediction in (*outcome.deciding, *outcome.skipped)]
+        edges = [prediction.may_change_at for prediction in (*outcome.deciding, *outcome.skipped)]
         finite_edges = [edge for edge in edges if edge is not None]
         lasts_for_ever = not finite_edges or (outcome.each_suffices and None in edges)
         if lasts_for_ever:
             return Prediction(active=outcome.active, abstains=outcome.abstains)
         furthest, nearest = (min, max) if forecast.searches_past else (max, min)
         edge = furthest(finite_edges) if outcome.each_suffices else nearest(finite_edges)
-        return Prediction(active=outcome.active, edge=edge, abstains=outcome.abstains)
+        return Prediction(active=outcome.active, may_change_at=edge, abstains=outcome.abstains)
 
-    def causes(self, active: bool | None, members: Members, now: datetime) -> set[str]:  # noqa: FBT001 - a value
+    def deciding_members(self, active: bool | None, members: Members, now: datetime) -> set[str]:  # noqa: FBT001 - a value
         """Return `kind/name` of the members that decide the answer; none if that differs from `active`.
 
         Commands mark these referenced providers when they explain the composite. `active` is the answer that
@@ -179,7 +179,7 @@ def _read_member(reference: ScheduleReference, members: Members, now: datetime) 
 
     If the provider's status is about an older spec, the result's `stale` is a verdict that says since when.
     """
-    provider = members.seen(reference)
+    provider = members.published_view_of(reference)
     verdict = verdict_of(provider, reference)
     view = value_of(provider)
     abstains = False
@@ -208,7 +208,7 @@ def _unknown_if_overdue(verdict: Verdict, reference: ScheduleReference, now: dat
     due_at = verdict.next_transition
     if due_at is None or now < due_at:
         return verdict
-    if now < later(due_at, STALE_GRACE):
+    if now < add_clamped(due_at, STALE_GRACE):
         # When one member closes as another opens, the composite would flip until both have published.
         text = f"{reference.label} is about to publish its transition of {format_instant(due_at)}"
     elif is_punctual(reference):

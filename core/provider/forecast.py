@@ -11,9 +11,9 @@ import attrs
 
 from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.decision.want.verdict import verdict_of
-from fivespot.core.instant import NO_END, later
+from fivespot.core.instant import NO_END, add_clamped
 from fivespot.core.provider.answer import Logic, Members, Prediction
-from fivespot.core.provider.nesting import nesting_of, refusal_of
+from fivespot.core.provider.nesting import answer_if_badly_nested, nesting_of
 
 _SECOND: Final = timedelta(seconds=1)
 _HORIZON: Final = timedelta(days=8)
@@ -42,12 +42,12 @@ class Forecast:
 
     def __attrs_post_init__(self) -> None:
         """Empty the namespace's cache of predictions if forecasts for another present time have filled it."""
-        shared = self.members.shared
+        shared = self.members.shared_cache
         if shared.now != self.now:
             shared.now = self.now
             shared.predictions = {}
 
-    def change(self, logic: Logic, active: bool) -> datetime | None:  # noqa: FBT001 - a value, not a flag
+    def find_change_time(self, logic: Logic, active: bool) -> datetime | None:  # noqa: FBT001 - a value, not a flag
         """Return when the answer next changes from `active`. With `searches_past`: when it became `active`.
 
         `logic` is the provider's compiled spec. The search jumps from one possible change (`edge`) to the
@@ -58,13 +58,13 @@ class Forecast:
         try:
             while True:
                 prediction = logic.predict(at, self)
-                if prediction is None or prediction.active is not active or prediction.edge is None:
+                if prediction is None or prediction.active is not active or prediction.may_change_at is None:
                     break
                 instants_left -= 1
                 if instants_left == 0:
                     return None
                 # An edge is the first second of an answer, so the earlier answer is one second before it.
-                at = prediction.edge - _SECOND if self.searches_past else prediction.edge
+                at = prediction.may_change_at - _SECOND if self.searches_past else prediction.may_change_at
             changes_at = at + _SECOND if self.searches_past else at
         except OverflowError:
             return None
@@ -85,10 +85,10 @@ class Forecast:
             prediction = logic.predict(at, self)
             if prediction is None or not prediction.active:
                 break
-            if prediction.edge is None or prediction.edge >= NO_END:
+            if prediction.may_change_at is None or prediction.may_change_at >= NO_END:
                 return NO_END
-            at = prediction.edge
-            search_end = search_end or later(prediction.edge, _HORIZON)
+            at = prediction.may_change_at
+            search_end = search_end or add_clamped(prediction.may_change_at, _HORIZON)
             if at >= search_end:
                 break
         return at if at != self.now else None
@@ -109,12 +109,12 @@ class Forecast:
         the references form a cycle or are nested too deeply.
         """
         key = (reference.label, at, self.searches_past, self.only_announced)
-        cache = self.members.shared.predictions
+        cache = self.members.shared_cache.predictions
         if key not in cache:
             # Else the recursion would not end, or would overflow the stack.
-            if refusal_of([reference], self.members):
+            if answer_if_badly_nested([reference], self.members):
                 return Prediction(active=None)
-            logic = self.members.logic(reference)
+            logic = self.members.logic_of(reference)
             from_spec = logic.predict(at, self) if logic is not None else None
             cache[key] = from_spec or self._predict_from_status(reference, at)
         return cache[key]
@@ -125,12 +125,12 @@ class Forecast:
         With `only_announced`, an answer counts only up to its `activeAtLeastUntil` (`active_until`), if it
         has one. An answer with neither that time nor a next transition is then unknown.
         """
-        verdict = verdict_of(self.members.seen(reference), reference)
+        verdict = verdict_of(self.members.published_view_of(reference), reference)
         if verdict.active is None:
             return Prediction(active=None)
         if self.only_announced and (verdict.next_transition is None or verdict.active_until is not None):
             if verdict.active_until is not None and at < verdict.active_until:
-                return Prediction(active=True, edge=verdict.active_until)
+                return Prediction(active=True, may_change_at=verdict.active_until)
             return Prediction(active=None)
         if self.searches_past:
             return _predict_past(at, verdict.last_transition, active=verdict.active)
@@ -145,9 +145,9 @@ def _predict_past(at: datetime, last_transition: datetime | None, *, active: boo
     """
     next_second = at + _SECOND
     if last_transition is None or at >= last_transition:
-        return Prediction(active=active, edge=last_transition)
+        return Prediction(active=active, may_change_at=last_transition)
     if next_second == last_transition:
-        return Prediction(active=not active, edge=at)
+        return Prediction(active=not active, may_change_at=at)
     return Prediction(active=None)
 
 
@@ -158,7 +158,7 @@ def _predict_future(at: datetime, next_transition: datetime | None, *, active: b
     answers are unknown.
     """
     if next_transition is None or at < next_transition:
-        return Prediction(active=active, edge=next_transition)
+        return Prediction(active=active, may_change_at=next_transition)
     if at == next_transition:
-        return Prediction(active=not active, edge=at + _SECOND)
+        return Prediction(active=not active, may_change_at=at + _SECOND)
     return Prediction(active=None)

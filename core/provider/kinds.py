@@ -35,5 +35,5 @@ PROVIDER_KINDS: Final = (
     ProviderKind(name="prometheus", kind=PROMETHEUS, read=read_prometheus),
 )
 
-BY_KIND: Final = {entry.kind.name: entry for entry in PROVIDER_KINDS}
+PROVIDER_KIND_BY_NAME: Final = {entry.kind.name: entry for entry in PROVIDER_KINDS}
 """`PROVIDER_KINDS` by the name of the API kind."""

@@ -9,7 +9,7 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.api.codec import decode_valid
 from fivespot.core.api.providers import ManualSpec, Then
-from fivespot.core.instant import NO_END, format_instant, later
+from fivespot.core.instant import NO_END, add_clamped, format_instant
 from fivespot.core.provider.answer import Inputs, LogicAnswer, Outlook, Prediction, StandaloneLogic
 
 _THEN: Final = {Then.ACTIVE: True, Then.INACTIVE: False, Then.ABSTAIN: None}
@@ -41,7 +41,7 @@ class Manual(StandaloneLogic):
         prediction = super().predict(at, forecast)
         has_ended = self.until is not None and at >= self.until
         if prediction is not None and forecast.searches_past and has_ended:
-            return attrs.evolve(prediction, edge=self.until)
+            return attrs.evolve(prediction, may_change_at=self.until)
         return prediction
 
     def _answer_until(self, until: datetime | None, *, active: bool, changes: bool) -> LogicAnswer:
@@ -67,5 +67,5 @@ def read_manual(spec: Mapping[str, Any]) -> Manual:
     until = decoded.until
     if until is not None and until.microsecond:
         # A status has whole seconds: round up to the first second after `until`.
-        until = later(until.replace(microsecond=0), timedelta(seconds=1))
+        until = add_clamped(until.replace(microsecond=0), timedelta(seconds=1))
     return Manual(decoded.active, until, _THEN[decoded.then] if decoded.then is not None else None)

@@ -8,9 +8,9 @@ from fivespot.core.api import reasons
 from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.provider.answer import LogicAnswer, Members, Nesting
 
-DEPTH: Final = 8
+MAX_NESTING_DEPTH: Final = 8
 """Levels to which composites may be nested."""
-COUNTED: Final = 64
+MAX_COUNTED_PROVIDERS: Final = 64
 """Providers below a composite that are counted at most."""
 _MAX_NAMED: Final = 12
 """Composites on the way to a cycle that a message names at most."""
@@ -22,7 +22,7 @@ def nesting_of(references: Sequence[ScheduleReference], members: Members) -> Nes
 
     Results are cached in `members.shared`, so each provider of a namespace is visited only once.
     """
-    finished = members.shared.nestings
+    finished = members.shared_cache.nestings
     entered = set[str]()
     # No recursion: a chain of references may be longer than the stack.
     pending = [(reference, False) for reference in references]
@@ -37,7 +37,7 @@ def nesting_of(references: Sequence[ScheduleReference], members: Members) -> Nes
     return _combined_nesting(references, finished)
 
 
-def refusal_of(references: Sequence[ScheduleReference], members: Members) -> LogicAnswer | None:
+def answer_if_badly_nested(references: Sequence[ScheduleReference], members: Members) -> LogicAnswer | None:
     """Return the answer for references that form a cycle or are nested too deeply; None if they are fine.
 
     A cycle anywhere below counts, since the composites above it have no answer either.
@@ -46,15 +46,15 @@ def refusal_of(references: Sequence[ScheduleReference], members: Members) -> Log
     if nesting.cyclic:
         text = f"the references form a cycle: {' -> '.join(_way_to_cycle(references, members))}"
         return LogicAnswer(active=None, reason=reasons.REFERENCE_CYCLE, message=text)
-    if nesting.levels > DEPTH:
-        text = f"composites are nested more than {DEPTH} levels deep"
+    if nesting.levels > MAX_NESTING_DEPTH:
+        text = f"composites are nested more than {MAX_NESTING_DEPTH} levels deep"
         return LogicAnswer(active=None, reason=reasons.REFERENCES_TOO_DEEP, message=text)
     return None
 
 
 def _references_of(reference: ScheduleReference, members: Members) -> Sequence[ScheduleReference]:
     """Return the providers that a composite references; none for another kind or an unreadable spec."""
-    logic = members.logic(reference)
+    logic = members.logic_of(reference)
     return logic.references if logic is not None else ()
 
 
@@ -70,7 +70,7 @@ def _combined_nesting(references: Sequence[ScheduleReference], finished: dict[st
     providers = set(below).union(*(member.providers for member in below.values()))
     return Nesting(
         levels=max((member.levels + 1 for member in below.values()), default=0),
-        providers=frozenset(islice(providers, COUNTED)),
+        providers=frozenset(islice(providers, MAX_COUNTED_PROVIDERS)),
     )
 
 
@@ -78,7 +78,7 @@ def _way_to_cycle(references: Sequence[ScheduleReference], members: Members) -> 
     """Return the labels of the providers on a path into a cycle of references, for a message."""
     way: list[str] = []
     for _ in range(_MAX_NAMED):
-        step = next(member for member in references if members.shared.nestings[member.label].cyclic)
+        step = next(member for member in references if members.shared_cache.nestings[member.label].cyclic)
         if step.label in way:
             return [*way, step.label]
         way.append(step.label)

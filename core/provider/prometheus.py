@@ -46,8 +46,8 @@ class QueryLogic:
         result = history.result
         if result.active is None:
             return LogicAnswer(active=None, reason=result.reason, message=result.text)
-        is_too_recent = inputs.published is not None and history.lasted < self.query.hold
-        active = inputs.published if is_too_recent else result.active
+        is_too_recent = inputs.published_active is not None and history.lasted_seconds < self.query.hold
+        active = inputs.published_active if is_too_recent else result.active
         word, opposite = ("true", "false") if active else ("false", "true")
         # One text for both cases: a changed message would be another write of the status.
         suffix = f", or has not been {opposite} for {self.query.hold} s yet" if self.query.hold else ""

@@ -37,7 +37,7 @@ class Publication:
     wake_at: datetime | None
 
 
-def publish(
+def compute_publication(
     logic: Logic | InvalidSpec,
     members: Members,
     generation: int,
@@ -62,7 +62,7 @@ def publish(
             answer: a wrong one would start or stop machines. None if time is virtual.
     """
     now = now.replace(microsecond=0)  # metav1.Time has whole seconds
-    inputs = Inputs(members=members, query_history=query_history, published=stored.active)
+    inputs = Inputs(members=members, query_history=query_history, published_active=stored.active)
     answer = _answer(logic, inputs, now, clock_trusted_from)
     if not answer.settled:  # it is uncertain for a moment, so the stored status stays
         return Publication(status=stored, answer=None, wake_at=answer.wake_at)

@@ -84,7 +84,7 @@ class QueryHistory:
     failures: int = 0
 
     @property
-    def lasted(self) -> float:
+    def lasted_seconds(self) -> float:
         """Seconds from the first to the last attempt with this result."""
         return self.until - self.since
 
@@ -107,7 +107,7 @@ def add_result(history: QueryHistory | None, result: QueryResult, at: float) -> 
     return QueryHistory(result=kept, since=since, until=at, failures=failures)
 
 
-def without_server(query: Query) -> QueryResult:
+def no_server_failure(query: Query) -> QueryResult:
     """Return the failure to publish for a query if the provider runs without `--prometheus-url`."""
     return QueryResult(None, reasons.PROMETHEUS_NOT_CONFIGURED, query.own_server.refusal() or _NO_SERVER)
 
@@ -124,5 +124,5 @@ def next_delay(query: Query, history: QueryHistory, jitter: float) -> float:
         return back_off * (0.5 + 0.5 * jitter)
     delay = query.interval * (0.9 + 0.2 * jitter)
     # If `interval` is longer than `hold`, ask again as soon as the result can be published.
-    remaining = query.hold - history.lasted
+    remaining = query.hold - history.lasted_seconds
     return min(delay, remaining) if remaining > 0 else delay

@@ -17,7 +17,7 @@ class Timed(StandaloneLogic):
     """A compiled schedule, and the reasons of its kind for open and closed."""
 
     schedule: Schedule
-    opened: str
+    reason_if_open: str
     closed: str
 
     def answer(self, now: datetime, inputs: Inputs) -> LogicAnswer:  # noqa: ARG002 - it needs none
@@ -27,7 +27,7 @@ class Timed(StandaloneLogic):
         word = "open" if active else "closed"
         return LogicAnswer(
             active=active,
-            reason=self.opened if active else self.closed,
+            reason=self.reason_if_open if active else self.closed,
             message=f"{word} until {format_instant(changes_at)}" if changes_at else f"always {word}",
             next_transition=changes_at,
             lasts_until=NO_END if changes_at is None else None,
@@ -38,7 +38,7 @@ class Timed(StandaloneLogic):
     def predict(self, at: datetime, forecast: Outlook) -> Prediction:
         """Return whether the schedule is active at `at`, and until when, or, looking back, since when."""
         find_edge = self.schedule.prev_transition if forecast.searches_past else self.schedule.next_transition
-        return Prediction(active=self.schedule.active(at), edge=find_edge(at))
+        return Prediction(active=self.schedule.active(at), may_change_at=find_edge(at))
 
 
 def read_time_based(spec: Mapping[str, Any]) -> Timed:

@@ -5,7 +5,7 @@ from typing import Final
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.observation import MachineView, NodeView
 
-KEPT: Final = (
+CONNECTION_KEPT_TEXT: Final = (
     "the controller keeps its connection to give hosts back, but only until it restarts, and begins no loan"
 )
 """The end of the message that reports the loss."""

@@ -19,7 +19,7 @@ from fivespot.core.decision.actions import Create, Decision, Role, actions_in
 from fivespot.core.decision.observation import MachineView, Slot
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.policy import Policy
-from fivespot.core.instant import later
+from fivespot.core.instant import add_clamped
 
 Cluster = tuple[str, str]
 """Namespace and name of a CAPI Cluster; for `spec.node`, of its Secret, or empty in the own cluster."""
@@ -75,7 +75,7 @@ class _Busy:
     """
 
     claim: Claim
-    ends: float
+    expires_at_monotonic: float
     until: datetime | None = None
 
 
@@ -112,7 +112,7 @@ class _StageSlots:
         Return the keys of the machines to requeue: those that got a slot, and those that have just asked and
         now have to wait, so that their status can say so.
         """
-        expired_keys = [key for key, busy in self.busy.items() if busy.ends <= now]
+        expired_keys = [key for key, busy in self.busy.items() if busy.expires_at_monotonic <= now]
         for key in expired_keys:
             self.expired[key] = self.busy.pop(key).until
         without_slot = {**self.waiting, **self.asking}
@@ -137,7 +137,7 @@ class _StageSlots:
             return False
         self.drop(claim.key)
         seconds_left = (until - wall_now).total_seconds()
-        self.busy[claim.key] = _Busy(claim, ends=now + seconds_left, until=until)
+        self.busy[claim.key] = _Busy(claim, expires_at_monotonic=now + seconds_left, until=until)
         return True
 
 
@@ -237,7 +237,9 @@ class SlotTable:
         join or drain.
         """
         tables = (table for table in self._tables.values() if table.waiting)
-        return min((busy.ends for table in tables for busy in table.busy.values()), default=None)
+        return min(
+            (busy.expires_at_monotonic for table in tables for busy in table.busy.values()), default=None
+        )
 
 
 def claim_of(machine: MachineView, *, failed: bool = False) -> Claim:
@@ -320,7 +322,7 @@ def under_way(status: ScheduledMachineStatus, policy: Policy) -> UnderWay | None
             return None
         return UnderWay(Stage.DRAINING, shutdown.drain_deadline)
     if join is not None and join.started_at is not None and status.phase == Phase.PENDING.value:
-        return UnderWay(Stage.PROVISIONING, later(join.started_at, _join_slot_duration(status, policy)))
+        return UnderWay(Stage.PROVISIONING, add_clamped(join.started_at, _join_slot_duration(status, policy)))
     return None
 
 

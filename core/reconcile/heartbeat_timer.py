@@ -8,10 +8,10 @@ import attrs
 from fivespot.core.decision.knowledge import Known, Unknown, value_of
 from fivespot.core.decision.node.agent_features import ignored_triggers
 from fivespot.core.decision.observation import HeartbeatAge, NodeView
-from fivespot.core.names import AGENT_CONFIG, AGENT_HEARTBEAT
+from fivespot.core.names import AGENT_CONFIG_ANNOTATION, AGENT_HEARTBEAT
 from fivespot.core.protocol.features import TRIGGERS, Trigger
 
-_SETUP: Final = (AGENT_CONFIG, *(it.annotation for it in TRIGGERS if it.annotation))
+_TRIGGER_ANNOTATIONS: Final = (AGENT_CONFIG_ANNOTATION, *(it.annotation for it in TRIGGERS if it.annotation))
 """The annotations that tell an agent its triggers."""
 
 
@@ -21,7 +21,7 @@ class HeartbeatTimer:
 
     _value: str | None = None
     _unread_since: float | None = None
-    _since: float = 0.0
+    _heartbeat_seen_at: float = 0.0
     _renewed: bool = False
     _setup: tuple[str | None, ...] = ()
     _ignored: tuple[Trigger, ...] = ()
@@ -39,13 +39,13 @@ class HeartbeatTimer:
             return self._measure_outage(monotonic)
         if self._unread_since is not None:
             outage_seconds = monotonic - self._unread_since
-            self._since += outage_seconds
+            self._heartbeat_seen_at += outage_seconds
             self._first_at = None
             self._unread_since = None
         view = value_of(node)
         is_new = self._record_heartbeat(view, monotonic)
         return HeartbeatAge(
-            age=timedelta(seconds=monotonic - self._since),
+            age=timedelta(seconds=monotonic - self._heartbeat_seen_at),
             renewed=self._renewed,
             repeated_for=self._repeated_for(view, arrived=is_new),
         )
@@ -58,20 +58,20 @@ class HeartbeatTimer:
         return HeartbeatAge(age=timedelta(seconds=monotonic - self._unread_since), renewed=False)
 
     def _record_heartbeat(self, node: NodeView | None, monotonic: float) -> bool:
-        """Record the Node's heartbeat, and in `_since` when it was first seen. Without a Node, forget it.
+        """Record the Node's heartbeat, and when it was first seen. Without a Node, forget it.
 
         Return whether the heartbeat replaces another value that this process has seen.
         """
         if node is None:
             self._value = None
-            self._since = monotonic
+            self._heartbeat_seen_at = monotonic
             return False
         value = node.annotations.get(AGENT_HEARTBEAT, "")
         if value == self._value:
             return False
         self._renewed = self._value is not None
         self._value = value
-        self._since = monotonic
+        self._heartbeat_seen_at = monotonic
         return self._renewed
 
     def _repeated_for(self, node: NodeView | None, *, arrived: bool) -> timedelta:
@@ -80,13 +80,17 @@ class HeartbeatTimer:
         An agent that omits a trigger for long does not support it. The time restarts when the annotations
         that configure the agent change. `arrived` says that the heartbeat is new in this observation.
         """
-        setup = tuple(map(node.annotations.get, _SETUP)) if node else ()
+        setup = tuple(map(node.annotations.get, _TRIGGER_ANNOTATIONS)) if node else ()
         ignored = ignored_triggers(TRIGGERS, node) if node else ()
-        # `_first_at` and `_since` are when the first and the latest of these heartbeats arrived.
+        # `_first_at` and `_heartbeat_seen_at` are when the first and the latest of these heartbeats arrived.
         if setup != self._setup:
             self._first_at = None
         elif arrived and (self._first_at is None or ignored != self._ignored):
-            self._first_at = self._since
+            self._first_at = self._heartbeat_seen_at
         self._setup = setup
         self._ignored = ignored
-        return timedelta() if self._first_at is None else timedelta(seconds=self._since - self._first_at)
+        return (
+            timedelta()
+            if self._first_at is None
+            else timedelta(seconds=self._heartbeat_seen_at - self._first_at)
+        )

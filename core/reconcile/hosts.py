@@ -15,7 +15,7 @@ from fivespot.core.decision.reclaim.hold_copy import has_copy
 T = TypeVar("T", bound=Hashable)
 
 
-def use_of_host(machine: MachineView, host: str, *, created: bool) -> str:
+def why_host_is_in_use(machine: MachineView, host: str, *, created: bool) -> str:
     """Return why no other machine may have this machine's host now, as a message; empty if one may.
 
     `created` says that its CAPI Machine exists or is being created, which status records only later.
@@ -100,7 +100,7 @@ class Sharing(Generic[T]):
         insort(keys, key)
         return keys if key in keys[:2] else ()
 
-    def having(self, value: T | None) -> Sequence[str]:
+    def keys_with(self, value: T | None) -> Sequence[str]:
         """Return the keys with this value, sorted."""
         return self._keys_by_value.get(value, ()) if value is not None else ()
 
@@ -163,13 +163,13 @@ class Hosts:
         self._index_kill_switch(key)
         self._requeue_waiting(key)
 
-    def other(self, key: str) -> str:
+    def other_with_same_host(self, key: str) -> str:
         """Return the key of another machine with the same host; empty if there is none."""
         return self._sharing.other(key)
 
     def keys_with(self, namespace: str, host: str) -> Sequence[str]:
         """Return the keys of the machines with this host."""
-        return self._sharing.having((namespace, host))
+        return self._sharing.keys_with((namespace, host))
 
     def other_with_kill_switch(self, key: str) -> MachineView | None:
         """Return another machine with the same host whose kill switch is on.
@@ -177,7 +177,7 @@ class Hosts:
         That switch keeps the machine `key` out, too: the owner wants the host back, whichever machine lends
         it.
         """
-        killed_keys = self._killed.having(self._sharing.get(key))
+        killed_keys = self._killed.keys_with(self._sharing.get(key))
         return next((self._views.get(other) for other in killed_keys if other != key), None)
 
     def with_kill_switch(self, view: MachineView) -> MachineView:
@@ -235,7 +235,7 @@ class Hosts:
         killed_host = self._sharing.get(key) if view is not None and view.intent.kill_switch else None
         if killed_host != old_killed_host:
             self._killed.put(key, killed_host)
-            affected = (*self._sharing.having(old_killed_host), *self._sharing.having(killed_host))
+            affected = (*self._sharing.keys_with(old_killed_host), *self._sharing.keys_with(killed_host))
             self._enqueue([other for other in affected if other != key])
 
     def _why_host_is_taken(self, key: str) -> str:
@@ -245,7 +245,7 @@ class Hosts:
         if view is None or namespace_and_host is None:
             return ""
         _, host = namespace_and_host
-        return use_of_host(view, host, created=key in self._creating or self._exists(view))
+        return why_host_is_in_use(view, host, created=key in self._creating or self._exists(view))
 
     def _requeue_waiting(self, key: str) -> None:
         """Requeue the machines that wait for this machine's host, if the reason to wait has changed."""

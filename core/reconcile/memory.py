@@ -51,17 +51,18 @@ class Memory:
         evicted: uids of pods that were evicted or deleted, while the cache still lists them.
         forced, forcing: uids of pods that were deleted with a short grace period, and of those that the last
             decision deletes in that way.
-        pods_since: when each pod that has to go was first seen, by its uid and whether it skips drains.
+        pods_first_seen_at: when each pod that has to go was first seen, by its uid and whether it skips
+            drains.
         tries: reconciles in a row in which an eviction was refused.
-        stale_since: when the provider's answer was first seen to be about an older spec.
+        provider_stale_since: when the provider's answer was first seen to be about an older spec.
         provider_id: the provider id of our last CAPI Machine.
         owner_waits_since: when the kill switch or a reclaim was first seen with a Node.
         stops_work: whether the removal has had its head start, so that `Reconciler.stop_work` now deletes the
             pods (`node/stop_work.py`).
         return_deadline, late_at: `status.returnDeadline` and `late_at` of the last decision.
         spec_check: the last dry run, until status has it.
-        confirmed_at: when this process first found that the stored status was correct.
-        ready_changed_at: the last transition of the Node's condition `Ready` up to `confirmed_at`.
+        status_found_correct_at: when this process first found that the stored status was correct.
+        ready_changed_at: the last transition of the Node's condition `Ready` up to `status_found_correct_at`.
     """
 
     failure: Failure | None = None
@@ -69,11 +70,11 @@ class Memory:
     evicted: frozenset[str] = frozenset()
     forced: frozenset[str] = _NO_PODS
     forcing: frozenset[str] = _NO_PODS
-    pods_since: Mapping[tuple[str, bool], float] | None = None
+    pods_first_seen_at: Mapping[tuple[str, bool], float] | None = None
     tries: int = 0
     status_written_at: datetime | None = None
-    stale_since: datetime | None = None
-    waiting_since: float | None = None
+    provider_stale_since: datetime | None = None
+    sync_wait_since: float | None = None
     spec_check: SpecCheck | None = None
     owner_waits_since: float | None = None
     stops_work: bool = False
@@ -82,25 +83,25 @@ class Memory:
     late_at: datetime | None = None
     pruned: Pruned | None = None
     pruned_since: datetime | None = None
-    confirmed_at: datetime | None = None
+    status_found_correct_at: datetime | None = None
     ready_changed_at: datetime | None = None
     provider_id: str = ""
     clock_origin: datetime | None = None
     drain: DrainHistory = DrainHistory()
     heartbeat: HeartbeatTimer = attrs.Factory(HeartbeatTimer)
 
-    def waits_until(self, timeout: float, now: float, *, pending: bool) -> float | None:
+    def sync_wait_deadline(self, timeout: float, now: float, *, pending: bool) -> float | None:
         """Return until when to wait for watches that have not synced yet (`pending`); None to decide now.
 
         The wait keeps a reconcile from deciding on empty caches. It ends `timeout` seconds after the first
         call with `pending`. `now` and the result are monotonic.
         """
         if not pending:
-            self.waiting_since = None
+            self.sync_wait_since = None
             return None
-        if self.waiting_since is None:
-            self.waiting_since = now
-        deadline = self.waiting_since + timeout
+        if self.sync_wait_since is None:
+            self.sync_wait_since = now
+        deadline = self.sync_wait_since + timeout
         return deadline if deadline > now else None
 
     def head_start_until(self, now: float, *, owner_waits: bool) -> float | None:
@@ -124,7 +125,7 @@ class Memory:
         self.stops_work = now >= head_start_ends
         return None if self.stops_work else head_start_ends
 
-    def recall(
+    def update_and_fill_in(
         self, obs: Observation, now: datetime, monotonic: float, recording: Recording = _NO_RECORDING
     ) -> Observation:
         """Update the memory from a new observation, and return the observation with the remembered fields.
@@ -162,7 +163,7 @@ class Memory:
             pruned_fields=self.pruned.fields if self.pruned is not None else (),
         )
 
-    def decided(self, decision: Decision) -> None:
+    def remember_decision(self, decision: Decision) -> None:
         """Remember from a decision when the host is due back, and which pods it deletes at once.
 
         The time is kept in memory because the write of the status may fail.
@@ -183,11 +184,15 @@ class Memory:
         node = value_of(obs.node)
         changed_at = node.ready_changed_at if node is not None else None
         # Remember a change of the Node's readiness that happened during the period. A stale cache may show it
-        # only after the period has ended, at `confirmed_at`.
-        if changed_at is not None and (self.confirmed_at is None or changed_at <= self.confirmed_at):
+        # only after the period has ended, at `status_found_correct_at`.
+        if changed_at is not None and (
+            self.status_found_correct_at is None or changed_at <= self.status_found_correct_at
+        ):
             self.ready_changed_at = changed_at
         return Unseen(
-            since=recording.led_until, until=self.confirmed_at, ready_changed_at=self.ready_changed_at
+            since=recording.led_until,
+            until=self.status_found_correct_at,
+            ready_changed_at=self.ready_changed_at,
         )
 
     def found_status_correct(self, now: datetime) -> None:
@@ -196,10 +201,10 @@ class Memory:
         `status.record`, the machine's history, accounts for the gap between two leaders. For the new leader,
         the gap ends at this time.
         """
-        if self.confirmed_at is None:
-            self.confirmed_at = now
+        if self.status_found_correct_at is None:
+            self.status_found_correct_at = now
 
-    def remember(self, outcome: Outcome, now: datetime) -> bool:
+    def remember_outcome(self, outcome: Outcome, now: datetime) -> bool:
         """Store the outcome of the actions for the next observation. Return whether to requeue at once."""
         blocked = tuple(sorted(outcome.blocked, key=lambda entry: entry.uid))
         blocked_have_changed = blocked != self.blocked
@@ -248,7 +253,9 @@ class Memory:
         self.pruned_since = self.pruned_since or self.status_written_at
         return recheck_at(self.pruned_since, self.status_written_at)
 
-    def wake_times(self, decision: Decision, now: datetime, monotonic: float) -> tuple[datetime | float, ...]:
+    def requeue_times(
+        self, decision: Decision, now: datetime, monotonic: float
+    ) -> tuple[datetime | float, ...]:
         """Return when to requeue: a datetime is of the wall clock, a float of the monotonic one."""
         times: list[datetime | float] = []
         if decision.wake_at is not None:
@@ -303,7 +310,7 @@ class Memory:
             past_pods = len(self.drain.owners) - len(pods.value)
             if past_pods > _MOST_PAST_PODS:
                 self.drain = DrainHistory()
-            self.drain = self.drain.seen(pods.value, self.evicted, now)
+            self.drain = self.drain.after_listing(pods.value, self.evicted, now)
 
     def _as_being_deleted(self, pod: PodView) -> PodView:
         """Return the pod as the cache will show it once the watch reports our eviction or deletion.
@@ -319,13 +326,13 @@ class Memory:
     def _pod_ages(self, obs: Observation, now: datetime, monotonic: float) -> Mapping[str, timedelta]:
         """Return for how long this process has seen each pod that a drain has to end, by uid.
 
-        `pods_since` remembers when each pod was first seen. If it is empty, as after a restart of the
+        `pods_first_seen_at` remembers when each pod was first seen. If it is empty, as after a restart of the
         controller, a pod begins with the time for which status has reported it. The age of a pod restarts if
         the pod gains or loses the label that skips drains.
         """
         if isinstance(obs.pods, Unknown):
             return {}
-        known_since = self.pods_since or {}
+        known_since = self.pods_first_seen_at or {}
         is_first_list = not known_since
         first_seen: dict[tuple[str, bool], float] = {}
         for pod in value_of(obs.pods) or ():
@@ -333,7 +340,7 @@ class Memory:
                 key = (pod.uid, pod.skips_drain)
                 initial_age = _seconds_in_status(obs, pod, now) if is_first_list else 0.0
                 first_seen[key] = known_since.get(key, monotonic - initial_age)
-        self.pods_since = first_seen or None
+        self.pods_first_seen_at = first_seen or None
         return {uid: timedelta(seconds=monotonic - seen_at) for (uid, _), seen_at in first_seen.items()}
 
 

@@ -7,7 +7,7 @@ from typing import Any, Final, NamedTuple
 import attrs
 
 from fivespot.core.decision.actions import Decision, DeleteNode, Part, actions_in
-from fivespot.core.decision.cluster_api.spec_check import current_check, for_full_check, next_check
+from fivespot.core.decision.cluster_api.spec_check import current_check, for_full_check, next_dry_run_at
 from fivespot.core.decision.decide import decide, node_to_stop
 from fivespot.core.decision.knowledge import Known, Unknown, value_of
 from fivespot.core.decision.node.stop_work import HEAD_START, stop_work
@@ -95,25 +95,25 @@ class Reconciler:
         sync_deadline = self._follow_until_synced(view, memory)
         if sync_deadline is not None:
             # The first answer enqueues this machine. If none arrives in time, decide without it.
-            return Result(Progress.WAITING, at=(sync_deadline,))
+            return Result(Progress.WAITING, requeue_times=(sync_deadline,))
         decided = await self._decide(view, memory)
         if decided is None:
             # No slot yet; the slot allocator enqueues this machine.
             return Result(Progress.WAITING)
         decision = decided.decision
-        memory.decided(decision)
+        memory.remember_decision(decision)
         requeue_for_metrics = self._count_provider_read(view, decision)
         if decision.check_spec:
             self.check_later(key)
         if self.reports_later(key) and only_reports_creation(view.status, decision):
-            return Result(at=memory.wake_times(decision, decided.now, self.clock.monotonic()))
+            return Result(requeue_times=memory.requeue_times(decision, decided.now, self.clock.monotonic()))
         return await self._act_and_write_status(key, view, decided, memory, requeue_for_metrics)
 
     def _follow_until_synced(self, view: MachineView, memory: Memory) -> float | None:
         """Update the machine's watches. Return until when to wait for them to sync; None to decide now."""
         is_syncing = self.observer.follow(view, memory)
         timeout = URGENT_TIMEOUT if self.urgent else sync_timeout(self.fleet_size())
-        return memory.waits_until(timeout, self.clock.monotonic(), pending=is_syncing)
+        return memory.sync_wait_deadline(timeout, self.clock.monotonic(), pending=is_syncing)
 
     async def _act_and_write_status(
         self, key: str, view: MachineView, decided: _Decided, memory: Memory, requeue_at: tuple[float, ...]
@@ -134,9 +134,9 @@ class Reconciler:
         monotonic = self.clock.monotonic()
         if needs_write and not has_actions and not self.urgent:
             # Limit the rate of these writes: another installation may replace each of our statuses.
-            write_at = self.writer.next_report(view, monotonic)
+            write_at = self.writer.earliest_status_write_at(view, monotonic)
             if write_at > monotonic:
-                return Result(Progress.WAITING, at=(write_at,))
+                return Result(Progress.WAITING, requeue_times=(write_at,))
         if needs_write and writes_before_actions:
             is_stored = await self.writer.write(view, decision, memory)
             if not is_stored:
@@ -144,19 +144,19 @@ class Reconciler:
 
         outcome = await self._perform(view, decision, memory)
         outcome.outdated = outcome.outdated or decided.has_failed_read
-        outcome_needs_requeue = memory.remember(outcome, decided.now)
+        outcome_needs_requeue = memory.remember_outcome(outcome, decided.now)
         result = Result(
             Progress.OUTDATED if outcome.outdated else Progress.DONE,
             # No watch reports a write that changes nothing, but its response may have ended a fault.
-            again=outcome_needs_requeue or retries_pruned_fields,
-            at=requeue_at + memory.wake_times(decision, decided.now, self.clock.monotonic()),
+            requeue_at_once=outcome_needs_requeue or retries_pruned_fields,
+            requeue_times=requeue_at + memory.requeue_times(decision, decided.now, self.clock.monotonic()),
         )
         if outcome.failed is not None:
             result = result.failed(outcome.failed, outcome.failed.retry_after)
         self._notify_of_outcome(key, view, decision, outcome)
 
         # If the next reconcile follows at once, its status replaces this one: save the write.
-        if needs_write and not writes_before_actions and not result.again and not self.dirty(key):
+        if needs_write and not writes_before_actions and not result.requeue_at_once and not self.dirty(key):
             return await self._write_status_after_actions(view, decision, memory, result)
         return result
 
@@ -171,7 +171,7 @@ class Reconciler:
         elif self.metrics is not None:
             times = reclaim_times(decision, self.clock.now())
             if times is not None:
-                self.metrics.reclaimed(times)
+                self.metrics.record_reclaim_times(times)
 
     async def stop_work(self, view: MachineView, memory: Memory) -> Result:
         """Cordon the Node and delete its pods if a reclaim or the kill switch wants the host back.
@@ -188,7 +188,7 @@ class Reconciler:
         was_stopping_work = memory.stops_work
         head_start_ends = memory.head_start_until(self.clock.monotonic(), owner_waits=node is not None)
         if head_start_ends is not None:
-            return Result(Progress.WAITING, at=(head_start_ends,))
+            return Result(Progress.WAITING, requeue_times=(head_start_ends,))
         # The call above has updated `memory.stops_work`, which decides whether the Node's pods are watched.
         if was_stopping_work or memory.stops_work:
             self.observer.follow(view, memory)
@@ -197,13 +197,14 @@ class Reconciler:
         outcome = await self.performer.perform(view, (stop_work(context, node),))
         if outcome.evicted:
             memory.evicted |= outcome.evicted
-            memory.pods_stopped_at = context.removal_time
+            memory.pods_stopped_at = context.now_on_removal_clock
         # Pods that come back after each eviction are deleted with a back-off. No watch event marks its end.
         requeue_at = (self.clock.monotonic() + HEAD_START,) if context.obs.returning else ()
         result = Result(
             Progress.OUTDATED if outcome.outdated else Progress.DONE,
-            again=not was_stopping_work,  # if the pods are cached already, no watch event starts a second run
-            at=requeue_at,
+            # If the pods are cached already, no watch event starts a second run.
+            requeue_at_once=not was_stopping_work,
+            requeue_times=requeue_at,
         )
         return result if outcome.failed is None else result.failed(outcome.failed)
 
@@ -214,7 +215,7 @@ class Reconciler:
         """
         obs = self._observe(view, memory)
         now = self.clock.now()
-        check_at = next_check(obs, current_check(obs, None), now)
+        check_at = next_dry_run_at(obs, current_check(obs, None), now)
         if check_at is not None and check_at <= now:
             obs = await self.observer.confirm(for_full_check(obs), [Part.SPEC_CHECK])
             memory.spec_check = value_of(obs.spec_check)
@@ -247,7 +248,7 @@ class Reconciler:
         then names that other machine.
         """
         cached = self.observer.observe(view, memory)
-        obs = memory.recall(cached, self.clock.now(), self.clock.monotonic(), self.recording)
+        obs = memory.update_and_fill_in(cached, self.clock.now(), self.clock.monotonic(), self.recording)
         killed_machine = self.hosts.other_with_kill_switch(view.metadata.key) if obs.same_host else None
         if killed_machine is None:
             return obs

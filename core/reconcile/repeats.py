@@ -13,7 +13,7 @@ from fivespot.core.decision import actions as act
 from fivespot.core.decision.observation import FoundTaint, NodeView
 from fivespot.core.reconcile.outcome import StepFailed
 
-TOLERATED: Final = 3
+MAX_IMMEDIATE_REPEATS: Final = 3
 """This many times in a row, an undone write is repeated at once."""
 _LONGEST_DELAY: Final = 60.0
 _LONGEST_URGENT_DELAY: Final = 1.0
@@ -39,19 +39,19 @@ class Repeats:
     """How often in a row one write was undone, and when it was last made. All times are monotonic."""
 
     times: int = 0
-    at: float = -math.inf
+    last_written_at: float = -math.inf
 
-    def due(self, now: float, longest: float = _LONGEST_DELAY) -> float:
+    def next_write_at(self, now: float, longest: float = _LONGEST_DELAY) -> float:
         """Return when to repeat a write that another program has undone again. Times are monotonic.
 
-        The first `TOLERATED` repeats are due at once. Then the delay doubles up to `longest` seconds, so that
-        the two programs do not flood the API server.
+        The first `MAX_IMMEDIATE_REPEATS` repeats are due at once. Then the delay doubles up to `longest`
+        seconds, so that the two programs do not flood the API server.
         """
-        if self.times < TOLERATED:
+        if self.times < MAX_IMMEDIATE_REPEATS:
             return now
-        doublings = min(self.times - TOLERATED, 10)
+        doublings = min(self.times - MAX_IMMEDIATE_REPEATS, 10)
         delay = min(2.0**doublings, longest)
-        return max(now, self.at + delay)
+        return max(now, self.last_written_at + delay)
 
     def wrote(self, now: float, *, undone: bool) -> None:
         """Record a successful write, for the back-off against a program that keeps undoing it.
@@ -59,9 +59,9 @@ class Repeats:
         `undone` says that it repeats our last write, and raises the count. Any other write resets the count,
         and so does a long pause.
         """
-        recent_times = self.times if now - self.at < _FORGET_AFTER else 0
+        recent_times = self.times if now - self.last_written_at < _FORGET_AFTER else 0
         self.times = recent_times + 1 if undone else 0
-        self.at = now
+        self.last_written_at = now
 
 
 def changes_of(action: NodeWrite, node: NodeView) -> Changes:
@@ -82,8 +82,8 @@ def changes_of(action: NodeWrite, node: NodeView) -> Changes:
         case act.SetLabels():
             labels = action.labels
         case act.LabelNode():
-            labels = act.differing(node.labels, action.labels)
-            annotations = act.differing(node.annotations, action.annotations)
+            labels = act.minimal_patch(node.labels, action.labels)
+            annotations = act.minimal_patch(node.annotations, action.annotations)
         case act.ChangeNode():
             taints = action.taints
             cordoned = action.cordoned
@@ -133,7 +133,7 @@ class NodeHistory:
         if not keys or not all(self._is_undone(key, changes) for key in keys):
             return None
         repeats = [self._repeats.get((key, urgent), Repeats()) for key in keys]
-        write_at = min(each.due(now, longest_delay) for each in repeats)
+        write_at = min(each.next_write_at(now, longest_delay) for each in repeats)
         if write_at <= now:
             return None
         if self.report(now, urgent=urgent) is None:

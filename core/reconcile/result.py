@@ -24,15 +24,15 @@ class Result:
     """How a reconcile has ended, and when the next one is due. The earliest of all times counts.
 
     Attributes:
-        again: whether the next reconcile is due at once.
-        at: the times to requeue, as instants of the wall clock or readings of the monotonic clock.
+        requeue_at_once: whether the next reconcile is due at once.
+        requeue_times: the times to requeue, as instants of the wall clock or readings of the monotonic clock.
         error: why it has failed.
         retry_after: the shortest back-off in seconds, if a server has asked for one.
     """
 
     progress: Progress = Progress.DONE
-    again: bool = attrs.field(default=False, kw_only=True)
-    at: tuple[datetime | float, ...] = attrs.field(default=(), kw_only=True)
+    requeue_at_once: bool = attrs.field(default=False, kw_only=True)
+    requeue_times: tuple[datetime | float, ...] = attrs.field(default=(), kw_only=True)
     error: Exception | None = attrs.field(default=None, kw_only=True)
     retry_after: float | None = attrs.field(default=None, kw_only=True)
 

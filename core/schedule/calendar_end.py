@@ -10,12 +10,12 @@ import attrs
 from fivespot.core import zones
 from fivespot.core.names import CALENDAR_DAYS
 
-NOTICE: Final = timedelta(days=30)
+WARN_BEFORE_END: Final = timedelta(days=30)
 """How long before its end a calendar is reported."""
 VALID_THROUGH: Final = "spec.validThrough"
 
 _DAYS: Final = f"metadata.annotations.{CALENDAR_DAYS}"
-_AFTERWARDS: Final = {
+_ADVICE_BY_END_FIELD: Final = {
     VALID_THROUGH: "the schedule is never active; write a later date, or remove validThrough",
     _DAYS: "the schedule knows no holidays or events; print it again with `5spot calendar` and later --years",
 }
@@ -36,12 +36,12 @@ class CalendarEnd:
     timestamp: float
 
     def warning(self, now: datetime) -> str | None:
-        """Return what happens and what to do, if the calendar has ended or ends within `NOTICE`."""
+        """Return what happens and what to do, if the calendar has ended or ends within `WARN_BEFORE_END`."""
         seconds_left = self.timestamp - now.timestamp()
-        if seconds_left > NOTICE.total_seconds():
+        if seconds_left > WARN_BEFORE_END.total_seconds():
             return None
         ends = "ends" if seconds_left > 0 else "ended"
-        return f"the calendar {ends} on {self.last_day}; after that day, {_AFTERWARDS[self.field]}"
+        return f"the calendar {ends} on {self.last_day}; after that day, {_ADVICE_BY_END_FIELD[self.field]}"
 
 
 def calendar_end(schedule: Mapping[str, Any]) -> CalendarEnd | None:
@@ -66,20 +66,20 @@ def calendar_end(schedule: Mapping[str, Any]) -> CalendarEnd | None:
         return None
     field = min(last_day_by_field, key=last_day_by_field.__getitem__)
     last_day = last_day_by_field[field]
-    zone = zones.zone(spec.get("timezone") or zones.DEFAULT)
+    zone = zones.zone(spec.get("timezone") or zones.DEFAULT_ZONE)
     # The day ends a second after 23:59:59; after the later one (`fold=1`) if the clock is put back. The next
     # midnight is not computed directly, because it may be in the year 10000, which datetime refuses.
     last_second = datetime.combine(last_day, time(23, 59, 59, fold=1), zone)
     return CalendarEnd(field=field, last_day=last_day, timestamp=last_second.timestamp() + 1)
 
 
-def missing_holidays(holidays: Sequence[str], now: datetime) -> str | None:
-    """Return `lint`'s advice if the year of a market's last holiday is over or ends within `NOTICE`.
+def missing_holidays_advice(holidays: Sequence[str], now: datetime) -> str | None:
+    """Return `lint`'s advice if the year of a market's last holiday is over or ends within `WARN_BEFORE_END`.
 
     The end of that year is our guess at the end of the calendar. Return None if there is time left.
     """
     year = max((int(text.rpartition("/")[2][:4]) for text in holidays), default=None)
-    if year is None or date(year, 12, 31) - now.date() >= NOTICE:
+    if year is None or date(year, 12, 31) - now.date() >= WARN_BEFORE_END:
         return None
     return (
         f"the calendar has no holiday after {year}, so the market then opens on holidays, too; "

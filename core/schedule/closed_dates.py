@@ -6,10 +6,10 @@ from typing import Final, NamedTuple
 from fivespot.core.api.schedules import TimeBasedSpec
 from fivespot.core.schedule import grammar
 from fivespot.core.schedule.dates import Days, days_of, format_clock, format_day
-from fivespot.core.schedule.line import DAY, Line
+from fivespot.core.schedule.line import DAY_SECONDS, Line
 from fivespot.core.schedule.spec import ScheduleSpec
 
-_WHOLE_DAY: Final = (0, DAY)
+_WHOLE_DAY: Final = (0, DAY_SECONDS)
 _OTHER_WAY: Final = "or keep the closed dates in a schedule of their own, and combine both with allOf"
 
 
@@ -78,7 +78,7 @@ def _override_closures(spec: ScheduleSpec) -> Iterator[_Closure]:
         if override.open is not None:
             closed_parts.append((0, grammar.seconds(override.open)))
         if override.close is not None:
-            closed_parts.append((grammar.seconds(override.close), DAY))
+            closed_parts.append((grammar.seconds(override.close), DAY_SECONDS))
         for position, text in enumerate(override.dates):
             for seconds in closed_parts:
                 yield _Closure(f"overrides[{index}].dates[{position}]", text, days_of(text), seconds)
@@ -90,16 +90,16 @@ def _advice_if_open(spec: ScheduleSpec, line: Line, day: int, start: int, end: i
     The time from `start` to `end`, in seconds after midnight, is meant to be closed on `day`, in days since
     1970. `line` has the local times at which the schedule is active.
     """
-    start = day * DAY + start
-    end = day * DAY + end
+    start = day * DAY_SECONDS + start
+    end = day * DAY_SECONDS + end
     if start >= end:
         return None
     edge = line.after(start)  # when the schedule next opens or closes
-    midnight = day * DAY
+    midnight = day * DAY_SECONDS
     is_open_at_start = line.state(start)
     is_open_from_day_before = is_open_at_start and line.state(midnight - 1) and line.state(midnight)
     if is_open_from_day_before:
-        until = f" until {format_clock(edge)}" if edge is not None and edge < midnight + DAY else ""
+        until = f" until {format_clock(edge)}" if edge is not None and edge < midnight + DAY_SECONDS else ""
         return (
             f"the window of the day before goes on past midnight, so {format_day(day)} is still open{until}; "
             f'to end it at midnight, give {format_day(day - 1)} an override with close: "24:00", {_OTHER_WAY}'

@@ -13,10 +13,10 @@ from typing import Final
 from attrs import frozen
 
 from fivespot.core.schedule.dates import weekday
-from fivespot.core.schedule.line import DAY, edges_of
+from fivespot.core.schedule.line import DAY_SECONDS, edges_of
 from fivespot.core.schedule.week import Week
 
-BEGINNING: Final = -(10**12)
+EARLIEST_DAY: Final = -(10**12)
 """A day number before every date."""
 
 _REACH_DAYS = 1
@@ -38,18 +38,20 @@ class Span:
 class Border:
     """The precomputed days around the boundary of two spans.
 
-    `edges` are the changes of state strictly inside these days. `opening` is the state before the first edge.
+    `edges` are the changes of state strictly inside these days. `is_active_at_start` is the state before the
+    first edge.
     """
 
     edges: tuple[int, ...]
-    opening: bool
+    is_active_at_start: bool
 
     def state(self, local: int) -> bool:
         """Return whether the schedule is active at `local`, in seconds of the local clock since 1970.
 
-        `local` must be within the few days that this object covers. Each edge flips the `opening` state.
+        `local` must be within the few days that this object covers. Each edge flips the `is_active_at_start`
+        state.
         """
-        return self.opening ^ (bisect_right(self.edges, local) % 2 == 1)
+        return self.is_active_at_start ^ (bisect_right(self.edges, local) % 2 == 1)
 
     def after(self, local: int) -> int | None:
         """Return the first local second after `local` at which the schedule opens or closes.
@@ -158,7 +160,7 @@ class Dated:
 
     def _append_piece(self, day: int, piece: Week | None) -> None:
         """Append a piece that starts on `day`, in days since 1970. None is a border that is not built yet."""
-        self._starts.append(day * DAY)
+        self._starts.append(day * DAY_SECONDS)
         self._pieces.append(piece)
 
     def _split_long_border(self, end: int) -> None:
@@ -168,7 +170,7 @@ class Dated:
         a long one would be slow.
         """
         if self._pieces and self._pieces[-1] is None:
-            for day in range(self._starts[-1] // DAY + _MAX_BORDER_DAYS, end, _MAX_BORDER_DAYS):
+            for day in range(self._starts[-1] // DAY_SECONDS + _MAX_BORDER_DAYS, end, _MAX_BORDER_DAYS):
                 self._append_piece(day, None)
 
     def _piece(self, index: int) -> Week | Border:
@@ -179,8 +181,8 @@ class Dated:
         """
         piece = self._pieces[index]
         if piece is None:
-            first_day = self._starts[index] // DAY
-            end_day = self._starts[index + 1] // DAY
+            first_day = self._starts[index] // DAY_SECONDS
+            end_day = self._starts[index + 1] // DAY_SECONDS
             piece = self._build_border(first_day, end_day)
             self._pieces[index] = piece
         return piece
@@ -192,9 +194,9 @@ class Dated:
         are read too, because their windows may cross midnight.
         """
         edges = edges_of(self._segments(first - _REACH_DAYS, end + _REACH_DAYS))
-        inside = tuple(edge for edge in edges if first * DAY < edge < end * DAY)
+        inside = tuple(edge for edge in edges if first * DAY_SECONDS < edge < end * DAY_SECONDS)
         # The edges open and close in turn, so the schedule is open after an odd number of them.
-        return Border(inside, opening=bisect_right(edges, first * DAY) % 2 == 1)
+        return Border(inside, is_active_at_start=bisect_right(edges, first * DAY_SECONDS) % 2 == 1)
 
     def _segments(self, first: int, end: int) -> Iterator[tuple[int, int]]:
         """Yield start and end, in local seconds, of each window of the days from `first` up to `end`.
@@ -204,4 +206,4 @@ class Dated:
         for day in range(first, end):
             week = self._spans[bisect_right(self._first_days, day) - 1].week
             for start, stop in week.days[weekday(day)]:
-                yield day * DAY + start, day * DAY + stop
+                yield day * DAY_SECONDS + start, day * DAY_SECONDS + stop

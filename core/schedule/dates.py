@@ -7,7 +7,7 @@ from datetime import date
 
 from attrs import frozen
 
-from fivespot.core.schedule.line import DAY
+from fivespot.core.schedule.line import DAY_SECONDS
 
 _EPOCH = date(1970, 1, 1).toordinal()
 
@@ -56,6 +56,6 @@ def days_of(text: str) -> Days:
 
 def format_clock(local: int) -> str:
     """Return the time of day, such as `23:59`, for `local` seconds since 1970-01-01 on a local clock."""
-    minutes, second = divmod(local % DAY, 60)
+    minutes, second = divmod(local % DAY_SECONDS, 60)
     text = f"{minutes // 60:02}:{minutes % 60:02}"
     return f"{text}:{second:02}" if second else text

@@ -14,12 +14,12 @@ from typing import Final
 
 import attrs
 
-from fivespot.core.arguments import require
+from fivespot.core.arguments import require_type
 from fivespot.core.errors import InvalidSpec, InvalidType
-from fivespot.core.instant import FIRST_SECOND, LAST_SECOND, check_aware, from_seconds, require_aware
+from fivespot.core.instant import FIRST_SECOND, LAST_SECOND, check_aware, from_unix_seconds, require_aware
 from fivespot.core.schedule.line import Line
-from fivespot.core.schedule.offsets import SLACK, offsets
-from fivespot.core.schedule.precedence import line_for
+from fivespot.core.schedule.offsets import OFFSET_SLACK_SECONDS, offsets
+from fivespot.core.schedule.precedence import compile_local_timeline
 from fivespot.core.schedule.spec import KINDS, read_spec
 
 _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
@@ -113,14 +113,14 @@ class Schedule:
         """
         for opens, closes in self.intervals_s(first, last):
             yield Interval(
-                require_aware(start) if opens == first else from_seconds(opens),
-                require_aware(end) if closes == last else from_seconds(closes),
+                require_aware(start) if opens == first else from_unix_seconds(opens),
+                require_aware(end) if closes == last else from_unix_seconds(closes),
             )
 
     def active_s(self, second: int) -> bool:
         """Return whether the schedule is active at `second`, in Unix time."""
         if second.__class__ is not int:
-            require("second", second, Real, _SECONDS)
+            require_type("second", second, Real, _SECONDS)
         start, end, state, _ = self._cached_range_s
         if start <= second < end:
             return state
@@ -130,7 +130,7 @@ class Schedule:
     def next_transition_s(self, second: int) -> int | None:
         """Return the first Unix second after `second` at which the schedule opens or closes, or None."""
         if second.__class__ is not int:
-            require("second", second, Real, _SECONDS)
+            require_type("second", second, Real, _SECONDS)
         start, end, _, transition = self._cached_range_s
         if start <= second < end:
             return transition
@@ -143,8 +143,8 @@ class Schedule:
 
     def intervals_s(self, start: int, end: int) -> Iterator[tuple[int, int]]:
         """Yield the active intervals in `[start, end)` in order, clipped to it. Times are Unix seconds."""
-        require("start", start, Real, _SECONDS)
-        require("end", end, Real, _SECONDS)
+        require_type("start", start, Real, _SECONDS)
+        require_type("end", end, Real, _SECONDS)
         state = self.active_s(start)
         while start < end:
             transition = self._next_change(start, state=state)
@@ -172,7 +172,7 @@ class Schedule:
         if not start_s <= second < end_s:
             start_s, _, state, transition_s = self._cache_range_s(second)
         transition = _optional_instant(transition_s)
-        start = _FIRST if start_s < FIRST_SECOND else from_seconds(start_s)
+        start = _FIRST if start_s < FIRST_SECOND else from_unix_seconds(start_s)
         end = _LAST if transition is None else transition
         self._cached_range = (start, end, state, transition)
         return self._cached_range
@@ -207,12 +207,12 @@ class Schedule:
             # Continue in the next range. The clock there may differ by up to SLACK. If no edge is that near,
             # skip all ranges before the next edge. Without a next edge, the answer never changes again.
             last_edge = line.before(local)
-            if last_edge is not None and last_edge > local - SLACK:
+            if last_edge is not None and last_edge > local - OFFSET_SLACK_SECONDS:
                 second = offset_end
             elif next_edge is None:
                 return None
             else:
-                second = max(offset_end, next_edge - SLACK)
+                second = max(offset_end, next_edge - OFFSET_SLACK_SECONDS)
         return None
 
     def _last_change(self, second: int, *, state: bool) -> int | None:
@@ -220,7 +220,8 @@ class Schedule:
 
         Return None if it has never changed. `_line` has the edges, the local times at which the schedule
         opens or closes. To handle daylight saving time, the search goes back through the ranges of constant
-        UTC offset. It skips ranges that are more than `SLACK`, a bound for any clock change, from every edge.
+        UTC offset. It skips ranges that are more than `OFFSET_SLACK_SECONDS`, a bound for any clock change,
+        from every edge.
         """
         line = self._line
         while second > FIRST_SECOND:
@@ -232,12 +233,12 @@ class Schedule:
             if last_edge is not None and last_edge - offset > offset_start:
                 return last_edge - offset if last_edge - offset > FIRST_SECOND else None
             next_edge = line.after(local)
-            if next_edge is not None and next_edge < local + SLACK:
+            if next_edge is not None and next_edge < local + OFFSET_SLACK_SECONDS:
                 second = offset_start - 1
             elif last_edge is None:
                 return None
             else:
-                second = min(offset_start - 1, last_edge + SLACK)
+                second = min(offset_start - 1, last_edge + OFFSET_SLACK_SECONDS)
         return None
 
 
@@ -260,7 +261,7 @@ def compile_schedule(kind: str, spec: object) -> Schedule:
         if kind in KINDS and not isinstance(spec, Mapping):
             raise InvalidType(error.field, spec, "write the spec as a mapping") from None
         raise
-    return Schedule(checked.timezone, line_for(checked))
+    return Schedule(checked.timezone, compile_local_timeline(checked))
 
 
 def _clamped_seconds(at: datetime, name: str = "at") -> int:
@@ -272,4 +273,4 @@ def _clamped_seconds(at: datetime, name: str = "at") -> int:
 
 
 def _optional_instant(second: int | None) -> datetime | None:
-    return None if second is None else from_seconds(second)
+    return None if second is None else from_unix_seconds(second)

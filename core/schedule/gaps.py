@@ -8,12 +8,12 @@ import attrs
 
 from fivespot.core.schedule import grammar
 from fivespot.core.schedule.dates import days_of, format_clock, weekday
-from fivespot.core.schedule.line import DAY, WEEK, Line
-from fivespot.core.schedule.precedence import line_for, segment_of
+from fivespot.core.schedule.line import DAY_SECONDS, WEEK_SECONDS, Line
+from fivespot.core.schedule.precedence import compile_local_timeline, segment_of
 from fivespot.core.schedule.spec import ScheduleSpec
-from fivespot.core.text import counted
+from fivespot.core.text import count_with_noun
 
-SHORT_GAP: Final = 300
+SHORT_GAP_SECONDS: Final = 300
 """Seconds up to which a gap is probably a mistake: a host takes longer to leave and join again."""
 _MAX_EDGES: Final = 10_000
 _MAX_GAPS: Final = 100
@@ -36,21 +36,25 @@ def short_gaps(spec: ScheduleSpec, line: Line) -> list[tuple[str, str, str]]:
     and the dates of overrides. `line` has the active local times of `spec`.
     """
     usual = attrs.evolve(spec, holidays=(), overrides=(), valid_from=None, valid_through=None)
-    remarks = [_gap_advice(usual, *gap) for gap in islice(_gaps(line_for(usual), 0, WEEK), _MAX_GAPS)]
+    remarks = [
+        _gap_advice(usual, *gap)
+        for gap in islice(_gaps(compile_local_timeline(usual), 0, WEEK_SECONDS), _MAX_GAPS)
+    ]
     if dates := [days_of(text) for override in spec.overrides for text in override.dates]:
         first_day = min(dates).first - 1
         end_day = max(days.last for days in dates) + 2
         remarks += [
-            _gap_advice(spec, *gap) for gap in islice(_gaps(line, first_day * DAY, end_day * DAY), _MAX_GAPS)
+            _gap_advice(spec, *gap)
+            for gap in islice(_gaps(line, first_day * DAY_SECONDS, end_day * DAY_SECONDS), _MAX_GAPS)
         ]
     last_by_field = {field: (field, value, advice) for field, value, advice in remarks}
     return sorted(last_by_field.values())
 
 
-def gap_effect(seconds: float) -> str:
+def gap_effect_text(seconds: float) -> str:
     """Return the part of a warning that says what happens if a schedule is inactive for only `seconds`."""
     return (
-        f"inactive for only {counted(int(seconds // 60), 'minute')}, "
+        f"inactive for only {count_with_noun(int(seconds // 60), 'minute')}, "
         "so machines are removed and created again"
     )
 
@@ -58,15 +62,15 @@ def gap_effect(seconds: float) -> str:
 def _gaps(line: Line, local: int, end: int) -> Iterator[tuple[int, int]]:
     """Yield the local start and end of each short gap that begins after `local`, up to `end`.
 
-    A short gap is an inactive time of at most `SHORT_GAP` seconds in the schedule `line`. Times are seconds
-    of the local clock. The search ends after `_MAX_EDGES` changes of state.
+    A short gap is an inactive time of at most `SHORT_GAP_SECONDS` seconds in the schedule `line`. Times are
+    seconds of the local clock. The search ends after `_MAX_EDGES` changes of state.
     """
     edge = line.after(local)
     for _ in range(_MAX_EDGES):
         if edge is None or edge > end:
             return
         following = line.after(edge)
-        if following is not None and following - edge <= SHORT_GAP and not line.state(edge):
+        if following is not None and following - edge <= SHORT_GAP_SECONDS and not line.state(edge):
             yield edge, following
         edge = following
 
@@ -76,17 +80,17 @@ def _gap_advice(spec: ScheduleSpec, closes: int, opens: int) -> tuple[str, str, 
 
     The field is the one that ends a window at `closes`, or else the one that starts the next window.
     """
-    effect = f"from {format_clock(closes)} the schedule is {gap_effect(opens - closes)}"
-    day = closes // DAY
+    effect = f"from {format_clock(closes)} the schedule is {gap_effect_text(opens - closes)}"
+    day = closes // DAY_SECONDS
     windows = [*_windows_on(spec, day), *_windows_on(spec, day - 1), *_windows_on(spec, day + 1)]
-    closes_at_midnight = closes % DAY == 0
-    new_end = min(opens, (day + 1) * DAY)
+    closes_at_midnight = closes % DAY_SECONDS == 0
+    new_end = min(opens, (day + 1) * DAY_SECONDS)
     for window in windows:
         # A window cannot last more than a day: a later `end` would mean a time on the day of its start. The
         # `close` of an override has no such limit.
-        can_end_later = new_end - window.start <= DAY or window.end_field.endswith("close")
+        can_end_later = new_end - window.start <= DAY_SECONDS or window.end_field.endswith("close")
         if window.end == closes and not closes_at_midnight and can_end_later:
-            new_clock = format_clock(new_end) if new_end % DAY else "24:00"
+            new_clock = format_clock(new_end) if new_end % DAY_SECONDS else "24:00"
             advice = f'{effect}; an end is not included, so write "{new_clock}"'
             if new_end != opens:
                 advice += ', and start the next window at "00:00"'
@@ -102,7 +106,7 @@ def _windows_on(spec: ScheduleSpec, day: int) -> Iterator[_LocalWindow]:
 
     `day` counts from 1970. The windows of an override replace the usual ones.
     """
-    midnight = day * DAY
+    midnight = day * DAY_SECONDS
     segments = {
         f"windows[{index}]": segment_of(window)
         for index, window in enumerate(spec.windows or ())
@@ -112,8 +116,8 @@ def _windows_on(spec: ScheduleSpec, day: int) -> Iterator[_LocalWindow]:
         if any(days.first <= day <= days.last for days in map(days_of, override.dates)):
             path = f"overrides[{index}]"
             # Without `open` or `close`, use a time so far away that no gap touches it.
-            opens = grammar.seconds(override.open) if override.open else -WEEK
-            closes = grammar.seconds(override.close) if override.close else WEEK
+            opens = grammar.seconds(override.open) if override.open else -WEEK_SECONDS
+            closes = grammar.seconds(override.close) if override.close else WEEK_SECONDS
             yield _LocalWindow(f"{path}.open", f"{path}.close", midnight + opens, midnight + closes)
             if override.windows is not None:
                 segments = {

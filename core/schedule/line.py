@@ -8,8 +8,8 @@ An edge is a local time whose state differs from that of one second before.
 from collections.abc import Iterable
 from typing import Final, Protocol
 
-DAY: Final = 86400
-WEEK: Final = 7 * DAY
+DAY_SECONDS: Final = 86400
+WEEK_SECONDS: Final = 7 * DAY_SECONDS
 
 Segments = tuple[tuple[int, int], ...]
 """Half-open ranges of seconds. Those of a date count from its midnight and lie within [-86400, 172800]."""

@@ -15,21 +15,21 @@ from fivespot.core import zones
 from fivespot.core.api.pruning import without_nulls
 from fivespot.core.api.schedules import CapitalMarketsSpec, TimeBasedSpec
 from fivespot.core.api.schema import schema_of
-from fivespot.core.instant import FIRST_SECOND, format_instant, from_seconds, seconds
+from fivespot.core.instant import FIRST_SECOND, format_instant, from_unix_seconds, to_unix_seconds
 from fivespot.core.schedule import grammar
 from fivespot.core.schedule.closed_dates import dates_still_open
-from fivespot.core.schedule.dated import BEGINNING
+from fivespot.core.schedule.dated import EARLIEST_DAY
 from fivespot.core.schedule.dates import Days, common_days, days_of, format_clock, format_day
 from fivespot.core.schedule.engine import Schedule
 from fivespot.core.schedule.gaps import short_gaps
-from fivespot.core.schedule.line import DAY, Line
+from fivespot.core.schedule.line import DAY_SECONDS, Line
 from fivespot.core.schedule.offsets import offsets
-from fivespot.core.schedule.precedence import line_for
+from fivespot.core.schedule.precedence import compile_local_timeline
 from fivespot.core.schedule.reopened import reopened_holidays
 from fivespot.core.schedule.spec import ScheduleSpec, read_spec
-from fivespot.core.text import counted
+from fivespot.core.text import count_with_noun
 
-_TWO_YEARS: Final = 731 * DAY
+_TWO_YEARS: Final = 731 * DAY_SECONDS
 _LAST_HOUR: Final = 23
 
 
@@ -37,13 +37,14 @@ _LAST_HOUR: Final = 23
 class Advice:
     """One remark: the field, its value, and what it means.
 
-    `usual` marks advice that many good schedules get. It explains how a value is read, and needs no change.
+    `is_often_harmless` marks advice that many good schedules get. It explains how a value is read, and needs
+    no change.
     """
 
     field: str
     value: object
     text: str
-    usual: bool = False
+    is_often_harmless: bool = False
 
 
 def lint_schedule(kind: str, spec: object, *, at: datetime | None = None) -> list[Advice]:
@@ -60,10 +61,10 @@ def lint_schedule(kind: str, spec: object, *, at: datetime | None = None) -> lis
     checked = read_spec(kind, spec)
     model: type = type(checked)
     written: Mapping[str, Any] = without_nulls(schema_of(model), spec)
-    line = line_for(checked)
-    today = seconds(at) // DAY if at is not None else None
-    after_every_date = -BEGINNING
-    from_today = Days(BEGINNING if today is None else today, after_every_date)
+    line = compile_local_timeline(checked)
+    today = to_unix_seconds(at) // DAY_SECONDS if at is not None else None
+    after_every_date = -EARLIEST_DAY
+    from_today = Days(EARLIEST_DAY if today is None else today, after_every_date)
     return [
         *_lint_timezone(checked),
         *_lint_hour_ranges(checked, written),
@@ -72,8 +73,8 @@ def lint_schedule(kind: str, spec: object, *, at: datetime | None = None) -> lis
         *_lint_ignored_fields(checked, written),
         *_lint_early_closes(written),
         *_lint_overrides(checked, written),
-        *(Advice(*remark, usual=True) for remark in dates_still_open(checked, line, today)),
-        *(Advice(*remark, usual=True) for remark in reopened_holidays(checked, from_today)),
+        *(Advice(*remark, is_often_harmless=True) for remark in dates_still_open(checked, line, today)),
+        *(Advice(*remark, is_often_harmless=True) for remark in reopened_holidays(checked, from_today)),
         *_lint_never_active(checked, line, at),
         *_lint_repeated_transitions(checked, line, at),
     ]
@@ -85,7 +86,7 @@ def _lint_timezone(spec: ScheduleSpec) -> Iterator[Advice]:
     preferred = zones.canonical(name)
     if fixed := re.fullmatch("Etc/GMT([+-][1-9][0-9]?)", name):
         yield Advice("timezone", name, _reversed_sign_advice(hours_east=-int(fixed[1])))
-    elif "/" not in name and name != zones.DEFAULT:
+    elif "/" not in name and name != zones.DEFAULT_ZONE:
         instead = (
             f"IANA's name for its clock is {preferred}"
             if preferred != name
@@ -105,7 +106,7 @@ def _reversed_sign_advice(hours_east: int) -> str:
         if offset in zones.PLACES
     ]
     return (
-        f"the sign is reversed: this is UTC{hours_east:+}, {counted(abs(hours_east), 'hour')} "
+        f"the sign is reversed: this is UTC{hours_east:+}, {count_with_noun(abs(hours_east), 'hour')} "
         f"{direction} of UTC; write your place, such as {' or '.join(places)}"
     )
 
@@ -128,7 +129,7 @@ def _lint_hour_ranges(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterato
             for first, last in grammar.ranges(entry):
                 if first < last < _LAST_HOUR:
                     text = f"the last hour is included: {first}-{last} ends at {last:02}:59:59"
-                    yield Advice(field, entry, text, usual=True)
+                    yield Advice(field, entry, text, is_often_harmless=True)
                 elif last < first and not every_day:
                     yield Advice(
                         field,
@@ -149,7 +150,7 @@ def _lint_24_hour_windows(spec: Mapping[str, Any]) -> Iterator[Advice]:
         for index, window in enumerate(windows):
             if window["start"] == window["end"]:
                 text = "the end equals the start, so the window lasts 24 hours"
-                yield Advice(f"{path}[{index}].end", window["end"], text, usual=True)
+                yield Advice(f"{path}[{index}].end", window["end"], text, is_often_harmless=True)
 
 
 def _lint_ignored_fields(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[Advice]:
@@ -229,7 +230,7 @@ def _lint_repeated_transitions(checked: ScheduleSpec, line: Line, at: datetime |
     if at is None:
         return
     zone_offsets = offsets(checked.timezone)
-    second = seconds(at)
+    second = to_unix_seconds(at)
     end = second + _TWO_YEARS
     _, changes_at, old_offset = zone_offsets.at(second)
     while changes_at < end:
@@ -239,12 +240,13 @@ def _lint_repeated_transitions(checked: ScheduleSpec, line: Line, at: datetime |
         edge = line.after(repeats_from)  # the local time at which the schedule next opens or closes
         if edge is not None and edge < repeats_until:
             text = (
-                f"at {format_instant(from_seconds(changes_at))} the clock in {checked.timezone} goes back, "
+                f"at {format_instant(from_unix_seconds(changes_at))} the clock in {checked.timezone} "
+                "goes back, "
                 f"so the times from {format_clock(repeats_from)} to {format_clock(repeats_until)} "
                 f"occur twice: the schedule changes at {format_clock(edge)}, changes back, "
                 f"and changes again at the second {format_clock(edge)}"
             )
-            yield Advice(_usual_hours_field(checked), format_day(edge // DAY), text)
+            yield Advice(_usual_hours_field(checked), format_day(edge // DAY_SECONDS), text)
         changes_at = next_change
         old_offset = new_offset
 

@@ -13,16 +13,16 @@ from zoneinfo import ZoneInfo
 
 from fivespot.core import zones
 from fivespot.core.instant import FIRST_SECOND, LAST_SECOND
-from fivespot.core.schedule.line import DAY
+from fivespot.core.schedule.line import DAY_SECONDS
 
-SLACK: Final = 2 * DAY
+OFFSET_SLACK_SECONDS: Final = 2 * DAY_SECONDS
 """Seconds. Two offsets always differ by less, since each is less than a day."""
 
-_STEP = 3 * DAY
+_STEP = 3 * DAY_SECONDS
 _BLOCK = 122 * _STEP
 # zoneinfo raises OverflowError if the local time is outside years 1 to 9999. No offset changes there.
-_FIRST_READABLE = FIRST_SECOND + DAY
-_LAST_READABLE = LAST_SECOND - DAY
+_FIRST_READABLE = FIRST_SECOND + DAY_SECONDS
+_LAST_READABLE = LAST_SECOND - DAY_SECONDS
 
 
 class Offsets:
@@ -83,7 +83,7 @@ class Offsets:
         local = datetime.fromtimestamp(readable, self._zone)
         difference = local.utcoffset()
         assert difference is not None  # noqa: S101 - a ZoneInfo always knows
-        return difference.days * DAY + difference.seconds
+        return difference.days * DAY_SECONDS + difference.seconds
 
 
 @functools.cache

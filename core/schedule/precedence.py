@@ -11,17 +11,17 @@ from collections.abc import Callable, Iterable, Sequence
 
 from fivespot.core.api.schedules import DateOverride, OverrideWindow, TimeBasedSpec
 from fivespot.core.schedule import grammar
-from fivespot.core.schedule.dated import BEGINNING, Dated, Span
+from fivespot.core.schedule.dated import EARLIEST_DAY, Dated, Span
 from fivespot.core.schedule.dates import Days, day_of, days_of
-from fivespot.core.schedule.line import DAY, Line, Segments, edges_of
+from fivespot.core.schedule.line import DAY_SECONDS, Line, Segments, edges_of
 from fivespot.core.schedule.spec import ScheduleSpec
-from fivespot.core.schedule.week import NEVER, SevenDays, Week, week_of
+from fivespot.core.schedule.week import NEVER_ACTIVE_WEEK, SevenDays, Week, week_of
 
 _HOUR = 3600
-_ENDLESS = -BEGINNING
+_ENDLESS = -EARLIEST_DAY
 
 
-def line_for(spec: ScheduleSpec) -> Line:
+def compile_local_timeline(spec: ScheduleSpec) -> Line:
     """Compile a schedule's spec into the local times at which it is active, without regard to its zone.
 
     For each date, the first of these decides: `enabled: false`, `validFrom` and `validThrough`, an override's
@@ -29,9 +29,9 @@ def line_for(spec: ScheduleSpec) -> Line:
     windows. Consecutive dates with the same rule form a span that follows one weekly pattern.
     """
     if isinstance(spec, TimeBasedSpec) and not spec.enabled:
-        return NEVER
+        return NEVER_ACTIVE_WEEK
     valid = Days(
-        BEGINNING if spec.valid_from is None else day_of(spec.valid_from),
+        EARLIEST_DAY if spec.valid_from is None else day_of(spec.valid_from),
         _ENDLESS if spec.valid_through is None else day_of(spec.valid_through),
     )
     usual = _usual_segments(spec)
@@ -56,12 +56,12 @@ def line_for(spec: ScheduleSpec) -> Line:
     def week_on(day: int) -> Week:
         """Return the weekly pattern that applies on `day`, in days since 1970; NEVER on a closed date."""
         if not valid.first <= day <= valid.last:
-            return NEVER
+            return NEVER_ACTIVE_WEEK
         position = _index_containing(override_days, day)
         override_index = None if position is None else override_indexes[position]
         has_own_windows = override_index is not None and spec.overrides[override_index].windows is not None
         if not has_own_windows and _index_containing(holidays, day) is not None:
-            return NEVER
+            return NEVER_ACTIVE_WEEK
         return week_for_rule(override_index, early_closes.get(day))
 
     changes = _days_of_change([valid, *holidays, *override_days, *(Days(day, day) for day in early_closes)])
@@ -97,9 +97,9 @@ def segment_of(window: OverrideWindow) -> tuple[int, int]:
     The start is negative if `start_day` is -1, the evening before. If the end is not after the start, the
     window ends on the next day.
     """
-    start = grammar.seconds(window.start) + DAY * window.start_day
+    start = grammar.seconds(window.start) + DAY_SECONDS * window.start_day
     end = grammar.seconds(window.end)
-    return start, end if end > start else end + DAY
+    return start, end if end > start else end + DAY_SECONDS
 
 
 def _hour_segments(entries: Iterable[str]) -> Segments:
@@ -121,8 +121,10 @@ def _clipped_week(days: SevenDays, override: DateOverride | None, early_close: i
     The limits are the override's `open` and `close`, and `early_close`, in seconds after midnight.
     """
     # A window may begin on the day before and end on the day after, so -DAY and 2 * DAY clip nothing.
-    opens = -DAY if override is None or override.open is None else grammar.seconds(override.open)
-    closes = 2 * DAY if override is None or override.close is None else grammar.seconds(override.close)
+    opens = -DAY_SECONDS if override is None or override.open is None else grammar.seconds(override.open)
+    closes = (
+        2 * DAY_SECONDS if override is None or override.close is None else grammar.seconds(override.close)
+    )
     if early_close is not None:
         closes = min(closes, early_close)
     return week_of(tuple(_clipped(segments, opens, closes) for segments in days))
@@ -145,7 +147,7 @@ def _days_of_change(special: Iterable[Days]) -> list[int]:
 
     These are the first day of each `special` range, such as a holiday, and the day after its last.
     """
-    changes = {BEGINNING}
+    changes = {EARLIEST_DAY}
     for days in special:
         changes |= {days.first, days.last + 1}
     return sorted(day for day in changes if day <= _ENDLESS)

@@ -7,9 +7,9 @@ from bisect import bisect_right
 
 from attrs import frozen
 
-from fivespot.core.schedule.line import DAY, WEEK, Segments, edges_of
+from fivespot.core.schedule.line import DAY_SECONDS, WEEK_SECONDS, Segments, edges_of
 
-_EPOCH_AFTER_MONDAY = 3 * DAY
+_EPOCH_AFTER_MONDAY = 3 * DAY_SECONDS
 """Seconds from a Monday 00:00 to 1970-01-01 00:00, a Thursday."""
 
 SevenDays = tuple[Segments, ...]
@@ -35,7 +35,7 @@ class Week:
 
         The week begins in the state `wraps`, and each of its `edges` flips the state.
         """
-        edges_passed = bisect_right(self.edges, (local + _EPOCH_AFTER_MONDAY) % WEEK)
+        edges_passed = bisect_right(self.edges, (local + _EPOCH_AFTER_MONDAY) % WEEK_SECONDS)
         return self.wraps ^ (edges_passed % 2 == 1)
 
     def after(self, local: int) -> int | None:
@@ -43,18 +43,18 @@ class Week:
         edges = self.edges
         if not edges:
             return None
-        second_of_week = (local + _EPOCH_AFTER_MONDAY) % WEEK
+        second_of_week = (local + _EPOCH_AFTER_MONDAY) % WEEK_SECONDS
         index = bisect_right(edges, second_of_week)
-        return local - second_of_week + (edges[index] if index < len(edges) else edges[0] + WEEK)
+        return local - second_of_week + (edges[index] if index < len(edges) else edges[0] + WEEK_SECONDS)
 
     def before(self, local: int) -> int | None:
         """Return the last local second up to `local` at which the schedule opens or closes, or None."""
         edges = self.edges
         if not edges:
             return None
-        second_of_week = (local + _EPOCH_AFTER_MONDAY) % WEEK
+        second_of_week = (local + _EPOCH_AFTER_MONDAY) % WEEK_SECONDS
         index = bisect_right(edges, second_of_week)
-        return local - second_of_week + (edges[index - 1] if index else edges[-1] - WEEK)
+        return local - second_of_week + (edges[index - 1] if index else edges[-1] - WEEK_SECONDS)
 
 
 def week_of(days: SevenDays) -> Week:
@@ -64,18 +64,20 @@ def week_of(days: SevenDays) -> Week:
     which the schedule opens or closes.
     """
     one_week = [
-        (weekday * DAY + start, weekday * DAY + end)
+        (weekday * DAY_SECONDS + start, weekday * DAY_SECONDS + end)
         for weekday, segments in enumerate(days)
         for start, end in segments
     ]
     # A segment may cross the week's ends. With a copy before and after it, the middle week is complete.
-    three_weeks = [(start + shift, end + shift) for shift in (-WEEK, 0, WEEK) for start, end in one_week]
+    three_weeks = [
+        (start + shift, end + shift) for shift in (-WEEK_SECONDS, 0, WEEK_SECONDS) for start, end in one_week
+    ]
     edges = edges_of(three_weeks)
-    inside = tuple(edge for edge in edges if 0 <= edge < WEEK)
+    inside = tuple(edge for edge in edges if 0 <= edge < WEEK_SECONDS)
     # The edges open and close in turn, so the schedule is active after an odd number of them.
-    is_last_second_active = bisect_right(edges, WEEK - 1) % 2 == 1
+    is_last_second_active = bisect_right(edges, WEEK_SECONDS - 1) % 2 == 1
     return Week(days, inside, wraps=is_last_second_active)
 
 
-NEVER = week_of(((),) * 7)
+NEVER_ACTIVE_WEEK = week_of(((),) * 7)
 """The line that is never active."""

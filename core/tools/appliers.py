@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from typing import Any, Final, NamedTuple
 
 from fivespot.core.bodies import value_at
-from fivespot.core.decision.reading.fields import part, text_of
+from fivespot.core.decision.reading.fields import mapping_field, text_of
 from fivespot.core.decision.reading.managed_fields import edits
 from fivespot.core.names import REPLACED_VALUES
 from fivespot.core.tools.views.apply_patch import last_applied
@@ -57,7 +57,7 @@ def annotation_change(key: str, value: str | None, manager: str) -> FieldChange:
     return FieldChange(("metadata", "annotations", key), value, manager)
 
 
-def undone_by(machine: Mapping[str, Any], change: FieldChange) -> dict[str, object]:
+def tools_that_would_undo(machine: Mapping[str, Any], change: FieldChange) -> dict[str, object]:
     """Return the tools, such as Flux or Helm, whose next apply would undo a command's change to a machine.
 
     These are the tools whose last manifest had another value for the field. The result maps each tool to that
@@ -65,7 +65,7 @@ def undone_by(machine: Mapping[str, Any], change: FieldChange) -> dict[str, obje
     """
     values = {manager: written["value"] for manager, written in _last_written_values(machine, change).items()}
     if (value := value_at(last_applied(machine), *change.path)) is not None:
-        by_argo = any(entry.get("manager") == _ARGO_CD for entry in edits(part(machine, "metadata")))
+        by_argo = any(entry.get("manager") == _ARGO_CD for entry in edits(mapping_field(machine, "metadata")))
         values.setdefault(_ARGO_CD if by_argo else "kubectl", value)
     if _is_skipped_by_flux(machine):
         values.pop(_FLUX, None)
@@ -85,7 +85,7 @@ def undo_warning(machine: Mapping[str, Any], change: FieldChange, meanwhile: str
     The text has no subject: the caller puts the machine before it. `meanwhile` is a further sentence of
     advice.
     """
-    values_by_tool = undone_by(machine, change)
+    values_by_tool = tools_that_would_undo(machine, change)
     if not values_by_tool:
         return _possible_undo_warning(machine, change)
     manifests = " and ".join(
@@ -114,7 +114,7 @@ def _possible_undo_warning(machine: Mapping[str, Any], change: FieldChange) -> s
     return ""
 
 
-def evidence_annotation(machine: Mapping[str, Any], change: FieldChange) -> dict[str, str | None]:
+def replaced_values_annotation(machine: Mapping[str, Any], change: FieldChange) -> dict[str, str | None]:
     """Return the annotation that records the applied values which the change replaces.
 
     Our patch removes the field from the `managedFields` of tools such as Flux. Without this record, the next
@@ -149,7 +149,9 @@ def needs_ownership(machine: Mapping[str, Any], change: FieldChange) -> bool:
     change the owners, so the value would still be lost.
     """
     owners = [
-        text_of(entry, "manager") for entry in edits(part(machine, "metadata")) if _owns_field(entry, change)
+        text_of(entry, "manager")
+        for entry in edits(mapping_field(machine, "metadata"))
+        if _owns_field(entry, change)
     ]
     return (
         applied_by_flux(machine)
@@ -173,7 +175,7 @@ def _hides_manifest(machine: Mapping[str, Any], change: FieldChange) -> bool:
     edited = any(
         _owns_field(entry, change)
         and entry.get("manager") in ("kubectl-patch", "kubectl-edit", "kubectl-annotate")
-        for entry in edits(part(machine, "metadata"))
+        for entry in edits(mapping_field(machine, "metadata"))
     )
     return edited and bool(_appliers(machine)) and not _last_written_values(machine, change)
 
@@ -187,7 +189,7 @@ def _appliers(machine: Mapping[str, Any]) -> dict[str, Mapping[str, Any]]:
     """Return the `managedFields` entry of each field manager that uses server-side apply, except ours."""
     return {
         text_of(entry, "manager"): entry
-        for entry in edits(part(machine, "metadata"))
+        for entry in edits(mapping_field(machine, "metadata"))
         if entry.get("operation") == "Apply" and not text_of(entry, "manager").startswith("5spot-")
     }
 
@@ -198,7 +200,7 @@ def _undoing_managers(machine: Mapping[str, Any]) -> dict[str, Mapping[str, Any]
     These use server-side apply. Flux's helm-controller counts even if it writes by Update, because it
     corrects drift.
     """
-    entries = {text_of(it, "manager"): it for it in edits(part(machine, "metadata"))}
+    entries = {text_of(it, "manager"): it for it in edits(mapping_field(machine, "metadata"))}
     return {name: it for name, it in entries.items() if name == _HELM_RELEASE} | _appliers(machine)
 
 
@@ -221,10 +223,10 @@ def _replaced_values(machine: Mapping[str, Any], change: FieldChange) -> dict[st
     Our patch takes the field from its managers, so we record their values in an annotation. A record is
     dropped once its manager has applied again: that manifest may have changed.
     """
-    records = part(_evidence_by_field(machine), change.field)
+    records = mapping_field(_evidence_by_field(machine), change.field)
     current: dict[str, Mapping[str, Any]] = {}
     for manager, entry in _undoing_managers(machine).items():
-        record = part(records, manager)
+        record = mapping_field(records, manager)
         if "value" in record and record.get("time") == entry.get("time"):
             current[manager] = record
     return current
@@ -245,7 +247,10 @@ def _evidence_by_field(machine: Mapping[str, Any]) -> Mapping[str, Any]:
 def _is_skipped_by_flux(machine: Mapping[str, Any]) -> bool:
     """Whether a label or annotation tells Flux to skip the machine, so that Flux undoes no change."""
     return any(
-        text_of(part(part(machine, "metadata"), place), f"kustomize.toolkit.fluxcd.io/{key}").lower() == value
+        text_of(
+            mapping_field(mapping_field(machine, "metadata"), place), f"kustomize.toolkit.fluxcd.io/{key}"
+        ).lower()
+        == value
         for place in ("labels", "annotations")
         for key, value in _SKIPPED_BY_FLUX
     )

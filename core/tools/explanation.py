@@ -8,20 +8,20 @@ from typing import Final
 
 import attrs
 
-from fivespot.core.agent.config.commands import EntryPattern, origins
+from fivespot.core.agent.config.commands import EntryPattern, entry_patterns
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.api.duration import Duration
 from fivespot.core.api.machine_spec import Rejoin
 from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus
-from fivespot.core.arguments import require, require_flag
+from fivespot.core.arguments import require_flag, require_type
 from fivespot.core.decision.actions import ChangeNode, Create, Decision, actions_in
 from fivespot.core.decision.decide import decide
 from fivespot.core.decision.lending import is_lent
-from fivespot.core.decision.node.notice import Notice, notice_of
+from fivespot.core.decision.node.notice import Notice, leave_notice_of
 from fivespot.core.decision.observation import Observation
 from fivespot.core.decision.owner.messages import awaits_agent
-from fivespot.core.decision.owner.need import not_before
+from fivespot.core.decision.owner.need import postponed_past_keep
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.plain_node.messages import opening
 from fivespot.core.decision.policy import DEFAULT_POLICY
@@ -41,12 +41,12 @@ from fivespot.core.tools.provider_tree import Branch, provider_tree
 from fivespot.core.tools.remarks import grouped
 from fivespot.core.tools.selection import UnknownMachine, one_called
 from fivespot.core.tools.simulation.periods import next_window
-from fivespot.core.tools.simulation.plain_nodes import is_left_alone, with_answer
+from fivespot.core.tools.simulation.plain_nodes import is_left_alone, with_simulated_heartbeat
 from fivespot.core.tools.simulation.schedules import ProviderKey
 from fivespot.core.tools.simulation.world import World
 from fivespot.core.values import short_repr
 
-STORED: Final = "Status"
+DECIDED_BY_STORED_STATUS: Final = "Status"
 """`Answer.decided_by` if only the stored status of the provider is known."""
 
 
@@ -121,7 +121,7 @@ class Explanation:
         The target is whether the machine should be lent. The result is never before `kept_until`, up to which
         the owner keeps the host.
         """
-        return not_before(self.kept_until, self.decides_until)
+        return postponed_past_keep(self.kept_until, self.decides_until)
 
     @property
     def decides_until(self) -> datetime | None:
@@ -225,9 +225,9 @@ def explain_observation(obs: Observation, now: datetime) -> Explanation:
         stored=status,
         waiting=_next_step_message(decide(_with_finalizer(obs), now)),
         next_transition=context.verdict.next_transition,
-        notice=notice_of(context),
+        notice=leave_notice_of(context),
         rejoin=obs.machine.intent.rejoin,
-        programs=origins(commands or ()),
+        programs=entry_patterns(commands or ()),
         triggers=triggers,
         on_unlock=UNLOCK in triggers,
         on_load=reclaim.on_load if reclaim else None,
@@ -236,7 +236,7 @@ def explain_observation(obs: Observation, now: datetime) -> Explanation:
         wake_up=bool(reclaim and reclaim.wake_up),
         hold_ends=hold.ends if hold is not None else "",
         node=node_name,
-        kept_until=context.facts.need.host.kept_until,
+        kept_until=context.facts.owner_need.host.kept_until,
     )
 
 
@@ -282,7 +282,7 @@ def explain(fleet: Fleet, machine: str, at: datetime, *, stored: bool = False) -
         TypeError: `at` is naive.
     """
     require_fleet(fleet)
-    require("machine", machine, str, "a name, such as the `key` of a Machine")
+    require_type("machine", machine, str, "a name, such as the `key` of a Machine")
     try:
         subject = one_called(fleet, machine)
     except UnknownMachine as error:
@@ -340,7 +340,7 @@ def _provider_answer(world: World, key: ProviderKey, at: datetime) -> Answer:
     since = verdict.last_transition
     ready = None
     if simulated.logic is not None:
-        since = world.providers.since(key, at)
+        since = world.providers.answer_since(key, at)
         ready = condition(simulated.status.conditions, reasons.READY)
     return Answer(
         kind=provider.kind,
@@ -348,10 +348,10 @@ def _provider_answer(world: World, key: ProviderKey, at: datetime) -> Answer:
         name=provider.name,
         at=at,
         verdict=_with_last_transition(verdict, since),
-        decided_by=(ready.reason if ready is not None else None) or STORED,
+        decided_by=(ready.reason if ready is not None else None) or DECIDED_BY_STORED_STATUS,
         since=since,
         timezone=world.providers.timezone(key),
-        machines=len(world.references.get(key, ())),
+        machines=len(world.machine_keys_by_provider.get(key, ())),
         why=(ready.message if ready is not None else None) or "",
     )
 
@@ -375,7 +375,7 @@ def _simulation_at(fleet: Fleet, at: datetime, *, stored: bool) -> World:
     for key in world.providers.members_first():
         keeps_stored_status = stored and world.providers[key].view.status is not None
         if not keeps_stored_status:
-            world.providers.state(key, at)  # computes and stores the provider's status for `at`
+            world.providers.advance_one(key, at)  # computes and stores the provider's status for `at`
     return world
 
 
@@ -388,7 +388,7 @@ def _explain_in_simulation(world: World, key: str, host_killed_by: str, *, store
     """
     place = world.places[key]
     rejoins_at = _advance_hold(world, key, stored=stored)
-    place.fake.node = with_answer(place.fake.machine, place.fake.node, world.now)
+    place.fake.node = with_simulated_heartbeat(place.fake.machine, place.fake.node, world.now)
     obs = attrs.evolve(place.fake.observe(world.provider_seen_by(key)), host_killed_by=host_killed_by)
     explanation = explain_observation(obs, world.now)
     explanation = _with_owner_caveats(attrs.evolve(explanation, rejoins_at=rejoins_at))
@@ -405,11 +405,11 @@ def _with_provider_times(explanation: Explanation, world: World, key: ProviderKe
     """Add the provider's time zone and, if its answer was computed, the start of that answer."""
     provider = world.providers[key]
     # `flips` lists the answers that the simulation has given. It is empty if the stored status was kept.
-    is_computed = provider.logic is not None and bool(provider.flips)
+    is_computed = provider.logic is not None and bool(provider.answer_changes)
     since = explanation.since
     verdict = explanation.verdict
     if is_computed:
-        since = world.providers.since(key, world.now)
+        since = world.providers.answer_since(key, world.now)
         verdict = _with_last_transition(verdict, since)
     timezone = world.providers.timezone(key)
     return attrs.evolve(explanation, verdict=verdict, since=since, computed=is_computed, timezone=timezone)

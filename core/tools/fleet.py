@@ -21,16 +21,16 @@ from fivespot.core.api.manifest import ManifestMetadata
 from fivespot.core.api.pruning import without_nulls
 from fivespot.core.api.schema import schema_of
 from fivespot.core.api.validate import problems_of
-from fivespot.core.arguments import one_or_many, require
+from fivespot.core.arguments import one_or_many, require_type
 from fivespot.core.decision.observation import ClusterView, MachineView
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.reading import read_machine
-from fivespot.core.errors import InvalidSpec, shown
-from fivespot.core.names import CAPI_GROUP, MACHINE_GROUP, PAUSED, PROVIDER_GROUP, group_of
-from fivespot.core.text import listed
+from fivespot.core.errors import InvalidSpec, short_repr_for_message
+from fivespot.core.names import CAPI_GROUP, CAPI_PAUSED_ANNOTATION, MACHINE_GROUP, PROVIDER_GROUP, group_of
+from fivespot.core.text import join_first_names
 from fivespot.core.tools.pauses import Pauses
-from fivespot.core.tools.switches import idle_switches
-from fivespot.core.values import detached, short_repr
+from fivespot.core.tools.switches import switches_set_to_default
+from fivespot.core.values import deep_copy_of_json, short_repr
 
 DEFAULT_NAMESPACE = "default"
 _OUR_GROUPS: Final = (MACHINE_GROUP, PROVIDER_GROUP)
@@ -79,12 +79,12 @@ def _line_in_item(line_of: Callable[[str], int], place: str, field: str) -> int:
     return line_of(f"{place}.{field}".strip("."))
 
 
-def unlisted(value: object, place: str = "") -> Iterator[tuple[Any, str]]:
+def flatten_list_items(value: object, place: str = "") -> Iterator[tuple[Any, str]]:
     """Yield a decoded document, or each item of a List, with its place in the document: `items[0]`."""
     # kubectl reads each object with `items` as a list.
     if isinstance(value, Mapping) and isinstance(items := value.get("items"), list | tuple):
         for index, item in enumerate(items):
-            yield from unlisted(item, f"{place}.items[{index}]".lstrip("."))
+            yield from flatten_list_items(item, f"{place}.items[{index}]".lstrip("."))
     else:
         yield value, place
 
@@ -128,7 +128,9 @@ class Problem:
     def __str__(self) -> str:
         # The value of an unreadable file is its path, which the line already begins with.
         omits_value = self.value is None or self.value == self.file
-        text = self.remedy if omits_value else f"{shown(self.value)} is refused: {self.remedy}"
+        text = (
+            self.remedy if omits_value else f"{short_repr_for_message(self.value)} is refused: {self.remedy}"
+        )
         return located(self.file, self.line, self.object, self.field, text)
 
 
@@ -197,7 +199,7 @@ class Machine:
 
     def _has_pause_annotation(self) -> bool:
         """Whether the ScheduledMachine itself has Cluster API's pause annotation."""
-        return PAUSED in self.view.metadata.annotations
+        return CAPI_PAUSED_ANNOTATION in self.view.metadata.annotations
 
     def with_pauses(self, pauses: Pauses) -> "Machine":
         """Return the machine, updated with whether its Cluster or its Machine of Cluster API is paused.
@@ -206,7 +208,7 @@ class Machine:
         Machines that were read; for others, the machine's status is used. A paused Machine has the effect of
         a paused Cluster, so it also marks `cluster` as paused.
         """
-        require("pauses", pauses, Pauses, "a Pauses")
+        require_type("pauses", pauses, Pauses, "a Pauses")
         namespace = self.view.metadata.namespace
         machine_ref = self.view.status.machine_ref
         cluster = pauses.clusters.get((namespace, self.view.intent.cluster_name))
@@ -229,8 +231,8 @@ class Machine:
     def paused_by(self) -> str:
         """What pauses the machine, for a message; empty if nothing is known to."""
         if self._has_pause_annotation():
-            return f"the annotation {PAUSED} on the ScheduledMachine"
-        of_machine = f"the annotation {PAUSED} on its Machine"
+            return f"the annotation {CAPI_PAUSED_ANNOTATION} on the ScheduledMachine"
+        of_machine = f"the annotation {CAPI_PAUSED_ANNOTATION} on its Machine"
         if self.machine_paused:
             return of_machine
         if self.cluster is None or not self.cluster.paused:
@@ -307,8 +309,8 @@ class Fleet:
         `problems`, from reading the documents, come first. Objects without a namespace are in `default`.
         `allowed` are the API groups from which the cluster accepts bootstrap and infrastructure objects.
         """
-        require("allowed", allowed, AllowedGroups, "an AllowedGroups")
-        require("documents", documents, Iterable | Document, "a mapping, or a list of them")
+        require_type("allowed", allowed, AllowedGroups, "an AllowedGroups")
+        require_type("documents", documents, Iterable | Document, "a mapping, or a list of them")
         reader = _Reader(problems=[*one_or_many("problems", problems, Problem, "a Problem")], allowed=allowed)
         for document in one_or_many("documents", documents, Mapping | Document | None, "a mapping"):
             if document is not None:
@@ -322,7 +324,7 @@ class Fleet:
 
     def with_pauses(self, pauses: Pauses) -> "Fleet":
         """Return the fleet with the pause state of each machine's Cluster and Machine taken from `pauses`."""
-        require("pauses", pauses, Pauses, "a Pauses")
+        require_type("pauses", pauses, Pauses, "a Pauses")
         return attrs.evolve(self, machines=tuple(each.with_pauses(pauses) for each in self.machines))
 
     def only(self, names: Iterable[str] | str) -> "Fleet":
@@ -340,7 +342,7 @@ class Fleet:
 
     def called(self, name: str) -> tuple[Machine, ...]:
         """Return the machines with this name: NAME in any namespace, or NAMESPACE/NAME."""
-        require("name", name, str, _A_NAME)
+        require_type("name", name, str, _A_NAME)
         return tuple(m for m in self.machines if name in (m.key, m.view.metadata.name))
 
     @property
@@ -350,18 +352,18 @@ class Fleet:
 
     def sharing_host(self, machine: Machine) -> tuple[Machine, ...]:
         """Return all machines of the fleet that have the same host as `machine`, including `machine`."""
-        require("machine", machine, Machine, "a Machine")
+        require_type("machine", machine, Machine, "a Machine")
         host = machine.host_key
         return tuple(m for m in self.machines if m.host_key == host) if machine.view.host else (machine,)
 
     def suggest_names(self, name: str) -> str:
         """Return the advice for an unknown machine name: the closest known name, or a list of known names."""
-        require("name", name, str, _A_NAME)
+        require_type("name", name, str, _A_NAME)
         known = sorted({machine.key for machine in self.machines})
         near = difflib.get_close_matches(name, [*known, *(key.partition("/")[2] for key in known)], n=1)
         if near:
             return f"no machine is called so; did you mean {near[0]}?"
-        return f"no machine is called so; there are {listed(known, _MAX_NAMES) or 'none'}"
+        return f"no machine is called so; there are {join_first_names(known, _MAX_NAMES) or 'none'}"
 
     whom_else = suggest_names
     """Deprecated name of `suggest_names`."""
@@ -369,7 +371,7 @@ class Fleet:
 
 def require_fleet(fleet: object) -> None:
     """Raise TypeError unless the argument is a Fleet."""
-    require("fleet", fleet, Fleet, "a Fleet, as `load` and `Fleet.from_documents` return it")
+    require_type("fleet", fleet, Fleet, "a Fleet, as `load` and `Fleet.from_documents` return it")
 
 
 def _is_our_crd(body: Mapping[str, Any], kind: str) -> bool:
@@ -394,7 +396,7 @@ class _Reader:
 
     def read(self, document: Document) -> None:
         """Validate a document, or each item of a List, and add it to the fleet or to its problems."""
-        for value, place in unlisted(document.body):
+        for value, place in flatten_list_items(document.body):
             item = document.origin.document(value, place)
             if isinstance(item, Problem):
                 self.problems.append(item)
@@ -427,7 +429,7 @@ class _Reader:
                 self.pauses.add(kind, body, DEFAULT_NAMESPACE)
             return
         is_third_party = group == PROVIDER_GROUP and kind_of(api_version, kind) is None
-        errors = problems_of_stranger(body) if is_third_party else problems_of_document(body, self.allowed)
+        errors = third_party_problems(body) if is_third_party else problems_of_document(body, self.allowed)
         if errors:
             self._refuse(document, *errors)
         else:
@@ -462,7 +464,7 @@ class _Reader:
                 api_version=api_version,
                 namespace=namespace,
                 name=name,
-                body=detached(body),
+                body=deep_copy_of_json(body),
                 origin=origin,
             )
         )
@@ -477,7 +479,7 @@ class _Reader:
             normalized["status"] = {**status, "phase": None}
         try:
             view = read_machine(normalized, kind=scheduled_machine(self.allowed), admitted=True)
-            machine = Machine(view=view, origin=document.origin, idle_switches=idle_switches(body))
+            machine = Machine(view=view, origin=document.origin, idle_switches=switches_set_to_default(body))
             self.machines.append(machine)
         except InvalidSpec as error:
             self._refuse(document, error)
@@ -487,7 +489,7 @@ class _Reader:
         self.problems += (document.origin.problem(object_label(document.body), error) for error in errors)
 
 
-def problems_of_stranger(body: Mapping[str, Any]) -> tuple[InvalidSpec, ...]:
+def third_party_problems(body: Mapping[str, Any]) -> tuple[InvalidSpec, ...]:
     """Return the problems of a provider object of a third-party kind. Only its metadata can be checked."""
     schema = schema_of(ManifestMetadata)
     return problems_of(schema, without_nulls(schema, body.get("metadata") or {}), "metadata")

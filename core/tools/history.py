@@ -8,18 +8,27 @@ import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_record import FaultTime, Period
-from fivespot.core.arguments import require
+from fivespot.core.arguments import require_type
 from fivespot.core.decision.observation import MachineView, Unseen
 from fivespot.core.decision.record.stretches import stretches_since
 from fivespot.core.decision.record.sums import is_sound, month_of, state_of, with_stretches
 from fivespot.core.instant import format_instant, require_aware
-from fivespot.core.text import listed, natural_order
+from fivespot.core.text import join_first_names, natural_order
 from fivespot.core.tools.doctor.checks import CheckLevel, CheckResult
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.values import short_repr
 
 Cell: TypeAlias = str | float | datetime
-USES: Final = ("offered", "lent", "joining", "owner", "administrator", "fault", "unknown", "unwatched")
+TIME_USE_NAMES: Final = (
+    "offered",
+    "lent",
+    "joining",
+    "owner",
+    "administrator",
+    "fault",
+    "unknown",
+    "unwatched",
+)
 """The names of a period's durations. `offered` is the sum of the six that follow it."""
 _RECENT: Final = timedelta(days=7)
 _JUST_NOW: Final = timedelta(minutes=1)
@@ -61,7 +70,7 @@ class MachineHistory:
     def records(self) -> Iterator[dict[str, Cell]]:
         """Yield a flat mapping for each window, with hours: the rows of `5spot history -o csv`."""
         for window in self.windows:
-            yield {"machine": self.machine, **flat(window)}
+            yield {"machine": self.machine, **period_as_row(window)}
 
 
 def histories(
@@ -75,7 +84,7 @@ def histories(
         led_until: if there is no leader at `at`, when the last leader stopped. The time since then counts as
             unknown.
     """
-    require("fleet", fleet, Fleet, "a Fleet")
+    require_type("fleet", fleet, Fleet, "a Fleet")
     views = sorted((each.view for each in fleet.machines), key=lambda each: natural_order(each.metadata.key))
     at = require_aware(at) if at is not None else last_write(fleet)
     outage = Unseen(require_aware(led_until, "led_until")) if led_until is not None else None
@@ -116,12 +125,12 @@ def history_of(machine: MachineView, at: datetime | None, outage: Unseen | None 
     )
 
 
-def flat(period: Period) -> dict[str, Cell]:
+def period_as_row(period: Period) -> dict[str, Cell]:
     """Return a period as a row for export: its start and end, the hours of each use, and its faults.
 
     A use is what the time went to, such as `lent`, `owner` or `fault`.
     """
-    hours = {f"{use}_hours": round(getattr(period, use) / 3600, 4) for use in USES}
+    hours = {f"{use}_hours": round(getattr(period, use) / 3600, 4) for use in TIME_USE_NAMES}
     return {"start": period.start, "end": period.end, **hours, "faults": " ".join(fault_reasons(period))}
 
 
@@ -179,7 +188,7 @@ def lost_windows(machines: Iterable[MachineView], now: datetime) -> Iterator[Che
     for reason, keys in keys_by_reason.items():
         row = reasons.row_of(reason)
         whose = "its" if len(keys) == 1 else "their"
-        message = f"{listed(keys)} lost {whose} last window to {reason}: {row.meaning}"
+        message = f"{join_first_names(keys)} lost {whose} last window to {reason}: {row.meaning}"
         yield CheckResult(
             CheckLevel.WARNING, "Last window", message, "for the hours, run: 5spot history -A", tuple(keys)
         )

@@ -6,7 +6,7 @@ from typing import Any, Final
 
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 
-_OF_A_TRIAL: Final = (
+_TRIAL_KINDS: Final = (
     "CustomResourceDefinition",
     "Namespace",
     "ValidatingAdmissionPolicy",
@@ -20,7 +20,7 @@ def for_trial(manifests: Iterable[dict[str, Any]]) -> list[dict[str, Any]]:
     The controller then has that user's permissions. The admission policies are included, because without them
     each author of a machine could use these permissions.
     """
-    return [manifest for manifest in manifests if manifest["kind"] in _OF_A_TRIAL]
+    return [manifest for manifest in manifests if manifest["kind"] in _TRIAL_KINDS]
 
 
 def configured(manifest: dict[str, Any], image: str, allowed: AllowedGroups) -> dict[str, Any]:

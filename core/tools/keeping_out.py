@@ -8,7 +8,7 @@ from typing import Any
 
 from fivespot.core.decision.want.override import Override
 from fivespot.core.names import KILL_SWITCH_FIELD_MANAGER, OVERRIDE, OVERRIDE_FIELD_MANAGER
-from fivespot.core.tools.appliers import FieldChange, annotation_change, undone_by
+from fivespot.core.tools.appliers import FieldChange, annotation_change, tools_that_would_undo
 
 
 def kill_switch_change(*, on: bool) -> FieldChange:
@@ -21,7 +21,7 @@ def override_change(override: Override | None) -> FieldChange:
     return annotation_change(OVERRIDE, str(override) if override else None, OVERRIDE_FIELD_MANAGER)
 
 
-def lasting_way_out(machine: Mapping[str, Any], name: str) -> str:
+def lasting_keep_out_advice(machine: Mapping[str, Any], name: str) -> str:
     """Return a sentence that advises a command which keeps the host out, and which no apply will undo.
 
     It prefers `5spot override` to `5spot kill-switch`. It is empty if the machine's manifests undo both. Use
@@ -32,6 +32,6 @@ def lasting_way_out(machine: Mapping[str, Any], name: str) -> str:
         f"`5spot kill-switch {name}` keeps the host out, without a drain": kill_switch_change(on=True),
     }
     for advice, change in ways.items():
-        if not undone_by(machine, change):
+        if not tools_that_would_undo(machine, change):
             return f"Until then, {advice}"
     return ""

@@ -17,15 +17,15 @@ from fivespot.core.api.machine_status import Decider
 from fivespot.core.bodies import name_of
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.lending import is_lent
-from fivespot.core.decision.node.labels import NOT_LENT
+from fivespot.core.decision.node.labels import LOAN_LABELS_REMOVAL
 from fivespot.core.decision.observation import MachineView, NodeView, Observation
 from fivespot.core.decision.owner.ends import ends_of_hold
 from fivespot.core.decision.owner.need import stored_need
-from fivespot.core.decision.plain_node.consent import LEFT_ALONE
+from fivespot.core.decision.plain_node.consent import NODE_LEFT_ALONE_REASONS
 from fivespot.core.decision.plain_node.messages import close_command, open_command
 from fivespot.core.decision.plain_node.steps import is_closed
 from fivespot.core.decision.policy import DEFAULT_POLICY
-from fivespot.core.decision.reading.fields import condition_in, entries, part, text_of
+from fivespot.core.decision.reading.fields import condition_in, entries, mapping_field, text_of
 from fivespot.core.decision.reclaim.manual import node_to_ask, reclaimed
 from fivespot.core.decision.want.override import Override, override_of
 from fivespot.core.decision.want.target import Target
@@ -34,15 +34,19 @@ from fivespot.core.errors import FivespotError
 from fivespot.core.names import (
     CAPI_GROUP,
     CAPI_MACHINE_KIND,
-    CLAIMED_BY,
+    CLAIMED_BY_ANNOTATION,
     FINALIZER,
-    ORPHAN,
+    ORPHAN_FINALIZER,
     OVERRIDE,
     group_of,
 )
 from fivespot.core.protocol.keys import KeyLocation, NodeStep, removed_by
 
-_OUTLASTING: Final = (reasons.PODS_WAIT_FOR_HOST, reasons.PODS_SPARED, reasons.NODE_OUT_OF_SERVICE)
+_REASONS_OUTLASTING_DELETE: Final = (
+    reasons.PODS_WAIT_FOR_HOST,
+    reasons.PODS_SPARED,
+    reasons.NODE_OUT_OF_SERVICE,
+)
 """The problems of a plain Node that the controller cannot end before a deleted machine is gone."""
 
 
@@ -113,7 +117,7 @@ def node_for_request(machine: MachineView) -> tuple[str, str]:
     if not node:
         return node_to_ask(machine)
     keep_closed_advice = f"to keep Node {node} closed: 5spot override {meta.key} off"
-    if ready is not None and ready.reason in LEFT_ALONE:
+    if ready is not None and ready.reason in NODE_LEFT_ALONE_REASONS:
         problem = f"cannot close its Node: {ready.message}"
     elif (reclaim := reclaimed(machine)) is not None:
         problem = f"is reclaimed already: {reclaim.reason}"
@@ -128,14 +132,14 @@ def node_for_request(machine: MachineView) -> tuple[str, str]:
     raise FivespotError(f"sm/{meta.name} in namespace {meta.namespace} {problem}")
 
 
-def plain_node(machine: Mapping[str, Any]) -> str:
+def plain_node_name(machine: Mapping[str, Any]) -> str:
     """Return `spec.node.name`; empty for a machine of Cluster API."""
-    return text_of(part(part(machine, "spec"), "node"), "name")
+    return text_of(mapping_field(mapping_field(machine, "spec"), "node"), "name")
 
 
 def secret_of(machine: Mapping[str, Any]) -> str:
     """Return `namespace/name` of `spec.kubeconfigSecretRef`; empty without it."""
-    name = text_of(part(part(machine, "spec"), "kubeconfigSecretRef"), "name")
+    name = text_of(mapping_field(mapping_field(machine, "spec"), "kubeconfigSecretRef"), "name")
     return f"{machine['metadata']['namespace']}/{name}" if name else ""
 
 
@@ -150,14 +154,17 @@ def closed_node_notes(
     closed_by_secret: dict[str, set[str]] = {}
     left_open: set[str] = set()
     deleted_keys = set(map(name_of, machines))
-    for machine in filter(plain_node, machines):
-        name = plain_node(machine)
+    for machine in filter(plain_node_name, machines):
+        name = plain_node_name(machine)
         secret = secret_of(machine)
         if seen is None or secret:  # with a kubeconfig Secret, the Node is in another cluster than `seen`
             if _will_close_node(machine):
                 closed_by_secret.setdefault(secret, set()).add(name)
         elif name in seen:
-            is_lent_by_other_machine = seen[name].annotations.get(CLAIMED_BY) not in {None, *deleted_keys}
+            is_lent_by_other_machine = seen[name].annotations.get(CLAIMED_BY_ANNOTATION) not in {
+                None,
+                *deleted_keys,
+            }
             if is_lent_by_other_machine:
                 continue
             if is_closed(seen[name]):
@@ -180,8 +187,10 @@ def closed_node_notes(
 
 def _will_close_node(machine: Mapping[str, Any]) -> bool:
     """Whether the controller will close the Node of a `spec.node` machine before it removes the finalizer."""
-    reason = condition_in(part(machine, "status"), reasons.READY).get("reason")
-    return FINALIZER in (machine["metadata"].get("finalizers") or ()) and reason not in LEFT_ALONE
+    reason = condition_in(mapping_field(machine, "status"), reasons.READY).get("reason")
+    return (
+        FINALIZER in (machine["metadata"].get("finalizers") or ()) and reason not in NODE_LEFT_ALONE_REASONS
+    )
 
 
 def propagation(machine: Mapping[str, Any]) -> Literal["Background", "Orphan"]:
@@ -191,8 +200,8 @@ def propagation(machine: Mapping[str, Any]) -> Literal["Background", "Orphan"]:
     that is already being deleted with its dependents, Orphan would replace that policy and keep the Machine.
     """
     meta = machine["metadata"]
-    leaving = meta.get("deletionTimestamp") and ORPHAN not in meta.get("finalizers", ())
-    return "Background" if leaving or plain_node(machine) else "Orphan"
+    leaving = meta.get("deletionTimestamp") and ORPHAN_FINALIZER not in meta.get("finalizers", ())
+    return "Background" if leaving or plain_node_name(machine) else "Orphan"
 
 
 def kinds_that_stay(machine: Mapping[str, Any]) -> list[tuple[str, str]]:
@@ -202,14 +211,17 @@ def kinds_that_stay(machine: Mapping[str, Any]) -> list[tuple[str, str]]:
     are orphaned so that the host stays in its cluster. The list is empty for a plain Node, and for a machine
     that is leaving already.
     """
-    spec = part(machine, "spec")
-    status = part(machine, "status")
-    refs = [part(status, f"{it}Ref") or part(spec, f"{it}Spec") for it in ("bootstrap", "infrastructure")]
+    spec = mapping_field(machine, "spec")
+    status = mapping_field(machine, "status")
+    refs = [
+        mapping_field(status, f"{it}Ref") or mapping_field(spec, f"{it}Spec")
+        for it in ("bootstrap", "infrastructure")
+    ]
     kinds = [(group_of(text_of(ref, "apiVersion")), text_of(ref, "kind")) for ref in refs if ref.get("kind")]
     return [*kinds, (CAPI_GROUP, CAPI_MACHINE_KIND)] if propagation(machine) == "Orphan" else []
 
 
-def left_on_nodes(machines: Sequence[Mapping[str, Any]]) -> list[str]:
+def node_cleanup_notes(machines: Sequence[Mapping[str, Any]]) -> list[str]:
     """Return a note for each Cluster, with the kubectl commands that clean its Nodes after `uninstall`.
 
     They remove the taints, cordons and labels that otherwise only the controller would remove.
@@ -219,9 +231,11 @@ def left_on_nodes(machines: Sequence[Mapping[str, Any]]) -> list[str]:
         stays_in_cluster = bool(kinds_that_stay(machine))
         if not stays_in_cluster:
             continue
-        status = part(machine, "status")
-        cluster = f"{machine['metadata']['namespace']}/{text_of(part(machine, 'spec'), 'clusterName')}"
-        if node := text_of(part(status, "nodeRef"), "name"):
+        status = mapping_field(machine, "status")
+        cluster = (
+            f"{machine['metadata']['namespace']}/{text_of(mapping_field(machine, 'spec'), 'clusterName')}"
+        )
+        if node := text_of(mapping_field(status, "nodeRef"), "name"):
             nodes_by_command = by_cluster.setdefault(cluster, {})
             for command in _cleanup_commands(status):
                 nodes_by_command.setdefault(command, []).append(node)
@@ -242,9 +256,9 @@ def _cleanup_commands(status: Mapping[str, Any]) -> list[str]:
         for key in removed_by(NodeStep.LEAVE, KeyLocation.TAINT)
         if key in applied_keys
     ]
-    if part(status, "shutdown").get("cordoned"):
+    if mapping_field(status, "shutdown").get("cordoned"):
         commands.append("uncordon NODES")
-    commands.append(f"label node NODES {'- '.join(NOT_LENT)}-")
+    commands.append(f"label node NODES {'- '.join(LOAN_LABELS_REMOVAL)}-")
     return commands
 
 
@@ -254,7 +268,7 @@ def finalizer_patch(machine: Mapping[str, Any]) -> dict[str, Any] | None:
     A machine with `spec.node` keeps it: without the finalizer, its Node would be lent for ever.
     """
     meta = machine["metadata"]
-    if FINALIZER not in (meta.get("finalizers") or ()) or plain_node(machine):
+    if FINALIZER not in (meta.get("finalizers") or ()) or plain_node_name(machine):
         return None
     # Keep all other finalizers. Kubernetes needs `orphan` until it has removed the owner references.
     others = [entry for entry in meta["finalizers"] if entry != FINALIZER]
@@ -266,8 +280,12 @@ def node_warning(machine: Mapping[str, Any]) -> str:
 
     The condition that reports the problem is deleted with the machine.
     """
-    undisturbed = condition_in(part(machine, "status"), reasons.NODE_UNDISTURBED)
-    return text_of(undisturbed, "message") if text_of(undisturbed, "reason") in _OUTLASTING else ""
+    undisturbed = condition_in(mapping_field(machine, "status"), reasons.NODE_UNDISTURBED)
+    return (
+        text_of(undisturbed, "message")
+        if text_of(undisturbed, "reason") in _REASONS_OUTLASTING_DELETE
+        else ""
+    )
 
 
 def reset_warning(machine: Mapping[str, Any]) -> str:
@@ -277,9 +295,9 @@ def reset_warning(machine: Mapping[str, Any]) -> str:
     off misses that. Without its ScheduledMachine, no next join resets the host, and no condition reports a
     missed reset.
     """
-    spec = part(machine, "spec")
-    status = part(machine, "status")
-    kind = text_of(part(spec, "bootstrapSpec"), "kind")
+    spec = mapping_field(machine, "spec")
+    status = mapping_field(machine, "status")
+    kind = text_of(mapping_field(spec, "bootstrapSpec"), "kind")
     reset = condition_in(status, reasons.HOST_RESET)
     ready = condition_in(status, reasons.READY)
     if reset.get("status") == "False":
@@ -297,7 +315,7 @@ def what_stays(machine: Mapping[str, Any], *, open_nodes: bool = False) -> str:
 
     `open_nodes` is the option `--open-nodes`, which opens the plain Nodes of this cluster after their drain.
     """
-    if name := plain_node(machine):
+    if name := plain_node_name(machine):
         is_drained = _will_close_node(machine)
         if open_nodes and not secret_of(machine):
             return f"Node {name}, drained and then opened" if is_drained else f"Node {name}"
@@ -322,7 +340,7 @@ def returns_by_itself(machine: MachineView) -> bool:
     return bool(reclaim.ends or reclaim.until or reclaim.next_window)
 
 
-def owner_rule(machine: MachineView, now: datetime) -> str:
+def owner_precedence_text(machine: MachineView, now: datetime) -> str:
     """Return in words how the owner keeps a Node closed despite an override or a release; else "".
 
     The owner may be at the desk, or have named a time until which the host stays out. Commands add this to
@@ -331,11 +349,13 @@ def owner_rule(machine: MachineView, now: datetime) -> str:
     need = stored_need(machine, now)
     hold = reclaimed(machine)
     if hold is None:
-        return need.after_release
-    hold_is_from_keep = ends_of_hold(machine, hold.reason).keeping
+        return need.causes_after_release_text
+    hold_is_from_keep = ends_of_hold(machine, hold.reason).when_keep_expires
     if not hold_is_from_keep:
-        return need.after_release
-    return f"the Node opens only {hold.ends}" + (f"; {need.presence.message}" if need.presence else "")
+        return need.causes_after_release_text
+    return f"the Node opens only {hold.ends}" + (
+        f"; {need.presence_cause.message}" if need.presence_cause else ""
+    )
 
 
 def why_overruled(machine: MachineView, now: datetime) -> str | None:

@@ -6,13 +6,13 @@ from typing import Any, Final
 from fivespot.core.api.codec import decode_valid
 from fivespot.core.api.kinds import PROMETHEUS, TIME_BASED
 from fivespot.core.api.providers import PrometheusSpec
-from fivespot.core.decision.reading.fields import part
+from fivespot.core.decision.reading.fields import mapping_field
 from fivespot.core.deprecated.prometheus import CREDENTIAL_FIELDS
 from fivespot.core.names import FINALIZER, LAST_APPLIED, MACHINE_API_VERSION, MACHINE_KIND, OLD_API_VERSION
 from fivespot.core.tools.fleet import Document, Origin, object_label
 
-_OF_A_MANIFEST: Final = ("name", "namespace", "labels", "annotations")
-_OF_THE_SERVER: Final = (
+_MANIFEST_METADATA_KEYS: Final = ("name", "namespace", "labels", "annotations")
+_SERVER_METADATA_KEYS: Final = (
     "uid",
     "resourceVersion",
     "generation",
@@ -20,7 +20,7 @@ _OF_THE_SERVER: Final = (
     "managedFields",
     "selfLink",
 )
-_OF_AN_OBJECT: Final = ("apiVersion", "kind", "metadata", "spec", "status")
+_TOP_LEVEL_KEYS: Final = ("apiVersion", "kind", "metadata", "spec", "status")
 
 
 def migrate(documents: Iterable[Document]) -> Iterator[Document]:
@@ -44,7 +44,7 @@ def loss_warning(body: Mapping[str, Any]) -> str:
 
     Fields that the API server or the controller writes again are no loss.
     """
-    spec = part(body, "spec")
+    spec = mapping_field(body, "spec")
     lost = []
     remedy = "check the output before you apply it"
     if _is_prometheus(body):
@@ -57,14 +57,14 @@ def loss_warning(body: Mapping[str, Any]) -> str:
 
 def _fields_lost_in_split(body: Mapping[str, Any]) -> list[str]:
     """Return the fields of an old machine that neither the new machine nor its schedule gets."""
-    lost = [key for key in body if key not in _OF_AN_OBJECT]
-    for key, value in part(body, "metadata").items():
-        is_kept_or_rewritten = key in (*_OF_A_MANIFEST, *_OF_THE_SERVER)
+    lost = [key for key in body if key not in _TOP_LEVEL_KEYS]
+    for key, value in mapping_field(body, "metadata").items():
+        is_kept_or_rewritten = key in (*_MANIFEST_METADATA_KEYS, *_SERVER_METADATA_KEYS)
         # An empty value is no loss. Neither is our finalizer, which the controller adds again.
         if not is_kept_or_rewritten and value not in (None, [], [FINALIZER]):
             lost.append(f"metadata.{key}")
-    spec = part(body, "spec")
-    schedule_enabled = part(spec, "schedule").get("enabled", True)
+    spec = mapping_field(body, "spec")
+    schedule_enabled = mapping_field(spec, "schedule").get("enabled", True)
     # Unless it is true, `spec.schedule.enabled` overwrites `spec.enabled`. That loses a different value.
     if schedule_enabled is not True and spec.get("enabled", schedule_enabled) != schedule_enabled:
         lost.append("spec.enabled (spec.schedule.enabled replaces it)")
@@ -77,7 +77,7 @@ def _is_v1alpha1_machine(body: Mapping[str, Any]) -> bool:
 
 def _has_own_schedule(body: Mapping[str, Any]) -> bool:
     """Whether this is a machine of `v1alpha1` with its hours inline, and so must be split in two objects."""
-    return _is_v1alpha1_machine(body) and "kind" not in part(part(body, "spec"), "schedule")
+    return _is_v1alpha1_machine(body) and "kind" not in mapping_field(mapping_field(body, "spec"), "schedule")
 
 
 def _is_prometheus(body: Mapping[str, Any]) -> bool:
@@ -105,9 +105,9 @@ def _split_off_schedule(body: Mapping[str, Any], origin: Origin) -> Iterator[Doc
 
     Both keep the origin of the old manifest, so that errors name its lines.
     """
-    metadata = part(body, "metadata")
-    spec = part(body, "spec")
-    window = dict(part(spec, "schedule"))
+    metadata = mapping_field(body, "metadata")
+    spec = mapping_field(body, "spec")
+    window = dict(mapping_field(spec, "schedule"))
     # This switch was the machine's: it disabled the machine, whatever the hours were.
     enabled = window.pop("enabled", True)
     name = metadata.get("name")
@@ -131,8 +131,8 @@ def _split_off_schedule(body: Mapping[str, Any], origin: Origin) -> Iterator[Doc
 
 def _manifest_metadata(metadata: Mapping[str, Any]) -> dict[str, Any]:
     """Return only the metadata that belongs in a manifest; the API server and controllers write the rest."""
-    kept = {key: metadata[key] for key in _OF_A_MANIFEST if key in metadata}
-    if LAST_APPLIED in part(kept, "annotations"):
+    kept = {key: metadata[key] for key in _MANIFEST_METADATA_KEYS if key in metadata}
+    if LAST_APPLIED in mapping_field(kept, "annotations"):
         kept["annotations"] = {
             key: value for key, value in kept["annotations"].items() if key != LAST_APPLIED
         }

@@ -15,9 +15,9 @@ from fivespot.core.decision.plain_node import messages
 from fivespot.core.decision.plain_node.consent import is_of_cluster_api
 from fivespot.core.decision.plain_node.steps import OUR_EXCLUSION, has_our_cordon
 from fivespot.core.decision.reading.child_cluster import read_node
-from fivespot.core.decision.reading.fields import entries, part
+from fivespot.core.decision.reading.fields import entries, mapping_field
 from fivespot.core.text import one_line
-from fivespot.core.tools.machine_changes import plain_node, secret_of
+from fivespot.core.tools.machine_changes import plain_node_name, secret_of
 
 
 @attrs.frozen(kw_only=True)
@@ -27,7 +27,7 @@ class Cleanup:
     Attributes:
         removed: each thing that is removed, such as `taint KEY:EFFECT`.
         patch: a merge patch for this version of the Node.
-        spared: why the Node stays as it is; then nothing is removed.
+        why_spared: why the Node stays as it is; then nothing is removed.
         cordoned: whether the Node keeps a cordon that is not ours.
         kept_until: the end of its owner's `request --until`, as the Node has it; empty without one.
     """
@@ -35,7 +35,7 @@ class Cleanup:
     node: str
     removed: tuple[str, ...] = ()
     patch: Mapping[str, Any] | None = None
-    spared: str = ""
+    why_spared: str = ""
     cordoned: bool = False
     kept_until: str = ""
 
@@ -59,8 +59,8 @@ def cleanup_of(
     node = read_node(document)
     if is_of_cluster_api(node):
         return None
-    consent = node.labels.get(names.CONSENT)
-    claim = node.annotations.get(names.CLAIMED_BY, "")
+    consent = node.labels.get(names.CONSENT_LABEL)
+    claim = node.annotations.get(names.CLAIMED_BY_ANNOTATION, "")
     node_namespace = consent or claim.partition("/")[0]
     if namespace is not None and namespace != node_namespace:
         return None
@@ -69,14 +69,16 @@ def cleanup_of(
         return None
     # Spare a Node that a machine still names. The cleanup removes the consent label, and without that label
     # the machine could no longer give the host back.
-    lenders = [each["metadata"] for each in machines if plain_node(each) == node.name and not secret_of(each)]
+    lenders = [
+        each["metadata"] for each in machines if plain_node_name(each) == node.name and not secret_of(each)
+    ]
     if lenders:
         key = f"{lenders[0]['namespace']}/{lenders[0]['name']}"
-        return Cleanup(node=node.name, spared=f"ScheduledMachine {key} exists again; remove it from Git")
+        return Cleanup(node=node.name, why_spared=f"ScheduledMachine {key} exists again; remove it from Git")
     has_valid_claim = bool(consent) and claim.startswith(f"{consent}/")
     if has_valid_claim and claim not in deleted:
         # The claim is of no machine of this cluster, so a controller in another cluster lends the Node.
-        return Cleanup(node=node.name, spared=f"in another cluster, {messages.claimed(node.name, claim)}")
+        return Cleanup(node=node.name, why_spared=f"in another cluster, {messages.claimed(node.name, claim)}")
     return cleanup
 
 
@@ -88,19 +90,19 @@ def _is_our_key(key: str) -> bool:
 
 def _full_cleanup(document: Mapping[str, Any], node: NodeView) -> Cleanup:
     """Return the Cleanup that removes our labels, annotations, taints and cordon from a Node."""
-    meta = part(document, "metadata")
+    meta = mapping_field(document, "metadata")
     labels = [
         key
-        for key, value in part(meta, "labels").items()
+        for key, value in mapping_field(meta, "labels").items()
         if _is_our_key(key)
-        or key == names.CONSENT
+        or key == names.CONSENT_LABEL
         or (key, value) == (names.EXCLUDE_DISRUPTION, OUR_EXCLUSION)
     ]
-    annotations = [key for key in part(meta, "annotations") if _is_our_key(key)]
+    annotations = [key for key in mapping_field(meta, "annotations") if _is_our_key(key)]
     # The keys of `nodeTaints` are the user's, so only the record on the Node tells that we have set them.
     foreign_taints = plan_taints((), node.taints, applied_taints(node.annotations)).taints
     our_taints = [taint for taint in node.taints if _is_our_key(taint.key) or taint not in foreign_taints]
-    raw_and_decoded = zip(entries(part(document, "spec"), "taints"), node.taints, strict=True)
+    raw_and_decoded = zip(entries(mapping_field(document, "spec"), "taints"), node.taints, strict=True)
     spec: dict[str, Any] = {}
     if our_taints:
         spec["taints"] = [entry for entry, taint in raw_and_decoded if taint not in our_taints] or None
@@ -124,7 +126,7 @@ def _full_cleanup(document: Mapping[str, Any], node: NodeView) -> Cleanup:
             "spec": spec,
         },
         cordoned=node.unschedulable and not lifts_cordon,
-        kept_until=node.annotations.get(names.KEPT_UNTIL, ""),
+        kept_until=node.annotations.get(names.KEPT_UNTIL_ANNOTATION, ""),
     )
 
 
@@ -148,7 +150,7 @@ def cleanup_notes(
         )
     elif not cleanups:
         notes.append("There is nothing to remove from the plain Nodes of this cluster.")
-    remote = {secret_of(each) for each in machines if plain_node(each)} - {""}
+    remote = {secret_of(each) for each in machines if plain_node_name(each)} - {""}
     return notes + [
         f"The Nodes of the cluster in Secret {secret} stay closed. To open them, run this against that "
         "cluster, then add --yes:\n"

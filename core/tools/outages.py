@@ -17,17 +17,19 @@ from fivespot.core.api.common import condition
 from fivespot.core.api.kinds import COMPOSITE
 from fivespot.core.decision.lending import is_lent, unreachable
 from fivespot.core.decision.observation import MachineView, NodeView
-from fivespot.core.decision.plain_node.consent import LEFT_ALONE
+from fivespot.core.decision.plain_node.consent import NODE_LEFT_ALONE_REASONS
 from fivespot.core.decision.reclaim.request import held, may_be_handled, request_on
 from fivespot.core.deprecated.conditions import reports_kept_connection
 from fivespot.core.instant import format_instant
 from fivespot.core.names import PROVIDER_LEASE
 from fivespot.core.protocol.request import Request
-from fivespot.core.provider.kinds import BY_KIND, PROVIDER_KINDS
+from fivespot.core.provider.kinds import PROVIDER_KIND_BY_NAME, PROVIDER_KINDS
 from fivespot.core.tools.doctor.checks import CheckLevel, CheckResult, warning
 
-BY_HAND: Final = "to give a host back by hand, see docs/runbook.md#fivespotlenthostoutofreach"
-_OLD_LEASE: Final = "if it runs with --no-leader-elect, delete this Lease"
+GIVE_BACK_BY_HAND_REMEDY: Final = (
+    "to give a host back by hand, see docs/runbook.md#fivespotlenthostoutofreach"
+)
+_OLD_LEASE_REMEDY: Final = "if it runs with --no-leader-elect, delete this Lease"
 _OLD_PROVIDER_LEASE: Final = "if it runs with --no-leader-elect or another Lease, delete this one"
 
 
@@ -57,7 +59,7 @@ class NodeOutage(NamedTuple):
             fact = "belongs to a cluster that the controller cannot reach"
         if not self.has_node:
             return f"{fact}, so it may be unable to join: {self.why}"
-        return f"{fact}, so no pod is ended there: {self.why}; {BY_HAND}"
+        return f"{fact}, so no pod is ended there: {self.why}; {GIVE_BACK_BY_HAND_REMEDY}"
 
 
 class WaitingOwner(NamedTuple):
@@ -72,7 +74,7 @@ class WaitingOwner(NamedTuple):
         """A warning for `status` and `doctor` that an owner wants the host back, and has got no answer."""
         since = f" since {format_instant(at)}" if (at := self.request.at) else ""
         text = f"{self.machine} is requested back{since}, without an answer: {self.request.reason}"
-        return CheckResult(CheckLevel.WARNING, "Owner waits", text, BY_HAND, (self.machine,))
+        return CheckResult(CheckLevel.WARNING, "Owner waits", text, GIVE_BACK_BY_HAND_REMEDY, (self.machine,))
 
 
 @attrs.frozen(kw_only=True)
@@ -105,7 +107,10 @@ class Outages:
     def warnings(self) -> list[str]:
         """A sentence for each stopped controller or provider, with what to do, for a command's warnings."""
         of_controller = [
-            f"{result.subject}: {result.message}. Start the controller; {_OLD_LEASE}; {BY_HAND}"
+            (
+                f"{result.subject}: {result.message}. Start the controller; {_OLD_LEASE_REMEDY}; "
+                f"{GIVE_BACK_BY_HAND_REMEDY}"
+            )
             for result in self.no_leader
         ]
         of_providers = [
@@ -147,7 +152,7 @@ def node_outage(machine: MachineView) -> NodeOutage | None:
     """
     status = machine.status
     ready = condition(status.conditions, reasons.READY)
-    if machine.intent.node_name and ready is not None and ready.reason in LEFT_ALONE:
+    if machine.intent.node_name and ready is not None and ready.reason in NODE_LEFT_ALONE_REASONS:
         return NodeOutage(OutageCause.NODE_LEFT_ALONE, ready.message)
     unreachable_condition = unreachable(status.conditions)
     if unreachable_condition is None:
@@ -181,7 +186,9 @@ def missing_leader(leases: Sequence[CheckResult]) -> tuple[CheckResult, ...]:
     if any(each.level is CheckLevel.OK for each in leases):
         return ()
     effect = "without a leader, no machine joins or leaves"
-    return tuple(warning(it.subject, f"{it.message}; {effect}", f"{it.fix}; {_OLD_LEASE}") for it in leases)
+    return tuple(
+        warning(it.subject, f"{it.message}; {effect}", f"{it.fix}; {_OLD_LEASE_REMEDY}") for it in leases
+    )
 
 
 def no_lease(name: str) -> CheckResult:
@@ -199,7 +206,11 @@ def no_lease(name: str) -> CheckResult:
 def provider_of(machine: MachineView) -> str:
     """Return the name of our provider for the machine's schedule; empty for a kind of a third party."""
     reference = machine.intent.schedule
-    return BY_KIND[reference.kind].name if reference is not None and reference.kind in BY_KIND else ""
+    return (
+        PROVIDER_KIND_BY_NAME[reference.kind].name
+        if reference is not None and reference.kind in PROVIDER_KIND_BY_NAME
+        else ""
+    )
 
 
 def stopped_providers(
@@ -223,7 +234,7 @@ def stopped_providers(
         runs_only_some_providers = lease != PROVIDER_LEASE
         if affected and runs_only_some_providers:
             # The composite provider may run in another process, but may need answers from the stopped ones.
-            affected.add(BY_KIND[COMPOSITE.name].name)
+            affected.add(PROVIDER_KIND_BY_NAME[COMPOSITE.name].name)
         if keys := tuple(each.metadata.key for each in machines if provider_of(each) in affected):
             message = f"{result.message}; without a provider, no window opens or closes"
             yield CheckResult(

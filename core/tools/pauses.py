@@ -10,7 +10,7 @@ from fivespot.core.api.codec import decode_metadata
 from fivespot.core.decision.observation import ClusterView
 from fivespot.core.decision.reading import read_cluster
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.names import PAUSED
+from fivespot.core.names import CAPI_PAUSED_ANNOTATION
 
 
 @attrs.define
@@ -35,4 +35,4 @@ class Pauses:
             if kind == "Cluster":
                 self.clusters[key] = read_cluster(body)
             elif kind == "Machine":
-                self.machines[key] = PAUSED in meta.annotations
+                self.machines[key] = CAPI_PAUSED_ANNOTATION in meta.annotations

@@ -11,7 +11,7 @@ from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.want.verdict import verdict_of
 from fivespot.core.provider.answer import Members
 from fivespot.core.provider.composite import Composite
-from fivespot.core.provider.nesting import DEPTH
+from fivespot.core.provider.nesting import MAX_NESTING_DEPTH
 from fivespot.core.provider.publish import stored_status
 
 
@@ -50,14 +50,14 @@ def provider_tree(root: ScheduleReference, members: Members, now: datetime) -> B
     def branch(reference: ScheduleReference, depth: int, *, decides: bool) -> Branch:
         """Return a provider with its members. `decides` says that the root's answer comes from it."""
         node = _branch_without_members(reference, members, decides=decides)
-        logic = members.logic(reference)
+        logic = members.logic_of(reference)
         if not isinstance(logic, Composite):
             return node
         repeated = (node.provider, decides) in expanded
-        if repeated or depth > DEPTH:
+        if repeated or depth > MAX_NESTING_DEPTH:
             return attrs.evolve(node, operator=logic.operator, repeated=repeated)
         expanded.update({(node.provider, decides), (node.provider, False)})
-        causes = logic.causes(node.active, members, now) if decides else set()
+        causes = logic.deciding_members(node.active, members, now) if decides else set()
         member_branches = tuple(
             branch(member, depth + 1, decides=member.label in causes) for member in logic.references
         )
@@ -71,7 +71,7 @@ def _branch_without_members(reference: ScheduleReference, members: Members, *, d
 
     `members` looks up providers. `decides` says that the answer at the root comes from this one.
     """
-    seen = members.seen(reference)
+    seen = members.published_view_of(reference)
     verdict = verdict_of(seen, reference)
     view = value_of(seen)
     why = verdict.message

@@ -12,7 +12,7 @@ from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.decision.observation import MachineView
 
-FEW: Final = 3
+MAX_LISTED_SINGLY: Final = 3
 """Up to this many objects with the same trouble get a line each; more are summarised."""
 _MEANINGS: Final = {
     reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE: "kept out of the cluster after a reclaim",
@@ -22,19 +22,19 @@ _MEANINGS: Final = {
     reasons.RECONCILE_SUCCEEDED: "Node is Ready",
 }
 """These replace the meanings in `reasons.py` that suit only the API reference, or only repeat the phase."""
-_OF_RECLAIM: Final = (
+_RECLAIM_REASONS: Final = (
     reasons.EMERGENCY_RECLAIM,
     reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE,
     reasons.RAPID_RE_RECLAIM,
 )
-_OF_CLUSTER: Final = (
+_CLUSTER_REASONS: Final = (
     reasons.REFERENCES_INVALID,
     reasons.CHILD_CLUSTER_UNREACHABLE,
     reasons.KUBECONFIG_MISSING,
     reasons.KUBECONFIG_REJECTED,
 )
-_OF_REMOVAL: Final = (reasons.GRACE_PERIOD_ACTIVE, reasons.NODE_DRAINING, reasons.MACHINE_DELETED)
-_OF_PROVIDER: Final = (
+_REMOVAL_REASONS: Final = (reasons.GRACE_PERIOD_ACTIVE, reasons.NODE_DRAINING, reasons.MACHINE_DELETED)
+_PROVIDER_REASONS: Final = (
     reasons.PROVIDER_CRD_NOT_INSTALLED,
     reasons.PROVIDER_NOT_FOUND,
     reasons.PROVIDER_NOT_READY,
@@ -90,9 +90,10 @@ def statements(remarks: Sequence[MachineMessage], reason: str) -> list[Statement
     # The message of a trouble has details that its summary lacks, so a few such messages keep their own
     # lines. Routine messages and those of reclaims add only names, so two of them are summed up already.
     has_details = (
-        reasons.row_of(reason).severity is not reasons.ReasonSeverity.ROUTINE and reason not in _OF_RECLAIM
+        reasons.row_of(reason).severity is not reasons.ReasonSeverity.ROUTINE
+        and reason not in _RECLAIM_REASONS
     )
-    max_separate_lines = FEW if has_details else 1
+    max_separate_lines = MAX_LISTED_SINGLY if has_details else 1
     by_message = grouped(remarks, lambda each: each.message)
     unique_by_summary = grouped(
         (same[0] for same in by_message.values() if len(same) == 1), lambda each: each.summary
@@ -122,12 +123,12 @@ def remark_on(machine: MachineView, reason: str, message: str) -> MachineMessage
     status = machine.status
     intent = machine.intent
     summary = meaning_of(reason)
-    if reason in _OF_RECLAIM and status.reclaim is not None and status.reclaim.reason:
+    if reason in _RECLAIM_REASONS and status.reclaim is not None and status.reclaim.reason:
         summary += f": {status.reclaim.reason}"
-    elif reason in _OF_REMOVAL and (scheduled := condition(status.conditions, reasons.SCHEDULED)):
+    elif reason in _REMOVAL_REASONS and (scheduled := condition(status.conditions, reasons.SCHEDULED)):
         summary += f": {scheduled.message}"
-    elif reason in _OF_CLUSTER and intent.cluster_name:
+    elif reason in _CLUSTER_REASONS and intent.cluster_name:
         summary += f" (Cluster {intent.cluster_name})"
-    elif reason in _OF_PROVIDER and intent.schedule is not None:
+    elif reason in _PROVIDER_REASONS and intent.schedule is not None:
         summary += f" ({intent.schedule.label})"
     return MachineMessage(machine.metadata.key, message, summary)

@@ -7,7 +7,7 @@ import attrs
 from fivespot.core.bodies import value_at
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import MACHINE_GROUP
-from fivespot.core.text import listed
+from fivespot.core.text import join_first_names
 from fivespot.core.tools.fleet import DEFAULT_NAMESPACE, Document, Fleet, Machine, object_label
 from fivespot.core.tools.labels import parse_selector
 from fivespot.core.tools.simulation.schedules import Providers
@@ -80,7 +80,7 @@ def missing_namespace_warnings(documents: Iterable[Document], scope: str | None)
     ours = (it.body for it in documents if f"{MACHINE_GROUP}/" in str(it.body.get("apiVersion")))
     if names := [object_label(it) for it in ours if not value_at(it, "metadata", "namespace")]:
         yield (
-            f"-n {scope} does not select objects without a namespace: {listed(names, 10)}; "
+            f"-n {scope} does not select objects without a namespace: {join_first_names(names, 10)}; "
             "set their metadata.namespace, or leave out -n"
         )
 
@@ -89,7 +89,7 @@ def one_called(fleet: Fleet, name: str) -> Machine:
     """Return the machine `NAME` or `NAMESPACE/NAME`. Raise UnknownMachine if there is none, or several."""
     machines = _machines_called(fleet, name)
     if len(machines) > 1:
-        keys = listed(sorted(one.key for one in machines), 10)
+        keys = join_first_names(sorted(one.key for one in machines), 10)
         raise UnknownMachine(f"{name!r} is in several namespaces; ", f"say which: {keys}")
     return machines[0]
 

@@ -7,13 +7,13 @@ from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.observation import MachineView, NodeView
 from fivespot.core.decision.plain_node.consent import refusal
 from fivespot.core.decision.plain_node.messages import close_by_hand
-from fivespot.core.names import CLOSED_TAINT, CONSENT
-from fivespot.core.text import listed, natural_order
+from fivespot.core.names import CLOSED_TAINT, CONSENT_LABEL
+from fivespot.core.text import join_first_names, natural_order
 
 _UNANSWERED: Final = "Unless another controller runs, nothing answers its owner now, and nothing closes it"
 MACHINES_UNREAD: Final = (
     f"not all machines could be read, so a Node may still be lent. {_UNANSWERED}. "
-    f"To find such Nodes: kubectl get nodes -l {CONSENT}"
+    f"To find such Nodes: kubectl get nodes -l {CONSENT_LABEL}"
 )
 
 
@@ -35,7 +35,8 @@ def still_lent(machines: Iterable[MachineView], nodes: Mapping[str, NodeView] | 
             joined.append(machine.metadata.key)
     if joined:
         warnings.add(
-            f"still in their clusters: {listed(joined, 20)}. Unless another controller runs, no schedule and "
+            f"still in their clusters: {join_first_names(joined, 20)}. Unless another controller runs, "
+            "no schedule and "
             "no owner takes them out. Start the controller again, or run: kubectl delete machine NAME"
         )
     return sorted(warnings, key=natural_order)

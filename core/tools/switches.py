@@ -10,7 +10,7 @@ SWITCHES: Final = {"killSwitch": False, "enabled": True}
 """The fields of a machine's spec, with their defaults."""
 
 
-def idle_switches(machine: Mapping[str, Any]) -> tuple[str, ...]:
+def switches_set_to_default(machine: Mapping[str, Any]) -> tuple[str, ...]:
     """Return which of `killSwitch` and `enabled` a manifest explicitly sets to their default.
 
     `lint` reports them: each apply of such a manifest undoes what a person has set in an emergency. An export

@@ -11,7 +11,7 @@ import attrs
 
 from fivespot.core.agent.node import HostIdentity
 from fivespot.core.instant import format_instant
-from fivespot.core.names import CLAIMED_BY, RECLAIM_REASON, RECLAIM_REQUESTED, RECLAIM_REQUESTED_AT
+from fivespot.core.names import CLAIMED_BY_ANNOTATION, RECLAIM_REASON, RECLAIM_REQUESTED, RECLAIM_REQUESTED_AT
 from tests.agent.running import AGENT, RunningAgent, agent
 from tests.agent.stepped import HostClocks, SteppedAgent
 from tests.support.faultyapi import FakeApi, fake_api
@@ -40,7 +40,9 @@ class Scene:
     def restart(self, **settings: Any) -> SteppedAgent:
         """Replace the agent in this process by a new one."""
         self.stepped.close()
-        self.stepped = SteppedAgent(self.kubeconfig.parent, self.clock, **{"host": HOST, **settings})
+        self.stepped = SteppedAgent(
+            self.kubeconfig.parent, self.clock, **{"expected_identity": HOST, **settings}
+        )
         return self.stepped
 
     def agent(
@@ -79,7 +81,7 @@ class Scene:
     def annotations(self, name: str = "desk-7") -> dict[str, str]:
         """The annotations of a Node, without its claim."""
         found: dict[str, str] = self.stored(name)["metadata"].get("annotations") or {}
-        return {key: text for key, text in found.items() if key != CLAIMED_BY}
+        return {key: text for key, text in found.items() if key != CLAIMED_BY_ANNOTATION}
 
     def stored(self, name: str = "desk-7") -> dict[str, Any]:
         """A Node in the server's store."""
@@ -104,7 +106,7 @@ async def scene(folder: Path, **settings: Any) -> AsyncIterator[Scene]:
         api.create("v1", "nodes", node())
         kubeconfig = folder / "kubeconfig"
         kubeconfig.write_text(api.kubeconfig())
-        stepped = SteppedAgent(folder, **{"host": HOST, **settings})
+        stepped = SteppedAgent(folder, **{"expected_identity": HOST, **settings})
         made = Scene(api, kubeconfig, stepped, stepped.clock)
         try:
             yield made

@@ -140,7 +140,7 @@ class SteppedAgent:
 
     def keep(self, until: datetime, asker: Asker = ROOT) -> int | None:
         """Run `request --until`, and return the user who overrules it."""
-        return self.send(KeepRequested(until, asker)).keeping.overruled_by
+        return self.send(KeepRequested(until, asker)).keep_state.overruled_by_uid
 
     def check(self) -> None:
         """Check the host, and finish the scan that is due."""
@@ -173,7 +173,7 @@ class SteppedAgent:
         """Finish the present sync, or else make one. Return whether it needs no retry."""
         self._begin_sync()
         self.settle()
-        return not (self.state.known.error or self.state.sync.failures)
+        return not (self.state.known_node.error or self.state.sync.failures)
 
     def reads(self, node: NodeState | None) -> None:
         """Answer the next call with this Node, for a test without an API server."""
@@ -193,7 +193,7 @@ class SteppedAgent:
         return answer.result().ok, "\n".join(answer.result().lines)
 
     def _begin_sync(self) -> None:
-        if self.state.sync.call is None:
+        if self.state.sync.call_in_flight is None:
             self._end_pause()
             self.send(StatusAsked())
 

@@ -6,7 +6,7 @@ import pytest
 
 from fivespot.agent.daemon.desk_user import DeskUser
 from fivespot.core.instant import format_instant
-from fivespot.core.names import AGENT_LABEL, KEPT_UNTIL, RECLAIM_REASON
+from fivespot.core.names import AGENT_LABEL, KEPT_UNTIL_ANNOTATION, RECLAIM_REASON
 from fivespot.core.protocol.request import KEEP_REASON
 from tests.adapters.node.started import fake_process
 from tests.agent.nodes import NO_NODE, Scene, run
@@ -67,10 +67,10 @@ def test_keep_is_shortened_only_by_its_author_or_root(tmp_path: Path, logind: Lo
         logind.uid += 1
         for question in ("cancel", f"keep {MORNING.timestamp() - 60:.0f}"):
             assert not await says(scene, question, "Only that user", logind.uid)
-        assert scene.annotations()[KEPT_UNTIL] == format_instant(MORNING)
+        assert scene.annotations()[KEPT_UNTIL_ANNOTATION] == format_instant(MORNING)
         assert scene.annotations()[RECLAIM_REASON] == KEEP_REASON
         assert await says(scene, "cancel", "You no longer keep")
-        assert KEPT_UNTIL not in scene.annotations()
+        assert KEPT_UNTIL_ANNOTATION not in scene.annotations()
         lend(scene, 3600)
         assert await says(scene, "cancel", "no effect")
         assert RECLAIM_REASON not in scene.annotations()
@@ -85,7 +85,7 @@ def test_host_without_a_node_is_kept_only_if_it_was(tmp_path: Path) -> None:
         assert not await says(scene, KEEP, "--until has no effect")
         missing.remove()
         await scene.sync()
-        assert KEPT_UNTIL not in scene.annotations()
+        assert KEPT_UNTIL_ANNOTATION not in scene.annotations()
         await scene.ask(KEEP)
         scene.api.faults.add(NO_NODE, times=None)
         assert await says(scene, "status", "You keep it until")
@@ -113,7 +113,7 @@ def test_answer_waits_until_the_keep_is_stored(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
         close(scene)
         await scene.ask(KEEP)
-        assert {name for name, state in scene.stepped.flushed if state and state.keeping.keep} == {
+        assert {name for name, state in scene.stepped.flushed if state and state.keep_state.keep} == {
             "files",
             "log",
         }

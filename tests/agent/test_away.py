@@ -10,7 +10,7 @@ import pytest
 
 from fivespot.adapters.node.waiting import read_keep
 from fivespot.core import names
-from fivespot.core.agent.owner.keeping import CANCELLED
+from fivespot.core.agent.owner.keeping import CANCELLED_KEEP_END
 from fivespot.core.instant import format_instant, parse_instant
 from fivespot.core.protocol.request import KEEP_REASON
 from tests.adapters.node.started import program, running, unique
@@ -20,7 +20,7 @@ from tests.agent.test_closed_node import close, lend, until
 from tests.agent.test_owner_commands import ask
 from tests.support.faultyapi.faults import Answer
 
-ASKED = {names.AWAY_FOR: "10s", names.WANTED_UNTIL: "2999-01-01T00:00:00Z"}
+ASKED = {names.AWAY_FOR_ANNOTATION: "10s", names.WANTED_UNTIL_ANNOTATION: "2999-01-01T00:00:00Z"}
 MORNING = (datetime.now(UTC) + timedelta(hours=13)).replace(microsecond=0)
 
 
@@ -35,7 +35,10 @@ def test_closed_node_gets_an_answer_only_while_it_asks(tmp_path: Path) -> None:
             await scene.sync()
             return words(scene), scene.patches()
 
-        for marks in ({names.AWAY_FOR: "10s"}, ASKED | {names.WANTED_UNTIL: "2020-01-01T00:00:00Z"}):
+        for marks in (
+            {names.AWAY_FOR_ANNOTATION: "10s"},
+            ASKED | {names.WANTED_UNTIL_ANNOTATION: "2020-01-01T00:00:00Z"},
+        ):
             close(scene, **marks)
             assert await watch(20) == ([], 0)
         close(scene, **ASKED)
@@ -77,7 +80,7 @@ def test_end_that_is_not_delivered_outlasts_a_restart(tmp_path: Path) -> None:
         outage.remove()
         scene.restart()
         await scene.sync()
-        assert scene.annotations() == {names.KEPT_UNTIL: format_instant(MORNING)}
+        assert scene.annotations() == {names.KEPT_UNTIL_ANNOTATION: format_instant(MORNING)}
         close(scene)
         scene.restart()
         await scene.sync()
@@ -90,7 +93,7 @@ def test_kept_node_that_an_older_controller_lends_is_requested(tmp_path: Path) -
     async def story(scene: Scene) -> None:
         for end, reason in ((MORNING - timedelta(days=1), None), (MORNING, KEEP_REASON)):
             lend(scene)
-            scene.change(annotations=scene.annotations() | {names.KEPT_UNTIL: format_instant(end)})
+            scene.change(annotations=scene.annotations() | {names.KEPT_UNTIL_ANNOTATION: format_instant(end)})
             await scene.sync()
             assert scene.annotations().get(names.RECLAIM_REASON) == reason
 
@@ -99,16 +102,16 @@ def test_kept_node_that_an_older_controller_lends_is_requested(tmp_path: Path) -
 
 def test_end_waits_for_a_node_but_not_for_one_of_cluster_api(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
-        scene.change(annotations={names.NODE_MACHINE: "desk-7"})
+        scene.change(annotations={names.NODE_MACHINE_ANNOTATION: "desk-7"})
         missing = scene.api.faults.add(NO_NODE, times=None)
         scene.restart()
-        for end, waiting in ((CANCELLED, None), (MORNING, MORNING)):
+        for end, waiting in ((CANCELLED_KEEP_END, None), (MORNING, MORNING)):
             scene.stepped.keep(end)
             await scene.sync()
-            assert scene.stepped.loan.waiting_until == waiting
+            assert scene.stepped.loan.undelivered_keep_end == waiting
         missing.remove()
         await scene.sync()
-        assert (scene.stepped.state.keeping.keep, scene.patches()) == (None, 0)
+        assert (scene.stepped.state.keep_state.keep, scene.patches()) == (None, 0)
 
     run(story, tmp_path)
 
@@ -124,7 +127,7 @@ def test_end_waits_until_a_new_node_is_claimed(tmp_path: Path) -> None:
         await scene.sync()
         close(scene)
         await scene.sync()
-        assert scene.annotations()[names.KEPT_UNTIL] == format_instant(MORNING)
+        assert scene.annotations()[names.KEPT_UNTIL_ANNOTATION] == format_instant(MORNING)
 
     run(story, tmp_path)
 
@@ -148,9 +151,9 @@ def test_new_node_gets_the_end_before_a_heartbeat(tmp_path: Path) -> None:
         down = scene.api.faults.add(Answer(500), verb="patch", times=2)
         assert await registers("second") == ASKED
         down.remove()
-        assert (await registers("third"))[names.KEPT_UNTIL] == format_instant(MORNING)
-        assert names.KEPT_UNTIL not in await registers("third"), "an administrator has removed it"
-        assert names.KEPT_UNTIL not in await registers("fourth")
+        assert (await registers("third"))[names.KEPT_UNTIL_ANNOTATION] == format_instant(MORNING)
+        assert names.KEPT_UNTIL_ANNOTATION not in await registers("third"), "an administrator has removed it"
+        assert names.KEPT_UNTIL_ANNOTATION not in await registers("fourth")
 
     run(story, tmp_path)
 
@@ -185,9 +188,9 @@ def test_failed_end_does_not_stop_the_request(tmp_path: Path, code: int, lasts: 
             scene.api.faults.add(Answer(code), verb="patch")
             await scene.sync()
             assert (scene.annotations()[names.RECLAIM_REASON] != KEEP_REASON) is expected
-        assert scene.stepped.loan.refused is lasts
+        assert scene.stepped.loan.keep_was_refused is lasts
         await scene.sync()
-        assert scene.annotations()[names.KEPT_UNTIL] == format_instant(MORNING)
+        assert scene.annotations()[names.KEPT_UNTIL_ANNOTATION] == format_instant(MORNING)
 
     run(story, tmp_path)
 
@@ -197,7 +200,7 @@ def test_cancel_during_the_write_of_an_end_counts(tmp_path: Path) -> None:
         close(scene)
         scene.stepped.keep(MORNING)
         await asyncio.to_thread(scene.stepped.call)
-        scene.stepped.keep(CANCELLED)
+        scene.stepped.keep(CANCELLED_KEEP_END)
         for _ in range(2):
             await scene.sync()
         assert (scene.patches(), scene.annotations()) == (2, {})
@@ -231,10 +234,12 @@ def test_until_frees_a_lent_node_and_can_be_taken_back(tmp_path: Path) -> None:
         with scene.agent(config, "--poll", f"--list-copy={scene.list_copy}") as watching:
             await asyncio.to_thread(watching.expect, "node: ok")
             assert "You keep it until" in await request("--until", format_instant(MORNING))
-            assert abs(parse_instant(scene.annotations()[names.KEPT_UNTIL]) - MORNING) < timedelta(minutes=5)
+            assert abs(parse_instant(scene.annotations()[names.KEPT_UNTIL_ANNOTATION]) - MORNING) < timedelta(
+                minutes=5
+            )
             assert scene.annotations()[names.RECLAIM_REASON] == KEEP_REASON
             await request("--cancel")
-            assert names.KEPT_UNTIL not in scene.annotations()
+            assert names.KEPT_UNTIL_ANNOTATION not in scene.annotations()
 
     run(story, tmp_path)
 

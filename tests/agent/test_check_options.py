@@ -29,6 +29,9 @@ def test_unit_fills_in_what_is_not_given(
     @shared_options
     def show(options: Options) -> None:
         it = as_installed(options, unit)
-        click.echo(f"{it.from_node} {it.kubeconfig} {it.node_name} {it.choice.value} {it.skip_host_id_check}")
+        click.echo(
+            f"{it.from_node} {it.kubeconfig} {it.node_name} {it.detector_choice.value} "
+            f"{it.skip_host_id_check}"
+        )
 
     assert CliRunner().invoke(show, arguments, env={"KUBECONFIG": variable}).output.strip() == wanted

@@ -19,7 +19,7 @@ from fivespot.core.agent.actions import ReadNode
 from fivespot.core.agent.events import CallFailure
 from fivespot.core.agent.node import NodeState
 from fivespot.core.instant import format_instant
-from fivespot.core.names import AGENT_HEARTBEAT, KEPT_UNTIL
+from fivespot.core.names import AGENT_HEARTBEAT, KEPT_UNTIL_ANNOTATION
 from fivespot.core.protocol.heartbeat import Heartbeat
 from tests.agent.nodes import Scene, run
 from tests.agent.test_access import kubeconfig
@@ -68,7 +68,10 @@ def test_missing_credentials_are_no_deleted_node(tmp_path: Path) -> None:
         scene.kubeconfig.unlink()
         await scene.sync()
         scene.stepped.check()
-        assert ("kubeconfig cannot be read" in scene.stepped.loan.absence, scene.stepped.exits) == (True, [])
+        assert ("kubeconfig cannot be read" in scene.stepped.loan.why_no_node, scene.stepped.exits) == (
+            True,
+            [],
+        )
 
     run(story, tmp_path, while_labelled=True)
 
@@ -88,7 +91,7 @@ def test_late_request_has_the_time_of_its_match(tmp_path: Path) -> None:
 def test_node_is_read_with_the_time_of_its_server() -> None:
     response = io.BytesIO(b'{"metadata": {"uid": "u", "resourceVersion": "1"}}')
     response.headers = {"Date": "Tue, 01 Jan 2999 00:00:00 GMT"}
-    assert _node(response).skew > timedelta(days=365)
+    assert _node(response).clock_skew > timedelta(days=365)
 
 
 @pytest.mark.parametrize("is_plain", [False, True])
@@ -97,7 +100,7 @@ def test_changed_node_refuses_what_depends_on_its_loan(tmp_path: Path, is_plain:
         now = datetime.now(UTC)
         for write, value in (
             (client.request_reclaim, "java"),
-            (client.keep, MORNING),
+            (client.write_kept_until, MORNING),
             (client.renew_heartbeat, Heartbeat(digest="a")),
         ):
             with suppress(Conflict):
@@ -123,7 +126,7 @@ def test_end_of_a_keep_follows_a_set_clock(tmp_path: Path) -> None:
         scene.stepped.keep(end - timedelta(days=1))
         scene.clock.now += timedelta(days=1)
         await scene.sync()
-        assert scene.annotations()[KEPT_UNTIL] == format_instant(end.replace(microsecond=0))
+        assert scene.annotations()[KEPT_UNTIL_ANNOTATION] == format_instant(end.replace(microsecond=0))
 
     run(story, tmp_path)
 

@@ -9,16 +9,16 @@ from typing import Any
 
 import pytest
 
-from fivespot.core.agent.install.units import REMOVED
+from fivespot.core.agent.install.units import EXIT_CODE_REMOVED
 from fivespot.core.agent.node import HostIdentity
 from fivespot.core.instant import format_instant
 from fivespot.core.names import (
     AGENT_HEARTBEAT,
     AGENT_LABEL,
-    CLAIMED_BY,
+    CLAIMED_BY_ANNOTATION,
     CLOSED_TAINT,
-    CONSENT,
-    HAS_PODS,
+    CONSENT_LABEL,
+    HAS_PODS_ANNOTATION,
     LENT_SINCE,
     RECLAIM_REASON,
     RECLAIM_REQUESTED,
@@ -36,8 +36,8 @@ def close(scene: Scene, **annotations: str) -> None:
     stored = scene.api.world.store.get("nodes", ("", "desk-7"))
     assert isinstance(stored, dict)
     stored["spec"] = {"taints": [{"key": CLOSED_TAINT, "effect": "NoSchedule"}]}
-    labels = {AGENT_LABEL: "enabled", CONSENT: "default"}
-    scene.set_age(10**6, labels=labels, annotations={CLAIMED_BY: "default/desk-7", **annotations})
+    labels = {AGENT_LABEL: "enabled", CONSENT_LABEL: "default"}
+    scene.set_age(10**6, labels=labels, annotations={CLAIMED_BY_ANNOTATION: "default/desk-7", **annotations})
 
 
 def lend(scene: Scene, ago: float = 0, **annotations: str) -> None:
@@ -74,7 +74,7 @@ def test_closed_node_with_pods_gets_requests_but_no_heartbeat(tmp_path: Path) ->
         close(scene)
         await scene.sync()
         for requests in (0, 1):
-            close(scene, **{HAS_PODS: "true"})
+            close(scene, **{HAS_PODS_ANNOTATION: "true"})
             await scene.sync()
             scene.stepped.check()
             await scene.sync()
@@ -159,7 +159,7 @@ def test_match_of_the_day_does_not_wait_for_the_kubelet(tmp_path: Path) -> None:
         scene.stepped.submit("process-match: java")
         assert await scene.sync()
 
-    run(story, tmp_path, host=HostIdentity(machine_id="m1", boot_id="b2"))
+    run(story, tmp_path, expected_identity=HostIdentity(machine_id="m1", boot_id="b2"))
 
 
 def test_build_on_a_closed_node_causes_few_reads(tmp_path: Path) -> None:
@@ -200,6 +200,8 @@ def test_day_and_evenings_of_a_whole_agent(tmp_path: Path) -> None:
             await says(watching, "status", "is not lent")
             scene.change(labels={})
             await asyncio.to_thread(ask, "status", watching.socket)
-            assert await asyncio.to_thread(watching.process.wait, 240) == REMOVED, "although a kubelet runs"
+            assert await asyncio.to_thread(watching.process.wait, 240) == EXIT_CODE_REMOVED, (
+                "although a kubelet runs"
+            )
 
     run(story, tmp_path)

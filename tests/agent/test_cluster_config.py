@@ -9,7 +9,7 @@ from pathlib import Path
 from fivespot.agent.config.cluster import HostSetup, configurations, host_setups
 from fivespot.agent.kube.access import find_access
 from fivespot.agent.telemetry import Telemetry
-from fivespot.core.agent.config.config_map import data_for
+from fivespot.core.agent.config.config_map import config_map_data
 from fivespot.core.names import SYSTEM_NAMESPACE
 from tests.agent.nodes import Scene, run
 from tests.agent.stepped import STEAM
@@ -95,12 +95,12 @@ def test_deleted_configuration_is_not_installed_again(tmp_path: Path) -> None:
         with closing(
             host_setups(functools.partial(find_access, str(scene.kubeconfig)), "desk-7", telemetry)
         ) as setups:
-            write(**data_for(narrow := 'programs = ["exact:java"]\non_unlock = true\n'))
+            write(**config_map_data(narrow := 'programs = ["exact:java"]\non_unlock = true\n'))
             assert await asyncio.to_thread(next, setups) == HostSetup(narrow.encode(), owner_first=False)
             write()
             second = asyncio.ensure_future(asyncio.to_thread(next, setups))
             await until(lambda: "has no key" in telemetry.readiness()[1])
-            write(**data_for(STEAM))
+            write(**config_map_data(STEAM))
             assert (await second).text == STEAM.encode()
 
     run(story, tmp_path)

@@ -13,15 +13,15 @@ import pytest
 from fivespot.adapters.node.memory import MemoryLimits
 from fivespot.adapters.node.originals import Originals
 from fivespot.adapters.node.shared_state import read_own_pods, read_shortage
-from fivespot.adapters.node.state_files import DAMAGE
+from fivespot.adapters.node.state_files import DAMAGE_LOG
 from fivespot.adapters.node.sysctls import Sysctls
 from fivespot.adapters.node.waiting import WaitingFile, read_keep, write_keep
-from fivespot.adapters.node.weights import Weights, in_force
+from fivespot.adapters.node.weights import Weights, is_owner_first_in_force
 from fivespot.agent.config.node_list import read_copy
 from fivespot.core.agent.owner.keeping import Keep
 from fivespot.core.agent.resources.own_pods import OwnPods
 from fivespot.core.errors import FivespotError
-from fivespot.core.names import AGENT_CONFIG
+from fivespot.core.names import AGENT_CONFIG_ANNOTATION
 from tests.adapters.node.test_weights import GROUPS, V2, mounted
 from tests.agent.nodes import Scene, run
 from tests.agent.running import AGENT
@@ -84,9 +84,9 @@ WRONG_VALUES = [
 @pytest.fixture
 def log() -> Iterator[list[str]]:
     lines: list[str] = []
-    before, DAMAGE.write = DAMAGE.write, lines.append
+    before, DAMAGE_LOG.write = DAMAGE_LOG.write, lines.append
     yield lines
-    DAMAGE.write = before
+    DAMAGE_LOG.write = before
 
 
 def damaged(folder: Path, damage: str, *names: str) -> Path:
@@ -155,10 +155,10 @@ def test_owner_first_works_beside_damaged_files(tmp_path: Path, damage: str) -> 
     Weights(GROUPS, state, mount).enforce()
     limits = MemoryLimits({}, state, state / "own-pods.json", mount)
     limits.enforce()
-    assert in_force(state) is (damage != "full folder")
+    assert is_owner_first_in_force(state) is (damage != "full folder")
     limits.restore()
     Weights({}, state, mount).restore()
-    assert ((mount / "kubepods/cpu.weight").read_text(), in_force(state)) == ("625", False)
+    assert ((mount / "kubepods/cpu.weight").read_text(), is_owner_first_in_force(state)) == ("625", False)
 
 
 @pytest.mark.usefixtures("log")
@@ -196,7 +196,7 @@ def test_agent_starts_beside_damaged_files(tmp_path: Path, damage: str) -> None:
     async def story(scene: Scene) -> None:
         state = ("reclaim.toml", "kept-until", "kept-until.json", "agent.waiting", *OF_OWNER_FIRST)
         folder = damaged(tmp_path, damage, *state).rename(scene.list_copy.parent)
-        scene.change(annotations={AGENT_CONFIG: 'match_commands = ["no-such-program"]'})
+        scene.change(annotations={AGENT_CONFIG_ANNOTATION: 'match_commands = ["no-such-program"]'})
         socket = folder / "agent.sock"
         with scene.follower("--poll", f"--socket={socket}", f"--owner-first-dir={folder}") as watching:
             assert watching.expect("is damaged")["level"] == "warning"
@@ -210,5 +210,5 @@ def test_failed_write_loses_no_request(tmp_path: Path) -> None:
     agent = SteppedAgent(tmp_path / "removed")
     shutil.rmtree(agent.folder)
     agent.keep(MORNING)
-    assert (agent.loan.undelivered, agent.loan.waiting_until) == (True, MORNING)
+    assert (agent.loan.has_undelivered_request, agent.loan.undelivered_keep_end) == (True, MORNING)
     assert agent.log.getvalue().count("warning a restart of the agent") == 2

@@ -10,7 +10,7 @@ from jeepney import DBusAddress, HeaderFields, new_signal
 from jeepney.bus_messages import message_bus
 from jeepney.io.blocking import open_dbus_connection
 
-from fivespot.adapters.node.sleep import StopSignal, delay_stops, stop_signals
+from fivespot.adapters.node.sleep import StopSignal, delay_sleep_and_shutdown, stop_signals
 from fivespot.core.agent.events import Tick
 from fivespot.core.agent.install.network_hook import NETWORK_HOOK_SCRIPT
 from tests.agent.test_sleep_lock import WANTED, Laptop
@@ -35,7 +35,7 @@ def test_stop_goes_on_when_the_timer_is_set(logind: Logind, tmp_path: Path, stop
     assert logind.is_delayed
     logind.prepare_for(stop)
     until(laptop, "the end of the delay", lambda: not logind.is_delayed)
-    assert (laptop.state.is_stopping, logind.timer[11:16]) == (True, timer)
+    assert (laptop.state.host_is_stopping, logind.timer[11:16]) == (True, timer)
     logind.prepare_for(stop, begins=False)
     until(laptop, "the next lock", lambda: logind.is_delayed)
     laptop.close()
@@ -51,7 +51,7 @@ def test_signals_are_followed_again_after_a_lost_bus(tmp_path: Path, monkeypatch
             for begins in (True, False):
                 logind.prepare_for("Sleep", begins=begins)
                 until(laptop, "the signal", lambda begins=begins: logind.is_delayed is not begins)
-        until(laptop, "the end of the lock", lambda: not laptop.state.stop.has_lock)
+        until(laptop, "the end of the lock", lambda: not laptop.state.host_stop.has_lock)
     laptop.close()
 
 
@@ -74,7 +74,7 @@ def test_network_hook_waits_only_for_the_agents_delay(logind: Logind) -> None:
     if shutil.which("busctl") is None:
         skip_or_fail("no busctl on this machine: install the distribution's package systemd")
     hook = ["sh", "-c", NETWORK_HOOK_SCRIPT]
-    lock = delay_stops()
+    lock = delay_sleep_and_shutdown()
     subprocess.run(hook, check=True, timeout=240)
     logind.prepare_for("Sleep")
     with subprocess.Popen(hook) as waiting:

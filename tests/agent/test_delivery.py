@@ -157,7 +157,7 @@ def test_node_of_another_host_is_refused(tmp_path: Path) -> None:
         assert not scene.stepped.submit("process-match: java")
         assert "status.nodeInfo.bootID is b1, and this host has b2" in scene.stepped.telemetry.readiness()[1]
 
-    run(story, tmp_path, host=HostIdentity(machine_id="m1", boot_id="b2"))
+    run(story, tmp_path, expected_identity=HostIdentity(machine_id="m1", boot_id="b2"))
 
 
 def test_match_counts_as_soon_as_a_request_is_removed(tmp_path: Path) -> None:
@@ -214,7 +214,7 @@ def test_match_after_a_boot_waits_for_the_kubelet(
         assert await scene.sync()
         assert (RECLAIM_REQUESTED in scene.annotations()) is requested
 
-    run(story, tmp_path, host=HostIdentity(machine_id="m1", boot_id="b2"))
+    run(story, tmp_path, expected_identity=HostIdentity(machine_id="m1", boot_id="b2"))
 
 
 @pytest.mark.quick(1)
@@ -324,7 +324,7 @@ def test_only_a_missing_node_drops_a_match(tmp_path: Path) -> None:
         assert not await scene.sync()
         scene.kubeconfig.write_text("clusters: [")
         assert not await scene.sync()
-        assert scene.stepped.loan.undelivered
+        assert scene.stepped.loan.has_undelivered_request
 
     run(story, tmp_path)
 

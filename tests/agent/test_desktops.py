@@ -12,7 +12,7 @@ from jeepney.io.blocking import open_dbus_connection
 
 from fivespot.adapters.node.bus import BusError
 from fivespot.adapters.node.logind import Follower
-from fivespot.core.agent.owner.presence import Sign
+from fivespot.core.agent.owner.presence import PresenceSign
 from fivespot.core.agent.owner.sessions import LOGIN, UNLOCK
 from tests.support.controlplane.waiting import wait_until
 from tests.support.logind_replay import Logind
@@ -40,23 +40,25 @@ class Followed:
     def await_outage(self) -> None:
         assert "logind does not run" in self._states.get(timeout=120)
 
-    def sees(self, sign: Sign | None, *reasons: str) -> None:
+    def sees(self, sign: PresenceSign | None, *reasons: str) -> None:
         """Check the requests since the last call, and then the sign. A remote login ends the requests."""
         name = f"mark{next(self._marks)}"
         self._logind.log_in(name, Remote=True, Active=False, LockedHint=True)
         found = [self._reasons.get(timeout=120) for _ in range(len(reasons) + 1)]
         assert found == [*reasons, LOGIN]
-        wait_until(lambda: self._follower.sign is sign, seconds=120, what=f"the sign is {sign}", every=0.01)
+        wait_until(
+            lambda: self._follower.presence_sign is sign, seconds=120, what=f"the sign is {sign}", every=0.01
+        )
 
 
 def test_greeter_of_light_locker_locks_the_desk(logind: Logind) -> None:
     logind.log_in("xfce")
     followed = Followed(logind)
-    followed.sees(Sign.LOCK_UNREPORTED)
+    followed.sees(PresenceSign.LOCK_UNREPORTED)
     logind.light_locker_locks("xfce")
     followed.sees(None)
     logind.light_locker_unlocks("xfce")
-    followed.sees(Sign.UNLOCKED, UNLOCK, UNLOCK)
+    followed.sees(PresenceSign.UNLOCKED, UNLOCK, UNLOCK)
 
 
 def test_login_at_a_greeter_is_no_report_of_a_lock(logind: Logind) -> None:
@@ -66,7 +68,7 @@ def test_login_at_a_greeter_is_no_report_of_a_lock(logind: Logind) -> None:
     followed.sees(None, LOGIN)
     logind.change("greeter", Active=False)
     logind.change("sway", Active=True)
-    followed.sees(Sign.LOCK_UNREPORTED, UNLOCK)
+    followed.sees(PresenceSign.LOCK_UNREPORTED, UNLOCK)
 
 
 def test_switch_to_an_empty_terminal_is_no_lock(logind: Logind) -> None:
@@ -74,19 +76,19 @@ def test_switch_to_an_empty_terminal_is_no_lock(logind: Logind) -> None:
     logind.log_in("sway")
     followed = Followed(logind)
     logind.change("sway", Active=False)
-    followed.sees(Sign.UNKNOWN)
+    followed.sees(PresenceSign.UNKNOWN)
     logind.change("sway", Active=True)
-    followed.sees(Sign.LOCK_UNREPORTED)
+    followed.sees(PresenceSign.LOCK_UNREPORTED)
 
 
 def test_desktop_from_a_console_is_never_away_unlocked(logind: Logind) -> None:
     followed = Followed(logind)
     logind.log_in("startx", Type="tty")
-    followed.sees(Sign.CONSOLE)
+    followed.sees(PresenceSign.CONSOLE)
     logind.change("startx", LockedHint=True)
     followed.sees(None)
     logind.plasma_unlocks("startx")
-    followed.sees(Sign.UNLOCKED, UNLOCK)
+    followed.sees(PresenceSign.UNLOCKED, UNLOCK)
 
 
 @pytest.mark.parametrize("unlock", [Logind.gdm_unlocks, Logind.plasma_unlocks])
@@ -99,7 +101,7 @@ def test_lock_outlasts_a_restart_of_logind(logind: Logind, unlock) -> None:
     followed.sees(None)
     assert [logind.sessions[it]["LockedHint"] for it in ("desk", "other")] == [True, False]
     unlock(logind, "desk")
-    followed.sees(Sign.UNLOCKED, UNLOCK)
+    followed.sees(PresenceSign.UNLOCKED, UNLOCK)
 
 
 def test_lock_that_cannot_be_restored_is_not_away(logind: Logind) -> None:
@@ -107,16 +109,16 @@ def test_lock_that_cannot_be_restored_is_not_away(logind: Logind) -> None:
     followed, logind.obeys_only_root = Followed(logind), True
     logind.restart()
     followed.await_list()
-    followed.sees(Sign.LOCK_UNREPORTED)
+    followed.sees(PresenceSign.LOCK_UNREPORTED)
     logind.gdm_unlocks("desk")
-    followed.sees(Sign.UNLOCKED, UNLOCK)
+    followed.sees(PresenceSign.UNLOCKED, UNLOCK)
 
 
 def test_logout_ends_the_sign(logind: Logind) -> None:
     for name in ("announced", "lingering", "unannounced"):
         logind.log_in(name)
     followed = Followed(logind, reread=0.01)
-    followed.sees(Sign.LOCK_UNREPORTED)
+    followed.sees(PresenceSign.LOCK_UNREPORTED)
     logind.log_out("announced")
     logind.sessions["lingering"]["State"] = "closing"
     del logind.sessions["unannounced"]
@@ -135,13 +137,13 @@ def test_desktop_in_use_outlasts_each_read(logind: Logind) -> None:
     followed = Followed(logind, reread=0.01)
     reads = logind.reads
     wait_until(lambda: logind.reads > reads + 2, seconds=120, what="three reads", every=0.01)
-    assert followed._follower.sign is Sign.LOCK_UNREPORTED
+    assert followed._follower.presence_sign is PresenceSign.LOCK_UNREPORTED
 
 
 def test_outage_of_logind_hides_no_login_and_no_logout(logind: Logind) -> None:
     logind.log_in("before")
     followed = Followed(logind)
-    assert followed._follower.sign is Sign.LOCK_UNREPORTED
+    assert followed._follower.presence_sign is PresenceSign.LOCK_UNREPORTED
     logind.stop()
     followed.await_outage()
     logind.log_in("during", State="closing")
@@ -159,7 +161,7 @@ def test_lock_from_before_a_long_outage_is_not_restored(logind: Logind) -> None:
     followed._follower._lost_at -= 10
     logind.start()
     followed.await_list()
-    followed.sees(Sign.LOCK_UNREPORTED)
+    followed.sees(PresenceSign.LOCK_UNREPORTED)
     assert not logind.sessions["desk"]["LockedHint"]
 
 
@@ -167,7 +169,7 @@ def test_new_session_with_an_old_name_is_a_login(logind: Logind) -> None:
     logind.log_in("desk", LockedHint=True)
     followed = Followed(logind)
     logind.log_in("desk", TimestampMonotonic=99)
-    followed.sees(Sign.LOCK_UNREPORTED, LOGIN)
+    followed.sees(PresenceSign.LOCK_UNREPORTED, LOGIN)
 
 
 def test_unlock_counts_only_at_a_desktop(logind: Logind) -> None:

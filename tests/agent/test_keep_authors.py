@@ -11,9 +11,15 @@ from pathlib import Path
 import pytest
 
 from fivespot.core.agent.owner.authors import Asker
-from fivespot.core.agent.owner.keeping import CANCELLED
+from fivespot.core.agent.owner.keeping import CANCELLED_KEEP_END
 from fivespot.core.instant import format_instant, parse_instant
-from fivespot.core.names import AGENT_HEARTBEAT, AGENT_LABEL, AWAKE_UNTIL, KEPT_UNTIL, RECLAIM_REASON
+from fivespot.core.names import (
+    AGENT_HEARTBEAT,
+    AGENT_LABEL,
+    AWAKE_UNTIL_ANNOTATION,
+    KEPT_UNTIL_ANNOTATION,
+    RECLAIM_REASON,
+)
 from tests.adapters.node.started import program, running, unique
 from tests.adapters.node.test_local_socket import CLIENT, as_root
 from tests.agent.nodes import Scene, run
@@ -34,20 +40,20 @@ async def after_restart(scene: Scene, asker: Asker, until: object) -> tuple[int 
     await scene.sync()
     author = scene.stepped.keep(until, asker)
     await scene.sync()
-    return author, scene.annotations().get(KEPT_UNTIL)
+    return author, scene.annotations().get(KEPT_UNTIL_ANNOTATION)
 
 
 def test_authors_outlast_a_restart_and_a_new_node(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
         close(scene)
         await after_restart(scene, OWNER, MORNING)
-        assert await after_restart(scene, NEXT, CANCELLED) == (OWNER.uid, format_instant(MORNING))
+        assert await after_restart(scene, NEXT, CANCELLED_KEEP_END) == (OWNER.uid, format_instant(MORNING))
         assert await after_restart(scene, NEXT, NOON) == (None, format_instant(NOON))
         close(scene)
         scene.change(uid="registered again")
-        assert await after_restart(scene, NEXT, CANCELLED) == (OWNER.uid, format_instant(MORNING))
+        assert await after_restart(scene, NEXT, CANCELLED_KEEP_END) == (OWNER.uid, format_instant(MORNING))
         assert "5432" not in json.dumps(scene.annotations())
-        assert await after_restart(scene, OWNER, CANCELLED) == (None, None)
+        assert await after_restart(scene, OWNER, CANCELLED_KEEP_END) == (None, None)
 
     run(story, tmp_path)
 
@@ -64,12 +70,14 @@ def test_keep_without_an_author_is_anybodys(tmp_path: Path, stored: str) -> None
             record = {"until": end, "seconds": 604800.0, "uptime": None, "node_uid": "old", "boot_id": "b"}
             (folder / "kept-until.json").write_text(json.dumps(record))
         else:
-            await after_restart(scene, OWNER, MORNING if stored == "changed on the Node" else CANCELLED)
-            close(scene, **{KEPT_UNTIL: end})
+            await after_restart(
+                scene, OWNER, MORNING if stored == "changed on the Node" else CANCELLED_KEEP_END
+            )
+            close(scene, **{KEPT_UNTIL_ANNOTATION: end})
         scene.restart()
         await scene.sync()
-        assert abs(parse_instant(scene.annotations()[KEPT_UNTIL]) - NOON) <= timedelta(seconds=1)
-        assert await after_restart(scene, NEXT, CANCELLED) == (None, None)
+        assert abs(parse_instant(scene.annotations()[KEPT_UNTIL_ANNOTATION]) - NOON) <= timedelta(seconds=1)
+        assert await after_restart(scene, NEXT, CANCELLED_KEEP_END) == (None, None)
 
     run(story, tmp_path)
 
@@ -80,7 +88,7 @@ def test_waiting_keep_has_its_author_after_a_reboot(tmp_path: Path) -> None:
     record = tmp_path / "state/kept-until.json"
     record.write_text(json.dumps(json.loads(record.read_text()) | {"boot_id": "earlier"}))
     second = SteppedAgent(tmp_path)
-    assert second.keep(CANCELLED, NEXT) == OWNER.uid
+    assert second.keep(CANCELLED_KEEP_END, NEXT) == OWNER.uid
     accepted, refused = (it.log.getvalue().splitlines()[-1] for it in (first, second))
     assert ("accepted" in accepted, accepted.endswith("uid=54321")) == (True, True)
     assert ("refused `request --cancel`" in refused, refused.endswith("uid=54322")) == (True, True)
@@ -122,7 +130,7 @@ def test_next_user_at_the_screen_cannot_cancel(tmp_path: Path, monkeypatch: pyte
                 assert watching.expect("refused `request --")["uid"] == NEXT.uid
             assert (await asks(7, watching.socket, "cancel"))[1].startswith("Only root")
             assert watching.expect("refused `request --cancel`")["uid"] == 7
-            assert scene.annotations()[KEPT_UNTIL] == format_instant(MORNING)
+            assert scene.annotations()[KEPT_UNTIL_ANNOTATION] == format_instant(MORNING)
             await asks(7, watching.socket, "cancel", 5200)
             assert watching.expect("accepted `request --cancel`")["uid"] == 7
 
@@ -136,7 +144,9 @@ def test_next_user_at_the_screen_cannot_cancel(tmp_path: Path, monkeypatch: pyte
 def test_hung_logind_holds_up_no_other_work(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     async def story(scene: Scene) -> None:
         name = unique()
-        scene.set_age(3600, labels={AGENT_LABEL: "enabled", AWAKE_UNTIL: f"{MORNING.timestamp():.0f}"})
+        scene.set_age(
+            3600, labels={AGENT_LABEL: "enabled", AWAKE_UNTIL_ANNOTATION: f"{MORNING.timestamp():.0f}"}
+        )
         config = f'match_commands = ["{name}"]\non_unlock = true'
         with scene.agent(config, "--poll") as watching:
             await asyncio.to_thread(watching.expect, "node: ok")

@@ -9,7 +9,7 @@ from fivespot.core.agent.events import Tick
 from tests.agent.stepped import SteppedAgent
 from tests.core.agent.owner.test_presence import CLOSED
 
-UNLABELLED = attrs.evolve(CLOSED, labelled=False)
+UNLABELLED = attrs.evolve(CLOSED, has_agent_label=False)
 REMOVED = [Exit(is_removed=True)]
 
 

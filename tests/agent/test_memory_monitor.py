@@ -5,7 +5,7 @@ from pathlib import Path
 from types import SimpleNamespace
 
 from fivespot.adapters.node.originals import kernel_text
-from fivespot.adapters.node.weights import SHORTAGE
+from fivespot.adapters.node.weights import SHORTAGE_REPORT_FILE
 from fivespot.core.agent.node import HostIdentity
 from fivespot.core.agent.resources.own_pods import OWN_PODS_NAME, OwnPods, own_pods_in
 from tests.agent.nodes import Scene, run
@@ -35,9 +35,9 @@ def test_agent_and_unit_share_pods_and_shortage(tmp_path: Path) -> None:
         with scene.agent('match_commands = ["exact:none"]', f"--owner-first-dir={tmp_path}") as agent:
             file = agent.socket.with_name(OWN_PODS_NAME)
             await until(lambda: own_pods_in(kernel_text(file)) == OwnPods(own))
-            (tmp_path / SHORTAGE).write_text("memory-short end=u")
+            (tmp_path / SHORTAGE_REPORT_FILE).write_text("memory-short end=u")
             await until(lambda: words(scene) == ["memory-short", "end=u"])
-            (tmp_path / SHORTAGE).unlink()
+            (tmp_path / SHORTAGE_REPORT_FILE).unlink()
             await until(lambda: words(scene) == [])
             close(scene)
             # The question makes the agent read its Node.
@@ -53,7 +53,7 @@ def test_owner_is_first_only_while_the_unit_says_so(tmp_path: Path) -> None:
     for change, is_first in ((mark.parent.mkdir, False), (mark.touch, True), (mark.unlink, False)):
         change()
         agent.watch(20, every=10)
-        assert agent.state.scans.result.owner_first is is_first
+        assert agent.state.scans.heartbeat_part.owner_first is is_first
 
 
 def test_unit_and_heartbeat_need_no_list_of_pods(tmp_path: Path) -> None:
@@ -64,9 +64,9 @@ def test_unit_and_heartbeat_need_no_list_of_pods(tmp_path: Path) -> None:
     wait_until(
         lambda: "own pods failed" in agent.telemetry.readiness()[1], seconds=20, what="the list", every=0.005
     )
-    (tmp_path / "owner-first" / SHORTAGE).write_text("memory-short")
+    (tmp_path / "owner-first" / SHORTAGE_REPORT_FILE).write_text("memory-short")
     agent.check()
-    assert agent.state.heartbeats.shortage == "memory-short"
+    assert agent.state.heartbeats.memory_shortage_words == "memory-short"
     agent.reads(CLOSED)
     agent.check()
     file = tmp_path / "own-pods.json"
@@ -123,7 +123,7 @@ def test_pods_are_listed_when_due_and_at_each_loan(tmp_path: Path) -> None:
         for _ in range(6):
             await turn(100)
         scene.api.world.store.get("pods", ("default", "daemonset-desk-7"))["metadata"]["ownerReferences"] = []
-        (tmp_path / "owner-first" / SHORTAGE).write_text("end=new")
+        (tmp_path / "owner-first" / SHORTAGE_REPORT_FILE).write_text("end=new")
         assert [await turn(), await turn(3)] == [OwnPods(own), OwnPods()]
 
     run(story, tmp_path)
@@ -148,7 +148,7 @@ def test_pods_of_another_hosts_node_are_not_listed(tmp_path: Path) -> None:
         await scene.sync()
         assert await turn() == OwnPods()
 
-    run(story, tmp_path, host=HostIdentity(machine_id="other"))
+    run(story, tmp_path, expected_identity=HostIdentity(machine_id="other"))
 
 
 def test_host_without_the_unit_starts_no_monitor(tmp_path: Path) -> None:

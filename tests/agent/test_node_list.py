@@ -8,11 +8,11 @@ import pytest
 from click.testing import CliRunner
 
 from fivespot.agent.main import cli
-from fivespot.core.agent.config.digest import confirmation
+from fivespot.core.agent.config.digest import expected_heartbeat
 from fivespot.core.agent.config.file import AgentConfig
-from fivespot.core.agent.config.node_list import listed_in
+from fivespot.core.agent.config.node_list import config_in_annotation
 from fivespot.core.agent.install.units import agent_unit, follows_node
-from fivespot.core.names import AGENT_CONFIG, AGENT_HEARTBEAT, LENT_SINCE, RECLAIM_REASON
+from fivespot.core.names import AGENT_CONFIG_ANNOTATION, AGENT_HEARTBEAT, LENT_SINCE, RECLAIM_REASON
 from fivespot.core.protocol.features import UNLOCK
 from tests.adapters.node.started import fake_process
 from tests.agent.nodes import HOST, Scene, run
@@ -25,14 +25,14 @@ JAVA, STEAM = 'match_commands = ["java"]\n', 'match_commands = ["steam"]\n'
 
 
 def put(scene: Scene, text: str) -> None:
-    scene.change(annotations={**scene.stored()["metadata"]["annotations"], AGENT_CONFIG: text})
+    scene.change(annotations={**scene.stored()["metadata"]["annotations"], AGENT_CONFIG_ANNOTATION: text})
 
 
 def test_node_decides_only_what_a_spec_can_say() -> None:
     more = (
         'on_unlock = true\nrequest_group = "users"\nscope = "all"\npoll_interval_ms = 1\nignore_case = true'
     )
-    assert listed_in(JAVA + more) == AgentConfig(match_commands=("java",), triggers=(UNLOCK,))
+    assert config_in_annotation(JAVA + more) == AgentConfig(match_commands=("java",), triggers=(UNLOCK,))
 
 
 def test_only_the_flag_of_the_command_means_following() -> None:
@@ -46,34 +46,38 @@ def test_copy_has_the_last_usable_list(tmp_path: Path) -> None:
     for text, problem, programs in (
         (STEAM, "configuration ok", ("steam",)),
         (JAVA, "configuration ok", ("java",)),
-        ("programs = [", f"{AGENT_CONFIG} of the Node is refused (line 1", ("java",)),
+        ("programs = [", f"{AGENT_CONFIG_ANNOTATION} of the Node is refused (line 1", ("java",)),
         ("", "no list yet", ()),
     ):
-        agent.reads(attrs.evolve(CLOSED, config=text))
+        agent.reads(attrs.evolve(CLOSED, config_text=text))
         restarted = SteppedAgent(tmp_path, listed=None)
         assert problem in agent.telemetry.readiness()[1]
-        assert agent.state.scans.config.looks_for == restarted.state.scans.config.looks_for == programs
+        assert (
+            agent.state.scans.config.wanted_pattern_texts
+            == restarted.state.scans.config.wanted_pattern_texts
+            == programs
+        )
     assert not (tmp_path / "state/reclaim.toml").exists()
 
 
 def test_list_works_without_a_copy(tmp_path: Path) -> None:
     (tmp_path / "state").touch()
     agent = SteppedAgent(tmp_path, listed=None)
-    agent.reads(attrs.evolve(CLOSED, config=JAVA))
-    assert agent.state.scans.config.looks_for == ("java",)
+    agent.reads(attrs.evolve(CLOSED, config_text=JAVA))
+    assert agent.state.scans.config.wanted_pattern_texts == ("java",)
     assert f"warning {tmp_path}/state/reclaim.toml: " in agent.log.getvalue()
 
 
 def test_list_of_another_host_is_not_taken(tmp_path: Path) -> None:
-    agent = SteppedAgent(tmp_path, listed=None, host=HOST)
-    agent.reads(attrs.evolve(CLOSED, config=JAVA))
-    assert not agent.state.scans.config.armed
+    agent = SteppedAgent(tmp_path, listed=None, expected_identity=HOST)
+    agent.reads(attrs.evolve(CLOSED, config_text=JAVA))
+    assert not agent.state.scans.config.has_program_or_trigger
 
 
 def test_own_list_is_not_replaced(tmp_path: Path) -> None:
     agent = SteppedAgent(tmp_path, listed=STEAM)
-    agent.reads(attrs.evolve(CLOSED, config=JAVA))
-    assert agent.state.scans.config.looks_for == ("steam",)
+    agent.reads(attrs.evolve(CLOSED, config_text=JAVA))
+    assert agent.state.scans.config.wanted_pattern_texts == ("steam",)
 
 
 def test_scan_before_a_new_list_opens_no_node(tmp_path: Path) -> None:
@@ -86,7 +90,7 @@ def test_scan_before_a_new_list_opens_no_node(tmp_path: Path) -> None:
         assert AGENT_HEARTBEAT not in scene.annotations()
         scene.stepped.check()
         await scene.sync()
-        assert scene.annotations()[AGENT_HEARTBEAT].startswith(confirmation(JAVA).digest)
+        assert scene.annotations()[AGENT_HEARTBEAT].startswith(expected_heartbeat(JAVA).digest)
 
     run(story, tmp_path, listed=None)
 
@@ -128,17 +132,17 @@ def test_agent_follows_edits_and_outlasts_a_boot(tmp_path: Path) -> None:
             await says(watching, "status", "the agent has no list yet")
             put(scene, JAVA)
             await says(watching, "status", "has its list from the ScheduledMachine")
-            assert set(scene.annotations()) == {AGENT_CONFIG}, "the Node is closed"
+            assert set(scene.annotations()) == {AGENT_CONFIG_ANNOTATION}, "the Node is closed"
 
-            close(scene, **{AGENT_CONFIG: JAVA, LENT_SINCE: "2026-01-01T00:00:00Z"})
+            close(scene, **{AGENT_CONFIG_ANNOTATION: JAVA, LENT_SINCE: "2026-01-01T00:00:00Z"})
             await says(watching, "status", "is lent")
             await until(lambda: AGENT_HEARTBEAT in scene.annotations())
-            assert (scene.annotations()[AGENT_HEARTBEAT]).split()[0] == confirmation(JAVA).digest
+            assert (scene.annotations()[AGENT_HEARTBEAT]).split()[0] == expected_heartbeat(JAVA).digest
 
             put(scene, STEAM)
             await says(watching, "status", "(process-match: steam) is unanswered")
 
-        close(scene, **{AGENT_CONFIG: STEAM, LENT_SINCE: "2026-01-01T00:00:00Z"})
+        close(scene, **{AGENT_CONFIG_ANNOTATION: STEAM, LENT_SINCE: "2026-01-01T00:00:00Z"})
         outage = scene.api.faults.add(Answer(503), times=None)
         with scene.follower("--poll", f"--proc-root={proc}") as watching:
             await asyncio.to_thread(watching.expect, "steam runs")

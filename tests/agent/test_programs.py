@@ -15,10 +15,10 @@ import pytest
 
 from fivespot.adapters.node.desktop import desktop_programs
 from fivespot.adapters.node.procfs import Procfs
-from fivespot.adapters.node.workers import DEADLINE, MAX_WORKERS, count_reads_in_flight
+from fivespot.adapters.node.workers import HANG_AFTER_SECONDS, MAX_WORKERS, count_reads_in_flight
 from fivespot.agent.daemon.monitors.programs import Programs
 from fivespot.agent.telemetry import Telemetry
-from fivespot.core.agent.config.commands import config_from, origins
+from fivespot.core.agent.config.commands import config_from, entry_patterns
 from fivespot.core.agent.owner.obstacles import GNOME
 from tests.adapters.node.hanging import hang, release
 from tests.adapters.node.started import fake_process
@@ -60,7 +60,9 @@ class Host:
         self.reasons: list[str] = []
         self.log = io.StringIO()
         status = Telemetry(as_json=True, stream=self.log)
-        self.programs = Programs(Procfs(str(root)), config_from(origins(entries)), status, self._report)
+        self.programs = Programs(
+            Procfs(str(root)), config_from(entry_patterns(entries)), status, self._report
+        )
 
     def _report(self, reason: str, _: str) -> bool:
         self.reasons.append(reason.removeprefix("process-match: "))
@@ -156,11 +158,11 @@ def test_hang_of_process_1_hides_nothing(proc: Path, file: str) -> None:
     hang(proc / "1" / file)
     start(proc, 5, "java")
     procfs = Procfs(str(proc))
-    assert (procfs.hidden_problem(), procfs.kubernetes_process()) == ("", None)
+    assert (procfs.why_processes_are_hidden(), procfs.kubernetes_process()) == ("", None)
     assert Host(proc, "java").scan() == ["java"]
     begun = time.monotonic()
     assert (procfs.read(1) is None) == (file == "stat")
-    assert (count_reads_in_flight(), time.monotonic() - begun < DEADLINE) == (1, True)
+    assert (count_reads_in_flight(), time.monotonic() - begun < HANG_AFTER_SECONDS) == (1, True)
 
 
 def test_hanging_environment_gives_no_idle_times(proc: Path) -> None:
@@ -259,7 +261,7 @@ def test_launcher_does_not_pass_to_a_reused_pid(proc: Path) -> None:
 )
 def test_launcher_follows_a_new_list(proc: Path, entries: list[str], *, counts: bool) -> None:
     host = launched(proc)
-    host.programs.switch_list(config_from(origins(entries)))
+    host.programs.switch_list(config_from(entry_patterns(entries)))
     host.programs.report_again()
     assert (host.scan(), host.programs.any_runs()) == (["Rscript"] * counts, counts)
 
@@ -278,7 +280,7 @@ def aged(proc: Path, *entries: str) -> Host:
 def test_regular_scan_takes_over_the_rest_of_a_whole_one(proc: Path) -> None:
     start(proc, 30, "java")
     host = aged(proc, "steam")
-    host.programs.switch_list(config_from(origins(["java"])))
+    host.programs.switch_list(config_from(entry_patterns(["java"])))
     host.programs.begin_scan(whole=True)
     host.programs.begin_scan(whole=False)
     assert host.finish() == ["java"]
@@ -298,7 +300,7 @@ def test_late_read_is_matched_with_the_new_list(proc: Path) -> None:
     start(proc, 7, "java", hangs="cgroup")
     host = Host(proc, "java", "steam")
     host.programs.examine(7, announced=True)
-    host.programs.switch_list(config_from(origins(["steam"])))
+    host.programs.switch_list(config_from(entry_patterns(["steam"])))
     (proc / "7/cgroup").write_bytes(b"0::/\n")
     start(proc, 7, "steam")
     assert host.finish() == ["steam"]
@@ -368,7 +370,7 @@ def test_guess_outlasts_a_new_list(proc: Path) -> None:
     start(proc, 7, "steam", hangs="cmdline")
     host = Host(proc, "steam")
     host.scan()
-    host.programs.switch_list(config_from(origins(["steam", "java"])))
+    host.programs.switch_list(config_from(entry_patterns(["steam", "java"])))
     assert host.programs.any_runs()
 
 

@@ -13,7 +13,7 @@ import pytest
 
 from fivespot.adapters.node.host import host_identity
 from fivespot.adapters.node.local_socket import listen
-from fivespot.core.names import ON_LOAD, RECLAIM_REASON
+from fivespot.core.names import ON_LOAD_ANNOTATION, RECLAIM_REASON
 from tests.adapters.node.started import program, running, unique
 from tests.agent.nodes import Scene, run
 from tests.agent.running import AGENT, agent
@@ -173,7 +173,7 @@ def test_second_agent_leaves_the_waiting_requests_alone(tmp_path: Path) -> None:
 def test_service_starts_with_its_port_and_groups(tmp_path: Path, monkeypatch) -> None:
     async def story(scene: Scene) -> None:
         (port,) = free_ports(1)
-        close(scene, **{ON_LOAD: "1"})
+        close(scene, **{ON_LOAD_ANNOTATION: "1"})
         with scene.agent(
             STEAM, "--poll", "--load-cgroups=no-such.slice", f"--metrics-port={port}"
         ) as watching:

@@ -9,14 +9,14 @@ import attrs
 import pytest
 from jeepney import DBusAddress, DBusErrorResponse, new_error, new_method_call
 
-from fivespot.adapters.node.bus import refusal
+from fivespot.adapters.node.bus import refused_call_error
 from fivespot.adapters.node.sleep import lid
 from fivespot.adapters.node.wake_timer import has_timer
 from fivespot.agent.daemon.effects.sleep_lock import LockHolder
 from fivespot.core.agent.actions import ReadPower
 from fivespot.core.agent.events import HostRequested
 from fivespot.core.agent.node import NodeState
-from fivespot.core.agent.owner.keeping import CANCELLED
+from fivespot.core.agent.owner.keeping import CANCELLED_KEEP_END
 from fivespot.core.agent.owner.power import Lid
 from fivespot.core.agent.owner.sleep import Sleep
 from fivespot.core.agent.rules import sleep_lock, wake_timer
@@ -29,7 +29,7 @@ from tests.support.sizes import sized
 HOUR = timedelta(hours=1)
 WANTED = attrs.evolve(CLOSED, wake_at=NOW)
 LENT = attrs.evolve(
-    CLOSED, closed=False, labelled=False, lent_since="x", awake_until=NOW + timedelta(hours=1)
+    CLOSED, closed=False, has_agent_label=False, lent_since="x", awake_until=NOW + timedelta(hours=1)
 )
 
 
@@ -50,7 +50,7 @@ class Laptop(SteppedAgent):
         self.clock.now = at
         self.reads(node)
         self.check()
-        return self.state.lock.state
+        return self.state.sleep_lock.state
 
     def pull_plug(self) -> None:
         self.supplies = [UNPLUGGED, PORT, DRAINING]
@@ -192,7 +192,7 @@ def test_undelivered_request_ends_the_lock(logind: Logind, laptop: Laptop, node:
 def test_request_ends_only_the_present_wait_for_a_loan(laptop: Laptop) -> None:
     laptop.at(0, WANTED)
     laptop.send(HostRequested(1000))
-    assert (laptop.at(5, WANTED), laptop.loan.undelivered) == (Sleep.ALLOWED, False)
+    assert (laptop.at(5, WANTED), laptop.loan.has_undelivered_request) == (Sleep.ALLOWED, False)
     assert laptop.at(3600, attrs.evolve(WANTED, wake_at=NOW + HOUR)) is Sleep.AWAITS_LOAN
 
 
@@ -205,12 +205,12 @@ def test_wrong_clock_extends_no_lock(laptop: Laptop) -> None:
 def test_timer_follows_the_node(logind: Logind, laptop: Laptop) -> None:
     for wake_at, timer in ((NOW + HOUR, "19:58"), (NOW + 2 * HOUR, "20:58"), (None, "")):
         laptop.at(0, attrs.evolve(CLOSED, wake_at=wake_at))
-        assert (logind.timer[11:16], laptop.loan.alarm is not None) == (timer, bool(timer))
+        assert (logind.timer[11:16], laptop.loan.wake_alarm_at is not None) == (timer, bool(timer))
 
 
 def test_undelivered_keep_and_cancel_change_the_timer(logind: Logind, laptop: Laptop) -> None:
     laptop.at(-3600, WANTED)
-    for until, timer in ((NOW + HOUR, "20:00"), (CANCELLED, "18:58"), (NOW - HOUR / 2, "18:58")):
+    for until, timer in ((NOW + HOUR, "20:00"), (CANCELLED_KEEP_END, "18:58"), (NOW - HOUR / 2, "18:58")):
         laptop.keep(until)
         assert logind.timer[11:16] == timer
 
@@ -218,7 +218,7 @@ def test_undelivered_keep_and_cancel_change_the_timer(logind: Logind, laptop: La
 def test_failed_timer_is_reported_and_tried_again(logind: Logind, laptop: Laptop) -> None:
     logind.has_alarm_clock = False
     laptop.at(-3600, WANTED)
-    assert (laptop.loan.alarm, "hardware clock" in laptop.loan.alarm_problem) == (None, True)
+    assert (laptop.loan.wake_alarm_at, "hardware clock" in laptop.loan.alarm_problem) == (None, True)
     assert wake_timer.heartbeat_part(laptop.state).words == "no-wake-up"
     logind.has_alarm_clock = True
     for seconds, is_set in ((-3595, False), (-3580, True)):
@@ -277,7 +277,7 @@ def test_timer_works_before_systemd_247(logind: Logind, laptop: Laptop) -> None:
 def test_only_a_lack_of_rights_is_blamed_on_the_user(name: str, advised: bool) -> None:
     call = new_method_call(DBusAddress("/", "org.example"), "Start")
     error = DBusErrorResponse(new_error(call, f"org.freedesktop.DBus.Error.{name}"))
-    assert ("as root" in str(refusal("systemd", "the timer", error))) is advised
+    assert ("as root" in str(refused_call_error("systemd", "the timer", error))) is advised
 
 
 def test_docked_laptop_stays_lent_until_its_lid_moves(logind: Logind, laptop: Laptop) -> None:

@@ -12,7 +12,7 @@ from fivespot.agent.telemetry import Telemetry
 def test_only_a_change_is_logged() -> None:
     telemetry = Telemetry(as_json=False, stream=(log := io.StringIO()))
     for problem in ("", "down", "down", "", ""):
-        telemetry.problem("node", problem, level="warning")
+        telemetry.set_problem("node", problem, level="warning")
     for detector in (("poll", "a"), ("poll", "a"), ("poll", "b"), ("netlink", "b")):
         telemetry.use_detector(*detector)
     assert [it.partition(" ")[2] for it in log.getvalue().splitlines()] == [
@@ -30,9 +30,9 @@ def test_one_problem_makes_the_agent_unready(request: pytest.FixtureRequest) -> 
     request.addfinalizer(server.server_close)
     request.addfinalizer(server.shutdown)
     port = server.server_address[1]
-    telemetry.problem("node", "")
+    telemetry.set_problem("node", "")
     for problem, ready in (("", 1), ("hidden", 0)):
-        telemetry.problem("processes", problem)
+        telemetry.set_problem("processes", problem)
         with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics") as page:
             assert f"fivespot_agent_ready {ready}\n" in page.read().decode()
     with pytest.raises(urllib.error.HTTPError, match="503") as refused:

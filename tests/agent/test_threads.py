@@ -92,7 +92,8 @@ def test_only_the_uptime_counts_a_suspend() -> None:
     if subprocess.run([*inside, "true"], capture_output=True, check=False).returncode:
         skip_or_fail("this user gets no time namespace")
     code = (
-        "from fivespot.agent.daemon.monitors.clock import *; it = host_clocks(); print(it.uptime - it.awake)"
+        "from fivespot.agent.daemon.monitors.clock import *; "
+        "it = host_clocks(); print(it.uptime - it.awake_seconds)"
     )
     assert float(subprocess.check_output([*inside, sys.executable, "-c", code])) > 900000
 

@@ -11,13 +11,13 @@ import attrs
 import pytest
 
 from fivespot.adapters.node.detector import Choice, Detector
-from fivespot.adapters.node.proc_files import LIMIT_OLD
+from fivespot.adapters.node.proc_files import MAX_READS_IF_OLD_PROCESS
 from fivespot.adapters.node.workers import count_reads_in_flight
 from fivespot.agent.config.file import ListFile
 from fivespot.core.agent.events import Unlocked
 from fivespot.core.agent.matching.proc_events import EventsLost
 from fivespot.core.agent.owner.load import BUSY
-from fivespot.core.agent.owner.presence import Sign
+from fivespot.core.agent.owner.presence import PresenceSign
 from fivespot.core.agent.owner.sessions import LOGIN, UNLOCK, UNLOCKED
 from fivespot.core.agent.rules.scans import scan_result
 from fivespot.core.agent.view import status_of
@@ -31,7 +31,7 @@ from tests.core.agent.owner.test_presence import ASKED, CLOSED
 from tests.support.controlplane.waiting import wait_until
 from tests.support.logind_replay import Logind, replayed_logind
 
-LENT = attrs.evolve(CLOSED, closed=False, labelled=False, lent_since="x")
+LENT = attrs.evolve(CLOSED, closed=False, has_agent_label=False, lent_since="x")
 ON_UNLOCK = "on_unlock = true"
 
 
@@ -41,7 +41,7 @@ def agent(tmp_path: Path) -> SteppedAgent:
     agent = SteppedAgent(tmp_path)
     agent.reads(CLOSED)
     agent.watch(3)
-    assert agent.loan.away > 0
+    assert agent.loan.owner_away_seconds > 0
     return agent
 
 
@@ -50,7 +50,7 @@ def status(agent: SteppedAgent) -> str:
 
 
 def reasons(agent: SteppedAgent) -> list[str]:
-    return [it.reason for it in agent.state.requests.waiting]
+    return [it.reason for it in agent.state.requests.waiting_matches]
 
 
 def checks_until(agent: SteppedAgent, condition) -> None:
@@ -122,7 +122,7 @@ def test_only_a_finished_scan_counts(tmp_path: Path) -> None:
         assert scan_result(agent.state, agent.clock()) is None
     finally:
         wait_until(
-            lambda: release(pipe) or agent.daemon.watcher.poll() or agent.state.scans.result,
+            lambda: release(pipe) or agent.daemon.watcher.poll() or agent.state.scans.heartbeat_part,
             seconds=60,
             what="the scan",
             every=0,
@@ -163,13 +163,13 @@ def test_short_program_restarts_the_absence(agent: SteppedAgent) -> None:
     wait_until(lambda: agent.daemon.watcher.poll() or reasons(agent), seconds=20, what="the match", every=0)
     agent.end_program(8)
     agent.watch(1)
-    assert (agent.loan.away, agent.loan.signs) == (0, set())
+    assert (agent.loan.owner_away_seconds, agent.loan.presence_signs) == (0, set())
 
 
 def test_owner_is_there_while_a_program_runs(agent: SteppedAgent) -> None:
     agent.start_program(8)
     agent.watch(20)
-    assert agent.loan.signs == {Sign.PROGRAM}
+    assert agent.loan.presence_signs == {PresenceSign.PROGRAM}
 
 
 def test_gap_in_the_watch_restarts_the_absence(agent: SteppedAgent, subtests: pytest.Subtests) -> None:
@@ -183,13 +183,16 @@ def test_gap_in_the_watch_restarts_the_absence(agent: SteppedAgent, subtests: py
             agent.watch(2)
             gap()
             agent.check()
-            assert agent.loan.away == 0
+            assert agent.loan.owner_away_seconds == 0
 
 
 def test_hidden_processes_are_no_absence(agent: SteppedAgent) -> None:
     agent.end_program(1)
     agent.watch(35, every=5)
-    assert (agent.loan.signs, scan_result(agent.state, agent.clock())) == ({Sign.UNKNOWN}, None)
+    assert (agent.loan.presence_signs, scan_result(agent.state, agent.clock())) == (
+        {PresenceSign.UNKNOWN},
+        None,
+    )
     assert "may miss your programs" in status(agent)
     assert "processes failed" in agent.telemetry.readiness()[1]
 
@@ -197,17 +200,20 @@ def test_hidden_processes_are_no_absence(agent: SteppedAgent) -> None:
 def test_missing_list_is_no_absence(agent: SteppedAgent) -> None:
     agent.edit_list("")
     agent.watch(3)
-    assert agent.loan.signs == {Sign.UNKNOWN}
+    assert agent.loan.presence_signs == {PresenceSign.UNKNOWN}
 
 
 def test_unread_arguments_are_no_absence(agent: SteppedAgent) -> None:
-    pipes = [agent.folder / f"processes/{pid}/cmdline" for pid in range(10, 10 + LIMIT_OLD)]
+    pipes = [agent.folder / f"processes/{pid}/cmdline" for pid in range(10, 10 + MAX_READS_IF_OLD_PROCESS)]
     for pipe in pipes:
         agent.start_program(int(pipe.parent.name), b"nfs")
         hang(pipe)
     try:
         agent.watch(20, every=5)
-        assert (agent.loan.signs, "many reads hang" in status(agent)) == ({Sign.UNKNOWN}, True)
+        assert (agent.loan.presence_signs, "many reads hang" in status(agent)) == (
+            {PresenceSign.UNKNOWN},
+            True,
+        )
     finally:
         wait_until(
             lambda: [*map(release, pipes)] and not count_reads_in_flight(),
@@ -228,7 +234,7 @@ def test_read_that_never_ends_is_a_hang(agent: SteppedAgent) -> None:
         for _ in range(3):
             agent.clock.advance(5)
             watcher.check()
-        assert (agent.loan.away, "The agent hangs" in status(agent)) == (0, True)
+        assert (agent.loan.owner_away_seconds, "The agent hangs" in status(agent)) == (0, True)
     finally:
         wait_until(
             lambda: release(pipe) or watcher.poll() or reasons(agent), seconds=60, what="the read", every=0
@@ -256,7 +262,7 @@ def test_new_list_is_compared_with_every_old_process(agent: SteppedAgent) -> Non
 def test_refused_list_leaves_the_last_one_in_force(agent: SteppedAgent) -> None:
     agent.edit_list("match_commands = [")
     agent.check()
-    assert agent.state.scans.config.looks_for == ("steam",)
+    assert agent.state.scans.config.wanted_pattern_texts == ("steam",)
     assert "previous configuration stays" in agent.telemetry.readiness()[1]
 
 
@@ -268,10 +274,10 @@ def test_unlock_counts_only_if_the_list_has_it(agent: SteppedAgent) -> None:
 def test_unlocked_desktop_is_heard_beside_pods(tmp_path: Path, logind: Logind, subtests, request) -> None:
     logind.log_in("desk", LockedHint=True)
     agent = SteppedAgent(tmp_path, listed=ON_UNLOCK)
-    checks_until(agent, lambda: not agent.loan.signs)
+    checks_until(agent, lambda: not agent.loan.presence_signs)
     request.addfinalizer(agent.close)
     logind.plasma_unlocks("desk")
-    checks_until(agent, lambda: agent.loan.signs == {Sign.UNLOCKED})
+    checks_until(agent, lambda: agent.loan.presence_signs == {PresenceSign.UNLOCKED})
     assert (reasons(agent), agent.telemetry.matches) == ([UNLOCK], 1)
     for name, node, is_heard in (
         ("closed", CLOSED, False),
@@ -291,24 +297,27 @@ def test_lost_bus_is_no_absence_and_hides_no_login(tmp_path: Path, monkeypatch: 
     with tempfile.TemporaryDirectory() as folder, replayed_logind(Path(folder)) as logind:
         monkeypatch.setenv("DBUS_SYSTEM_BUS_ADDRESS", logind.address)
         agent = SteppedAgent(tmp_path, listed=ON_UNLOCK)
-        checks_until(agent, lambda: not agent.loan.signs)
+        checks_until(agent, lambda: not agent.loan.presence_signs)
     checks_until(agent, lambda: "logind cannot be reached" in status(agent))
-    assert (agent.loan.signs, "logind failed" in agent.telemetry.readiness()[1]) == ({Sign.UNKNOWN}, True)
+    assert (agent.loan.presence_signs, "logind failed" in agent.telemetry.readiness()[1]) == (
+        {PresenceSign.UNKNOWN},
+        True,
+    )
     with tempfile.TemporaryDirectory() as folder, replayed_logind(Path(folder)) as logind:
         logind.log_in("new", LockedHint=True)
         monkeypatch.setenv("DBUS_SYSTEM_BUS_ADDRESS", logind.address)
-        checks_until(agent, lambda: not agent.loan.signs)
+        checks_until(agent, lambda: not agent.loan.presence_signs)
         assert reasons(agent) == [LOGIN]
         agent.close()
 
 
 def test_limit_on_the_node_turns_the_load_on_for_any_list(agent: SteppedAgent) -> None:
     agent.reads(attrs.evolve(LENT, load_limit=0.5))
-    for used, signs in ((100, {Sign.UNKNOWN}), (103, set()), (133, {Sign.LOAD})):
+    for used, signs in ((100, {PresenceSign.UNKNOWN}), (103, set()), (133, {PresenceSign.LOAD})):
         assert reasons(agent) == []
         groups(agent.folder / "cgroups", V2, {"user.slice": used})
         agent.watch(30, every=5)
-        assert agent.loan.signs == signs
+        assert agent.loan.presence_signs == signs
     assert "1.00 cores over the last 30 s; the limit is 0.5" in status(agent)
     assert (reasons(agent), cause_in(BUSY)) == ([BUSY], RequestCause.PRESENCE)
 
@@ -320,13 +329,13 @@ def test_load_that_is_not_measured_is_not_away(tmp_path: Path) -> None:
         agent.reads(node)
         agent.check()
         # Without a limit, the problem keeps only a Node with `onLoad` closed.
-        assert agent.loan.signs == (set() if node is CLOSED else {Sign.UNKNOWN})
+        assert agent.loan.presence_signs == (set() if node is CLOSED else {PresenceSign.UNKNOWN})
         assert problem in status(agent)
 
 
 def test_running_watcher_checks_the_host_once_a_second(tmp_path: Path) -> None:
     def wait(_timeout: float) -> None:
-        checks.append(agent.state.watch.checked_at)
+        checks.append(agent.state.host_watch.checked_at)
         agent.clock.advance(0.4)
         if len(checks) == 7:
             raise SystemExit

@@ -330,7 +330,11 @@ def test_budget_of_a_desk(
     path = program(tmp_path, name)
     admin = NodeClient(name, functools.partial(find_access, str(control_plane.admin_kubeconfig)))
     listed = f'match_commands = ["{name}"]\non_unlock = true\n'
-    asked = {names.AGENT_CONFIG: listed, names.AWAY_FOR: "10m", names.WANTED_UNTIL: "2999-01-01T00:00:00Z"}
+    asked = {
+        names.AGENT_CONFIG_ANNOTATION: listed,
+        names.AWAY_FOR_ANNOTATION: "10m",
+        names.WANTED_UNTIL_ANNOTATION: "2999-01-01T00:00:00Z",
+    }
     closed = {"taints": [{"key": names.CLOSED_TAINT, "effect": "NoSchedule"}]}
     options = ("--kubeconfig", kubelet(control_plane, name), "--node-name", name)
     options += ("--list-copy", tmp_path / "list.toml")
@@ -345,11 +349,11 @@ def test_budget_of_a_desk(
             desktop.set_hint(session, to=True)
             time.sleep(3)  # a match of the last seconds would count for the loan
             now = datetime.now(UTC)
-            awake = {names.AWAKE_UNTIL: str(int(now.timestamp()) + 7200)}
+            awake = {names.AWAKE_UNTIL_ANNOTATION: str(int(now.timestamp()) + 7200)}
             lent = {"labels": awake, "annotations": {names.LENT_SINCE: format_instant(now)}}
             admin.patch({"metadata": lent, "spec": {"taints": None}})
             watching.expect("sleep lock: blocked")
             print(f"lent, with the sleep lock:   {at_rest(watching.process.pid)}")
-            assert not admin.read().requested
+            assert not admin.read().has_reclaim_request
             with closing(ExecTimes()) as exec_times:
                 print(requests_of(watching, admin, path, exec_times))

@@ -68,7 +68,7 @@ class Host:
         self.program = program(folder, name)
         access = functools.partial(find_access, str(plane.admin_kubeconfig))
         self.admin = stack.enter_context(closing(NodeClient(name, access)))
-        listed = {names.AGENT_CONFIG: f'match_commands = ["{name}"]\n{triggers}'}
+        listed = {names.AGENT_CONFIG_ANNOTATION: f'match_commands = ["{name}"]\n{triggers}'}
         self.admin.patch({"metadata": {"labels": {names.AGENT_LABEL: "enabled"}, "annotations": listed}})
         options = ("--kubeconfig", kubelet(plane, name), "--node-name", name, "--list-copy", folder / "list")
         self.agent = stack.enter_context(
@@ -125,7 +125,7 @@ def test_agent_costs_no_more_than_the_release(
             Host(stack, control_plane, it, service, "on_unlock = true" if is_desk else "") for it in archives
         ]
         if is_desk:
-            asked = {names.AWAY_FOR: "10m", names.WANTED_UNTIL: "2999-01-01T00:00:00Z"}
+            asked = {names.AWAY_FOR_ANNOTATION: "10m", names.WANTED_UNTIL_ANNOTATION: "2999-01-01T00:00:00Z"}
             closed = {"taints": [{"key": names.CLOSED_TAINT, "effect": "NoSchedule"}]}
             with ExitStack() as programs:
                 for host in hosts:
@@ -134,7 +134,7 @@ def test_agent_costs_no_more_than_the_release(
                 compare_rest("closed, and the owner works", hosts)
             time.sleep(3)  # a match of the last seconds would count for the loan
             now = datetime.now(UTC)
-            awake = {names.AWAKE_UNTIL: str(int(now.timestamp()) + 7200)}
+            awake = {names.AWAKE_UNTIL_ANNOTATION: str(int(now.timestamp()) + 7200)}
             lent = {"labels": awake, "annotations": {names.LENT_SINCE: format_instant(now)}}
             for host in hosts:
                 host.change_node({"metadata": lent, "spec": {"taints": None}})

@@ -11,7 +11,7 @@ from typing import Any
 from pytest_benchmark.fixture import BenchmarkFixture
 
 from fivespot.adapters.kube.client import frames
-from fivespot.adapters.kube.client.operations import PAGE
+from fivespot.adapters.kube.client.operations import PAGE_SIZE
 from fivespot.adapters.kube.client.resources import CONFIG_MAPS
 from tests.adapters.kube.scripted import Reply, Request, connected, scripted
 
@@ -25,7 +25,9 @@ def config_map(number: int) -> dict[str, Any]:
 
 def test_list_of_10_000_config_maps_of_2_kb(benchmark: BenchmarkFixture) -> None:
     """The server runs in this process and has all pages ready. A real server needs about as long again."""
-    items = [[config_map(n) for n in range(start, start + PAGE)] for start in range(0, OBJECTS, PAGE)]
+    items = [
+        [config_map(n) for n in range(start, start + PAGE_SIZE)] for start in range(0, OBJECTS, PAGE_SIZE)
+    ]
     pages = [
         json.dumps({"metadata": {"resourceVersion": "9", "continue": str(n + 1)}, "items": page})
         for n, page in enumerate(items)

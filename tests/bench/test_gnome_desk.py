@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from fivespot.adapters.node.service import UNIT
+from fivespot.adapters.node.service import AGENT_UNIT_PATH
 from tests.live.gnome_office import gnome_office, run_first_pod, trial  # noqa: F401 - a fixture
 from tests.live.office import Office, until
 from tests.support.nodeagent import sleeping
@@ -62,7 +62,7 @@ def test_suspend_to_end_of_container(gnome_office: Office) -> None:  # noqa: F81
             ends.append(ended.result() - asked)
             delays.append(sleeping.last_start(office.host) - asked)
             office.reach("Inactive")
-        log = office.host.run("journalctl", f"--unit={UNIT.name}")
+        log = office.host.run("journalctl", f"--unit={AGENT_UNIT_PATH.name}")
     assert log.count("the host is about to sleep") == len(ends)
     _report("suspend to end", ends)
     _report("suspend to sleep", delays)

@@ -19,7 +19,7 @@ import attrs
 import psutil
 import pytest
 
-from fivespot.adapters.node.weights import in_force
+from fivespot.adapters.node.weights import is_owner_first_in_force
 from tests.adapters.node.started import unique
 from tests.live.desk import NAME, Desk, desk
 from tests.support.clusterapi.pytest_plugin import MakeClusterApi
@@ -85,7 +85,9 @@ class Workstation:
             [Path(sys.executable).with_name("5spot-agent"), "owner-first", *options]
         ) as unit:
             try:
-                wait_until(lambda: in_force(self.folder), seconds=60, what="the weights are set")
+                wait_until(
+                    lambda: is_owner_first_in_force(self.folder), seconds=60, what="the weights are set"
+                )
                 yield
             finally:
                 unit.terminate()

@@ -20,7 +20,7 @@ import pytest
 
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import EVENTS, NODES, Object
-from fivespot.core.names import CLOSED_TAINT, CONSENT
+from fivespot.core.names import CLOSED_TAINT, CONSENT_LABEL
 from tests.adapters.node.started import running, unique
 from tests.bench import fleets
 from tests.live import managed, product
@@ -132,7 +132,7 @@ async def add_desk(gateway: Gateway, name: str) -> None:
     """Create a Ready Node that has consented, and its machine."""
     ready = {"type": "Ready", "status": "True", "reason": "KubeletReady"}
     status = {"conditions": [ready], "nodeInfo": fleets.node_info(name)}
-    metadata = {"name": name, "labels": {CONSENT: "default"}}
+    metadata = {"name": name, "labels": {CONSENT_LABEL: "default"}}
     await gateway.create(NODES, None, {"metadata": metadata, "status": status})
     # This replaces the taint `not-ready`, which each new Node gets.
     closed = {"key": CLOSED_TAINT, "effect": "NoSchedule"}
@@ -213,7 +213,7 @@ def test_reclaim_against_cluster_api(
 
             forget_pods(child)
             asyncio.run(at.hosts.switch_on(NAME, ""))
-            child.kubectl("label", "node", NAME, f"{CONSENT}={NAMESPACE}")
+            child.kubectl("label", "node", NAME, f"{CONSENT_LABEL}={NAMESPACE}")
             world.apply(plain_machine(NAMESPACE, NAME, kubeconfigSecretRef={"name": "for-5spot"}, **agent))
             took["plain Node"].append(reclaim(at))
             world.plane.kubectl(*delete)

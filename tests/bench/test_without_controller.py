@@ -12,7 +12,7 @@ import statistics
 
 import pytest
 
-from fivespot.core.names import LENT
+from fivespot.core.names import LENT_LABEL_AND_TAINT
 from tests.live.guest_desk import Desk, cgroup_driver, desk, until  # noqa: F401 - fixtures
 from tests.support.guest.system import NAME
 from tests.support.node.pods import pod
@@ -39,7 +39,7 @@ def measure(desk: Desk, runs: int) -> float:
 def start_waiting_pods(desk: Desk) -> None:
     each = {
         "does": _BURN,
-        "tolerations": [{"key": LENT, "operator": "Exists"}],
+        "tolerations": [{"key": LENT_LABEL_AND_TAINT, "operator": "Exists"}],
         "volumes": [{"name": "start", "hostPath": {"path": "/run/start", "type": "DirectoryOrCreate"}}],
         "container": {
             "volumeMounts": [{"name": "start", "mountPath": "/start"}],

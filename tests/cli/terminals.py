@@ -12,7 +12,7 @@ import attrs
 from anyio.from_thread import BlockingPortal, start_blocking_portal
 
 from fivespot.core.api.kinds import KINDS, MANUAL, SCHEDULED_MACHINE, crd
-from fivespot.core.names import CLOSED_TAINT, CONSENT, SYSTEM_NAMESPACE
+from fivespot.core.names import CLOSED_TAINT, CONSENT_LABEL, SYSTEM_NAMESPACE
 from tests.cli.floors import provider, reference
 from tests.cli.running import FIVESPOT
 from tests.support.controlplane.waiting import wait_until
@@ -68,7 +68,7 @@ class Terminal:
     def add_desk(self, name: str, *, active: bool = True) -> None:
         """Create a Node that consents, and its machine with a manual schedule."""
         status = {"conditions": [{"type": "Ready", "status": "True"}]}
-        node = {"metadata": {"name": name, "labels": {CONSENT: "default"}}, "status": status}
+        node = {"metadata": {"name": name, "labels": {CONSENT_LABEL: "default"}}, "status": status}
         machine = plain_desk(name, name, reclaim={}, schedule=reference(MANUAL.name, name))
         self.portal.call(self.server.create, "v1", "nodes", node)
         for kind, body in (

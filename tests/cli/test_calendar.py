@@ -138,4 +138,4 @@ def test_margins_at_new_year_follow_the_real_sessions() -> None:
     # Xetra is closed on 31 December, so no margin reaches into 1 January.
     year, margins = (date(2027, 1, 1), date(2027, 12, 31)), Margins(after=timedelta(hours=8))
     _, calendar = read_sessions("XETR", year, "closed", margins)
-    assert calendar.open()[0][0] == calendar.known()[0]
+    assert calendar.open_intervals()[0][0] == calendar.covered_interval()[0]

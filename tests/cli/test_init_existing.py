@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 from anyio.from_thread import start_blocking_portal
 
-from fivespot.core.names import CLAIMED_BY, CONSENT, LAST_APPLIED
+from fivespot.core.names import CLAIMED_BY_ANNOTATION, CONSENT_LABEL, LAST_APPLIED
 from fivespot.core.tools.inventory.existing import full_spec
 from tests.cli.floors import Floors, on_floors, provider, reference
 from tests.cli.running import Ended, one_line, run, written
@@ -48,7 +48,7 @@ def test_second_run_prints_only_what_changes_nothing(floors: Floors) -> None:
     machine["spec"] |= {"priority": 50, "enabled": True}
     again = floors.run(INIT)
     assert (again.status, again.out, "left out" in again.err) == (0, first.out, False)
-    assert again.err.endswith(f"{CONSENT}=default\n")
+    assert again.err.endswith(f"{CONSENT_LABEL}=default\n")
     recorded = json.dumps({"metadata": {field: {"set-by": "hand"} for field in ("labels", "annotations")}})
     for part, key, value, said in (
         ("spec", "killIfCommands", ["java"], "differs in spec.killIfCommands; to change it: kubectl edit"),
@@ -97,8 +97,8 @@ def test_node_of_another_machine_is_left_out(floors: Floors) -> None:
         ("ours", "tokyo", "default", {}),
         ("remote", "default", "default", remote),
     ):
-        claim = {CLAIMED_BY: "tokyo/of-claimed"} if node == "claimed" else {}
-        add_node(floors, node, *([(CONSENT, consent)] if consent else []), annotations=claim)
+        claim = {CLAIMED_BY_ANNOTATION: "tokyo/of-claimed"} if node == "claimed" else {}
+        add_node(floors, node, *([(CONSENT_LABEL, consent)] if consent else []), annotations=claim)
         floors.add(namespace, plain_desk(f"of-{node}", node, **spec))
     ended = floors.run("init --nodes role=desk")
     assert names(ended) == [HOURS, "ours", "remote"]

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from fivespot.core.names import CONSENT
+from fivespot.core.names import CONSENT_LABEL
 from tests.cli.floors import Floors, on_floors
 from tests.cli.running import Ended, lines, one_line, run, written
 from tests.cli.test_init_nodes import add_node, printed
@@ -61,7 +61,7 @@ def test_sheet_needs_no_cluster(tmp_path: Path) -> None:
     assert first["spec"]["node"] == {"name": "desk-1"}
     assert first["spec"]["killIfCommands"] == ["steam", "matlab", "blender"]
     assert one_line(ended.err, "Warning: the names of the Nodes are not checked")
-    assert ended.err.endswith(f"kubectl label node desk-1 desk-2 --overwrite {CONSENT}=lab\n")
+    assert ended.err.endswith(f"kubectl label node desk-1 desk-2 --overwrite {CONSENT_LABEL}=lab\n")
 
 
 def test_sheet_with_addresses_must_name_its_way(tmp_path: Path) -> None:
@@ -125,7 +125,7 @@ def test_row_needs_a_node_that_may_be_lent(floors: Floors) -> None:
 @on_floors
 def test_update_speaks_only_of_what_is_new(floors: Floors) -> None:
     for name in ("desk-1", "desk-3"):
-        add_node(floors, name, (CONSENT, "default"))
+        add_node(floors, name, (CONSENT_LABEL, "default"))
     store(floors, offline(floors.kubeconfig.parent, SHEET))
     ended = beside(floors, f"{SHEET}desk-3,b202,matlab\n")
     assert len(printed(ended)) == 4

@@ -7,7 +7,14 @@ from typing import Any
 import pytest
 import yaml
 
-from fivespot.core.names import CLAIMED_BY, CLOSED_TAINT, CONSENT, DRAIN, LENT, NODE_MACHINE
+from fivespot.core.names import (
+    CAPI_DRAIN_LABEL,
+    CLAIMED_BY_ANNOTATION,
+    CLOSED_TAINT,
+    CONSENT_LABEL,
+    LENT_LABEL_AND_TAINT,
+    NODE_MACHINE_ANNOTATION,
+)
 from fivespot.core.tools.inventory.nodes import machine_name
 from tests.cli.floors import Floors, on_floors
 from tests.cli.running import Ended, lines, one_line, run, written
@@ -33,16 +40,16 @@ def test_each_lendable_node_gets_a_machine(floors: Floors) -> None:
     add_node(floors, LONG)
     add_node(floors, "server", ("role", "server"))
     add_node(floors, "master", ("node-role.kubernetes.io/control-plane", ""))
-    add_node(floors, "joined", annotations={NODE_MACHINE: "m-1"})
+    add_node(floors, "joined", annotations={NODE_MACHINE_ANNOTATION: "m-1"})
     ended = floors.run(f"{DESKS} --program steam --program java --taint")
     schedule, *machines = printed(ended)
     assert [one["spec"]["node"]["name"] for one in machines] == [LONG, "desk-7"]
     assert machines[1]["metadata"] == {"name": "desk-7", "namespace": "default"}
     assert machines[1]["spec"]["killIfCommands"] == ["steam", "java"]
-    assert machines[1]["spec"]["nodeTaints"][0]["key"] == LENT
+    assert machines[1]["spec"]["nodeTaints"][0]["key"] == LENT_LABEL_AND_TAINT
     for body in (schedule, *machines):
         floors.add(body["metadata"]["namespace"], body)
-    assert ended.err.endswith(f"\nkubectl label node {LONG} desk-7 --overwrite {CONSENT}=default\n")
+    assert ended.err.endswith(f"\nkubectl label node {LONG} desk-7 --overwrite {CONSENT_LABEL}=default\n")
     assert [line.split()[4] for line in lines(ended.err, "left out")] == ["joined", "master"]
     assert CLOSED_TAINT in one_line(ended.err, "--register-with-taints")
     assert not [word for word in ("k0s", "SSH", "--reserve") if word in ended.err]
@@ -51,7 +58,7 @@ def test_each_lendable_node_gets_a_machine(floors: Floors) -> None:
 @pytest.mark.quick(0)
 @on_floors
 def test_consent_names_the_namespace_of_the_machines(floors: Floors) -> None:
-    add_node(floors, "desk-7", (CONSENT, "tokyo"), annotations={CLAIMED_BY: "tokyo/older"})
+    add_node(floors, "desk-7", (CONSENT_LABEL, "tokyo"), annotations={CLAIMED_BY_ANNOTATION: "tokyo/older"})
     consented = floors.run(f"{DESKS} -n tokyo -o json")
     assert {one["metadata"]["namespace"] for one in json.loads(consented.out)["items"]} == {"tokyo"}
     assert "kubectl label" not in consented.err
@@ -61,7 +68,7 @@ def test_consent_names_the_namespace_of_the_machines(floors: Floors) -> None:
     floors.kubeconfig.write_text(yaml.safe_dump(config))
     ended = floors.run(DESKS)
     assert {one["metadata"]["namespace"] for one in printed(ended)} == {"delhi"}
-    assert ended.err.endswith(f"{CONSENT}=delhi\n")
+    assert ended.err.endswith(f"{CONSENT_LABEL}=delhi\n")
     assert "from another namespace: desk-7 (tokyo)" in ended.err
 
 
@@ -180,13 +187,13 @@ def test_windows_and_wsl_nodes_get_a_warning(floors: Floors) -> None:
 
 @on_floors
 def test_first_drain_names_the_pods_that_it_evicts(floors: Floors) -> None:
-    add_node(floors, "desk-7", (CONSENT, "default"))
+    add_node(floors, "desk-7", (CONSENT_LABEL, "default"))
     add_node(floors, "desk-8")
     for name, node, owner, labels in (
         ("bare", "desk-7", "", {}),
         ("shop", "desk-7", "ReplicaSet", {}),
         ("cni", "desk-7", "DaemonSet", {}),
-        ("upgrade", "desk-7", "Job", {DRAIN: "skip"}),
+        ("upgrade", "desk-7", "Job", {CAPI_DRAIN_LABEL: "skip"}),
         ("far", "tokyo-desk-1", "", {}),
     ):
         owners = [{"apiVersion": "apps/v1", "kind": owner, "name": "o", "uid": "u", "controller": True}]

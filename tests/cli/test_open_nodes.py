@@ -24,9 +24,13 @@ def node(name: str, labels: Any = None, annotations: Any = None, **spec: Any) ->
 
 def left_behind(name: str, namespace: str = "default") -> dict[str, Any]:
     """Return a Node with all that 5-Spot may leave, also keys of a later release, among those of others."""
-    labels = {names.CONSENT: namespace, names.LENT: "true", names.EXCLUDE_DISRUPTION: "5spot"}
+    labels = {
+        names.CONSENT_LABEL: namespace,
+        names.LENT_LABEL_AND_TAINT: "true",
+        names.EXCLUDE_DISRUPTION: "5spot",
+    }
     annotations = {
-        names.CLAIMED_BY: f"former/{name}",
+        names.CLAIMED_BY_ANNOTATION: f"former/{name}",
         names.CORDONED_BY: f"{namespace}/{name}",
         names.RECLAIM_HOLD: "{}",
         names.APPLIED_TAINTS: json.dumps([NIGHTS]),
@@ -61,10 +65,10 @@ def test_lent_node_ends_with_nothing_of_ours(floors: Floors) -> None:
 def test_only_ours_goes_also_without_machines(floors: Floors) -> None:
     others = {
         "of-lab": left_behind("of-lab", "lab"),
-        "moved": node("moved", {names.CONSENT: "lab"}, {names.CLAIMED_BY: "default/moved"}),
+        "moved": node("moved", {names.CONSENT_LABEL: "lab"}, {names.CLAIMED_BY_ANNOTATION: "default/moved"}),
         "unknown": node("unknown", taints=[CLOSED]),
     }
-    repaired = {names.CONSENT: "default", names.EXCLUDE_DISRUPTION: "true"}
+    repaired = {names.CONSENT_LABEL: "default", names.EXCLUDE_DISRUPTION: "true"}
     for each in (left_behind("desk-7"), node("repaired", repaired, unschedulable=True), *others.values()):
         floors.server.create("v1", "nodes", each)
     before = [marks(floors, name) for name in others]
@@ -89,7 +93,7 @@ def test_only_ours_goes_also_without_machines(floors: Floors) -> None:
 def test_node_keeps_its_consent_without_a_controller(floors: Floors) -> None:
     add_desk(floors, "desk-7")
     failed = floors.run("uninstall --yes --open-nodes -n default --timeout 0s")
-    assert (failed.status, marks(floors, "desk-7")[0]) == (1, {names.CONSENT: "default"})
+    assert (failed.status, marks(floors, "desk-7")[0]) == (1, {names.CONSENT_LABEL: "default"})
 
 
 @on_floors
@@ -102,13 +106,13 @@ def test_missing_permissions_are_failures(floors: Floors) -> None:
 
     floors.server.authorizer = lambda _, asked: asked.is_document or asked.name != "desk-7"
     half = floors.run("uninstall --yes --open-nodes -n default")
-    assert (half.status, names.CONSENT in marks(floors, "desk-8")[0]) == (1, False)
+    assert (half.status, names.CONSENT_LABEL in marks(floors, "desk-8")[0]) == (1, False)
     assert one_line(half.err, "Node desk-7 is not opened", "patch")
 
 
 @on_floors
 def test_taint_that_arrives_meanwhile_stays(floors: Floors) -> None:
-    floors.server.create("v1", "nodes", node("desk-7", {names.CONSENT: "default"}, taints=[CLOSED]))
+    floors.server.create("v1", "nodes", node("desk-7", {names.CONSENT_LABEL: "default"}, taints=[CLOSED]))
     store, late = floors.server.world.store, [GPU]
 
     def taint_before_the_first_patch(_: str, asked: Any) -> bool:
@@ -125,14 +129,14 @@ def test_taint_that_arrives_meanwhile_stays(floors: Floors) -> None:
 def test_nodes_that_are_still_lent_are_spared() -> None:
     desk, stored = left_behind("desk-7"), {"metadata": {"namespace": "default", "name": "desk-7"}}
     machine = plain("desk-7") | stored
-    desk["metadata"]["annotations"][names.CLAIMED_BY] = "default/desk-7"
+    desk["metadata"]["annotations"][names.CLAIMED_BY_ANNOTATION] = "default/desk-7"
     for machines, why in (([machine], "exists again"), ((), "in another cluster")):
         found = cleanup_of(desk, None, machines)
-        assert (found.patch, why in found.spared) == (None, True)
+        assert (found.patch, why in found.why_spared) == (None, True)
     remote = plain("desk-7", kubeconfigSecretRef={"name": "lab"}) | stored
     assert cleanup_of(desk, None, [remote, plain("desk-8")], {"default/desk-7"}).patch is not None
     assert "Secret default/lab stay closed" in cleanup_notes([], [remote], done=True)[-1]
-    for key, mark in (("annotations", names.NODE_MACHINE), ("labels", names.K0SMOTRON_MACHINE)):
-        of_cluster_api = node("worker", {names.LENT: "true"})
+    for key, mark in (("annotations", names.NODE_MACHINE_ANNOTATION), ("labels", names.K0SMOTRON_MACHINE)):
+        of_cluster_api = node("worker", {names.LENT_LABEL_AND_TAINT: "true"})
         of_cluster_api["metadata"][key][mark] = "worker"
         assert cleanup_of(of_cluster_api, None, ()) is None

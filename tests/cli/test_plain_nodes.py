@@ -15,7 +15,7 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.control.machine.controller import MachineController
 from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.core.decision.plain_node.messages import open_command
-from fivespot.core.names import CLAIMED_BY, CLOSED_TAINT, CONSENT, FINALIZER, RECLAIM_REASON
+from fivespot.core.names import CLAIMED_BY_ANNOTATION, CLOSED_TAINT, CONSENT_LABEL, FINALIZER, RECLAIM_REASON
 from tests.cli.floors import HELD, Floors, on_floors
 from tests.cli.running import lines, one_line, run, written
 from tests.support import builders
@@ -32,7 +32,7 @@ def plain(name: str, node: str = "", **spec: Any) -> dict[str, Any]:
 
 def add_desk(floors: Floors, name: str, status: object = None, *, consent: str = "default") -> None:
     """Create an open Node, and its machine in `default`. Without a status, the machine is lent."""
-    body = {"metadata": {"name": name, "labels": {CONSENT: consent}}}
+    body = {"metadata": {"name": name, "labels": {CONSENT_LABEL: consent}}}
     node = floors.server.create("v1", "nodes", body)["metadata"]
     lent = {"lentSince": "2026-03-02T19:00:00Z", "nodeRef": {"name": name, "uid": node["uid"]}}
     machine = builders.changed(plain(name, reclaim={}), {"metadata.finalizers": [FINALIZER]})
@@ -66,7 +66,7 @@ def test_uninstall_closes_nodes_and_names_open_ones(floors: Floors) -> None:
         done = floors.run("uninstall --yes -n default")
     assert done.status == 0, done.err
     assert (is_closed(floors, "desk-7"), is_closed(floors, "desk-8")) == (True, False)
-    assert floors.annotated(CLAIMED_BY, "nodes") == {}
+    assert floors.annotated(CLAIMED_BY_ANNOTATION, "nodes") == {}
     assert f"for good:\n  {open_command(['desk-7'])}\nThese Nodes are NOT closed" in done.out
     assert (
         f"kubectl taint node desk-8 --overwrite {CLOSED_TAINT}:NoSchedule --field-manager=5spot\n" in done.out
@@ -93,7 +93,7 @@ def test_uninstall_without_a_controller_fails(floors: Floors) -> None:
 
 @on_floors
 def test_uninstall_spares_the_node_of_another_machine(floors: Floors) -> None:
-    metadata = {"name": "desk-7", "annotations": {CLAIMED_BY: "lab/desk-7"}}
+    metadata = {"name": "desk-7", "annotations": {CLAIMED_BY_ANNOTATION: "lab/desk-7"}}
     floors.server.create("v1", "nodes", {"metadata": metadata, "spec": {"taints": [CLOSED]}})
     floors.add("default", plain("desk-7"))
     done = floors.run("uninstall --yes -n default")

@@ -10,7 +10,7 @@ import pytest
 from fivespot.adapters.kube.client import resources
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Object, Resource
-from fivespot.cli.process import restarts
+from fivespot.cli.process import restarts_on_lost_lease
 from fivespot.core.names import LEADER_LEASE, RECLAIM_REQUESTED, SYSTEM_NAMESPACE
 from tests.cli.running import lines, run
 from tests.cli.terminals import LEASES, SECONDS, Terminal, terminal
@@ -68,7 +68,7 @@ def test_only_a_person_gets_restarts_by_default(
         ends = os.openpty() if "terminal" in where else os.pipe()
         stack.callback(os.close, ends[0])
         stack.enter_context(contextlib.redirect_stderr(stack.enter_context(os.fdopen(ends[1], "w"))))
-        assert restarts(option, trial="trial" in where) is expected
+        assert restarts_on_lost_lease(option, trial="trial" in where) is expected
 
 
 @pytest.mark.quick(0)

@@ -11,7 +11,7 @@ import pytest
 import yaml
 from rich.table import Table
 
-from fivespot.cli.output import columns, echo_json, echo_yaml
+from fivespot.cli.output import aligned_lines, echo_json, echo_yaml
 from fivespot.cli.terminal import console, escaped_output, progress
 from tests.cli.running import run, written
 from tests.support import builders
@@ -41,7 +41,7 @@ def test_escaped_output_keeps_its_value(echo, load):
 
 
 def test_cell_cannot_forge_a_row():
-    assert list(columns([["a\nb", "c"]])) == ["a b  c"]
+    assert list(aligned_lines([["a\nb", "c"]])) == ["a b  c"]
 
 
 def test_console_obeys_neither_markup_nor_codes():

@@ -16,7 +16,7 @@ from fivespot.cli.main import cli
 from fivespot.cli.main import run as run_command
 from fivespot.cli.sandbox.table import _Shortened
 from fivespot.cli.terminal import console
-from fivespot.core.folding import folded, folded_comments
+from fivespot.core.folding import folded_comments, wrapped_to_width
 from tests.cli.running import run, written
 from tests.support.builders import changed
 from tests.support.desks import desks, nights, placed, reclaimed, serving, stored
@@ -115,7 +115,7 @@ def test_error_on_a_terminal_is_folded() -> None:
 @pytest.mark.parametrize("width", [40, 60, 80])
 def test_folded_command_is_the_same_for_a_shell(width: int) -> None:
     command = f"""kubectl patch sm {" ".join(f"desk-{n}" for n in range(20))} -p '{{"spec": {{"a": 1}}}}'"""
-    rows = folded(f"        fix: do this: {command}; then wait", width)
+    rows = wrapped_to_width(f"        fix: do this: {command}; then wait", width)
     assert max(map(len, rows.splitlines())) <= width
     copied = rows[rows.index("kubectl") : rows.index(";")].replace("\\\n", "")
     assert ("\n" in copied, shlex.split(copied)) == (False, shlex.split(command))

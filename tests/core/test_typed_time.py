@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from fivespot.cli.output import clock, span
+from fivespot.cli.output import format_duration, format_local_time
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.instant import format_instant
 from fivespot.core.typed_time import parse_seconds, parse_span, parse_time
@@ -113,9 +113,9 @@ WORDS = st.sampled_from([*MEANS, *REFUSED, *" T:+-.", "9999-12-31"]) | ZONES | s
 
 @given(INSTANTS, ZONES, st.integers(0, 10**9))
 def test_what_commands_print_can_be_typed(at: datetime, name: str, seconds: int) -> None:
-    for text in (format_instant(at), clock(at, zone(name))):
+    for text in (format_instant(at), format_local_time(at, zone(name))):
         assert parse_time(text).resolve(NOW, PARIS) == at
-    assert parse_span(span(timedelta(seconds=seconds))).total_seconds() == seconds
+    assert parse_span(format_duration(timedelta(seconds=seconds))).total_seconds() == seconds
 
 
 @given(

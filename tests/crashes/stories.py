@@ -10,7 +10,7 @@ import pytest
 
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.core.names import (
-    AGENT_CONFIG,
+    AGENT_CONFIG_ANNOTATION,
     AGENT_LABEL,
     CLOSED_TAINT,
     MACHINE_LABEL,
@@ -213,7 +213,7 @@ async def its_owners_programs_change(here: Lab) -> None:
         return AGENT_LABEL in (here.node()["metadata"].get("labels") or {})
 
     def on_node() -> str:
-        return str((here.node()["metadata"].get("annotations") or {}).get(AGENT_CONFIG, ""))
+        return str((here.node()["metadata"].get("annotations") or {}).get(AGENT_CONFIG_ANNOTATION, ""))
 
     await up(here, told=False, killIfCommands=["java"])
     await here.until(is_labelled)

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from fivespot.core.names import STAYS
+from fivespot.core.names import HOURS_BY_STAYS_LABEL
 from tests.cli.running import ROOT
 from tests.docs import sections
 
@@ -16,4 +16,4 @@ def test_page_shows_the_shipped_file(heading, file):
 
 def test_page_lists_each_step_of_hours():
     (listed,) = re.findall(r"such labels for (.*?) hours", sections.section("borrowers.md", "Notice"))
-    assert [*map(int, re.findall(r"\d+", listed))] == [*STAYS.values()]
+    assert [*map(int, re.findall(r"\d+", listed))] == [*HOURS_BY_STAYS_LABEL.values()]

@@ -13,7 +13,7 @@ from fivespot.adapters.kube.client.resources import Object
 from fivespot.adapters.kube.control.provider.controller import ProviderController
 from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.adapters.telemetry.metrics import Metrics
-from fivespot.core.provider.kinds import BY_KIND
+from fivespot.core.provider.kinds import PROVIDER_KIND_BY_NAME
 from tests.support import builders
 from tests.support.faultyapi import FakeApi, fake_api
 from tests.support.site.scenario import NAMESPACE, HandClock, gateway_to, install, until_open
@@ -109,7 +109,7 @@ async def publishing(metrics: Metrics | None = None) -> AsyncIterator[Publishing
         controller = ProviderController(
             gateway,
             clock,
-            BY_KIND["TimeBasedSpotSchedule"],
+            PROVIDER_KIND_BY_NAME["TimeBasedSpotSchedule"],
             clock_trusted_from=MORNING - timedelta(days=1),
             metrics=metrics,
             resync=None,

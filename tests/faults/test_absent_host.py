@@ -3,7 +3,7 @@
 import pytest
 
 from fivespot.core.instant import format_instant
-from fivespot.core.names import AGENT_TAINT, DRAIN, UNREACHABLE
+from fivespot.core.names import AGENT_TAINT, CAPI_DRAIN_LABEL, UNREACHABLE_TAINT
 from tests.faults.test_away_for import lend as lend_desk
 from tests.faults.test_away_for import run
 from tests.faults.test_away_for import say as say_desk
@@ -36,7 +36,7 @@ def add_pod(here: Lab, name: str, tolerates: int | None = 300, **labels: str) ->
     here.others.slow_pods.add(name)
     store = here.child.world.store
     pod = store.get("pods", ("default", name))
-    toleration = {"key": UNREACHABLE, "operator": "Exists", "effect": "NoExecute"}
+    toleration = {"key": UNREACHABLE_TAINT, "operator": "Exists", "effect": "NoExecute"}
     toleration |= {} if tolerates is None else {"tolerationSeconds": tolerates}
     meta = pod["metadata"] | {"labels": pod["metadata"]["labels"] | labels}
     store.put(
@@ -58,13 +58,13 @@ def taints(here: Lab) -> list[dict]:
 
 def fall_silent(here: Lab) -> None:
     here.node_is_silent()
-    taint = {"key": UNREACHABLE, "effect": "NoExecute", "timeAdded": format_instant(here.clock.now())}
+    taint = {"key": UNREACHABLE_TAINT, "effect": "NoExecute", "timeAdded": format_instant(here.clock.now())}
     here.change_node(taints=[*taints(here), taint])
 
 
 def wake(here: Lab) -> None:
     here.node_wakes()
-    here.change_node(taints=[it for it in taints(here) if it["key"] != UNREACHABLE])
+    here.change_node(taints=[it for it in taints(here) if it["key"] != UNREACHABLE_TAINT])
 
 
 async def begin_blocked_drain(here: Lab) -> None:
@@ -79,7 +79,7 @@ async def begin_blocked_drain(here: Lab) -> None:
 async def test_announced_stop_ends_all_pods_of_borrowers(here: Lab, drains: bool) -> None:
     await lend(here)
     add_pod(here, "job")
-    add_pod(here, "stays", **{DRAIN: "skip"})
+    add_pod(here, "stays", **{CAPI_DRAIN_LABEL: "skip"})
     if drains:
         await begin_blocked_drain(here)
     await say(here, STOPS)

@@ -10,10 +10,10 @@ import pytest
 
 from fivespot.adapters.kube.control.machine.controller import MachineController
 from fivespot.adapters.telemetry.metrics import Metrics
-from fivespot.core.agent.config.node_list import listed_in
+from fivespot.core.agent.config.node_list import config_in_annotation
 from fivespot.core.agent.node import is_labelled
 from fivespot.core.decision.reading import read_machine
-from fivespot.core.names import AGENT_CONFIG, AGENT_TAINT
+from fivespot.core.names import AGENT_CONFIG_ANNOTATION, AGENT_TAINT
 from fivespot.core.tools.doctor.fleet_health import problems
 from tests.support.faultyapi.faults import Answer, CutStream
 from tests.support.heartbeats import heartbeat
@@ -71,11 +71,13 @@ def warned(here: Lab) -> list[str]:
 def test_list_on_the_node_is_restored_and_follows_the_spec() -> None:
     async def story(here: Lab) -> None:
         def listed() -> tuple[str, ...]:
-            return listed_in(here.node()["metadata"].get("annotations", {}).get(AGENT_CONFIG, "")).looks_for
+            return config_in_annotation(
+                here.node()["metadata"].get("annotations", {}).get(AGENT_CONFIG_ANNOTATION, "")
+            ).wanted_pattern_texts
 
         await here.rest(1)
         assert listed() == ("java",)
-        here.change_node(annotations={AGENT_CONFIG: 'match_commands = ["other"]'})
+        here.change_node(annotations={AGENT_CONFIG_ANNOTATION: 'match_commands = ["other"]'})
         await here.rest(1)
         assert listed() == ("java",)
         here.edit(killIfCommands=["steam"])
@@ -83,7 +85,7 @@ def test_list_on_the_node_is_restored_and_follows_the_spec() -> None:
         assert listed() == ("steam",)
         here.edit(killIfCommands=[], reclaim={"requireAgent": False})
         await here.rest(1)
-        assert AGENT_CONFIG not in here.node()["metadata"].get("annotations", {})
+        assert AGENT_CONFIG_ANNOTATION not in here.node()["metadata"].get("annotations", {})
 
     run(story)
 

@@ -3,7 +3,7 @@
 import pytest
 
 from fivespot.adapters.telemetry.metrics import Metrics
-from fivespot.core.names import LENT
+from fivespot.core.names import LENT_LABEL_AND_TAINT
 from tests.crashes.stories import ask_for_the_host, up
 from tests.support.faultyapi.faults import Answer, Delay
 from tests.support.site.lab import Lab, lab
@@ -81,7 +81,9 @@ def test_hanging_label_delays_no_deletion() -> None:
             await _busy_desk(here)
             here.child.faults.add(Delay(20), verb="patch", resource="nodes")
             node = here.node()
-            labels = {key: value for key, value in node["metadata"]["labels"].items() if key != LENT}
+            labels = {
+                key: value for key, value in node["metadata"]["labels"].items() if key != LENT_LABEL_AND_TAINT
+            }
             here.child.world.store.put(
                 "nodes", ("", DESK), node | {"metadata": node["metadata"] | {"labels": labels}}
             )

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from fivespot.core import names
-from fivespot.core.agent.config.node_list import listed_in
+from fivespot.core.agent.config.node_list import config_in_annotation
 from fivespot.core.agent.node import node_state
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.instant import format_instant
@@ -42,7 +42,9 @@ def marks(node: dict) -> dict[str, str]:
 
 
 def beat(here: Lab, node: dict, *words: str) -> dict[str, str]:
-    return heartbeat(listed_in(marks(node)[names.AGENT_CONFIG]), here.clock.now(), *words)
+    return heartbeat(
+        config_in_annotation(marks(node)[names.AGENT_CONFIG_ANNOTATION]), here.clock.now(), *words
+    )
 
 
 async def say(desk: PlainNode, *words: str, then: float = 2) -> None:
@@ -82,7 +84,7 @@ def test_desk_is_lent_between_two_visits_of_its_owner() -> None:
         assert len(here.status()["reclaim"]["history"]) == 1
         here.schedule(active=False)
         await here.rest(60)
-        assert not {names.WANTED_UNTIL, names.AGENT_HEARTBEAT} & marks(desk.body).keys()
+        assert not {names.WANTED_UNTIL_ANNOTATION, names.AGENT_HEARTBEAT} & marks(desk.body).keys()
 
     run(story)
 
@@ -93,11 +95,11 @@ def test_unknown_is_not_away() -> None:
         assert state(here) == (*WAITING[:2], "Unknown")
         await here.rest(300)
         assert here.condition("AsWanted")["reason"] == "AgentNotSeen"
-        for words in (AWAY, (UNLOCK.word,), ("no-logind", *AWAY)):
+        for words in (AWAY, (UNLOCK.heartbeat_word,), ("no-logind", *AWAY)):
             await say(desk, *words)
             assert (desk.is_lent, here.condition("AsWanted")["status"]) == (False, "False")
         # The agent dies after its first answer.
-        await say(desk, UNLOCK.word, *AWAY, then=600)
+        await say(desk, UNLOCK.heartbeat_word, *AWAY, then=600)
         assert (desk.is_lent, desk.pods(), here.condition("AsWanted")["status"]) == (False, [], "False")
 
     run(story, onUnlock=True)
@@ -109,7 +111,7 @@ def test_desktop_that_never_locks_gets_a_warning() -> None:
     async def story(here: Lab, desk: PlainNode) -> None:
         for hours, reason in ((3.9, "AgentWatching"), (0.2, "LockNotReported")):
             for _ in range(int(hours * 30)):
-                await say(desk, UNLOCK.word, *NEVER_LOCKED, then=120)
+                await say(desk, UNLOCK.heartbeat_word, *NEVER_LOCKED, then=120)
             assert "has not reported a lock yet" in here.status()["message"]
             assert here.condition("AgentReady")["reason"] == reason
         assert here.status()["record"]["reason"] == "LockNotReported"
@@ -139,7 +141,7 @@ def test_question_without_an_end_expires_unless_it_is_renewed() -> None:
 
         await here.rest(7300)
         assert is_asked()
-        here.edit(annotations={names.PAUSED: ""})
+        here.edit(annotations={names.CAPI_PAUSED_ANNOTATION: ""})
         await here.rest(7300)
         assert not is_asked()
 
@@ -165,7 +167,7 @@ def test_absence_ends_no_hold_of_a_person(reason: str) -> None:
         await lend(desk)
         await request(desk, reason_by_hand(reason))
         await say(desk, *AWAY, then=100)
-        assert (here.phase(), names.WANTED_UNTIL in marks(desk.body)) == ("Disabled", False)
+        assert (here.phase(), names.WANTED_UNTIL_ANNOTATION in marks(desk.body)) == ("Disabled", False)
 
     run(story)
 
@@ -178,7 +180,7 @@ def test_kept_desk_is_lent_only_after_the_owners_time(lent: bool) -> None:
         here.schedule(active=lent)
         await here.rest(60)
         until = format_instant((here.clock.now() + timedelta(hours=1)).replace(microsecond=0))
-        desk.change(annotations={names.KEPT_UNTIL: until})
+        desk.change(annotations={names.KEPT_UNTIL_ANNOTATION: until})
         if lent:
             await request(desk, KEEP_REASON)
         here.edit(annotations={names.OVERRIDE: "on"})
@@ -186,7 +188,7 @@ def test_kept_desk_is_lent_only_after_the_owners_time(lent: bool) -> None:
         assert (desk.is_lent, here.condition("AsWanted")["status"]) == (False, "True")
         assert (state(here)[1] == "KeptByOwner", here.status()["nextTransition"]) == (not lent, until)
         await here.rest(140)
-        assert (desk.is_open, names.KEPT_UNTIL in marks(desk.body)) == (True, False)
+        assert (desk.is_open, names.KEPT_UNTIL_ANNOTATION in marks(desk.body)) == (True, False)
 
     run(story, awayFor=None)
 
@@ -204,7 +206,7 @@ def test_host_stays_awake_to_the_end_of_its_drain() -> None:
             await here.live()
             here.add_machine(killIfCommands=[PROGRAM], reclaim={"keepAwake": True}, onDrainTimeout="Hold")
             await here.until_phase("Active")
-            for words, reason in (((), "AgentStarting"), ((KEEP_AWAKE.word,), "AgentWatching")):
+            for words, reason in (((), "AgentStarting"), ((KEEP_AWAKE.heartbeat_word,), "AgentWatching")):
                 here.change_node(annotations=beat(here, here.node(), *words))
                 await here.rest(5)
                 assert here.condition("AgentReady")["reason"] == reason

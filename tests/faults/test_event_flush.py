@@ -10,7 +10,7 @@ from fivespot.adapters.kube.runtime.election.election_state import Timing
 from fivespot.adapters.kube.runtime.manager import Election, Process, lead
 from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.names import SYSTEM_NAMESPACE
-from fivespot.core.provider.kinds import BY_KIND
+from fivespot.core.provider.kinds import PROVIDER_KIND_BY_NAME
 from tests.faults.publishing import MINUTE, MORNING, SCHEDULES, Publishing
 from tests.support import builders
 from tests.support.faultyapi import FakeApi, fake_api
@@ -43,7 +43,7 @@ def test_waiting_events_do_not_delay_the_next_leader() -> None:
             controller = ProviderController(
                 gateway,
                 clock,
-                BY_KIND["TimeBasedSpotSchedule"],
+                PROVIDER_KIND_BY_NAME["TimeBasedSpotSchedule"],
                 clock_trusted_from=MORNING - timedelta(days=1),
             )
             stop, held = asyncio.Event(), asyncio.Event()

@@ -11,7 +11,7 @@ import pytest
 from fivespot.adapters.kube.client.errors import LeadershipLost
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Object
-from fivespot.adapters.kube.runtime.recorder import SERIES, EventRecorder
+from fivespot.adapters.kube.runtime.recorder import SERIES_GAP_SECONDS, EventRecorder
 from fivespot.core.api.common import Metadata
 from fivespot.core.decision.actions import Event, EventType
 from tests.support.faultyapi import FakeApi, fake_api
@@ -94,7 +94,13 @@ def test_events_with_other_words_are_separate() -> None:
 def test_series_ends_six_minutes_after_its_last_event() -> None:
     async def scenario() -> None:
         async with telling() as here:
-            for pause in (0.0, SERIES - 1, SERIES - 1, SERIES, SERIES - 1):
+            for pause in (
+                0.0,
+                SERIES_GAP_SECONDS - 1,
+                SERIES_GAP_SECONDS - 1,
+                SERIES_GAP_SECONDS,
+                SERIES_GAP_SECONDS - 1,
+            ):
                 here.clock.advance(pause)
                 here.say()
             assert counts(await here.published()) == [2, 3]

@@ -133,7 +133,10 @@ async def test_pod_of_a_deleted_daemon_set_may_wait_for_a_sleeping_host(here: La
     claim(here, "logs")
     store = here.child.world.store
     pod = store.get("pods", ("default", "logs"))
-    ending = {"deletionTimestamp": here.child.world.later(grace), "deletionGracePeriodSeconds": grace}
+    ending = {
+        "deletionTimestamp": here.child.world.time_text_after(grace),
+        "deletionGracePeriodSeconds": grace,
+    }
     store.put("pods", ("default", "logs"), pod | {"metadata": pod["metadata"] | ending})
     await here.live()
     await here.rest(600)

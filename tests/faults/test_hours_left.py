@@ -6,7 +6,7 @@ import pytest
 
 from fivespot.adapters.kube.control.provider.controller import ProviderController
 from fivespot.adapters.kube.runtime.manager import no_election
-from fivespot.core.names import HOURS_LEFT
+from fivespot.core.names import HOURS_LEFT_LABEL
 from fivespot.core.provider.kinds import PROVIDER_KINDS
 from tests.releases.stored.story import GROUP, answer_true
 from tests.support.builders import reference
@@ -53,7 +53,7 @@ def test_member_without_an_end_leaves_the_known_hours(kind: str, spec: dict, hou
             seen = []
             for seconds in (5, 200):
                 await here.rest(seconds)
-                seen.append(here.node()["metadata"]["labels"].get(HOURS_LEFT))
+                seen.append(here.node()["metadata"]["labels"].get(HOURS_LEFT_LABEL))
             assert (seen, here.phase()) == (hours, "Active")
             await here.end()
             for task in tasks:

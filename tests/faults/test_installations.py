@@ -13,7 +13,7 @@ from fivespot.adapters.kube.runtime.election.election_state import Timing
 from fivespot.adapters.kube.runtime.election.installations import OtherInstallations
 from fivespot.adapters.kube.runtime.election.lease import micro_time
 from fivespot.adapters.kube.runtime.manager import no_election
-from fivespot.core.provider.kinds import BY_KIND
+from fivespot.core.provider.kinds import PROVIDER_KIND_BY_NAME
 from tests.support.faultyapi import FakeApi, fake_api
 from tests.support.faultyapi.faults import Answer
 from tests.support.site.lab import lab
@@ -93,7 +93,7 @@ def test_status_that_others_rewrite_is_written_rarely(caplog: pytest.LogCaptureF
             await here.live()
             here.add_machine()
             await here.until_phase("Active")
-            kind = BY_KIND["TimeBasedSpotSchedule"]
+            kind = PROVIDER_KIND_BY_NAME["TimeBasedSpotSchedule"]
             provider = ProviderController(here.gateway, clock, kind, clock_trusted_from=NOON)
             publishing = asyncio.ensure_future(provider.run(no_election))
             stop = store.listen(notice)

@@ -140,7 +140,7 @@ async def test_deleted_namespace_returns_its_host_and_goes(
     assert not here.there(MACHINES)
     assert not here.there("pods")
     assert not here.way.lent()
-    assert names.CLAIMED_BY not in (here.node().get("metadata", {}).get("annotations") or {})
+    assert names.CLAIMED_BY_ANNOTATION not in (here.node().get("metadata", {}).get("annotations") or {})
     assert here.management.world.namespace(NAMESPACE) is None
     assert not here.child.streams
 

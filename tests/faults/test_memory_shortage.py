@@ -5,8 +5,8 @@ from collections.abc import Iterable
 import pytest
 
 from fivespot.core.decision.reading import read_machine
-from fivespot.core.decision.status.judge import judge
-from fivespot.core.names import DRAIN, MEMORY_PRESSURE, MEMORY_TAINT
+from fivespot.core.decision.status.judge import find_troubles
+from fivespot.core.names import CAPI_DRAIN_LABEL, MEMORY_PRESSURE, MEMORY_TAINT
 from tests.support.heartbeats import heartbeat
 from tests.support.site.lab import Lab, story_of_a_lab
 
@@ -32,7 +32,7 @@ async def beat(here: Lab, *named: str, short: bool) -> None:
 def state(here: Lab) -> tuple[bool, list[str]]:
     """Return whether the Node has the taint, and what needs a person."""
     tainted = any(taint["key"] == MEMORY_TAINT for taint in here.node()["spec"].get("taints") or ())
-    return tainted, [it.reason for it in judge(read_machine(here.machine()).status, here.clock.now())]
+    return tainted, [it.reason for it in find_troubles(read_machine(here.machine()).status, here.clock.now())]
 
 
 def news(here: Lab, resource: str) -> Iterable[dict]:
@@ -105,7 +105,7 @@ async def test_paused_machine_ends_no_named_pod(here: Lab) -> None:
 async def test_named_pod_that_a_drain_awaits_is_ended(here: Lab) -> None:
     await lend(here)
     for name in ("named", "other"):
-        here.add_pod(name, owner=name, kind="Job", labels={DRAIN: "wait-completed"})
+        here.add_pod(name, owner=name, kind="Job", labels={CAPI_DRAIN_LABEL: "wait-completed"})
     await beat(here, short=False)
     here.schedule(active=False)
     await here.until_phase("ShuttingDown")

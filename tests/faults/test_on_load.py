@@ -18,7 +18,7 @@ def test_quiet_server_is_lent_again_without_a_release() -> None:
         for limit in (0.5, 2):
             assert node_state(desk.body).load_limit == limit
             for _ in range(2):
-                await say(desk, LOAD.word, *AWAY)
+                await say(desk, LOAD.heartbeat_word, *AWAY)
             assert desk.is_open
             await request(desk, BUSY)
             here.edit(reclaim={"awayFor": "10m", "onLoad": "2"})
@@ -57,7 +57,7 @@ def test_lent_host_with_an_old_agent_is_drained(programs: list[str], words: tupl
         assert LOAD.path in here.status()["message"]
         assert "upgrade the agent" in here.status()["message"]
         for _ in range(2):
-            await say(desk, LOAD.word, *AWAY)
+            await say(desk, LOAD.heartbeat_word, *AWAY)
         assert desk.is_open
 
     run(story)

@@ -32,7 +32,7 @@ async def test_pods_on_a_closed_node_are_ended_and_reported(here: Lab) -> None:
     node.cluster.budget("protected", 0)
     node.add_pod("guest")
     node.add_pod("protected", app="protected")
-    node.add_pod("upgrade", **{names.DRAIN: "skip"})
+    node.add_pod("upgrade", **{names.CAPI_DRAIN_LABEL: "skip"})
     node.cluster.add_pod("network", owner="network", kind="DaemonSet")
     neighbour.add_pod("service")
     await here.rest(50)
@@ -54,14 +54,14 @@ async def test_arrived_pod_may_complete_until_its_time_out(here: Lab) -> None:
     await here.live()
     await here.until_phase("Disabled")
     await here.rest(5)
-    node.add_pod("encode", **{names.DRAIN: "wait-completed"})
+    node.add_pod("encode", **{names.CAPI_DRAIN_LABEL: "wait-completed"})
     await here.rest(50)
     assert node.pods() == ["encode"]
     assert "wait-completed: default/encode" in here.condition("NodeUndisturbed")["message"]
     await here.rest(15)
     assert node.pods() == []
     here.edit(killSwitch=True)
-    node.add_pod("next", **{names.DRAIN: "wait-completed"})
+    node.add_pod("next", **{names.CAPI_DRAIN_LABEL: "wait-completed"})
     await here.rest(10)
     assert node.pods() == []
 
@@ -117,17 +117,19 @@ async def test_request_ends_the_pods_of_a_closed_node(here: Lab, reclaims: bool)
     node = _closed_with_a_budget(here, **({"reclaim": {}} if reclaims else {}))
     await here.live()
     await here.until_phase("Inactive")
-    node.add_pod("upgrade", **{names.DRAIN: "skip"})
+    node.add_pod("upgrade", **{names.CAPI_DRAIN_LABEL: "skip"})
     node.cluster.add_pod("network", owner="network", kind="DaemonSet")
     await here.rest(5)
-    assert node.body["metadata"]["annotations"][names.HAS_PODS] == "staying"
+    assert node.body["metadata"]["annotations"][names.HAS_PODS_ANNOTATION] == "staying"
     node.add_pod("protected", app="protected")
     await here.rest(5)
-    assert node.body["metadata"]["annotations"][names.HAS_PODS] == ("true" if reclaims else "staying")
+    assert node.body["metadata"]["annotations"][names.HAS_PODS_ANNOTATION] == (
+        "true" if reclaims else "staying"
+    )
     node.request()
     await here.rest(5)
     assert sorted(node.pods()) == ["network", *["protected"] * (not reclaims), "upgrade"]
-    assert node.body["metadata"]["annotations"][names.HAS_PODS] == "staying"
+    assert node.body["metadata"]["annotations"][names.HAS_PODS_ANNOTATION] == "staying"
     assert (node.is_requested, "reclaim" in here.status()) == (not reclaims, False)
 
 
@@ -154,11 +156,14 @@ async def test_only_a_cordon_of_the_day_is_lifted_with_a_warning(here: Lab, by_d
 @story_of_a_lab
 async def test_end_beyond_a_week_is_lowered_on_the_node(here: Lab) -> None:
     node, now = _closed_with_a_budget(here), here.clock.now()
-    node.change(annotations={names.KEPT_UNTIL: format_instant(now + timedelta(days=365))})
+    node.change(annotations={names.KEPT_UNTIL_ANNOTATION: format_instant(now + timedelta(days=365))})
     await here.live()
     await here.rest(5)
     week = format_instant(now + timedelta(days=7))
-    assert (node.body["metadata"]["annotations"][names.KEPT_UNTIL], here.status()["keptUntil"]) == (
+    assert (
+        node.body["metadata"]["annotations"][names.KEPT_UNTIL_ANNOTATION],
+        here.status()["keptUntil"],
+    ) == (
         week,
         week,
     )
@@ -177,7 +182,7 @@ async def test_pods_that_keep_coming_back_cause_few_patches(here: Lab) -> None:
         versions.append(node.body["metadata"]["resourceVersion"])
     assert len(set(versions[4:])) == 1
     await here.rest(60)
-    assert names.HAS_PODS not in node.body["metadata"]["annotations"]
+    assert names.HAS_PODS_ANNOTATION not in node.body["metadata"]["annotations"]
 
 
 @pytest.mark.parametrize("staying", [[], ["upgrade"]])
@@ -185,7 +190,7 @@ async def test_pods_that_keep_coming_back_cause_few_patches(here: Lab) -> None:
 async def test_request_that_was_left_ends_no_later_pod(here: Lab, staying: list[str]) -> None:
     node = _closed_with_a_budget(here, reclaim={})
     for name in staying:
-        node.add_pod(name, **{names.DRAIN: "skip"})
+        node.add_pod(name, **{names.CAPI_DRAIN_LABEL: "skip"})
     await here.live()
     await here.until_phase("Inactive")
     async with node.server.gateway() as gateway:
@@ -203,12 +208,12 @@ async def test_request_in_a_pause_takes_the_mark_of_the_pods_along(here: Lab) ->
     node.add_pod("protected", app="protected")
     await here.live()
     await here.rest(5)
-    here.edit(annotations={names.PAUSED: ""})
+    here.edit(annotations={names.CAPI_PAUSED_ANNOTATION: ""})
     await here.rest(5)
     node.request()
     await here.rest(5)
     assert (node.pods(), node.is_requested) == ([], False)
-    assert names.HAS_PODS not in node.body["metadata"]["annotations"]
+    assert names.HAS_PODS_ANNOTATION not in node.body["metadata"]["annotations"]
 
 
 def _open_with_a_protected_pod(here: Lab, **spec: object) -> PlainNode:

@@ -14,7 +14,7 @@ from fivespot.core import names
 from fivespot.core.api import kinds
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.protocol.request import request_annotations
-from fivespot.core.tools.history import USES, MachineHistory, history_of
+from fivespot.core.tools.history import TIME_USE_NAMES, MachineHistory, history_of
 from tests.support.records import LOST, record_of
 from tests.support.site.lab import Lab, lab, story_of_a_lab
 from tests.support.site.scenario import DESK, NOON
@@ -31,7 +31,7 @@ def minutes(here: Lab) -> list[dict[str, int]]:
     """Return the uses of each window that took more than half a minute, with the reasons of the faults."""
     found = []
     for window in history(here).windows:
-        seconds = {use: getattr(window, use) for use in USES[1:] if use != "fault"}
+        seconds = {use: getattr(window, use) for use in TIME_USE_NAMES[1:] if use != "fault"}
         seconds |= {each.reason: each.seconds for each in window.faults}
         found.append({use: round(each / 60) for use, each in seconds.items() if round(each / 60)})
     return found

@@ -53,7 +53,7 @@ def _without_taint(key: str) -> Callable[[Object], object]:
 
 
 def _without_label(node: Object) -> None:
-    node["metadata"].get("labels", {}).pop(names.LENT, None)
+    node["metadata"].get("labels", {}).pop(names.LENT_LABEL_AND_TAINT, None)
 
 
 def _without_cordon(node: Object) -> None:
@@ -89,7 +89,7 @@ def _requests(here: Lab) -> int:
             names.CLOSED_TAINT, marks=pytest.mark.one_way("only a plain Node has it", way=PlainNodeWay)
         ),
         "desk",
-        names.LENT,
+        names.LENT_LABEL_AND_TAINT,
         "cordon",
     ],
 )
@@ -102,7 +102,12 @@ async def test_undone_write_slows_down_and_is_reported(here: Lab, *, what: str) 
     if what in (names.CLOSED_TAINT, "cordon"):
         here.schedule(active=False)
         await here.rest(10)
-    tool = Tool(here, {names.LENT: _without_label, "cordon": _without_cordon}.get(what, _without_taint(what)))
+    tool = Tool(
+        here,
+        {names.LENT_LABEL_AND_TAINT: _without_label, "cordon": _without_cordon}.get(
+            what, _without_taint(what)
+        ),
+    )
     await here.rest(5)
     assert 4 <= len(tool.times) <= 12
     await here.rest(115)

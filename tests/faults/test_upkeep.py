@@ -26,8 +26,8 @@ async def test_label_hours_switches_only_its_label(here: Lab) -> None:
     for seconds in (5, 3700):
         await here.rest(seconds)
         labels = here.node()["metadata"]["labels"]
-        assert 3600 < int(labels[names.AWAKE_UNTIL]) - here.clock.now().timestamp() <= 7200
-        assert names.HOURS_LEFT not in labels
+        assert 3600 < int(labels[names.AWAKE_UNTIL_ANNOTATION]) - here.clock.now().timestamp() <= 7200
+        assert names.HOURS_LEFT_LABEL not in labels
 
 
 @story_of_a_lab
@@ -50,5 +50,5 @@ async def test_leaving_taint_stays_in_the_queue_for_a_drain(here: Lab) -> None:
 
 def _announce_the_end(here: Lab, seconds: int) -> None:
     found, world = here.get(SCHEDULES, "nights"), here.management.world
-    status = found["status"] | {"nextTransitionTime": world.later(seconds)}
+    status = found["status"] | {"nextTransitionTime": world.time_text_after(seconds)}
     world.store.put(SCHEDULES, (NAMESPACE, "nights"), found | {"status": status})

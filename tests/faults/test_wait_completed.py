@@ -2,7 +2,7 @@
 
 import pytest
 
-from fivespot.core.names import DRAIN, RECLAIM_REQUESTED
+from fivespot.core.names import CAPI_DRAIN_LABEL, RECLAIM_REQUESTED
 from tests.support.site.lab import Lab, story_of_a_lab
 from tests.support.site.scenario import DESK
 
@@ -12,7 +12,7 @@ POD = ("default", "encode")
 
 
 def add_pod(here: Lab) -> None:
-    here.add_pod(POD[1], labels={DRAIN: "wait-completed"})
+    here.add_pod(POD[1], labels={CAPI_DRAIN_LABEL: "wait-completed"})
 
 
 def runs(here: Lab) -> bool:
@@ -37,7 +37,9 @@ async def until_drain_waits(here: Lab, **spec: object) -> None:
 async def test_drain_ends_when_the_pod_has_completed(here: Lab) -> None:
     await until_drain_waits(here)
     assert here.condition("Ready")["reason"] == "NodeDraining"
-    assert here.status()["message"].endswith(f"because of the label {DRAIN}: wait-completed: default/encode")
+    assert here.status()["message"].endswith(
+        f"because of the label {CAPI_DRAIN_LABEL}: wait-completed: default/encode"
+    )
     store = here.child.world.store
     store.put("pods", POD, {**store.get("pods", POD), "status": {"phase": "Succeeded"}})
     await here.rest(20)

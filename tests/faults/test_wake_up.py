@@ -50,7 +50,7 @@ def test_host_wakes_for_the_first_possible_loan(subtests: pytest.Subtests) -> No
             with subtests.test(name):
                 assert await wake_at(desk) == expected
         here.edit(killSwitch=False)
-        desk.change(annotations={names.KEPT_UNTIL: format_instant(late)})
+        desk.change(annotations={names.KEPT_UNTIL_ANNOTATION: format_instant(late)})
         assert await wake_at(desk) == late
         here.edit(reclaim={"keepAwake": True})
         assert await wake_at(desk) is None
@@ -95,11 +95,11 @@ def test_agent_without_a_timer_is_reported() -> None:
         await lend(desk)
         for words, reason, named in (
             ((), "AgentOutdated", True),
-            ((f"no-{WAKE_UP.word}",), "AgentWatching", True),
-            ((WAKE_UP.word,), "AgentWatching", False),
+            ((f"no-{WAKE_UP.heartbeat_word}",), "AgentWatching", True),
+            ((WAKE_UP.heartbeat_word,), "AgentWatching", False),
         ):
             for _ in range(3):
-                await say(desk, *AWAY, KEEP_AWAKE.word, *words, then=100)
+                await say(desk, *AWAY, KEEP_AWAKE.heartbeat_word, *words, then=100)
             found = here.condition("AgentReady")
             assert (found["reason"], WAKE_UP.path in found["message"]) == (reason, named)
 
@@ -142,7 +142,7 @@ def test_host_rechecks_where_the_known_schedule_ends(subtests: pytest.Subtests) 
             ("in a window", True, None, change, None),
         ):
             here.schedule(active=active, until=change)
-            desk.change(annotations={names.KEPT_UNTIL: kept_until and format_instant(kept_until)})
+            desk.change(annotations={names.KEPT_UNTIL_ANNOTATION: kept_until and format_instant(kept_until)})
             await here.rest(90)
             with subtests.test(name):
                 node = node_state(desk.body)

@@ -6,7 +6,7 @@ import pytest
 
 from fivespot.adapters.kube.runtime.election.election_state import Timing
 from fivespot.adapters.kube.runtime.election.elector import Elector
-from fivespot.core.names import LENT, LENT_VALUE, RECLAIM_REQUESTED, RECLAIM_REQUESTED_AT
+from fivespot.core.names import LENT_LABEL_AND_TAINT, LENT_VALUE, RECLAIM_REQUESTED, RECLAIM_REQUESTED_AT
 from tests.support.faultyapi import fake_api
 from tests.support.faultyapi.faults import Answer, Cut, MuteStream, RequestEffect
 from tests.support.site.lab import lab
@@ -173,7 +173,7 @@ def test_stale_request_with_a_lost_response_is_cleared_once(
             asked = {RECLAIM_REQUESTED: "true", RECLAIM_REQUESTED_AT: "2026-03-02T11:00:00Z"}
             node = {"metadata": {"name": DESK, "annotations": asked}, "spec": {"providerID": f"x://{DESK}"}}
             conditions = [{"type": "Ready", "status": "True"}]
-            node["metadata"].setdefault("labels", {})[LENT] = LENT_VALUE
+            node["metadata"].setdefault("labels", {})[LENT_LABEL_AND_TAINT] = LENT_VALUE
             old = here.child.create("v1", "nodes", {**node, "status": {"conditions": conditions}})
             rule = here.child.faults.add(effect, verb="patch", resource="nodes")
             here.others.joins = False

@@ -19,7 +19,7 @@ from fivespot.core.api.kinds import KINDS
 from fivespot.core.api.providers import ProviderStatus
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.provider.kinds import PROVIDER_KINDS
-from fivespot.core.provider.publish import publish
+from fivespot.core.provider.publish import compute_publication
 from tests.cli.running import ROOT
 from tests.core.provider.neighbours import Neighbours, abstains, spec_ref
 from tests.model.model import NOW
@@ -45,7 +45,7 @@ def _stored(manifest: Object, status: Any) -> Object:
 def _published(manifest: Object, refusal: InvalidSpec | None = None, *, was: bool | None = None) -> Object:
     (read,) = (entry.read for entry in PROVIDER_KINDS if entry.kind.name == manifest["kind"])
     members = Neighbours({"expired": abstains()})
-    made = publish(refusal or read(manifest["spec"]), members, 1, ProviderStatus(active=was), NOW)
+    made = compute_publication(refusal or read(manifest["spec"]), members, 1, ProviderStatus(active=was), NOW)
     return _stored(manifest, made.status)
 
 

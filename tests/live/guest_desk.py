@@ -22,7 +22,7 @@ from typing import Any
 import attrs
 import pytest
 
-from fivespot.adapters.node.service import UNIT
+from fivespot.adapters.node.service import AGENT_UNIT_PATH
 from tests.live import product
 from tests.live.office import README, is_closed
 from tests.live.shipped_jobs import STEP, has_condition, right_sums, short_job
@@ -39,7 +39,9 @@ MINUTE = timedelta(minutes=1)
 INDEXES = 2
 _PATIENT = {
     "/etc/systemd/logind.conf.d/slow.conf": "[Login]\nInhibitDelayMaxSec=600\n",
-    f"{UNIT}.d/slow.conf": "[Service]\nEnvironment=FIVESPOT_STOP_DELAY=300\nTimeoutStartSec=infinity\n",
+    f"{AGENT_UNIT_PATH}.d/slow.conf": (
+        "[Service]\nEnvironment=FIVESPOT_STOP_DELAY=300\nTimeoutStartSec=infinity\n"
+    ),
 }
 
 
@@ -92,7 +94,9 @@ class Desk:
 
     def timers(self) -> list[datetime]:
         """Return each time for which the agent has set its timer."""
-        log = self.guest.run(f"journalctl --output=cat --unit={UNIT.name} --grep='^[^ ]* info wake-up timer'")
+        log = self.guest.run(
+            f"journalctl --output=cat --unit={AGENT_UNIT_PATH.name} --grep='^[^ ]* info wake-up timer'"
+        )
         return [datetime.fromisoformat(f"{it}Z") for it in re.findall(r"timer: (.*) UTC", log)]
 
     def await_timer(self, at: datetime) -> None:

@@ -10,7 +10,7 @@ from typing import Any, Final
 from urllib.parse import urlsplit
 
 from fivespot.adapters.sandbox.kubelets import ProviderHosts
-from fivespot.core.names import LENT
+from fivespot.core.names import LENT_LABEL_AND_TAINT
 from fivespot.core.tools.doctor.permissions import kubeconfig_roles
 from tests.live import product
 from tests.live.product import ADMINS, CONTROLLER, IN_CHILD, PROVIDER, ROOT, STAND_IN, World
@@ -148,7 +148,7 @@ def active(running: World, namespace: str, **spec: Any) -> str:
     wait_until(
         lambda: (
             running.get(namespace, MACHINES, name).get("status", {}).get("phase") == "Running"
-            and LENT in running.in_child.get(namespace, "node", name)["metadata"]["labels"]
+            and LENT_LABEL_AND_TAINT in running.in_child.get(namespace, "node", name)["metadata"]["labels"]
         ),
         seconds=60,
         what=f"Machine {name} is Running, and its Node is labelled",

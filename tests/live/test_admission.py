@@ -16,7 +16,7 @@ import pytest
 import yaml
 
 from fivespot.core.names import (
-    AGENT_CONFIG,
+    AGENT_CONFIG_ANNOTATION,
     AGENT_HEARTBEAT,
     CLOSED_TAINT,
     CONTROLLER_ACCOUNT,
@@ -196,7 +196,7 @@ def accounts(plane: ControlPlane, tmp_path_factory: pytest.TempPathFactory) -> d
 
 
 def writers_of(key: Key[Any]) -> set[str]:
-    if key.name == AGENT_CONFIG:
+    if key.name == AGENT_CONFIG_ANNOTATION:
         return {"own cluster", "writes lists", "administrator"}
     if key.writer is Writer.CONTROLLER:
         return CONTROLLERS | ({"its kubelet"} if key.name in OF_KUBELET else set())
@@ -230,7 +230,7 @@ def test_each_account_sets_the_unguarded_keys(accounts: dict[str, Account]) -> N
 
 @pytest.mark.usefixtures("accounts")
 def test_new_node_may_have_the_keys_of_the_controller(plane: ControlPlane) -> None:
-    keys = [key for key in TABLE if key.writer is Writer.CONTROLLER and key.name != AGENT_CONFIG]
+    keys = [key for key in TABLE if key.writer is Writer.CONTROLLER and key.name != AGENT_CONFIG_ANNOTATION]
     marks = {place: {key.name: "1" for key in keys if key.place is place} for place in KeyLocation}
     meta = {
         "name": "desk-9",
@@ -249,7 +249,7 @@ def test_refusal_names_the_writer(plane: ControlPlane) -> None:
     for name, words in (
         (RECLAIM_REQUESTED, "members of the group 5spot:reclaimers"),
         (AGENT_HEARTBEAT, "may write the heartbeat"),
-        (AGENT_CONFIG, "may write its list"),
+        (AGENT_CONFIG_ANNOTATION, "may write its list"),
         (RECLAIM_HOLD, f"only the controller of 5-Spot may set {RECLAIM_HOLD}; if ann is its account"),
     ):
         assert words in refused(plane, "desk-7", {"metadata": {"annotations": {name: "1"}}}, tenant)

@@ -17,7 +17,7 @@ import pytest
 import yaml
 
 from fivespot.core import names
-from fivespot.core.agent.config.digest import confirmation
+from fivespot.core.agent.config.digest import expected_heartbeat
 from fivespot.core.protocol.heartbeat import Heartbeat
 from tests.docs import sections
 from tests.docs.sections import commands
@@ -46,7 +46,9 @@ MACHINE = {
             "name": "nights",
         },
         "killIfCommands": ["steam"],
-        "nodeTaints": [{"key": names.LENT, "value": names.LENT_VALUE, "effect": "NoSchedule"}],
+        "nodeTaints": [
+            {"key": names.LENT_LABEL_AND_TAINT, "value": names.LENT_VALUE, "effect": "NoSchedule"}
+        ],
     },
 }
 
@@ -71,7 +73,7 @@ class Trial:
         self.plane.kubectl("apply", "-f", "-", input=objects)
 
     def consent(self, namespace: str = "default") -> None:
-        self.plane.kubectl("label", "node", DESK, "--overwrite", f"{names.CONSENT}={namespace}")
+        self.plane.kubectl("label", "node", DESK, "--overwrite", f"{names.CONSENT_LABEL}={namespace}")
 
     def reach(self, phase: str) -> None:
         """Wait for a phase, and check that the Node is open only in Active."""
@@ -80,7 +82,7 @@ class Trial:
             agents_list = f"{names.AGENT_CONFIG_PREFIX}{DESK}"
             config = self.plane.get("configmap", agents_list, namespace=names.SYSTEM_NAMESPACE)
             if phase == "Active" and config:
-                digest = confirmation(config["data"][names.AGENT_CONFIG_KEY]).digest
+                digest = expected_heartbeat(config["data"][names.AGENT_CONFIG_KEY]).digest
                 beat = f"{names.AGENT_HEARTBEAT}={Heartbeat(digest=digest).text(datetime.now(UTC))}"
                 self.plane.kubectl("annotate", "node", DESK, "--overwrite", beat)
             return self.plane.get("sm", DESK).get("status", {}).get("phase") == phase

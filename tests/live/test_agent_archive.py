@@ -9,7 +9,13 @@ from pathlib import Path
 import attrs
 import pytest
 
-from fivespot.adapters.node.service import CONFIG, OWNER_FIRST_UNIT, PROGRAM, UNIT, UNIT_NAME
+from fivespot.adapters.node.service import (
+    AGENT_UNIT_PATH,
+    CONFIG_PATH,
+    OWNER_FIRST_UNIT,
+    PROGRAM_PATH,
+    UNIT_NAME,
+)
 from fivespot.core.agent.config.node_list import COPY_PATH
 from tests.agent.running import AGENT
 from tests.live.test_agent_installation import Installer, await_log
@@ -56,23 +62,26 @@ def other_python(host: SystemdHost) -> Iterator[None]:
 
 def state(host: SystemdHost) -> str:
     """Return all files of the agent with their checksums, and the states of its units."""
-    files = f"find {PROGRAM.parent} {UNIT.parent} {CONFIG.parent} ! -type d | sort | xargs cksum"
+    files = (
+        f"find {PROGRAM_PATH.parent} {AGENT_UNIT_PATH.parent} {CONFIG_PATH.parent} ! -type d | sort | "
+        "xargs cksum"
+    )
     units = f"systemctl show --property=ActiveState,UnitFileState {UNIT_NAME} {OWNER_FIRST_UNIT.name}"
     return shell(host, f"{files}; {units}")
 
 
 def test_upgrades_keep_or_name_each_protection(pip: Installer, agent_file: Path) -> None:
     host, static = pip.host, attrs.evolve(pip, agent=agent_file)
-    shell(host, f"mkdir -p {PROGRAM.parent}; echo '#!/usr/bin/python3' >{PROGRAM}")
+    shell(host, f"mkdir -p {PROGRAM_PATH.parent}; echo '#!/usr/bin/python3' >{PROGRAM_PATH}")
     first = pip("install", "--owner-first", "--node-name=desk-7")
     assert ("its ScheduledMachine" in first.stdout, "sudo pip" in first.stderr) == (True, True)
-    assert "no list yet" in host.run(PROGRAM, "status", check=False)
-    unit = host.run("cat", UNIT, OWNER_FIRST_UNIT)
+    assert "no list yet" in host.run(PROGRAM_PATH, "status", check=False)
+    unit = host.run("cat", AGENT_UNIT_PATH, OWNER_FIRST_UNIT)
     for installer, start in ((static, "ELF"), (pip, "!/b")):
         done = installer("install")
         assert (done.returncode, done.stderr) == (0, "")
-        assert host.run("cat", UNIT, OWNER_FIRST_UNIT) == unit
-        assert host.run("head", "-c4", PROGRAM)[1:] == start
+        assert host.run("cat", AGENT_UNIT_PATH, OWNER_FIRST_UNIT) == unit
+        assert host.run("head", "-c4", PROGRAM_PATH)[1:] == start
     shell(host, f"echo 'programs = [\"blender\"]' >{COPY_PATH}")
     warnings = pip("install", "--program=steam").stderr
     for loss in ("precedence over pods", "no longer follows", "looks for blender", "--node-name=desk-7"):
@@ -97,8 +106,12 @@ def test_failed_upgrade_changes_nothing(
     assert pip("install", "--program=steam", "--owner-first").returncode == 0
     before, pid = state(host), host.agent_pid()
     for folder, mount, message in (
-        ("/usr/local", "mount -o remount,size=8m /usr/local", f"{PROGRAM}: No space left on device; free"),
-        ("/usr/local", "mount -o remount,ro,size=500m /usr/local", f"{PROGRAM}: Read-only file system"),
+        (
+            "/usr/local",
+            "mount -o remount,size=8m /usr/local",
+            f"{PROGRAM_PATH}: No space left on device; free",
+        ),
+        ("/usr/local", "mount -o remount,ro,size=500m /usr/local", f"{PROGRAM_PATH}: Read-only file system"),
         ("/etc", "mount --bind /etc /etc; mount -o remount,bind,ro /etc", "/etc/systemd/system/5spot-"),
     ):
         with subtests.test(mount):
@@ -157,12 +170,12 @@ def test_service_outlasts_its_python_and_its_archive(pip: Installer) -> None:
         assert pip.install("java") == 0
         pid = host.agent_pid()
         assert host.run("readlink", f"/proc/{pid}/exe") == f"{OTHER}\n"
-    host.run("mv", PROGRAM, "/tmp/program")
+    host.run("mv", PROGRAM_PATH, "/tmp/program")
     # The agent imports further modules for this.
-    shell(host, f"echo 'on_unlock = true' >>{CONFIG}")
+    shell(host, f"echo 'on_unlock = true' >>{CONFIG_PATH}")
     await_log(host, "logind")
     assert "give it back: java" in host.run("/tmp/program", "status")
     assert host.agent_pid() == pid
-    host.run("mv", "/tmp/program", PROGRAM)
+    host.run("mv", "/tmp/program", PROGRAM_PATH)
     host.run("systemctl", "restart", UNIT_NAME)
     assert host.run("readlink", f"/proc/{host.agent_pid()}/exe") == f"{SYSTEM}\n"

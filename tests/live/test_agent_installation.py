@@ -18,7 +18,14 @@ import psutil
 import pytest
 
 from fivespot.adapters.node.host import host_identity
-from fivespot.adapters.node.service import CONFIG, OWNER_FIRST_UNIT, PROGRAM, PROXY, UNIT, UNIT_NAME
+from fivespot.adapters.node.service import (
+    AGENT_UNIT_PATH,
+    CONFIG_PATH,
+    OWNER_FIRST_UNIT,
+    PROGRAM_PATH,
+    PROXY_FILE_PATH,
+    UNIT_NAME,
+)
 from fivespot.core.agent.config.file import parse
 from fivespot.core.names import AGENT_LABEL, RECLAIM_REASON, SYSTEM_NAMESPACE
 from fivespot.core.protocol.features import UNLOCK
@@ -69,7 +76,7 @@ class Installer:
         """Check that the service is enabled, active, and configured for this program."""
         assert self.host.run("systemctl", "is-enabled", UNIT_NAME) == "enabled\n"
         assert self.host.run("systemctl", "is-active", UNIT_NAME) == "active\n"
-        assert program in (self.host.root / CONFIG.relative_to("/")).read_text()
+        assert program in (self.host.root / CONFIG_PATH.relative_to("/")).read_text()
 
 
 @pytest.fixture(scope="module")
@@ -88,7 +95,7 @@ def installer(agent_file: Path, host: SystemdHost, tmp_path: Path) -> Installer:
 
 def test_service_is_installed_updated_and_removed(installer: Installer) -> None:
     # The agent of finos/5-spot has a service with the same name.
-    unit = installer.host.root / UNIT.relative_to("/")
+    unit = installer.host.root / AGENT_UNIT_PATH.relative_to("/")
     unit.parent.mkdir(parents=True)
     unit.write_text("[Service]\nExecStart=sleep infinity\n")
     installer.host.run("systemctl", "start", UNIT_NAME)
@@ -97,7 +104,7 @@ def test_service_is_installed_updated_and_removed(installer: Installer) -> None:
     installer.is_armed("java")
     first = installer.host.agent_pid()
     assert first != other
-    status = ("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", PROGRAM, "status")
+    status = ("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", PROGRAM_PATH, "status")
     wait_until(
         lambda: "give it back: java" in installer.host.run(*status, check=False),
         seconds=120,
@@ -111,24 +118,24 @@ def test_service_is_installed_updated_and_removed(installer: Installer) -> None:
         program.write(b"newer")
     assert attrs.evolve(installer, agent=newer).install("steam") == 0
     assert installer.host.agent_pid() not in {0, first}, "a new version does"
-    assert (installer.host.root / PROGRAM.relative_to("/")).read_bytes() == newer.read_bytes()
+    assert (installer.host.root / PROGRAM_PATH.relative_to("/")).read_bytes() == newer.read_bytes()
     assert installer.uninstall() == 0
     assert installer.host.left_of_agent() == []
     assert installer.uninstall() == 0
 
 
 def test_program_replaces_only_its_own_file(installer: Installer) -> None:
-    config = installer.host.root / CONFIG.relative_to("/")
+    config = installer.host.root / CONFIG_PATH.relative_to("/")
     try:
         assert installer("install", "--program=java").returncode == 0
         assert installer("install", "--program=steam", "--program=argv:idea", "--on-unlock").returncode == 0
         installer.is_armed("steam")
         written = parse(config.read_bytes())
-        assert (written.looks_for, written.triggers) == (("steam", "idea"), (UNLOCK,))
+        assert (written.wanted_pattern_texts, written.triggers) == (("steam", "idea"), (UNLOCK,))
         config.write_text(edited := config.read_text().replace("steam", "blender"))
         done = installer("install", "--program=steam")
         assert (done.returncode, config.read_text()) == (1, edited)
-        assert f"{CONFIG} was edited" in done.stderr
+        assert f"{CONFIG_PATH} was edited" in done.stderr
     finally:
         assert installer.uninstall() == 0
 
@@ -151,10 +158,10 @@ def test_flags_and_proxy_reach_the_service(installer: Installer) -> None:
             found = service(proxy, "--while-labelled", "--skip-host-id-check")
             assert f"HTTPS_PROXY={proxy}" in found
             assert found[-2:] == ["--detector=poll", "--skip-host-id-check"]
-        assert installer.host.run("stat", "--format=%a", PROXY) == "600\n"
+        assert installer.host.run("stat", "--format=%a", PROXY_FILE_PATH) == "600\n"
     finally:
         assert installer.uninstall() == 0
-    assert not (installer.host.root / PROXY.relative_to("/")).exists()
+    assert not (installer.host.root / PROXY_FILE_PATH.relative_to("/")).exists()
 
 
 def test_interrupted_installation_is_completed(installer: Installer) -> None:
@@ -164,7 +171,7 @@ def test_interrupted_installation_is_completed(installer: Installer) -> None:
         # before it is put in place, and before systemctl runs.
         for number in itertools.count(1):
             program = f"{call}-{number}"
-            installer.host.run("rm", "-f", PROGRAM)
+            installer.host.run("rm", "-f", PROGRAM_PATH)
             if (
                 installer.install(
                     program, f"--node-name={program}", killed_at=f"{call}:signal=KILL:when={number}"
@@ -226,9 +233,9 @@ def test_pod_spares_an_installation_by_hand_and_works_offline(installer: Install
                 installer.is_armed("java")
                 await scene.api.stop()
                 host.run("systemctl", "stop", UNIT_NAME)
-                host.run("rm", UNIT)
+                host.run("rm", AGENT_UNIT_PATH)
                 wait_until(host.agent_pid, seconds=120, what="the pod installs the service", every=0.5)
-                assert "steam" in host.run("cat", CONFIG)
+                assert "steam" in host.run("cat", CONFIG_PATH)
             finally:
                 os.killpg(process.pid, signal.SIGKILL)
 
@@ -238,7 +245,7 @@ def test_pod_spares_an_installation_by_hand_and_works_offline(installer: Install
 def test_old_unit_by_hand_does_not_remove_the_agent(installer: Installer) -> None:
     host = installer.host
     assert installer.install("java", "--kubeconfig=/gone") == 0
-    host.run("sed", "-i", "/^ExecStart=/s/$/ --while-exists ${KUBECONFIG}/", UNIT)
+    host.run("sed", "-i", "/^ExecStart=/s/$/ --while-exists ${KUBECONFIG}/", AGENT_UNIT_PATH)
     host.run("systemctl", "daemon-reload")
     host.run("systemctl", "restart", UNIT_NAME)
     wait_until(
@@ -251,7 +258,7 @@ def test_old_unit_by_hand_does_not_remove_the_agent(installer: Installer) -> Non
 
 @pytest.mark.parametrize("older", ["#!/bin/sh\nexit 2\n", ""], ids=["replaced", "deleted"])
 def test_owner_first_unit_rests_after_a_rollback(installer: Installer, older: str) -> None:
-    host, program = installer.host, installer.host.root / PROGRAM.relative_to("/")
+    host, program = installer.host, installer.host.root / PROGRAM_PATH.relative_to("/")
     assert installer.install("java", "--owner-first") == 0
     program.unlink()
     if older:
@@ -302,7 +309,7 @@ async def lend(installer: Installer, scene: Scene) -> None:
 
 async def ask(host: SystemdHost, command: str) -> str:
     """Run a command of the owner. The agent then reads its Node at once."""
-    return await asyncio.to_thread(host.run, PROGRAM, command, check=False)
+    return await asyncio.to_thread(host.run, PROGRAM_PATH, command, check=False)
 
 
 def test_services_outlast_the_kubeconfig_until_pods_end(installer: Installer) -> None:
@@ -352,7 +359,7 @@ def test_request_in_an_outage_outlasts_the_service(installer: Installer) -> None
 
     def await_waiting_request() -> None:
         wait_until(
-            lambda: "it has not reached the cluster" in host.run(PROGRAM, "status", check=False),
+            lambda: "it has not reached the cluster" in host.run(PROGRAM_PATH, "status", check=False),
             seconds=120,
             what="a request waits",
         )
@@ -381,7 +388,7 @@ def test_installation_by_hand_serves_each_join(
     host, name = installer.host, unique()
     (host.root / KUBECONFIG.removeprefix("/")).unlink(missing_ok=True)
     assert "waits for the next join" in installer("install", f"--config={DEPLOY}/reclaim.toml").stdout
-    for path in (UNIT, CONFIG):
+    for path in (AGENT_UNIT_PATH, CONFIG_PATH):
         assert host.run("cat", path) == (DEPLOY / path.name).read_text()
     started = host.agent_pid()
     assert installer.install(name) == 0

@@ -8,7 +8,7 @@ import subprocess
 import zipfile
 from pathlib import Path
 
-from fivespot.adapters.node.service import OWNER_FIRST_UNIT, PROGRAM, UNIT_NAME
+from fivespot.adapters.node.service import OWNER_FIRST_UNIT, PROGRAM_PATH, UNIT_NAME
 from tests.docs import sections
 from tests.live.product import ROOT
 from tests.support.nodeagent.systemd_host import SystemdHost, write_files
@@ -75,7 +75,7 @@ def test_playbook_installs_upgrades_and_removes(
         assert changes(install) == 1
         typed(pack)
         assert changes(upgrade) == 1
-        assert (host.root / PROGRAM.relative_to("/")).read_bytes() == archive.read_bytes()
+        assert (host.root / PROGRAM_PATH.relative_to("/")).read_bytes() == archive.read_bytes()
         assert host.run("systemctl", "is-active", UNIT_NAME, OWNER_FIRST_UNIT.name).split() == ["active"] * 2
         pid = host.agent_pid()
         typed(pack)

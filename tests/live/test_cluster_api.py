@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from fivespot.core.names import MACHINE_LABEL, PAUSED, UNPAUSED
+from fivespot.core.names import CAPI_PAUSED_ANNOTATION, MACHINE_LABEL, UNPAUSED_ANNOTATION
 from tests.live import managed, product
 from tests.live.managed import CLUSTER, CLUSTERS, CREATED, HOSTS, MACHINES, USERS, machine
 from tests.live.product import CONTROLLER, IN_CHILD, World
@@ -200,7 +200,8 @@ def test_machine_is_requeued_after_a_pause_without_a_removal(world: World) -> No
     generation = world.get(namespace, CLUSTERS, CLUSTER)["metadata"]["generation"]
     wait_until(
         lambda: (
-            world.get(namespace, MACHINES, name)["metadata"]["annotations"].get(UNPAUSED) == str(generation)
+            world.get(namespace, MACHINES, name)["metadata"]["annotations"].get(UNPAUSED_ANNOTATION)
+            == str(generation)
         ),
         seconds=30,
         what="the Machine has the generation of its Cluster",
@@ -213,12 +214,12 @@ def test_pause_annotation_delays_a_removal(world: World, kind: str) -> None:
     name = managed.active(world, namespace)
     before = managed.uids(world, namespace, name)
     # The annotation pauses whatever its value is.
-    managed.annotate(world, namespace, kind, name, PAUSED, "false")
+    managed.annotate(world, namespace, kind, name, CAPI_PAUSED_ANNOTATION, "false")
     _wait_until_pause_is_seen(world, namespace, name)
     world.apply(product.closed_now(namespace))
-    assert PAUSED in managed.wait_for_reason(world, namespace, name, "Paused")
+    assert CAPI_PAUSED_ANNOTATION in managed.wait_for_reason(world, namespace, name, "Paused")
     assert managed.uids(world, namespace, name) == before
-    managed.annotate(world, namespace, kind, name, PAUSED, None)
+    managed.annotate(world, namespace, kind, name, CAPI_PAUSED_ANNOTATION, None)
     managed.close_schedule(world, namespace, name)
 
 

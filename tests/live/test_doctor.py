@@ -19,7 +19,7 @@ from fivespot.core.api.common import condition
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.plain_node.messages import left_closed
 from fivespot.core.decision.reading import read_machine
-from fivespot.core.names import CLOSED_TAINT, CONSENT
+from fivespot.core.names import CLOSED_TAINT, CONSENT_LABEL
 from tests.cli.running import run
 from tests.core.decision.test_judge import gauges
 from tests.live import product
@@ -424,7 +424,7 @@ def test_dry_run_finds_a_typo_without_a_controller(bare: ControlPlane) -> None:
 DESK = {
     "apiVersion": "v1",
     "kind": "Node",
-    "metadata": {"name": "desk-7", "labels": {CONSENT: "default", "host": "desk-7"}},
+    "metadata": {"name": "desk-7", "labels": {CONSENT_LABEL: "default", "host": "desk-7"}},
     "status": {"conditions": [{"type": "Ready", "status": "Unknown"}]},
 }
 NETWORK = {
@@ -554,9 +554,9 @@ def test_plain_node_from_trial_to_installation(
             awake = json.dumps({"status": {"conditions": [{"type": "Ready", "status": "True"}]}})
             plane.kubectl("patch", "node", "desk-7", "--subresource=status", "-p", awake)
             assert wait_for("ReconcileSucceeded") == {"machines_active"}
-            plane.kubectl("label", "node", "desk-7", f"{CONSENT}-")
+            plane.kubectl("label", "node", "desk-7", f"{CONSENT_LABEL}-")
             assert "machines_out_of_reach" in wait_for("NoConsent")
-            plane.kubectl("label", "node", "desk-7", f"{CONSENT}=default")
+            plane.kubectl("label", "node", "desk-7", f"{CONSENT_LABEL}=default")
             wait_for("ReconcileSucceeded")
             kubectl = (control_plane_programs / "kubectl", f"--kubeconfig={admin}", f"--cache-dir={tmp_path}")
             done = subprocess.run(

@@ -75,7 +75,7 @@ class Lab:
         )["items"]:
             meta = each["metadata"]
             if each["kind"] == "Node":
-                found[f"node/{meta['name']}: consent"] = meta.get("labels", {}).get(names.CONSENT)
+                found[f"node/{meta['name']}: consent"] = meta.get("labels", {}).get(names.CONSENT_LABEL)
                 continue
             written = {
                 **each["spec"],

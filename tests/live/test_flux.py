@@ -13,7 +13,7 @@ from typing import Any
 import attrs
 import pytest
 
-from fivespot.core.names import CLOSED_TAINT, CONSENT, OVERRIDE
+from fivespot.core.names import CLOSED_TAINT, CONSENT_LABEL, OVERRIDE
 from tests.cli.running import one_line, run, written
 from tests.docs import sections
 from tests.live import product
@@ -26,7 +26,7 @@ from tests.support.shipped import output_of
 pytestmark = pytest.mark.ci(0)
 
 NAME = "desk-7"
-NODE = {"apiVersion": "v1", "kind": "Node", "metadata": {"name": NAME, "labels": {CONSENT: "default"}}}
+NODE = {"apiVersion": "v1", "kind": "Node", "metadata": {"name": NAME, "labels": {CONSENT_LABEL: "default"}}}
 PATCH = f"""kubectl patch sm {NAME} --type merge -p '{{"spec": {{"killSwitch": true}}}}'"""
 KILL, KILL_FLOOR, CLEAR_FLOOR = sections.commands("keeping-out.md", "The kill switch")
 OVERRIDE_FLOOR, *_, ANNOTATE = sections.commands("keeping-out.md", "Keep hosts out for a while")

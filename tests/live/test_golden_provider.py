@@ -22,7 +22,7 @@ from fivespot.adapters.kube.control.provider.controller import ProviderControlle
 from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.adapters.kube.runtime.watch_state import version_of
 from fivespot.core.instant import format_instant, parse_instant
-from fivespot.core.provider.kinds import BY_KIND
+from fivespot.core.provider.kinds import PROVIDER_KIND_BY_NAME
 from fivespot.core.schedule import KINDS
 from tests.core.schedule import oracle
 from tests.live import product
@@ -73,7 +73,7 @@ async def stage(plane: ControlPlane) -> AsyncIterator[Stage]:
         await Gateway.connect(kubeconfig=plane.kubeconfig(USER, product.ADMINS)) as gateway,
     ):
         await admin.create(NAMESPACES, None, {"metadata": {"name": NAMESPACE}})
-        kinds = [BY_KIND[kind] for kind in KINDS]
+        kinds = [PROVIDER_KIND_BY_NAME[kind] for kind in KINDS]
         resources = {of.kind.name: await admin.resolve(of.kind.group, of.kind.name) for of in kinds}
         here = Stage(admin, clock, resources)
         first = datetime.min.replace(tzinfo=UTC)

@@ -11,7 +11,7 @@ from typing import Any
 import attrs
 import pytest
 
-from fivespot.core.names import CONSENT, HOURS_LEFT
+from fivespot.core.names import CONSENT_LABEL, HOURS_LEFT_LABEL
 from tests.cli.running import run
 from tests.live import product
 from tests.live.shipped_jobs import FOLDER, IMAGE, SHIPPED_STEPS, extended, has_condition, right_sums, shipped
@@ -99,7 +99,7 @@ def desk(start_control_plane, node_programs, tmp_path_factory) -> Iterator[Desk]
         desk = Desk(plane, node)
         node.load_busybox(IMAGE)
         product.install(plane)
-        plane.kubectl("label", "node", NAME, f"{CONSENT}=default")
+        plane.kubectl("label", "node", NAME, f"{CONSENT_LABEL}=default")
         plane.kubectl("apply", "-f", "-", input=desk.command("init", "--nodes", NAME, "--taint"))
         desk.change("sm", NAME, notice="0s", reclaim={}, onDrainTimeout="Hold")
         desk.end_window_in(6)
@@ -145,7 +145,7 @@ def power_cut(desk: Desk) -> None:
 def late_restart_of_kubelet(desk: Desk) -> None:
     """The kubelet rejects a pod with a required affinity, which shows that it has checked all pods."""
     control = run_of_cronjob("affinity", LONG_WORK)
-    term = {"matchExpressions": [{"key": HOURS_LEFT, "operator": "Gt", "values": ["3"]}]}
+    term = {"matchExpressions": [{"key": HOURS_LEFT_LABEL, "operator": "Gt", "values": ["3"]}]}
     required = {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [term]}}
     control["spec"]["template"]["spec"]["affinity"] = {"nodeAffinity": required}
     desk.create(control)
@@ -153,7 +153,8 @@ def late_restart_of_kubelet(desk: Desk) -> None:
     before = desk.running("report")
     desk.end_window_in(0.9)
     desk.until(
-        "no hour is left", lambda: desk.plane.get("node", NAME)["metadata"]["labels"].get(HOURS_LEFT) == "0"
+        "no hour is left",
+        lambda: desk.plane.get("node", NAME)["metadata"]["labels"].get(HOURS_LEFT_LABEL) == "0",
     )
     desk.node.restart_kubelet()
     desk.until("its successor exists", lambda: len(desk.pods("affinity")) == 2)

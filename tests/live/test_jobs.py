@@ -16,7 +16,7 @@ import attrs
 import pytest
 
 from fivespot.core.instant import format_instant
-from fivespot.core.names import HOURS_LEFT, LENT, RECLAIM_REASON, RECLAIM_REQUESTED
+from fivespot.core.names import HOURS_LEFT_LABEL, LENT_LABEL_AND_TAINT, RECLAIM_REASON, RECLAIM_REQUESTED
 from tests.cli.running import run
 from tests.live import product
 from tests.live.product import World
@@ -92,7 +92,7 @@ def world(
     with (
         start_control_plane(controllers=controllers) as plane,
         Scheduler(plane, node_programs),
-        RealHosts(plane, node_programs, taints=[f"{LENT}=true:NoSchedule"]) as hosts,
+        RealHosts(plane, node_programs, taints=[f"{LENT_LABEL_AND_TAINT}=true:NoSchedule"]) as hosts,
         product.world(plane, tmp_path_factory.mktemp("product"), hosts=hosts) as running,
     ):
         yield running
@@ -108,7 +108,7 @@ def floor(world: World, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Fl
     size, shared = {"storage": "1Mi"}, {"accessModes": ["ReadWriteMany"]}
     volume = {"capacity": size, "hostPath": {"path": str(work)}, **shared}
     claim = {"resources": {"requests": size}, "volumeName": name, **shared}
-    taint = {"key": LENT, "value": "true", "effect": "NoSchedule"}
+    taint = {"key": LENT_LABEL_AND_TAINT, "value": "true", "effect": "NoSchedule"}
     world.apply(
         _object("v1", "PersistentVolume", name, volume),
         _object("v1", "PersistentVolumeClaim", "work", claim, namespace=name),
@@ -252,9 +252,9 @@ def test_cronjob_takes_only_a_desk_with_enough_hours(floor: Floor) -> None:
 
     def has_three_hours() -> bool:
         node = floor.world.get(floor.name, "node", floor.name)
-        if node is None or [taint["key"] for taint in node["spec"]["taints"]] != [LENT]:
+        if node is None or [taint["key"] for taint in node["spec"]["taints"]] != [LENT_LABEL_AND_TAINT]:
             return False
-        return node["metadata"]["labels"].items() >= {(HOURS_LEFT, "3"), (LENT, "true")}
+        return node["metadata"]["labels"].items() >= {(HOURS_LEFT_LABEL, "3"), (LENT_LABEL_AND_TAINT, "true")}
 
     floor.until("the desk is ready, with three hours", has_three_hours)
     floor.kubectl("create", "-f", "-", manifest=extended(shipped("cronjob.yaml"), "Ask for hours"))

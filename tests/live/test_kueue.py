@@ -17,7 +17,13 @@ import attrs
 import pytest
 import yaml
 
-from fivespot.core.names import CONSENT, HOURS_LEFT, LEAVING_TAINT, LENT, RECLAIM_REQUESTED
+from fivespot.core.names import (
+    CONSENT_LABEL,
+    HOURS_LEFT_LABEL,
+    LEAVING_TAINT,
+    LENT_LABEL_AND_TAINT,
+    RECLAIM_REQUESTED,
+)
 from tests.live import product
 from tests.live.shipped_jobs import FOLDER, has_condition, right_sums, short_job
 from tests.support.clusterapi.binaries import Found
@@ -54,11 +60,11 @@ class Team:
 
     def add_desk(self, name: str, *, plain: bool = True) -> Node | None:
         """Add a desk by day. Return its kubelet, unless Cluster API starts that in the evening."""
-        taint = {"key": LENT, "value": "true", "effect": "NoSchedule"}
+        taint = {"key": LENT_LABEL_AND_TAINT, "value": "true", "effect": "NoSchedule"}
         machine = product.machine(TEAM, name, notice="30m", nodeTaints=[taint])
         node = self.start_node(name) if plain else None
         if plain:
-            self.kubectl("label", "node", name, f"{CONSENT}={TEAM}")
+            self.kubectl("label", "node", name, f"{CONSENT_LABEL}={TEAM}")
             machine["spec"]["node"] = {"name": name}
             for field in ("clusterName", "bootstrapSpec", "infrastructureSpec"):
                 del machine["spec"][field]
@@ -75,7 +81,8 @@ class Team:
         self.until(
             f"the desks have {hours} hours",
             lambda: all(
-                self.get("node", it)["metadata"]["labels"].get(HOURS_LEFT) == str(int(hours)) for it in desks
+                self.get("node", it)["metadata"]["labels"].get(HOURS_LEFT_LABEL) == str(int(hours))
+                for it in desks
             ),
         )
 
@@ -171,7 +178,7 @@ def team(
         start_control_plane(controllers=(*DEFAULT_CONTROLLERS, "job-controller")) as plane,
         Scheduler(plane, node_programs),
         Kueue(kueue_programs, plane) as kueue,
-        RealHosts(plane, node_programs, taints=[f"{LENT}=true:NoSchedule"]) as hosts,
+        RealHosts(plane, node_programs, taints=[f"{LENT_LABEL_AND_TAINT}=true:NoSchedule"]) as hosts,
         product.world(plane, tmp_path, hosts=hosts) as world,
         ExitStack() as nodes,
     ):

@@ -9,7 +9,7 @@ from pathlib import Path
 import attrs
 import pytest
 
-from fivespot.adapters.node.service import OWNER_FIRST_UNIT, PROGRAM, UNIT_NAME
+from fivespot.adapters.node.service import OWNER_FIRST_UNIT, PROGRAM_PATH, UNIT_NAME
 from fivespot.core.names import (
     AGENT_CONFIG_KEY,
     AGENT_CONFIG_PREFIX,
@@ -117,7 +117,7 @@ def test_service_of_the_host_lives_as_long_as_the_label(site: Site) -> None:
         site.await_request(IN_SYSTEMD, name)
     assert site.host.agent_pid() == started, "a new list needs no restart"
     units = (UNIT_NAME, OWNER_FIRST_UNIT.name)
-    for damage in (("systemctl", "stop", UNIT_NAME), (PROGRAM, "uninstall")):
+    for damage in (("systemctl", "stop", UNIT_NAME), (PROGRAM_PATH, "uninstall")):
         # The pod's last `install` may still run, and its start of the service cancels a stop.
         done = functools.partial(site.host.run, "sh", "-c", '"$@" && echo done', "-", *damage, check=False)
         wait_until(lambda done=done: done().endswith("done\n"), seconds=60, what=damage[1])

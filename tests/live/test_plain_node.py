@@ -20,7 +20,13 @@ import pytest
 from fivespot._version import VERSION
 from fivespot.core.agent.owner.sleep import Sleep
 from fivespot.core.api import reasons
-from fivespot.core.names import AGENT_HEARTBEAT, CLOSED_TAINT, CORDONED_BY, HAS_PODS, RECLAIM_REQUESTED
+from fivespot.core.names import (
+    AGENT_HEARTBEAT,
+    CLOSED_TAINT,
+    CORDONED_BY,
+    HAS_PODS_ANNOTATION,
+    RECLAIM_REQUESTED,
+)
 from tests.docs import sections
 from tests.live.office import (
     NAME,
@@ -136,8 +142,8 @@ def owners_day(office: Office) -> None:
     for node in office.versions()[begun:]:
         assert is_closed(node), node
         # The agent asks for the host only if it reads the Node while the intruder runs.
-        assert RECLAIM_REQUESTED not in annotations(node) or HAS_PODS in annotations(node)
-    until("has-pods is gone", lambda: HAS_PODS not in annotations(office.plane.get("node", NAME)))
+        assert RECLAIM_REQUESTED not in annotations(node) or HAS_PODS_ANNOTATION in annotations(node)
+    until("has-pods is gone", lambda: HAS_PODS_ANNOTATION not in annotations(office.plane.get("node", NAME)))
     assert (office.status()["phase"], office.status().get("reclaim")) == ("Inactive", None)
 
 

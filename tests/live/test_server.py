@@ -10,7 +10,7 @@ import psutil
 import pytest
 
 from fivespot.core.agent.owner.load import BUSY, WINDOW
-from fivespot.core.names import LENT
+from fivespot.core.names import LENT_LABEL_AND_TAINT
 from tests.docs import sections
 from tests.live.office import NAME, README, Office, is_open, until
 from tests.live.test_plain_node import office  # noqa: F401 - a fixture
@@ -39,7 +39,12 @@ def test_busy_user_takes_the_server_back_and_pods_do_not(office: Office) -> None
         office.reach("Active")
         begun = len(office.versions()) - 1
         pods = [
-            pod("default", f"busy-{n}", does=_BURN, tolerations=[{"key": LENT, "operator": "Exists"}])
+            pod(
+                "default",
+                f"busy-{n}",
+                does=_BURN,
+                tolerations=[{"key": LENT_LABEL_AND_TAINT, "operator": "Exists"}],
+            )
             for n in range(_PODS)
         ]
         office.plane.kubectl(

@@ -10,7 +10,7 @@ import attrs
 import httpx
 import pytest
 
-from fivespot.core.provider.kinds import BY_KIND
+from fivespot.core.provider.kinds import PROVIDER_KIND_BY_NAME
 from tests.live import product
 from tests.live.product import ADMINS, Process, World, machine
 from tests.support import builders
@@ -176,7 +176,7 @@ def test_provider_run_serves_only_the_named_kinds(world: World, tmp_path: Path) 
     try:
         shown.wait_until_ready()
         told = shown.get("/readyz?verbose").text
-        assert {kind for kind in BY_KIND if f"watch {kind}." in told} == {
+        assert {kind for kind in PROVIDER_KIND_BY_NAME if f"watch {kind}." in told} == {
             "ManualSpotSchedule",
             "CompositeSpotSchedule",
         }

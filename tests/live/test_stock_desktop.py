@@ -17,7 +17,7 @@ import pytest
 
 from fivespot.adapters.node.wake_timer import TIMER
 from fivespot.core.agent.owner.sleep import Sleep
-from fivespot.core.names import WAKE_AT
+from fivespot.core.names import WAKE_AT_ANNOTATION
 from tests.docs import sections
 from tests.live.gnome_office import gnome_office, run_first_pod, trial  # noqa: F401 - a fixture
 from tests.live.office import NAME, Office, annotations, is_open, until
@@ -88,7 +88,7 @@ def await_timer(office: Office, opens: datetime) -> None:
     # The agent corrects the time by the clock of the API server, which counts whole seconds.
     until("the timer is set for the window", lambda: _timers(office) == [pytest.approx(due, abs=5)])
     assert office.host.run("systemctl", "show", "--property=WakeSystem", TIMER) == "WakeSystem=yes\n"
-    assert datetime.fromisoformat(annotations(office.plane.get("node", NAME))[WAKE_AT]) == opens
+    assert datetime.fromisoformat(annotations(office.plane.get("node", NAME))[WAKE_AT_ANNOTATION]) == opens
 
 
 def _timers(office: Office) -> list[float]:

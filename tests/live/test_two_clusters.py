@@ -13,7 +13,7 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import SECRETS
 from fivespot.adapters.kube.control.machine.children import Child, ChildKey, Children
 from fivespot.core.instant import parse_instant
-from fivespot.core.names import LENT
+from fivespot.core.names import LENT_LABEL_AND_TAINT
 from tests.live import product
 from tests.live.following import HurriedClock, port_of, through, until
 from tests.live.product import ADMINS, CONTROLLER, IN_CHILD, PROVIDER, World, machine
@@ -99,7 +99,7 @@ def _wait_for_taint_and_label(world: World) -> None:
 
     def written() -> bool:
         node = world.in_child.get(NAMESPACE, "node", NAME)
-        return TAINT in node["spec"].get("taints", []) and LENT in node["metadata"]["labels"]
+        return TAINT in node["spec"].get("taints", []) and LENT_LABEL_AND_TAINT in node["metadata"]["labels"]
 
     wait_until(written, seconds=30, what="the Node has its taint and its label")
 
@@ -257,10 +257,10 @@ def test_idle_child_is_reachable_after_a_broken_watch(world: World) -> None:
                 nodes = child.nodes
                 assert nodes is not None
                 await until(lambda: nodes.age > 30, "nothing has happened for half a minute")
-                assert child.silence is None
+                assert child.lasting_watch_error is None
                 await line.cut()
                 await until(lambda: nodes.failing is not None, "the stream breaks")
-                assert child.silence is None
+                assert child.lasting_watch_error is None
             finally:
                 await children.close()
 

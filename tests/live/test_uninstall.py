@@ -86,7 +86,7 @@ def test_machines_outlive_their_uninstallation(world: World) -> None:
 def lend_both_ways(world: World) -> None:
     """Lend the hosts of the manual: the plain Node desk-7, and desk-8 through Cluster API."""
     product.namespace_with_cluster(world, NAMESPACE, "grid")
-    meta = {"name": "desk-7", "labels": {names.CONSENT: NAMESPACE}}
+    meta = {"name": "desk-7", "labels": {names.CONSENT_LABEL: NAMESPACE}}
     status = {"conditions": [{"type": "Ready", "status": "True"}]}
     node = {"apiVersion": "v1", "kind": "Node", "metadata": meta, "status": status}
     world.plane.kubectl("create", "-f", "-", input=json.dumps(node))

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from fivespot.core.names import CONSENT
+from fivespot.core.names import CONSENT_LABEL
 from tests.live.product import World, machine
 from tests.support import builders
 from tests.support.site.plain_node import CLOSED
@@ -15,7 +15,7 @@ def add_machine(world: World, way: type[Way], namespace: str, name: str, **spec:
     """Create a machine on the schedule `nights`. A plain Node registers first, closed and with consent."""
     made = machine(namespace, name, **spec)
     if way is PlainNodeWay:
-        meta = {"name": name, "labels": {CONSENT: namespace, ALWAYS_ON: ""}}
+        meta = {"name": name, "labels": {CONSENT_LABEL: namespace, ALWAYS_ON: ""}}
         world.apply({"apiVersion": "v1", "kind": "Node", "metadata": meta, "spec": {"taints": [CLOSED]}})
         made["spec"] = {"node": {"name": name}, "schedule": builders.reference(), **spec}
     world.apply(made)

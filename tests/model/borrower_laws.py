@@ -8,7 +8,12 @@ from typing import TYPE_CHECKING, Final
 
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.observation import NodeView
-from fivespot.core.names import EXCLUDE_NODE_DRAINING, EXCLUDE_VOLUME_DETACH, HOURS_LEFT, STAYS
+from fivespot.core.names import (
+    EXCLUDE_NODE_DRAINING,
+    EXCLUDE_VOLUME_DETACH,
+    HOURS_BY_STAYS_LABEL,
+    HOURS_LEFT_LABEL,
+)
 from tests.model import model
 from tests.model.effects import node_of
 from tests.model.plain_node import states
@@ -71,7 +76,7 @@ def _leaves_at(life: "Life") -> datetime | None:
 
 def no_node_promises_more_hours_than_it_has(life: "Life") -> bool:
     node, capi = life.fake.node, life.fake.capi
-    if node is None or node.unschedulable or HOURS_LEFT not in node.labels:
+    if node is None or node.unschedulable or HOURS_LEFT_LABEL not in node.labels:
         return False
     if not life.sees_everything or life.memory.failure is not None:
         return False
@@ -79,14 +84,14 @@ def no_node_promises_more_hours_than_it_has(life: "Life") -> bool:
         return False
     if capi is not None and capi.metadata.deleting and not life.paused:
         return False  # Cluster API is about to cordon or delete the Node
-    end, promised = _leaves_at(life), timedelta(hours=int(node.labels[HOURS_LEFT]))
+    end, promised = _leaves_at(life), timedelta(hours=int(node.labels[HOURS_LEFT_LABEL]))
     return end is not None and promised > max(end - life.now, timedelta())
 
 
 def the_labels_of_hours_agree(life: "Life") -> bool:
     labels = life.fake.node.labels if life.fake.node is not None else {}
-    hours = int(labels.get(HOURS_LEFT, 0))
-    return any((name in labels) != (hours >= least) for name, least in STAYS.items())
+    hours = int(labels.get(HOURS_LEFT_LABEL, 0))
+    return any((name in labels) != (hours >= least) for name, least in HOURS_BY_STAYS_LABEL.items())
 
 
 # A kubelet reports its unmounts

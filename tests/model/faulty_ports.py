@@ -20,7 +20,7 @@ from fivespot.core.decision.cluster_api.spec_check import (
     DryRunError,
     passed_short_check,
     result_of,
-    short_check,
+    sole_create_to_dry_run,
 )
 from fivespot.core.decision.decide import decide
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
@@ -111,7 +111,7 @@ class FaultyPorts(FakePorts):
     def resolved(self, machine: MachineView, answer: object) -> None:
         pass
 
-    def reclaimed(self, times: ReclaimTimes) -> None:
+    def record_reclaim_times(self, times: ReclaimTimes) -> None:
         self.life.history.latency = times.latency
 
     # The caches
@@ -155,13 +155,13 @@ class FaultyPorts(FakePorts):
             pods_cached=True,
             spec_check=Absent(),
             capi_version=life.capi_version,
-            same_host=self.hosts.other(machine.metadata.key),
+            same_host=self.hosts.other_with_same_host(machine.metadata.key),
             host_users=self._host_users(value_of(parts["infrastructure"])),
             **parts,
         )
 
     def _observe_plain_node(self, machine: MachineView, memory: Memory) -> Observation:
-        same_host = self.hosts.other(machine.metadata.key)
+        same_host = self.hosts.other_with_same_host(machine.metadata.key)
         obs = Observation(machine=machine, provider=self.provider, pods_cached=True, same_host=same_host)
         if not self.life.reaches_child:
             return attrs.evolve(obs, node=model.OUT_OF_REACH, pods=model.OUT_OF_REACH)
@@ -217,7 +217,7 @@ class FaultyPorts(FakePorts):
     def read(self, obs: Observation, part: Part) -> Known[Any]:
         life, last = self.life, value_of(obs.last_node)
         if part is Part.SPEC_CHECK:
-            first = None if part in life.unreadable else short_check(obs)
+            first = None if part in life.unreadable else sole_create_to_dry_run(obs)
             passed = first is not None and not self._objection(first)
             return Present(passed_short_check(obs.machine) if passed else self._dry_run(obs.machine))
         if part in _IN_CHILD and (part in life.unreadable or not life.child):

@@ -13,17 +13,17 @@ import attrs
 from fivespot.core.api.common import condition
 from fivespot.core.decision.actions import Part
 from fivespot.core.decision.knowledge import Present
-from fivespot.core.decision.node.drain import NEVER_GONE
+from fivespot.core.decision.node.drain import RETURNS_COUNTED_AS_ENDLESS
 from fivespot.core.decision.observation import CapiMachineView, DependentView, NodeView
 from fivespot.core.instant import format_instant, parse_instant
 from fivespot.core.names import (
-    AGENT_CONFIG,
+    AGENT_CONFIG_ANNOTATION,
     AGENT_HEARTBEAT,
-    CLAIMED_BY,
-    CONSENT,
-    HOURS_LEFT,
+    CAPI_PAUSED_ANNOTATION,
+    CLAIMED_BY_ANNOTATION,
+    CONSENT_LABEL,
+    HOURS_LEFT_LABEL,
     LENT_SINCE,
-    PAUSED,
     RECLAIM_HOLD,
     RECLAIM_RELEASE,
 )
@@ -67,7 +67,7 @@ def _machine_mark(life: Life) -> Any:
         attrs.evolve(fake.cluster.value, generation=0) if isinstance(fake.cluster, Present) else None,
         machine.metadata.deleting,
         machine.metadata.finalizers,
-        PAUSED in machine.metadata.annotations,
+        CAPI_PAUSED_ANNOTATION in machine.metadata.annotations,
         RECLAIM_HOLD in machine.metadata.annotations,
         life.override and (life.override.active, life.override.until is None),
         _capi_mark(capi, now),
@@ -87,7 +87,7 @@ def _machine_mark(life: Life) -> Any:
 def _list_mark(life: Life) -> Any:
     """Return which copies of the list have the second program."""
     node, config = life.fake.node, life.fake.agent_config
-    texts = (node.annotations.get(AGENT_CONFIG, "") if node else "", config.text if config else "")
+    texts = (node.annotations.get(AGENT_CONFIG_ANNOTATION, "") if node else "", config.text if config else "")
     return tuple("blender" in text for text in texts)
 
 
@@ -100,7 +100,7 @@ def _plain_node_mark(life: Life) -> Any:
         life.history.needs_cordon, life.history.may_stay_cordoned, life.history.stripped,
         life.memory.drain.placed, any(pod.uid in life.memory.forced for pod in life.fake.pods),
         life.history.held_on != "", hearing_laws.has_old_wake_at(life), life.old_beats,
-        tuple(_minutes(life.monotonic - since) for since in (life.memory.pods_since or {}).values()),
+        tuple(_minutes(life.monotonic - since) for since in (life.memory.pods_first_seen_at or {}).values()),
         disturbed and disturbed.reason,
     )  # fmt: skip
 
@@ -120,7 +120,7 @@ def _loan_mark(node: NodeView | None, now: datetime) -> Any:
         return None
     since = node.annotations.get(LENT_SINCE)
     return (
-        frozenset(node.labels), node.labels.get(CONSENT), node.annotations.get(CLAIMED_BY),
+        frozenset(node.labels), node.labels.get(CONSENT_LABEL), node.annotations.get(CLAIMED_BY_ANNOTATION),
         AGENT_HEARTBEAT in node.annotations,
         since and not states.is_open(node) and _past(parse_instant(since), now, 30),
     )  # fmt: skip
@@ -130,7 +130,10 @@ def _memory_mark(memory: Memory, now: datetime) -> Any:
     return (
         memory.failure is not None, bool(memory.blocked), memory.stops_work, memory.pods_stopped_at is None,
         memory.spec_check and memory.spec_check.reason, memory.pruned is None, memory.drain.volumes,
-        tuple((min(each.times, NEVER_GONE), _past(each.evicted_at, now)) for each in memory.drain.returning),
+        tuple(
+            (min(each.times, RETURNS_COUNTED_AS_ENDLESS), _past(each.evicted_at, now))
+            for each in memory.drain.returning
+        ),
     )  # fmt: skip
 
 
@@ -167,8 +170,8 @@ def _node_mark(node: NodeView | None, capi: CapiMachineView | None) -> Any:
         return None
     return (
         node.ready, node.reachable, node.unschedulable,
-        frozenset(node.annotations) - {AGENT_CONFIG, AGENT_HEARTBEAT},
-        node.taints, node.volumes_attached, node.provider_id, node.labels.get(HOURS_LEFT),
+        frozenset(node.annotations) - {AGENT_CONFIG_ANNOTATION, AGENT_HEARTBEAT},
+        node.taints, node.volumes_attached, node.provider_id, node.labels.get(HOURS_LEFT_LABEL),
         capi is not None and capi.provider_id == node.provider_id,
     )  # fmt: skip
 

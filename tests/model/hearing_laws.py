@@ -68,7 +68,7 @@ def a_node_has_the_list_of_its_spec(life: "Life") -> bool:
     if not _is_tended(life):
         return False
     node, config, spec = life.fake.node, life.fake.agent_config, life.view.spec
-    found = (names.AGENT_LABEL in node.labels, node.annotations.get(names.AGENT_CONFIG))
+    found = (names.AGENT_LABEL in node.labels, node.annotations.get(names.AGENT_CONFIG_ANNOTATION))
     if not spec.has_agent:
         return found != (False, None)
     return found != (True, agent_file(spec, comments=False)) or not config or config.text != agent_file(spec)
@@ -86,7 +86,7 @@ def a_node_has_the_question_of_its_spec(life: "Life") -> bool:
     node, away_for = life.fake.node, life.view.intent.away_for
     if not life.plain or not _is_tended(life) or (life.lent and names.LENT_SINCE not in node.annotations):
         return False
-    if keys.AWAY_FOR.on(node) != away_for:
+    if keys.AWAY_FOR.value_on(node) != away_for:
         return True
     wanted = away_for is not None and life.wanted == "Active" and owner_laws.is_offered(life)
     return life.lent and wanted and not life.answer_has_expired and not owner_laws.is_asked(life)
@@ -96,14 +96,14 @@ def a_closed_node_tells_its_agent_of_pods(life: "Life") -> bool:
     """Only then can the owner end them. Where they end at once, or without them, the agent rests."""
     if not life.plain or not _has_node(life):
         return False
-    if life.paused and names.CLAIMED_BY not in life.fake.node.annotations:
+    if life.paused and names.CLAIMED_BY_ANNOTATION not in life.fake.node.annotations:
         return False
     may_wait = not life.lent and not _is_urgent(life) and life.view.intent.reclaim_enabled
     return (_told(life) == "true") != (may_wait and bool(_running(life)))
 
 
 def _told(life: "Life") -> str | None:
-    return life.fake.node.annotations.get(names.HAS_PODS)
+    return life.fake.node.annotations.get(names.HAS_PODS_ANNOTATION)
 
 
 def _of_borrowers(life: "Life") -> list[PodView]:
@@ -112,7 +112,7 @@ def _of_borrowers(life: "Life") -> list[PodView]:
 
 def has_pods_tells_the_truth(life: "Life") -> bool:
     """This holds in a pause, too. The mark may outlast a pod that keeps coming back by its back-off."""
-    if not life.plain or not _has_node(life) or names.CLAIMED_BY not in life.fake.node.annotations:
+    if not life.plain or not _has_node(life) or names.CLAIMED_BY_ANNOTATION not in life.fake.node.annotations:
         return False
     told, pods = _told(life), _of_borrowers(life)
     if life.lent:
@@ -131,7 +131,7 @@ def no_loan_ends_without_a_word_of_its_pods(life: "Life", action: act.Action) ->
     """In the same patch, or the agent could read a closed Node that seems empty."""
     if not states.ends_loan(action) or not _of_borrowers(life):
         return False
-    return action.annotations.get(names.HAS_PODS, _told(life)) is None
+    return action.annotations.get(names.HAS_PODS_ANNOTATION, _told(life)) is None
 
 
 # 2. A request ends every borrower's pod
@@ -204,8 +204,8 @@ def no_command_announces_an_early_loan(life: "Life") -> bool:
         return False
     end, hold = format_instant(kept_until), reclaimed(machine)
     listed = hold is None or hold.kept_until == kept_until or end in hold.ends
-    overridden = end in stored_need(machine, life.now).after_release
-    return not (listed and overridden and keys.KEPT_UNTIL.on(node) == kept_until)
+    overridden = end in stored_need(machine, life.now).causes_after_release_text
+    return not (listed and overridden and keys.KEPT_UNTIL.value_on(node) == kept_until)
 
 
 def _is_early(life: "Life", announced: datetime | None) -> bool:
@@ -217,7 +217,7 @@ def _is_early(life: "Life", announced: datetime | None) -> bool:
 
 def has_old_wake_at(life: "Life") -> bool:
     """Whether the Node's `wake-at` is an hour old."""
-    at = life.fake.node and keys.WAKE_AT.on(life.fake.node)
+    at = life.fake.node and keys.WAKE_AT.value_on(life.fake.node)
     return at is not None and at + _HOUR <= life.now
 
 
@@ -226,7 +226,7 @@ def a_waiting_desk_has_a_recent_wake_at(life: "Life") -> bool:
     node = life.fake.node
     if not _is_tended(life) or life.lent or not node.ready or not owner_laws.is_asked(life):
         return False
-    at = keys.WAKE_AT.on(node)
+    at = keys.WAKE_AT.value_on(node)
     return at is not None and (life.wake is None or at + _HOUR < life.wake)
 
 
@@ -236,10 +236,10 @@ def wake_at_is_renewed_only_for_a_waiting_desk(life: "Life", action: act.Action)
         return False
     node = life.fake.node
     after = {**node.annotations, **action.annotations}
-    old, new = keys.WAKE_AT.on(node), instant_or_none(after.get(names.WAKE_AT))
+    old, new = keys.WAKE_AT.value_on(node), instant_or_none(after.get(names.WAKE_AT_ANNOTATION))
     if old is None or new is None or max(old, new) > life.now:
         return False
-    waits = node.ready and not after.get(names.LENT_SINCE) and bool(after.get(names.WANTED_UNTIL))
+    waits = node.ready and not after.get(names.LENT_SINCE) and bool(after.get(names.WANTED_UNTIL_ANNOTATION))
     return (new != old) != (waits and has_old_wake_at(life))
 
 
@@ -249,7 +249,7 @@ def wake_at_is_renewed_only_for_a_waiting_desk(life: "Life", action: act.Action)
 def ignores_load(life: "Life") -> bool:
     """Whether spec and Node have `onLoad`, and the heartbeat lacks its word."""
     node = life.fake.node
-    if "load" not in life.edits or node is None or names.ON_LOAD not in node.annotations:
+    if "load" not in life.edits or node is None or names.ON_LOAD_ANNOTATION not in node.annotations:
         return False
     return not {"load", "no-load"}.intersection(owner_laws.words_on(node))
 

@@ -18,11 +18,11 @@ from fivespot.core.api.machine_status import Manner, ReclaimState, ScheduledMach
 from fivespot.core.api.reasons import CONDITION_TYPES, REASONS
 from fivespot.core.api.schema import schema_of
 from fivespot.core.decision import actions as act
-from fivespot.core.decision.cluster_api.manifest import drift
+from fivespot.core.decision.cluster_api.manifest import changed_spec_fields
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, gone, value_of
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.node.drain import controller_of
-from fivespot.core.decision.node.labels import NO_HOURS
+from fivespot.core.decision.node.labels import HOUR_LABELS_REMOVAL
 from fivespot.core.decision.observation import (
     CapiMachineView,
     Observation,
@@ -31,10 +31,10 @@ from fivespot.core.decision.observation import (
     names_of,
     owned_by,
 )
-from fivespot.core.decision.owner.ends import is_released
-from fivespot.core.decision.phase import RESTING, Phase, may_follow
+from fivespot.core.decision.owner.ends import is_hold_over
+from fivespot.core.decision.phase import PHASES_WITHOUT_OBJECTS, Phase, may_follow
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
-from fivespot.core.names import AWAKE_UNTIL, FINALIZER, HOST_IN_USE, PAUSED
+from fivespot.core.names import AWAKE_UNTIL_ANNOTATION, CAPI_PAUSED_ANNOTATION, FINALIZER, HOST_IN_USE
 from fivespot.core.reconcile.caps import Stage, stage_begun_by
 from tests.model.plain_node import decision_laws, states
 from tests.model.plain_node.states import host_stops
@@ -86,7 +86,7 @@ class Seen:
         """Whether a kill switch applies. Another machine's does not concern one that is out, and kept out."""
         intent, reclaim = self.obs.machine.intent, self.stored.reclaim
         held = reclaim is not None and reclaim.state is ReclaimState.HELD
-        kept_out = not intent.enabled or (held and not is_released(self.obs.machine, self.now))
+        kept_out = not intent.enabled or (held and not is_hold_over(self.obs.machine, self.now))
         concerned = is_lent(self.stored) or not kept_out
         return intent.kill_switch or (bool(self.obs.host_killed_by) and concerned)
 
@@ -138,9 +138,9 @@ class Seen:
         """Whether something pauses the machine. An annotation on the Machine counts only if it is ours."""
         cluster, capi = value_of(self.obs.cluster), value_of(self.obs.capi_machine)
         return (
-            PAUSED in self.obs.machine.metadata.annotations
+            CAPI_PAUSED_ANNOTATION in self.obs.machine.metadata.annotations
             or (cluster is not None and cluster.paused)
-            or (capi is not None and PAUSED in capi.metadata.annotations)
+            or (capi is not None and CAPI_PAUSED_ANNOTATION in capi.metadata.annotations)
         )
 
     def deleted(self, role: act.Role) -> Iterator[act.Delete]:
@@ -237,8 +237,8 @@ def a_beginning_is_only_stored(seen: Seen) -> str | None:
         action
         for action in seen.actions
         if not isinstance(action, (*_FIRST, act.AnnotateMachine, act.Cordon, act.ForgetHost))
-        and not (isinstance(action, act.SetLabels) and action.labels.items() <= NO_HOURS.items())
-        and not (isinstance(action, act.SetLabels) and action.labels.keys() == {AWAKE_UNTIL})
+        and not (isinstance(action, act.SetLabels) and action.labels.items() <= HOUR_LABELS_REMOVAL.items())
+        and not (isinstance(action, act.SetLabels) and action.labels.keys() == {AWAKE_UNTIL_ANNOTATION})
     ]
     return f"begins with {others}" if stage_begun_by and others and not seen.killed else None
 
@@ -414,7 +414,7 @@ def a_machine_is_deleted_only_for_a_reason(seen: Seen) -> str | None:
 def _cannot_join(seen: Seen, capi: CapiMachineView) -> bool:
     """Whether the spec was edited, or an object was deleted, before the host of this Machine joined."""
     obs = seen.obs
-    outdated = bool(drift(obs.machine.made_of, capi.metadata.annotations))
+    outdated = bool(changed_spec_fields(obs.machine.made_of, capi.metadata.annotations))
     return not capi.provider_id and (outdated or gone(obs.bootstrap) or gone(obs.infrastructure))
 
 
@@ -521,7 +521,7 @@ def what_cannot_be_read_stays_as_stored(seen: Seen) -> str | None:
     dependents = (seen.obs.infrastructure, seen.obs.bootstrap)
     exists = stored.shutdown is not None or any(isinstance(part, Present) for part in dependents)
     reported = seen.obs.failure is not None and status.phase == Phase.ERROR.value
-    wanted = status.phase == Phase.PENDING.value and stored.phase in RESTING
+    wanted = status.phase == Phase.PENDING.value and stored.phase in PHASES_WITHOUT_OBJECTS
     fine = blindly or reported or wanted or (stage_begun_by and exists) or status.phase == stored.phase
     return None if fine else f"phase becomes {status.phase}"
 

@@ -14,9 +14,9 @@ import attrs
 
 from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.decision.actions import Part
-from fivespot.core.decision.cluster_api.manifest import drift
+from fivespot.core.decision.cluster_api.manifest import changed_spec_fields
 from fivespot.core.decision.knowledge import Absent, Present, value_of
-from fivespot.core.decision.node.lease import renewal_of
+from fivespot.core.decision.node.lease import renewal_due_at
 from fivespot.core.decision.observation import (
     CapiMachineView,
     DependentView,
@@ -25,21 +25,21 @@ from fivespot.core.decision.observation import (
     NodeView,
     PodView,
 )
-from fivespot.core.decision.phase import RESTING, Phase
+from fivespot.core.decision.phase import PHASES_WITHOUT_OBJECTS, Phase
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
 from fivespot.core.decision.want.override import Override, override_of
 from fivespot.core.errors import RequestFailed
 from fivespot.core.instant import format_instant, instant_or_none
 from fivespot.core.names import (
     AGENT_HEARTBEAT,
+    CAPI_PAUSED_ANNOTATION,
     CORDONED_BY,
     EXCLUDE_NODE_DRAINING,
     EXCLUDE_VOLUME_DETACH,
     FINALIZER,
-    KEPT_UNTIL,
+    KEPT_UNTIL_ANNOTATION,
     LEAVING_TAINT,
     LENT_SINCE,
-    PAUSED,
     SKIP_REMEDIATION,
 )
 from fivespot.core.protocol import keys
@@ -47,7 +47,7 @@ from fivespot.core.reconcile.memory import Memory
 from fivespot.core.reconcile.reconciler import Reconciler
 from fivespot.core.reconcile.result import Progress, Result
 from fivespot.core.tools.simulation.fake_cluster import FakeCluster
-from fivespot.core.tools.simulation.fake_ports import complete
+from fivespot.core.tools.simulation.fake_ports import run_without_event_loop
 from tests.model import effects, model, rules
 from tests.model.faulty_ports import OBJECTS, Crash, FaultyPorts
 from tests.model.history import History
@@ -286,13 +286,17 @@ class Life:
     @property
     def paused(self) -> bool:
         cluster, objects = value_of(self.fake.cluster), filter(None, (self.fake.machine, self.fake.capi))
-        return bool(cluster and cluster.paused) or any(PAUSED in it.metadata.annotations for it in objects)
+        return bool(cluster and cluster.paused) or any(
+            CAPI_PAUSED_ANNOTATION in it.metadata.annotations for it in objects
+        )
 
     @property
     def outdated(self) -> bool:
         """Whether the Machine was created from another spec."""
         capi = self.fake.capi
-        return capi is not None and bool(drift(self.fake.machine.made_of, capi.metadata.annotations))
+        return capi is not None and bool(
+            changed_spec_fields(self.fake.machine.made_of, capi.metadata.annotations)
+        )
 
     @property
     def twin(self) -> "Life | None":
@@ -359,7 +363,7 @@ class Life:
         decision = ports.seen.decision
         answered = key in self._deal_slots()
         self._requeue(ports, result)
-        touched = ports.touched or result.again or self.memory.failure != failure
+        touched = ports.touched or result.requeue_at_once or self.memory.failure != failure
         if not touched and not answered and decision.groups and self.faultless:
             raise LawBroken(f"asks at rest for {decision.groups}")
         return self._first_heartbeat(ports) or touched or answered or bool(checks)
@@ -369,9 +373,9 @@ class Life:
         ports, before = self._ports(), self.memory.stops_work
         result = self._run(ports, lambda r: r.stop_work(self.view, self.memory))
         if result.progress is Progress.WAITING:
-            self.now += timedelta(seconds=result.at[0] - ports.monotonic())
+            self.now += timedelta(seconds=result.requeue_times[0] - ports.monotonic())
             return self.stop_work()
-        if result.again:
+        if result.requeue_at_once:
             self.stop_work()
         elif result.error is None and not ports.touched:
             for wrong in rules.broken_after_stop(self):
@@ -406,7 +410,7 @@ class Life:
             decide=ports.decide,
         )
         try:
-            return complete(work(reconciler))
+            return run_without_event_loop(work(reconciler))
         except RequestFailed as error:
             return Result().failed(error)
 
@@ -426,9 +430,13 @@ class Life:
             return at if isinstance(at, datetime) else self.now + timedelta(seconds=at - ports.monotonic())
 
         wake, expiry = ports.seen.decision.wake_at, self.process.slots.next_expiry()
-        if wake and result.progress is Progress.DONE and all(instant(at) > wake + _TICK for at in result.at):
+        if (
+            wake
+            and result.progress is Progress.DONE
+            and all(instant(at) > wake + _TICK for at in result.requeue_times)
+        ):
             raise LawBroken(f"is not requeued by {wake}")
-        resends = (at for at in result.at if isinstance(at, datetime))
+        resends = (at for at in result.requeue_times if isinstance(at, datetime))
         self.wake = min(filter(None, (wake, expiry and instant(expiry), *resends)), default=None)
 
     def _first_heartbeat(self, ports: FaultyPorts) -> bool:
@@ -440,9 +448,9 @@ class Life:
     @property
     def only_renews_question(self) -> bool:
         """Whether the next requeue moves the end of a question that has no announced one. That never ends."""
-        until = self.fake.node and keys.WANTED_UNTIL.on(self.fake.node)
+        until = self.fake.node and keys.WANTED_UNTIL.value_on(self.fake.node)
         announced = self.ends_at or (self.override and self.override.until)
-        return bool(until) and not announced and self.wake == renewal_of(until)
+        return bool(until) and not announced and self.wake == renewal_due_at(until)
 
     def renew_heartbeat(self, name: str) -> bool:
         """Return whether this Node has an agent."""
@@ -487,7 +495,7 @@ class Life:
     @property
     def kept_until(self) -> datetime | None:
         """Return the end of the owner's `request --until`; None without one that applies."""
-        until = self.fake.node and instant_or_none(self.fake.node.annotations.get(KEPT_UNTIL))
+        until = self.fake.node and instant_or_none(self.fake.node.annotations.get(KEPT_UNTIL_ANNOTATION))
         return until if until and self.now < until else None
 
     @property
@@ -548,7 +556,7 @@ class Life:
             if status.phase != "Active" or not status.ready:
                 return f"{status.phase} instead of Active"
             return _unkempt(fake)
-        if status.phase != wanted or Phase(wanted) not in RESTING:
+        if status.phase != wanted or Phase(wanted) not in PHASES_WITHOUT_OBJECTS:
             return f"{status.phase} instead of {wanted}"
         if not is_empty(fake):
             return "something is left"

@@ -50,14 +50,14 @@ from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.instant import format_instant
 from fivespot.core.names import (
+    CAPI_PAUSED_ANNOTATION,
     CORDONED_BY,
     FINALIZER,
     MACHINE_API_VERSION,
     MACHINE_KIND,
     MACHINE_LABEL,
     NODE_CLUSTER_NAMESPACE,
-    NODE_MACHINE,
-    PAUSED,
+    NODE_MACHINE_ANNOTATION,
     RECLAIM_RELEASE,
     RECLAIM_REQUESTED,
 )
@@ -213,7 +213,7 @@ CAPI: Final[dict[str, Known[CapiMachineView]]] = {
     "new": _capi(phase="Pending"),
     "provisioned": _capi(phase="Provisioned", provider_id=_PROVIDER_ID),
     "running": _capi(phase="Running", **_UP),
-    "running, paused": _capi(phase="Running", annotations={PAUSED: ""}, **_UP),
+    "running, paused": _capi(phase="Running", annotations={CAPI_PAUSED_ANNOTATION: ""}, **_UP),
     "failed before any node": _capi(phase="Failed", failure="InsufficientResources"),
     "failed with a node": _capi(phase="Failed", failure="UpdateError", **_UP),
     "being deleted": _capi(phase="Deleting", deleting=True, **_UP),
@@ -268,7 +268,11 @@ TAKEN: Final = "infrastructure taken, bootstrap taken"
 
 def node_view(name: str = "node-1", uid: str = "uid-node", **fields: Any) -> NodeView:
     """Return a Node of our machine."""
-    annotations = {NODE_MACHINE: NAME, NODE_CLUSTER_NAMESPACE: NAMESPACE, **fields.pop("annotations", {})}
+    annotations = {
+        NODE_MACHINE_ANNOTATION: NAME,
+        NODE_CLUSTER_NAMESPACE: NAMESPACE,
+        **fields.pop("annotations", {}),
+    }
     return NodeView(
         **{
             "name": name,
@@ -295,7 +299,10 @@ NODES: Final[dict[str, Known[NodeView]]] = {
     "unreachable": Present(node_view(ready=False, reachable=False, **_CORDONED)),
     "foreign": Present(
         node_view(
-            "node-f", "uid-foreign-node", provider_id="metal://other", annotations={NODE_MACHINE: "another"}
+            "node-f",
+            "uid-foreign-node",
+            provider_id="metal://other",
+            annotations={NODE_MACHINE_ANNOTATION: "another"},
         )
     ),
     "without provider id": Present(node_view(provider_id="")),
@@ -308,7 +315,9 @@ LAST_NODES: Final[dict[str, Known[NodeView]]] = {
     "left over": Present(node_view(ready=False)),
     "returned": Present(node_view(uid="uid-node-2")),
     "returned and cordoned": Present(node_view(uid="uid-node-2", **_CORDONED)),
-    "somebody else's": Present(node_view(uid="uid-foreign-node", annotations={NODE_MACHINE: "another"})),
+    "somebody else's": Present(
+        node_view(uid="uid-foreign-node", annotations={NODE_MACHINE_ANNOTATION: "another"})
+    ),
     "stray unknown": OUT_OF_REACH,
 }
 
@@ -428,7 +437,7 @@ class Case:
         base = _BASES[self.enabled, self.kill, self.hold]
         annotations = {RECLAIM_RELEASE: format_instant(_OBSERVED_AT)} if self.reclaim == "released" else {}
         if self.paused:
-            annotations[PAUSED] = "true"
+            annotations[CAPI_PAUSED_ANNOTATION] = "true"
         meta = attrs.evolve(
             base.metadata,
             annotations=annotations,

@@ -16,11 +16,11 @@ from fivespot.core.decision.observation import ClusterView, HostAccess, NodeView
 from fivespot.core.decision.want.override import Override
 from fivespot.core.instant import format_instant
 from fivespot.core.names import (
+    CAPI_PAUSED_ANNOTATION,
     CORDONED_BY,
     K0SMOTRON_FINALIZER,
     K0SMOTRON_MACHINE,
     OVERRIDE,
-    PAUSED,
     RECLAIM_REASON,
     RECLAIM_RELEASE,
     RECLAIM_REQUESTED,
@@ -150,8 +150,8 @@ def clear_override(life: Life) -> bool:
 
 
 def toggle_pause(life: Life) -> bool:
-    paused = PAUSED in life.fake.machine.metadata.annotations
-    annotate(life, PAUSED, None if paused else "true")
+    paused = CAPI_PAUSED_ANNOTATION in life.fake.machine.metadata.annotations
+    annotate(life, CAPI_PAUSED_ANNOTATION, None if paused else "true")
     return True
 
 
@@ -169,8 +169,8 @@ def toggle_machine_pause(life: Life) -> bool:
     if capi is None:
         return False
     found = dict(capi.metadata.annotations)
-    if found.pop(PAUSED, None) is None:
-        found[PAUSED] = ""
+    if found.pop(CAPI_PAUSED_ANNOTATION, None) is None:
+        found[CAPI_PAUSED_ANNOTATION] = ""
     life.fake.capi = attrs.evolve(capi, metadata=attrs.evolve(capi.metadata, annotations=found))
     return True
 
@@ -225,7 +225,7 @@ def _capi_acts(life: Life) -> bool:
     """Whether Cluster API reconciles this Machine now."""
     capi, cluster = life.fake.capi, life.fake.cluster
     paused = isinstance(cluster, Present) and cluster.value.paused
-    return capi is not None and not paused and PAUSED not in capi.metadata.annotations
+    return capi is not None and not paused and CAPI_PAUSED_ANNOTATION not in capi.metadata.annotations
 
 
 def can_install(life: Life) -> bool:

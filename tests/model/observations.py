@@ -30,15 +30,15 @@ from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.names import (
     CORDONED_BY,
-    CREATED_FROM,
+    CREATED_FROM_ANNOTATION,
     FINALIZER,
-    LENT,
+    LENT_LABEL_AND_TAINT,
     LENT_VALUE,
     MACHINE_API_VERSION,
     MACHINE_KIND,
     MACHINE_LABEL,
     NODE_CLUSTER_NAMESPACE,
-    NODE_MACHINE,
+    NODE_MACHINE_ANNOTATION,
     RECLAIM_REASON,
     RECLAIM_REQUESTED,
     RECLAIM_REQUESTED_AT,
@@ -176,7 +176,11 @@ def reporting(dependent: Present[DependentView], **fields: Any) -> Present[Depen
 
 def node(**fields: Any) -> Present[NodeView]:
     """Return the Ready Node of the machine, as Cluster API annotates it."""
-    annotations = {NODE_MACHINE: NAME, NODE_CLUSTER_NAMESPACE: NAMESPACE, **fields.pop("annotations", {})}
+    annotations = {
+        NODE_MACHINE_ANNOTATION: NAME,
+        NODE_CLUSTER_NAMESPACE: NAMESPACE,
+        **fields.pop("annotations", {}),
+    }
     return Present(
         NodeView(
             **{
@@ -187,7 +191,7 @@ def node(**fields: Any) -> Present[NodeView]:
                 "system_uuid": "system-1",
                 "ready": True,
                 "annotations": annotations,
-                "labels": {LENT: LENT_VALUE},
+                "labels": {LENT_LABEL_AND_TAINT: LENT_VALUE},
                 **fields,
             }
         )
@@ -239,7 +243,7 @@ def down(view: MachineView | None = None, **parts: Any) -> Observation:
 def standing(view: MachineView | None = None, **parts: Any) -> Observation:
     """Return a machine whose objects all exist, but are not in status yet."""
     view = view or machine()
-    origin = {CREATED_FROM: made_of(view.spec)} if view.spec is not None else {}
+    origin = {CREATED_FROM_ANNOTATION: made_of(view.spec)} if view.spec is not None else {}
     found: dict[str, Any] = {
         "provider": provider(),
         "capi_machine": capi(annotations=origin),

@@ -3,7 +3,7 @@
 from typing import Any, Final
 
 from fivespot.core.decision.knowledge import value_of
-from fivespot.core.names import PAUSED
+from fivespot.core.names import CAPI_PAUSED_ANNOTATION
 from tests.model import mishaps, moves, neighbours
 from tests.model.fingerprint import fingerprint
 from tests.model.laws import LawBroken
@@ -34,9 +34,12 @@ def mend(life: Life) -> None:
     if fake.infrastructure is not None and fake.infrastructure.access is not None:
         fake.infrastructure = None
     for applies, move in (
-        (PAUSED in fake.machine.metadata.annotations, moves.toggle_pause),
+        (CAPI_PAUSED_ANNOTATION in fake.machine.metadata.annotations, moves.toggle_pause),
         (cluster is not None and cluster.paused, moves.toggle_cluster_pause),
-        (fake.capi is not None and PAUSED in fake.capi.metadata.annotations, moves.toggle_machine_pause),
+        (
+            fake.capi is not None and CAPI_PAUSED_ANNOTATION in fake.capi.metadata.annotations,
+            moves.toggle_machine_pause,
+        ),
         (moves.FOREIGN_FINALIZER in fake.machine.metadata.finalizers, moves.toggle_foreign_finalizer),
         ("misspelt" in life.edits, moves.toggle_typo),
         (life.other is not None and life.other.says == "active", neighbours.toggle_second),

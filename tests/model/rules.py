@@ -11,7 +11,7 @@ from fivespot.core.api.common import condition
 from fivespot.core.api.machine_status import Manner, ReclaimState
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.knowledge import Absent, value_of
-from fivespot.core.decision.status.judge import is_joining, judge
+from fivespot.core.decision.status.judge import find_troubles, is_joining
 from fivespot.core.decision.want.override import Override, override_of
 from fivespot.core.names import LENT_SINCE, OVERRIDE
 from tests.model import borrower_laws, hearing_laws, model
@@ -51,7 +51,7 @@ def _is_fault(life: "Life") -> bool:
 
 
 def _reported(life: "Life") -> set[str]:
-    return {trouble.reason for trouble in judge(life.view.status, life.now)}
+    return {trouble.reason for trouble in find_troubles(life.view.status, life.now)}
 
 
 def _may_join(life: "Life") -> bool:

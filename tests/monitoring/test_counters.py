@@ -31,7 +31,7 @@ def _series(metrics: Metrics) -> dict[str, set[str]]:
 @story_of_a_lab
 async def test_standby_has_each_series_that_it_will_count(here: Lab) -> None:
     metrics, won = Metrics(), asyncio.Event()
-    here.gateway.answered = metrics.answered
+    here.gateway.answered = metrics.count_api_request
     controller = MachineController(here.gateway, here.clock, allow_local_child=True, metrics=metrics)
     here.add_machine(killIfCommands=["java"])
     running = asyncio.create_task(controller.run(won.wait))

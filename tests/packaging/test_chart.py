@@ -14,7 +14,7 @@ from fivespot._version import VERSION
 from fivespot.agent.commands.install.command import install_command
 from fivespot.cli.commands import controller, provider
 from fivespot.core.api.allowed import _FORBIDDEN_GROUPS
-from fivespot.core.names import CONSENT
+from fivespot.core.names import CONSENT_LABEL
 from tests.cli.running import ROOT, run
 from tests.docs.sections import blocks
 from tests.support.prometheus.shipped import ALERTS
@@ -100,7 +100,7 @@ def test_nodes_are_lent_only_on_request(helm: Render, kustomize: Render) -> None
 
 def test_no_affinity_lets_our_pods_onto_a_lent_node(helm: Render) -> None:
     required = "requiredDuringSchedulingIgnoredDuringExecution"
-    ours, zone = {"key": CONSENT, "operator": "DoesNotExist"}, {"key": "zone", "operator": "Exists"}
+    ours, zone = {"key": CONSENT_LABEL, "operator": "DoesNotExist"}, {"key": "zone", "operator": "Exists"}
     named = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": ["a"]}]}
     terms = {"nodeAffinity": {required: {"nodeSelectorTerms": [{"matchExpressions": [zone]}, named]}}}
     apart = {"podAntiAffinity": {required: [{"topologyKey": "zone"}]}}

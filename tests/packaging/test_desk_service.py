@@ -16,10 +16,10 @@ import attrs
 from fivespot.adapters.node import local_socket
 from fivespot.adapters.node.host import host_identity
 from fivespot.adapters.node.power import DEVICES
-from fivespot.adapters.node.service import PROGRAM, UNIT_NAME
+from fivespot.adapters.node.service import PROGRAM_PATH, UNIT_NAME
 from fivespot.agent.daemon.answers import STATUS
 from fivespot.core import names
-from fivespot.core.agent.owner.presence import Sign
+from fivespot.core.agent.owner.presence import PresenceSign
 from fivespot.core.agent.owner.sleep import Sleep
 from tests.agent.nodes import Scene, node, run
 from tests.agent.running import AGENT
@@ -73,7 +73,7 @@ class Desk:
 
     def awake_for(self, seconds: int) -> None:
         until = str(int(time.time()) + seconds)
-        self.scene.change(labels={names.AGENT_LABEL: "enabled", names.AWAKE_UNTIL: until})
+        self.scene.change(labels={names.AGENT_LABEL: "enabled", names.AWAKE_UNTIL_ANNOTATION: until})
 
     def set_network(self, *, up: bool) -> None:
         api = self.scene.api
@@ -94,7 +94,7 @@ def stays_awake(desk: Desk) -> None:
     desk.awake_for(3600)
     desk.says(Sleep.BLOCKED.value)
     assert desk.desktop.inhibitors() == [OLD_SLEEP_LOCK]
-    assert Sleep.BLOCKED.value in desk.ask(PROGRAM, "status", user="daemon")[1]
+    assert Sleep.BLOCKED.value in desk.ask(PROGRAM_PATH, "status", user="daemon")[1]
 
     desk.host.run("systemctl", "restart", UNIT_NAME)
     desk.says(Sleep.BLOCKED.value)
@@ -124,18 +124,20 @@ def stays_awake(desk: Desk) -> None:
 
 
 def only_the_user_at_the_screen_asks(desk: Desk) -> None:
-    desktop, kept = desk.desktop, lambda: desk.scene.annotations().get(names.KEPT_UNTIL)
-    desk.close(annotations={names.AWAY_FOR: "10m", names.WANTED_UNTIL: "2999-01-01T00:00:00Z"})
+    desktop, kept = desk.desktop, lambda: desk.scene.annotations().get(names.KEPT_UNTIL_ANNOTATION)
+    desk.close(
+        annotations={names.AWAY_FOR_ANNOTATION: "10m", names.WANTED_UNTIL_ANNOTATION: "2999-01-01T00:00:00Z"}
+    )
     greeter = desktop.log_in(role="greeter", user="bin", seat="seat0")
     owner = desktop.log_in(seat="seat0")
     desktop.log_in("tty", user="sys")
     for active, refused in ((greeter, ("bin", "daemon")), (owner, ("bin", "sys"))):
         desktop.switch_to(active)
         for user in refused:
-            status, text = desk.ask(PROGRAM, "request", "--until", "08:00", user=user)
+            status, text = desk.ask(PROGRAM_PATH, "request", "--until", "08:00", user=user)
             assert (status, text.startswith("Only root")) == (1, True), user
     assert not kept()
-    for program in (PROGRAM, _ARCHIVE):
+    for program in (PROGRAM_PATH, _ARCHIVE):
         for options, text in (
             ((), "So this request has no effect."),
             (("--until", "08:00"), " at 08:00. To take that back"),
@@ -144,23 +146,23 @@ def only_the_user_at_the_screen_asks(desk: Desk) -> None:
             status, answer = desk.ask(program, "request", *options, user="daemon")
             assert (status, text in answer, bool(kept())) == (0, True, "--until" in options), answer
 
-    desk.says(Sign.LOCK_UNREPORTED.value)
+    desk.says(PresenceSign.LOCK_UNREPORTED.value)
     desktop.log_out(owner)
     desk.says("have been away for 10m: that is in")
-    assert desk.ask(PROGRAM, "request", user="daemon")[0] == 1
+    assert desk.ask(PROGRAM_PATH, "request", user="daemon")[0] == 1
 
 
 def keeps_without_a_network(desk: Desk) -> None:
     """A reboot empties /run."""
     desk.set_network(up=False)
-    status, answer = desk.ask(PROGRAM, "request", "--until", "3h")
+    status, answer = desk.ask(PROGRAM_PATH, "request", "--until", "3h")
     assert (status, "has not reached the cluster" in answer) == (1, True), answer
     desk.host.run("systemctl", "stop", UNIT_NAME)
     desk.host.run("rm", "-r", "/run/5spot")
     desk.set_network(up=True)
     desk.host.run("systemctl", "start", UNIT_NAME)
     desk.says("You keep it until")
-    assert names.KEPT_UNTIL in desk.scene.annotations()
+    assert names.KEPT_UNTIL_ANNOTATION in desk.scene.annotations()
     desk.host.run("systemctl", "restart", UNIT_NAME)
     desk.says("You keep it until")
 
@@ -175,7 +177,7 @@ def test_service_stays_awake_and_obeys_the_owner(
         stays_awake(desk)
         only_the_user_at_the_screen_asks(desk)
         keeps_without_a_network(desk)
-        desk.host.run(PROGRAM, "uninstall")
+        desk.host.run(PROGRAM_PATH, "uninstall")
         assert desk.host.left_of_agent() == []
 
     async def story(scene: Scene) -> None:

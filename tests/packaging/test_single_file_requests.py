@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from fivespot.adapters.node.procfs import Procfs
-from fivespot.core.agent.config.digest import confirmation
+from fivespot.core.agent.config.digest import expected_heartbeat
 from fivespot.core.names import AGENT_HEARTBEAT, AGENT_LABEL, RECLAIM_REASON
 from tests.adapters.node.started import program, running, unique
 from tests.agent.nodes import Scene, run
@@ -50,7 +50,7 @@ def test_no_outage_loses_a_request(agent_file: Path, tmp_path: Path) -> None:
                     await stored(RECLAIM_REASON)
         scene.change(annotations={})
         with scene.agent(config, program=agent_file):
-            assert (await stored(AGENT_HEARTBEAT)).split()[0] == confirmation(config).digest
+            assert (await stored(AGENT_HEARTBEAT)).split()[0] == expected_heartbeat(config).digest
 
     run(story, tmp_path)
 

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from fivespot.adapters.node.service import PROGRAM, UNIT_NAME
+from fivespot.adapters.node.service import PROGRAM_PATH, UNIT_NAME
 from fivespot.adapters.node.wake_timer import TIMER
 from fivespot.core import names
 from fivespot.core.agent.owner.sessions import UNLOCK
@@ -21,7 +21,7 @@ from tests.support.desktop import Desktop
 from tests.support.nodeagent import sleeping
 from tests.support.nodeagent.systemd_host import SystemdHost
 
-_ASKED = {names.AWAY_FOR: "10m", names.WANTED_UNTIL: "2999-01-01T00:00:00Z"}
+_ASKED = {names.AWAY_FOR_ANNOTATION: "10m", names.WANTED_UNTIL_ANNOTATION: "2999-01-01T00:00:00Z"}
 
 
 def timer_follows_the_node(desk: Desk) -> None:
@@ -30,7 +30,9 @@ def timer_follows_the_node(desk: Desk) -> None:
 
     def wanted_in(hours: int) -> None:
         start = datetime.now(UTC).replace(microsecond=0) + timedelta(hours=hours)
-        desk.close(annotations={names.AWAY_FOR: "10m", names.WAKE_AT: format_instant(start)})
+        desk.close(
+            annotations={names.AWAY_FOR_ANNOTATION: "10m", names.WAKE_AT_ANNOTATION: format_instant(start)}
+        )
         desk.says("it wakes itself on")
         alarm = f"OnCalendar={start - timedelta(minutes=12):%Y-%m-%d %H:%M:%S} UTC"
         until(
@@ -42,7 +44,7 @@ def timer_follows_the_node(desk: Desk) -> None:
     desk.host.run("systemctl", "restart", UNIT_NAME)
     wanted_in(3)
     assert desk.desktop.inhibitors() == []
-    desk.close(annotations={names.AWAY_FOR: "10m"})
+    desk.close(annotations={names.AWAY_FOR_ANNOTATION: "10m"})
     desk.says("is not lent")
     until("the timer is gone", lambda: "ActiveState=inactive" in timer())
 
@@ -90,9 +92,9 @@ def test_service_wakes_the_host_and_lets_it_sleep(
         timer_follows_the_node(desk)
         lock_outlasts_logind(desk, session)
         lock_is_in_nobodys_way(desk)
-        desk.close(annotations={names.WAKE_AT: "2099-01-01T00:00:00Z"})
+        desk.close(annotations={names.WAKE_AT_ANNOTATION: "2099-01-01T00:00:00Z"})
         desk.says("it wakes itself on")
-        desk.host.run(PROGRAM, "uninstall")
+        desk.host.run(PROGRAM_PATH, "uninstall")
         assert desk.host.left_of_agent() == []
 
     async def story(scene: Scene) -> None:

@@ -11,11 +11,11 @@ import pytest
 import yaml
 
 from fivespot.adapters.node.host import host_identity
-from fivespot.adapters.node.service import PROGRAM
+from fivespot.adapters.node.service import PROGRAM_PATH
 from fivespot.core.agent.owner.sessions import LOGIN, UNLOCK
 from fivespot.core.names import AGENT_HEARTBEAT, AGENT_LABEL, RECLAIM_REASON
 from fivespot.core.protocol import features
-from fivespot.core.protocol.heartbeat import of_words
+from fivespot.core.protocol.heartbeat import heartbeat_from_words
 from tests.adapters.node.started import program, running, unique
 from tests.agent.nodes import Scene, node, run
 from tests.agent.running import RunningAgent, agent
@@ -115,9 +115,9 @@ def test_service_requests_the_machine_back(agent_file: Path, desktop: Desktop, c
         def reports(*, reached: bool) -> None:
             wait_until(
                 lambda: (
-                    of_words(scene.annotations("desk-8").get(AGENT_HEARTBEAT, "").split()).confirms(
-                        features.UNLOCK
-                    )
+                    heartbeat_from_words(
+                        scene.annotations("desk-8").get(AGENT_HEARTBEAT, "").split()
+                    ).confirms(features.UNLOCK)
                     is reached
                 ),
                 seconds=120,
@@ -130,17 +130,17 @@ def test_service_requests_the_machine_back(agent_file: Path, desktop: Desktop, c
         subprocess.run([*host.beside, *install], check=True)
         reports(reached=True)
         assert "1 desktop session, 0 locked" in host.run(
-            PROGRAM, "check", "--kubeconfig=/missing", check=False
+            PROGRAM_PATH, "check", "--kubeconfig=/missing", check=False
         )
         host.run("systemctl", "stop", "systemd-logind")
         reports(reached=False)
-        assert "does not give it back now: logind does not run" in host.run(PROGRAM, "status")
+        assert "does not give it back now: logind does not run" in host.run(PROGRAM_PATH, "status")
         assert "FAILED  logind         logind does not run" in host.run(
-            PROGRAM, "check", "--kubeconfig=/missing", check=False
+            PROGRAM_PATH, "check", "--kubeconfig=/missing", check=False
         )
         host.run("systemctl", "start", "systemd-logind")
         reports(reached=True)
-        assert "Logging in at the desktop gives it back" in host.run(PROGRAM, "status")
+        assert "Logging in at the desktop gives it back" in host.run(PROGRAM_PATH, "status")
         assert RECLAIM_REASON not in scene.annotations("desk-8")
         lock_and_unlock(desktop, session)
         wait_until(lambda: RECLAIM_REASON in scene.annotations("desk-8"), seconds=120, what="the request")

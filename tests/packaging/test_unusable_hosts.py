@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from fivespot.adapters.node.service import UNIT, UNIT_NAME
+from fivespot.adapters.node.service import AGENT_UNIT_PATH, UNIT_NAME
 from tests.agent.running import AGENT
 from tests.support.nodeagent.systemd_host import SystemdHost, write_files
 
@@ -75,9 +75,11 @@ def test_readable_files_are_installed_and_damage_removed(host: SystemdHost) -> N
     # A kernel may refuse the priority, but systemd has to accept the command.
     said = host.run("journalctl", f"--unit={UNIT_NAME}") + host.run("chrt", "--pid", str(host.agent_pid()))
     assert re.search("SCHED_FIFO|no real-time priority|chrt: failed to set", said), said
-    write_files(host.root, {f"{UNIT.relative_to('/')}.d/home.conf": "[Service]\nProtectHome=read-only\n"})
+    write_files(
+        host.root, {f"{AGENT_UNIT_PATH.relative_to('/')}.d/home.conf": "[Service]\nProtectHome=read-only\n"}
+    )
     assert re.search("Warning: unless a drop-in.*status 0", install(host, "--kubeconfig=/home/k"), re.DOTALL)
-    host.run("rm", "-r", f"{UNIT}.d")
+    host.run("rm", "-r", f"{AGENT_UNIT_PATH}.d")
     host.run(_ARCHIVE, "uninstall")
     assert host.left_of_agent() == []
 

@@ -4,7 +4,12 @@ import attrs
 
 from fivespot.core.decision.actions import AnnotateMachine
 from fivespot.core.decision.observation import Observation
-from fivespot.core.names import CREATED_FROM, EXCLUDE_NODE_DRAINING, EXCLUDE_VOLUME_DETACH, SKIP_REMEDIATION
+from fivespot.core.names import (
+    CREATED_FROM_ANNOTATION,
+    EXCLUDE_NODE_DRAINING,
+    EXCLUDE_VOLUME_DETACH,
+    SKIP_REMEDIATION,
+)
 from tests.model.observations import actions, capi, cluster, follow, look, machine, shutdown, up, with_status
 
 DRAIN = {SKIP_REMEDIATION: ""}
@@ -12,7 +17,7 @@ DELETION = {**DRAIN, EXCLUDE_NODE_DRAINING: "", EXCLUDE_VOLUME_DETACH: ""}
 
 
 def _cancelled(annotations: dict[str, str]) -> Observation:
-    marked = capi(annotations={CREATED_FROM: "bootstrapSpec=0", **annotations})
+    marked = capi(annotations={CREATED_FROM_ANNOTATION: "bootstrapSpec=0", **annotations})
     return with_status(up(capi_machine=marked), shutdown=shutdown())
 
 
@@ -38,5 +43,5 @@ def test_marks_are_still_known_after_a_pause() -> None:
 def test_annotations_of_users_stay() -> None:
     assert not _removed(with_status(_cancelled(DRAIN), shutdown=None))
     assert not _removed(_cancelled({SKIP_REMEDIATION: "true"}))
-    assert not _removed(_cancelled({**DRAIN, CREATED_FROM: machine().made_of}))
+    assert not _removed(_cancelled({**DRAIN, CREATED_FROM_ANNOTATION: machine().made_of}))
     assert _removed(_cancelled({**DRAIN, EXCLUDE_VOLUME_DETACH: ""})) == set(DRAIN)

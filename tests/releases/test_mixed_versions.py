@@ -15,7 +15,7 @@ from zipfile import ZipFile
 import pytest
 
 from fivespot.adapters.kube.client.resources import Object
-from fivespot.core.names import CONSENT, SYSTEM_NAMESPACE
+from fivespot.core.names import CONSENT_LABEL, SYSTEM_NAMESPACE
 from tests.adapters.node.started import program, running, unique
 from tests.releases.printed import ORDER
 from tests.releases.rollback import CONTROLLERS, crds_in
@@ -68,7 +68,7 @@ def _add_desk(api: FakeApi, listed: str) -> None:
     """Create a closed Node, its machine, and an active schedule."""
     for namespace in (NAMESPACE, SYSTEM_NAMESPACE):
         api.create("v1", "namespaces", {"metadata": {"name": namespace}})
-    node = api.create("v1", "nodes", {"metadata": {"name": DESK, "labels": {CONSENT: NAMESPACE}}})
+    node = api.create("v1", "nodes", {"metadata": {"name": DESK, "labels": {CONSENT_LABEL: NAMESPACE}}})
     ready = {"conditions": [{"type": "Ready", "status": "True"}]}
     api.world.store.put("nodes", ("", DESK), node | {"spec": {"taints": [CLOSED]}, "status": ready})
     reference = builders.reference()

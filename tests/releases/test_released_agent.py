@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from fivespot.core.agent.config.config_map import FULL_KEY, text_in
+from fivespot.core.agent.config.config_map import FULL_KEY, config_text_in
 from fivespot.core.agent.config.file import parse
 from fivespot.core.names import RECLAIM_REASON, SYSTEM_NAMESPACE
 from tests.adapters.node.started import program, running, unique
@@ -59,7 +59,7 @@ def test_released_agent_requests_the_machine_back(
     name = unique()
     entries = [f"exact:nocase:{name}", "except:GradleDaemon"] if prefixed else [name, f"{name} -b"]
     data = written_for(entries, on_unlock=on_unlock)
-    assert bool(parse(text_in(data).encode()).triggers) is on_unlock
+    assert bool(parse(config_text_in(data).encode()).triggers) is on_unlock
     assert (FULL_KEY in data) is prefixed
 
     async def story(scene: Scene) -> None:

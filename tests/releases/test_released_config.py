@@ -9,9 +9,14 @@ from pathlib import Path
 import attrs
 import pytest
 
-from fivespot.core.agent.config.config_map import data_for, for_older_agents, text_in, with_known_keys
+from fivespot.core.agent.config.config_map import (
+    config_map_data,
+    config_text_in,
+    for_older_agents,
+    with_known_keys,
+)
 from fivespot.core.agent.config.file import KEYS, parse
-from fivespot.core.agent.config.node_list import listed_in
+from fivespot.core.agent.config.node_list import config_in_annotation
 from fivespot.core.api.codec import decode
 from fivespot.core.api.machine_spec import ReclaimPolicy, ScheduledMachineSpec
 from fivespot.core.decision.node.agent_setup import agent_file
@@ -50,7 +55,7 @@ SPECS = [with_every_field("java", "idea -b"), with_every_field("exact:nocase:cod
 @pytest.mark.quick(0)
 @pytest.mark.parametrize("agent", AGENTS, ids=lambda it: it.stem)
 def test_released_agent_accepts_a_spec_with_every_field(agent: Path) -> None:
-    maps = json.dumps([data_for(agent_file(spec)) for spec in SPECS])
+    maps = json.dumps([config_map_data(agent_file(spec)) for spec in SPECS])
     environment = {**os.environ, "PYTHONPATH": str(agent)}
     said = subprocess.check_output([sys.executable, "-c", READ], input=maps, env=environment, text=True)
     assert json.loads(said) == [True, True]
@@ -60,8 +65,8 @@ def test_released_agent_accepts_a_spec_with_every_field(agent: Path) -> None:
 def test_this_agent_gets_every_key(spec: ScheduledMachineSpec) -> None:
     full = parse(agent_file(spec).encode())
     assert full.triggers == TRIGGERS
-    assert parse(text_in(data_for(agent_file(spec))).encode()) == full
-    assert listed_in(agent_file(spec, comments=False)) == full
+    assert parse(config_text_in(config_map_data(agent_file(spec))).encode()) == full
+    assert config_in_annotation(agent_file(spec, comments=False)) == full
 
 
 def test_key_of_a_later_release_stays_a_comment() -> None:

@@ -47,12 +47,12 @@ HEADINGS = {
 """Page and heading of the steps that lead from the successor of a release back to it."""
 
 ONLY_READ = {
-    names.DRAIN,
+    names.CAPI_DRAIN_LABEL,
     names.K0SMOTRON_MACHINE,
     names.LAST_APPLIED,
     names.MEMORY_PRESSURE,
     names.OVERRIDE_OF,
-    names.UNREACHABLE,
+    names.UNREACHABLE_TAINT,
     *(f"node-role.kubernetes.io/{role}" for role in ("control-plane", "master", "controlplane", "etcd")),
 }
 _REPORT = "It only reports, and the next upgrade writes it again."

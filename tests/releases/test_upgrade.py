@@ -14,18 +14,18 @@ from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.cli.commands.override import replace_override
 from fivespot.core import Fleet
 from fivespot.core.names import (
-    AGENT_CONFIG,
+    AGENT_CONFIG_ANNOTATION,
     AGENT_TAINT,
-    HAS_PODS,
-    HOURS_LEFT,
+    HAS_PODS_ANNOTATION,
+    HOURS_BY_STAYS_LABEL,
+    HOURS_LEFT_LABEL,
     LEAVES_AT,
-    LENT,
+    LENT_LABEL_AND_TAINT,
     LENT_SINCE,
-    ON_LOAD,
+    ON_LOAD_ANNOTATION,
     RECLAIM_RELEASE,
     SKIP_REMEDIATION,
-    STAYS,
-    WAKE_AT,
+    WAKE_AT_ANNOTATION,
 )
 from fivespot.core.provider.kinds import PROVIDER_KINDS
 from fivespot.core.tools.selection import Selection
@@ -132,15 +132,18 @@ def _phases(here: Lab) -> dict[str, str]:
 def _without_new_marks(node: Any) -> Any:
     meta = node["metadata"]
     labels = {
-        key: value for key, value in meta.get("labels", {}).items() if key not in (LENT, HOURS_LEFT, *STAYS)
+        key: value
+        for key, value in meta.get("labels", {}).items()
+        if key not in (LENT_LABEL_AND_TAINT, HOURS_LEFT_LABEL, *HOURS_BY_STAYS_LABEL)
     }
-    marks = {"labels": labels, "annotations": {**meta.get("annotations", {}), AGENT_CONFIG: ""}}
+    marks = {"labels": labels, "annotations": {**meta.get("annotations", {}), AGENT_CONFIG_ANNOTATION: ""}}
     return {**node, "metadata": {**meta, **marks, "resourceVersion": "", "managedFields": []}}
 
 
 def _gets_list(change: Any) -> bool:
     old, new = (
-        node["metadata"].get("annotations", {}).get(AGENT_CONFIG) for node in (change.old, change.new)
+        node["metadata"].get("annotations", {}).get(AGENT_CONFIG_ANNOTATION)
+        for node in (change.old, change.new)
     )
     return bool(old != new)
 
@@ -173,7 +176,7 @@ def test_upgrade_touches_no_machine(release: str) -> None:
             assert len(nodes) == len({(change.key, _gets_list(change)) for change in nodes})
             for change in nodes:
                 assert _without_new_marks(change.new) == _without_new_marks(change.old)
-            assert here.node("active")["metadata"]["labels"][LENT] == "true"
+            assert here.node("active")["metadata"]["labels"][LENT_LABEL_AND_TAINT] == "true"
             for name, phase in _stored_phases(release).items():
                 # Its wait for the agent ends.
                 now = "Active" if name == "plain-opening" else phase
@@ -301,9 +304,9 @@ def test_marks_stay_and_hold_for_load_ends(release: str) -> None:
     async def story(clock: VirtualClock) -> None:
         async with upgraded(release, clock) as here:
             for name, key in {
-                "plain-waking": WAKE_AT,
-                "plain-server": ON_LOAD,
-                "plain-occupied": HAS_PODS,
+                "plain-waking": WAKE_AT_ANNOTATION,
+                "plain-server": ON_LOAD_ANNOTATION,
+                "plain-occupied": HAS_PODS_ANNOTATION,
             }.items():
                 assert here.node(name)["metadata"]["annotations"][key] == before[name]["annotations"][key]
             assert here.node("plain-staying")["metadata"]["labels"] == before["plain-staying"]["labels"]

@@ -59,7 +59,7 @@ def test_evening_is_the_same_in_sandbox_and_simulation():
 
     run(evening, IdleSelector(clock, None))
     simulated = simulate(fleet, start=MONDAY, end=END, script=SCRIPT)
-    assert deviations(simulated, phases.seen, settled=MONDAY, tolerance=TOLERANCE) == ()
+    assert deviations(simulated, phases.phases_by_machine, settled=MONDAY, tolerance=TOLERANCE) == ()
     assert possible == [not it.ignored for it in simulated.script] == [False, True, True, True, True]
     assert pods[:3] == [["Pending"], ["Running"], []]
 
@@ -117,8 +117,11 @@ def test_owners_evening_is_the_same_in_sandbox_and_simulation():
     run(evening, IdleSelector(clock, None))
     script = [{"at": at, "until": until, "present": list(rejoins)} for at, until in visits]
     simulated = simulate(fleet, start=MONDAY, end=END, script=script)
-    assert deviations(simulated, phases.seen, settled=MONDAY, tolerance=TOLERANCE) == ()
-    assert [at.minute for at, it in phases.seen["default/desk-1"] if it is Phase.ACTIVE] == [11, 23]
+    assert deviations(simulated, phases.phases_by_machine, settled=MONDAY, tolerance=TOLERANCE) == ()
+    assert [at.minute for at, it in phases.phases_by_machine["default/desk-1"] if it is Phase.ACTIVE] == [
+        11,
+        23,
+    ]
     assert not seen & AGENT_PROBLEMS
 
 
@@ -142,5 +145,5 @@ def test_node_with_a_real_agent_gets_no_answer_of_the_stand_in():
             await clock.sleep_until(MONDAY + timedelta(minutes=10))
 
     run(evening, IdleSelector(clock, None))
-    last = {name: seen[-1][1] for name, seen in phases.seen.items()}
+    last = {name: seen[-1][1] for name, seen in phases.phases_by_machine.items()}
     assert last == {"default/desk-1": Phase.INACTIVE, "default/desk-2": Phase.ACTIVE}

@@ -12,7 +12,7 @@ from fivespot.cli.sandbox.controllers import Manifests, sandbox
 from fivespot.cli.sandbox.phases import Phases
 from fivespot.core import Delays, FivespotError, Fleet, Phase, simulate
 from fivespot.core.api.allowed import DEFAULT_GROUPS
-from fivespot.core.names import OVERRIDE, PAUSED, PROVIDER_GROUP
+from fivespot.core.names import CAPI_PAUSED_ANNOTATION, OVERRIDE, PROVIDER_GROUP
 from fivespot.core.tools.simulation.deviations import deviations
 from tests.support import builders
 from tests.support.sizes import seeds, sized
@@ -35,7 +35,9 @@ def windows(chance, schedule):
 def desk(chance, name, schedule, host):
     reclaim = chance.choice([{}, {"rejoinAfter": "25m"}, {"rejoin": "NextWindow"}])
     spec = chance.choice([{}] * 4 + [{"notice": "20m"}, {"enabled": False}, {"clusterName": "paused"}])
-    marks = chance.choice([{}] * 6 + [{PAUSED: ""}, {OVERRIDE: "off until 2026-03-02T02:07:00Z"}])
+    marks = chance.choice(
+        [{}] * 6 + [{CAPI_PAUSED_ANNOTATION: ""}, {OVERRIDE: "off until 2026-03-02T02:07:00Z"}]
+    )
     if name.startswith("shared"):
         spec, marks = {}, {}  # so that they compete for their host
     made = builders.scheduled_machine(
@@ -131,8 +133,13 @@ def test_simulation_and_controllers_lend_alike(seed):
 
     run(day, IdleSelector(clock, None))
     simulated = simulate(fleet, start=START, end=end, delays=DELAYS, script=script)
-    assert list(map(str, deviations(simulated, phases.seen, settled=START, tolerance=TOLERANCE))) == []
+    assert (
+        list(map(str, deviations(simulated, phases.phases_by_machine, settled=START, tolerance=TOLERANCE)))
+        == []
+    )
     assert possible == [not event.ignored for event in simulated.script]
     for story in simulated.machines:
-        joins = [phase for _, phase in phases.seen[f"default/{story.name}"] if phase is Phase.ACTIVE]
+        joins = [
+            phase for _, phase in phases.phases_by_machine[f"default/{story.name}"] if phase is Phase.ACTIVE
+        ]
         assert len(joins) == sum(change.after is Phase.ACTIVE for change in story.changes)

@@ -98,8 +98,10 @@ def check(documents: list[Document]) -> None:
     assert not reasons & AGENT_PROBLEMS
     simulated = simulate(fleet, start=START, end=end, delays=DELAYS)
     settled = START + DELAYS.provision + DELAYS.join + TOLERANCE
-    assert deviations(simulated, phases.seen, settled=settled, tolerance=TOLERANCE) == ()
-    assert phases.seen.keys() == {f"{story.namespace}/{story.name}" for story in simulated.machines}
+    assert deviations(simulated, phases.phases_by_machine, settled=settled, tolerance=TOLERANCE) == ()
+    assert phases.phases_by_machine.keys() == {
+        f"{story.namespace}/{story.name}" for story in simulated.machines
+    }
 
 
 def test_examples_have_the_same_phases_in_sandbox_and_simulation() -> None:

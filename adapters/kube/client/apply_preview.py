@@ -8,7 +8,7 @@ from typing import Any, Final, NamedTuple
 import attrs
 
 from fivespot.adapters.kube.client.errors import ApiError, Conflict, Forbidden, Invalid, KindNotServed
-from fivespot.adapters.kube.client.gateway import IN_FLIGHT, Gateway
+from fivespot.adapters.kube.client.gateway import MAX_IN_FLIGHT, Gateway
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.adapters.kube.client.sandbox_time import sandbox_time
 from fivespot.core.errors import InvalidSpec
@@ -25,7 +25,9 @@ from fivespot.core.tools.views.apply_patch import (
 from fivespot.core.tools.views.applying import stored_objects
 
 _RBAC_DENIAL: Final = re.compile(r'cannot \w+ resource "')
-_TAKEOVER: Final = "a dry run keeps the fields of an earlier client-side apply, which kubectl then removes"
+_CLIENT_SIDE_APPLY_TEXT: Final = (
+    "a dry run keeps the fields of an earlier client-side apply, which kubectl then removes"
+)
 
 
 @attrs.frozen(kw_only=True)
@@ -83,7 +85,7 @@ async def preview_apply(
             if why_uncertain := await previewer.add(document):
                 previewer.preview.guessed.setdefault(why_uncertain, []).append(object_label(document.body))
 
-    await asyncio.gather(*(worker() for _ in range(IN_FLIGHT)))
+    await asyncio.gather(*(worker() for _ in range(MAX_IN_FLIGHT)))
     return previewer.preview
 
 
@@ -135,7 +137,7 @@ class _Previewer:
         self.preview.answers[label] = as_manifest(result)
         # A server-side apply also removes the fields of an earlier client-side apply. The dry run does not.
         takeover_changes_spec = result.get("spec") != response.get("spec")
-        return _TAKEOVER if takeover_changes_spec else ""
+        return _CLIENT_SIDE_APPLY_TEXT if takeover_changes_spec else ""
 
     def _add_failure(
         self, document: Document, permission: _Permission, error: ApiError | KindNotServed

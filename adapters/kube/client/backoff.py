@@ -1,7 +1,7 @@
 """Back-off: how long to wait before a retry. It is pure: the random generator is an argument.
 
-Reads (`REQUEST`), watches (`STREAM`) and keys that failed (`WORK`) use it. With jitter, they do not all retry
-at the same moment.
+Reads (`REQUEST_BACKOFF`), watches (`STREAM_BACKOFF`) and keys that failed (`WORK_BACKOFF`) use it. With
+jitter, they do not all retry at the same moment.
 """
 
 from random import Random
@@ -31,11 +31,11 @@ class Backoff:
 JITTER = Random()  # noqa: S311 - not a secret
 """The generator that the client and the runtime share. The runs with random faults seed it."""
 
-REQUEST = Backoff(first=0.2, most=2.0)
-STREAM = Backoff(first=0.8, most=30.0)
-WORK = Backoff(first=0.5, most=300.0)
-REMOVAL = Backoff(first=0.5, most=30.0)
-URGENT = Backoff(first=0.5, most=2.0)
+REQUEST_BACKOFF = Backoff(first=0.2, most=2.0)
+STREAM_BACKOFF = Backoff(first=0.8, most=30.0)
+WORK_BACKOFF = Backoff(first=0.5, most=300.0)
+REMOVAL_BACKOFF = Backoff(first=0.5, most=30.0)
+URGENT_BACKOFF = Backoff(first=0.5, most=2.0)
 """For reclaims and kill switches: they resume within 5 s after a fault. `most` also limits a Retry-After."""
 
 _TRIES = 4
@@ -45,7 +45,7 @@ _RETRY_TIMEOUT = 10.0
 """Seconds within which a read is retried. After that, its caller has to handle the unreachable server."""
 
 
-def before_retry(
+def seconds_before_retry(
     error: ApiError, tries: int, elapsed: float, random: Random, *, urgent: bool = False
 ) -> float | None:
     """Return the seconds to wait before a *read* is retried; None if it must not be retried.
@@ -60,8 +60,8 @@ def before_retry(
     max_tries = _URGENT_TRIES if urgent else _TRIES
     if tries >= max_tries or not isinstance(error, Throttled | Unavailable):
         return None
-    delay = REQUEST.delay(tries, random)
+    delay = REQUEST_BACKOFF.delay(tries, random)
     if error.retry_after is not None:
         delay += error.retry_after
-    max_seconds = URGENT.most if urgent else _RETRY_TIMEOUT
+    max_seconds = URGENT_BACKOFF.most if urgent else _RETRY_TIMEOUT
     return delay if elapsed + delay <= max_seconds else None

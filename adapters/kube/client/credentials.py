@@ -232,7 +232,7 @@ async def _run_plugin(plugin: Plugin) -> Issued:
             stdout=asyncio.subprocess.PIPE,
         )
     except OSError as error:
-        raise plugin.not_started(error) from error
+        raise plugin.not_started_error(error) from error
     try:
         output, _ = await process.communicate()
     except asyncio.CancelledError:
@@ -242,7 +242,7 @@ async def _run_plugin(plugin: Plugin) -> Issued:
         with contextlib.suppress(TimeoutError):
             await asyncio.wait_for(process.communicate(), 1)
         raise
-    return plugin.issued(await process.wait(), output)
+    return plugin.parse_credentials(await process.wait(), output)
 
 
 async def _ssl_argument(context: Context) -> ssl.SSLContext | bool:
@@ -269,7 +269,7 @@ async def _ssl_argument(context: Context) -> ssl.SSLContext | bool:
         tls: ssl.SSLContext | bool = await auth.ssl_context()  # type: ignore[no-untyped-call]
     # kr8s raises TypeError for a file that has just been deleted.
     except (OSError, ValueError, TypeError) as error:
-        raise context.unusable(error) from error
+        raise context.unusable_tls_error(error) from error
     finally:
         _delete_written_files(auth, context)
     if isinstance(tls, ssl.SSLContext):

@@ -14,7 +14,7 @@ import attrs
 from fivespot.adapters.kube.client.errors import KindNotServed, NotFound
 from fivespot.adapters.kube.client.resources import Object, Resource, group_path, group_version_path
 
-NEGATIVE_SECONDS = 30.0
+NOT_FOUND_CACHE_SECONDS = 30.0
 _PRUNE_ABOVE = 512
 """Above so many cached kinds, expired ones are removed: users' objects may name countless missing kinds."""
 
@@ -87,7 +87,7 @@ class Resolver:
         """Cache the result of a lookup. It expires if the kind or the requested version was not found."""
         # If only another version is served, look again soon: the requested version may be added.
         is_exact = resource is not None and lookup.version in (None, resource.version)
-        expires_at = float("inf") if is_exact else self._monotonic() + NEGATIVE_SECONDS
+        expires_at = float("inf") if is_exact else self._monotonic() + NOT_FOUND_CACHE_SECONDS
         entry = _CacheEntry(resource, expires_at)
         self._known[lookup] = entry
         if len(self._known) > _PRUNE_ABOVE:

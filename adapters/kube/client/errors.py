@@ -15,7 +15,7 @@ from fivespot.core.errors import FivespotError, Outdated, RequestFailed
 
 T = TypeVar("T")
 
-BUDGET: str = "DisruptionBudget"
+DISRUPTION_BUDGET_CAUSE: str = "DisruptionBudget"
 """The cause of a refused eviction: a PodDisruptionBudget, not the server's load."""
 
 _MAX_MESSAGE_LENGTH = 600
@@ -176,7 +176,7 @@ class Throttled(ApiError):  # noqa: N818
     @property
     def cause(self) -> str:
         """`DisruptionBudget` if an eviction has to wait for a budget; empty if the server is overloaded."""
-        return BUDGET if BUDGET in self.causes else ""
+        return DISRUPTION_BUDGET_CAUSE if DISRUPTION_BUDGET_CAUSE in self.causes else ""
 
 
 class Unavailable(ApiError):  # noqa: N818

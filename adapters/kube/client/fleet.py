@@ -17,14 +17,14 @@ from fivespot.core.api.kinds import COMPOSITE, SCHEDULED_MACHINE, Kind, schedule
 from fivespot.core.api.merge_patch import merged
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_machine
-from fivespot.core.decision.reading.fields import part
+from fivespot.core.decision.reading.fields import mapping_field
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import PROVIDER_GROUP
-from fivespot.core.provider.kinds import BY_KIND
-from fivespot.core.tools.appliers import FieldChange, evidence_annotation, needs_ownership
+from fivespot.core.provider.kinds import PROVIDER_KIND_BY_NAME
+from fivespot.core.tools.appliers import FieldChange, needs_ownership, replaced_values_annotation
 from fivespot.core.tools.fleet import Fleet, Machine, Problem, Provider, object_label
 from fivespot.core.tools.selection import Selection, UnknownMachine, one_called
-from fivespot.core.tools.simulation.schedules import answering
+from fivespot.core.tools.simulation.schedules import simulated_provider_of
 
 
 def resource_of(kind: Kind) -> Resource:
@@ -96,7 +96,7 @@ async def with_providers(gateway: Gateway, fleet: Fleet, namespaces: Iterable[st
     providers: list[Provider] = []
     problems = list(fleet.problems)
     for namespace in namespaces:
-        by_kind = await _list_providers(gateway, BY_KIND, namespace)
+        by_kind = await _list_providers(gateway, PROVIDER_KIND_BY_NAME, namespace)
         machines = [each for each in fleet.machines if namespace in (None, each.view.metadata.namespace)]
         used_kinds = _used_kinds(machines, by_kind[COMPOSITE.name])
         by_kind |= await _list_providers(gateway, sorted(used_kinds - set(by_kind)), namespace)
@@ -130,8 +130,8 @@ async def patch_machine(
     if needs_ownership(stored, change):
         identity = {"metadata": {"namespace": meta.namespace, "name": meta.name, "uid": meta.uid}}
         await gateway.own_fields(MACHINES, merged(change.patch, identity), change.manager)
-    if evidence := evidence_annotation(stored, change):
-        annotations = part(part(patch, "metadata"), "annotations")
+    if evidence := replaced_values_annotation(stored, change):
+        annotations = mapping_field(mapping_field(patch, "metadata"), "annotations")
         patch = {**patch, "metadata": {"annotations": {**annotations, **evidence}}}
     return read_machine(
         await gateway.merge_patch(MACHINES, meta.namespace, meta.name, patch, field_manager=change.manager)
@@ -194,7 +194,10 @@ def _used_kinds(machines: list[Machine], composites: list[Provider] | Forbidden)
         kinds.add(kind)
         composite = unvisited.pop(key, None)
         if composite is not None:
-            to_visit += [(member.kind, namespace, member.name) for member in answering(composite).references]
+            to_visit += [
+                (member.kind, namespace, member.name)
+                for member in simulated_provider_of(composite).references
+            ]
     return kinds
 
 
@@ -205,7 +208,7 @@ async def _list_providers(
 
     async def of_kind(kind: str) -> tuple[str, list[Provider] | Forbidden]:
         try:
-            ours = BY_KIND.get(kind)
+            ours = PROVIDER_KIND_BY_NAME.get(kind)
             resource = resource_of(ours.kind) if ours else await gateway.resolve(PROVIDER_GROUP, kind)
             listed = await gateway.list(resource, namespace)
             return kind, [_provider(resource, body) for body in listed.each()]

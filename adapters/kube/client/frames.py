@@ -11,7 +11,7 @@ import attrs
 import msgspec
 
 from fivespot.adapters.kube.client.resources import Object, Resource
-from fivespot.core.decision.reading.managed_fields import edits, has_request, is_placed
+from fivespot.core.decision.reading.managed_fields import bypassed_scheduler, edits, has_request
 from fivespot.core.names import MACHINE_KIND
 
 FRAME_BYTES = 64 * 1024 * 1024
@@ -43,7 +43,7 @@ class ListPage:
     items: list[msgspec.Raw]
     resource: Resource
     resource_version: str
-    more: str
+    continue_token: str
 
     def each(self) -> Iterator[Object]:
         """Decode and yield the objects. Add apiVersion and kind, which lists of built-in kinds leave out.
@@ -158,7 +158,7 @@ def _trim_managed_fields(body: Object) -> Object:
     kind = body.get("kind", "Pod")  # the items of a list have no kind
     if kind == MACHINE_KIND and (user_entries := edits(metadata)):
         metadata["managedFields"] = user_entries
-    elif kind == "Pod" and is_placed(metadata):
+    elif kind == "Pod" and bypassed_scheduler(metadata):
         metadata["managedFields"] = [{"fieldsV1": {"f:spec": {"f:nodeName": {}}}}]
     else:
         del metadata["managedFields"]

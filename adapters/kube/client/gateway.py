@@ -37,9 +37,9 @@ from fivespot.adapters.kube.client.proxied import NameCheck, refuse_local
 from fivespot.adapters.kube.client.service_account import SERVICE_ACCOUNT, in_cluster
 from fivespot.adapters.kube.client.socks import SocksConnector
 
-IN_FLIGHT: Final = 8
+MAX_IN_FLIGHT: Final = 8
 """The limit on requests in flight (`InFlight`). With 16, a real API server does no more work than with 8."""
-RESERVED: Final = 16
+MAX_URGENT_IN_FLIGHT: Final = 16
 """More requests in flight, only if urgent. 16 delete the 40 pods of a busy node in 1.2 s, 4 in 1.9 s."""
 ANSWER_BYTES: Final = 512 * 1024 * 1024
 CHILD_ANSWER_BYTES: Final = 64 * 1024 * 1024
@@ -113,7 +113,7 @@ class Gateway(Operations):
             "on_data": self._on_data,
         }
         self.gate = UrgentGate()
-        reserved = InFlight(RESERVED, slow_after)
+        reserved = InFlight(MAX_URGENT_IN_FLIGHT, slow_after)
         self.reserved = Operations(
             Transport(self._send, slots=reserved, fence=self._fence, urgent=True, **shared)
         )
@@ -139,7 +139,7 @@ class Gateway(Operations):
         context: str | None = None,
         acting_as: str | None = None,
         groups: tuple[str, ...] = (),
-        in_flight: int = IN_FLIGHT,
+        in_flight: int = MAX_IN_FLIGHT,
         service_account: Path = SERVICE_ACCOUNT,
     ) -> Self:
         """Return a client for the cluster of a kubeconfig.
@@ -198,7 +198,7 @@ class Gateway(Operations):
         return cls(
             NewestCredentials(credentials),
             allow_local=allow_local,
-            in_flight=IN_FLIGHT,
+            in_flight=MAX_IN_FLIGHT,
             bound=CHILD_ANSWER_BYTES,
             fence=fence,
             answered=answered,
@@ -214,7 +214,7 @@ class Gateway(Operations):
         return type(self)(
             self._credentials,
             allow_local=self._connection.allow_local,
-            in_flight=IN_FLIGHT,
+            in_flight=MAX_IN_FLIGHT,
             bound=ANSWER_BYTES,
             fence=self._fence,
             answered=self.answered,
@@ -222,7 +222,7 @@ class Gateway(Operations):
         )
 
     @property
-    def silence(self) -> float:
+    def seconds_since_last_data(self) -> float:
         """Seconds since the last byte from the server; infinite before the first."""
         return time.monotonic() - self._last_data_at
 
@@ -238,13 +238,13 @@ class Gateway(Operations):
         self._closed = True
         await self._connection.close()
 
-    async def retire(self) -> None:
+    async def close_when_idle(self) -> None:
         """Close as soon as no request and no watch is in flight.
 
         Unlike `close`, this lets them finish. It is for a client that is replaced or no longer needed.
         """
         self._closed = True
-        await self._connection.retire()
+        await self._connection.close_when_idle()
 
     async def __aenter__(self) -> Self:
         return self
@@ -266,7 +266,7 @@ class Gateway(Operations):
         self.answered(verb, code)
 
     def _on_data(self) -> None:
-        """Record that the server has just sent data. The readiness check reads this as `silence`."""
+        """Record that the server has just sent data. The readiness check reads `seconds_since_last_data`."""
         self._last_data_at = time.monotonic()
 
     @contextlib.asynccontextmanager
@@ -310,7 +310,7 @@ class Gateway(Operations):
         previous = self._connection
         if credentials is not previous.credentials and not self._closed:
             self._connection = _Connection(credentials, allow_local=previous.allow_local)
-            await previous.retire()
+            await previous.close_when_idle()
         return self._connection
 
 
@@ -362,7 +362,7 @@ class _Connection:
             if self._retired and not self._requests_in_flight:
                 await self.close()
 
-    async def retire(self) -> None:
+    async def close_when_idle(self) -> None:
         """Close as soon as the session is not in use."""
         self._retired = True
         if not self._requests_in_flight:

@@ -21,16 +21,16 @@ import aiohttp
 import attrs
 
 from fivespot.adapters.kube.client import frames
-from fivespot.adapters.kube.client.backoff import JITTER, before_retry
+from fivespot.adapters.kube.client.backoff import JITTER, seconds_before_retry
 from fivespot.adapters.kube.client.errors import ApiError, ApiRequest, LeadershipLost, Unavailable, error_of
 from fivespot.adapters.kube.client.hedging import hedged
 from fivespot.adapters.kube.client.in_flight import InFlight
 
-CONNECT = 5.0
+CONNECT_TIMEOUT = 5.0
 """Seconds to open a connection, with TCP and TLS, or to get a free one."""
-SILENCE = 30.0
+SILENCE_TIMEOUT = 30.0
 """Seconds between two bytes of an answer."""
-DEADLINE = 60.0
+REQUEST_TIMEOUT = 60.0
 """Seconds for a whole request. The API server's own limit is 60, too."""
 
 _MAX_YIELD_SECONDS = 1.0
@@ -157,14 +157,14 @@ class Transport:
         while True:
             tries += 1
             try:
-                return await self.once(request, "GET", path, params=params)
+                return await self.send_once(request, "GET", path, params=params)
             except ApiError as error:
-                delay = before_retry(error, tries, now() - begun, JITTER, urgent=self.urgent)
+                delay = seconds_before_retry(error, tries, now() - begun, JITTER, urgent=self.urgent)
                 if delay is None:
                     raise
             await asyncio.sleep(delay)
 
-    async def once(
+    async def send_once(
         self,
         request: ApiRequest,
         method: str,
@@ -191,7 +191,7 @@ class Transport:
             params=params or {},
             content=content,
             headers={"Accept": JSON, "Content-Type": content_type},
-            timeout=aiohttp.ClientTimeout(total=None, connect=CONNECT, sock_read=SILENCE),
+            timeout=aiohttp.ClientTimeout(total=None, connect=CONNECT_TIMEOUT, sock_read=SILENCE_TIMEOUT),
         )
         fence = self._fence if request.writes else unfenced
         await self._wait_for_turn()
@@ -237,12 +237,12 @@ class Transport:
             content=None,
             # A proxy that compresses would hold events back until it has enough of them.
             headers={"Accept": JSON, "Accept-Encoding": "identity"},
-            timeout=aiohttp.ClientTimeout(total=None, connect=CONNECT, sock_read=silence),
+            timeout=aiohttp.ClientTimeout(total=None, connect=CONNECT_TIMEOUT, sock_read=silence),
         )
         try:
             async with AsyncExitStack() as stack:
                 # This limit ends with the headers. It detects a server that connects but never answers.
-                async with asyncio.timeout(SILENCE):
+                async with asyncio.timeout(SILENCE_TIMEOUT):
                     response = await self._open_response(request, stack, send)
                     self._record_response(request, response)
                     if not _succeeded(response):
@@ -323,14 +323,14 @@ async def _time_limit(fence: Fence) -> AsyncIterator[None]:
         """End the block now if the leadership is lost. Otherwise check again when it would expire."""
         nonlocal timer
         try:
-            timer = loop.call_later(min(DEADLINE, fence()), check)
+            timer = loop.call_later(min(REQUEST_TIMEOUT, fence()), check)
         except LeadershipLost:
             if not limit.expired():
                 limit.reschedule(loop.time())
 
-    timer = loop.call_later(min(DEADLINE, fence()), check)
+    timer = loop.call_later(min(REQUEST_TIMEOUT, fence()), check)
     try:
-        async with asyncio.timeout(DEADLINE) as limit:
+        async with asyncio.timeout(REQUEST_TIMEOUT) as limit:
             yield
     finally:
         timer.cancel()

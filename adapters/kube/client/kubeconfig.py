@@ -15,26 +15,28 @@ import yaml
 
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.adapters.kube.client.service_account import single_context
-from fivespot.adapters.network.addresses import LOCAL, is_local
+from fivespot.adapters.network.addresses import LOCAL_ADDRESS_TEXT, is_local
 from fivespot.core.errors import FivespotError
 from fivespot.core.text import is_one_word
 
 MAX_BYTES = 256 * 1024
 """A kubeconfig has a few KB. A Secret may have 1 MiB, and to parse that as YAML takes seconds."""
 
-_WRITE = "write a kubeconfig, such as the output of kubectl config view --raw"
-_INLINE = "put the value itself into the kubeconfig"
+_WRITE_KUBECONFIG_REMEDY = "write a kubeconfig, such as the output of kubectl config view --raw"
+_INLINE_VALUE_REMEDY = "put the value itself into the kubeconfig"
 _CLUSTER_REFUSED = {
-    "certificate-authority": f"file paths are not allowed; {_INLINE}, as certificate-authority-data",
+    "certificate-authority": (
+        f"file paths are not allowed; {_INLINE_VALUE_REMEDY}, as certificate-authority-data"
+    ),
     "insecure-skip-tls-verify": "name the server's authority in certificate-authority-data instead",
     "proxy-url": "proxies are not supported: the API server must be reachable directly",
 }
 _USER_REFUSED = {
     "exec": "programs are not allowed; use a token or a client certificate",
     "auth-provider": "use a token or a client certificate",
-    "tokenFile": f"file paths are not allowed; {_INLINE}, as token",
-    "client-certificate": f"file paths are not allowed; {_INLINE}, as client-certificate-data",
-    "client-key": f"file paths are not allowed; {_INLINE}, as client-key-data",
+    "tokenFile": f"file paths are not allowed; {_INLINE_VALUE_REMEDY}, as token",
+    "client-certificate": f"file paths are not allowed; {_INLINE_VALUE_REMEDY}, as client-certificate-data",
+    "client-key": f"file paths are not allowed; {_INLINE_VALUE_REMEDY}, as client-key-data",
     "username": "Kubernetes has no passwords since 1.19; use a token or a client certificate",
     "password": "Kubernetes has no passwords since 1.19; use a token or a client certificate",
 }
@@ -112,9 +114,9 @@ def _parse(text: str) -> Mapping[str, Any]:
     except (yaml.YAMLError, ValueError, TypeError, AttributeError, KeyError, RecursionError) as error:
         mark = getattr(error, "problem_mark", None)
         where = f" at line {mark.line + 1}" if mark is not None else ""
-        raise KubeconfigRejected("", f"it is not YAML{where}; {_WRITE}") from error
+        raise KubeconfigRejected("", f"it is not YAML{where}; {_WRITE_KUBECONFIG_REMEDY}") from error
     if not isinstance(config, Mapping):
-        raise KubeconfigRejected("", f"it is not a mapping; {_WRITE}")
+        raise KubeconfigRejected("", f"it is not a mapping; {_WRITE_KUBECONFIG_REMEDY}")
     return config
 
 
@@ -237,4 +239,4 @@ def _check_server(where: str, server: object, *, allow_local: bool) -> None:
         raise KubeconfigRejected(where, remedy)
     # A proxy may decode a host such as 127.0.0.%31.
     if not allow_local and (is_local(host) or is_local(unquote(host))):
-        raise KubeconfigRejected(where, f"it is {LOCAL}; --allow-local-child permits that")
+        raise KubeconfigRejected(where, f"it is {LOCAL_ADDRESS_TEXT}; --allow-local-child permits that")

@@ -32,7 +32,7 @@ from fivespot.core.names import FIELD_MANAGER
 
 Propagation: TypeAlias = Literal["Foreground", "Background", "Orphan"]
 
-PAGE = 500
+PAGE_SIZE = 500
 _GRACE_SECONDS = 10.0
 """Added to a watch's timeout. A connection that is silent for longer than the sum counts as dead."""
 
@@ -117,7 +117,7 @@ class Operations:
         with self._forgetting_unserved(resource):
             for _ in range(2):
                 with suppress(Gone):
-                    return await self._read_pages(request, resource, path, query, page_size=PAGE)
+                    return await self._read_pages(request, resource, path, query, page_size=PAGE_SIZE)
             return await self._read_pages(request, resource, path, query, page_size=0)
 
     async def current_version(
@@ -129,7 +129,7 @@ class Operations:
         """
         request = ApiRequest("list", resource.label, namespace)
         params: dict[str, str | int] = {**_selectors(None, field_selector), "limit": 1}
-        response = await self._transport.once(request, "GET", resource.path(namespace), params=params)
+        response = await self._transport.send_once(request, "GET", resource.path(namespace), params=params)
         return _decode_page(request, resource, response).resource_version
 
     async def watch(
@@ -376,7 +376,7 @@ class Operations:
         request = ApiRequest("patch", label, namespace, name)
         path = resource.path(namespace, name, subresource)
         with self._forgetting_unserved(resource):
-            response = await self._transport.once(
+            response = await self._transport.send_once(
                 request, "PATCH", path, params=query, body=body, content_type=content_type
             )
         return _decode_object(request, response)
@@ -391,7 +391,7 @@ class Operations:
     ) -> Object:
         """Send a write once, without a retry, and return the decoded response."""
         return _decode_object(
-            request, await self._transport.once(request, method, path, params=query, body=body)
+            request, await self._transport.send_once(request, method, path, params=query, body=body)
         )
 
     async def document(self, path: str) -> Object:
@@ -413,9 +413,9 @@ class Operations:
         while True:
             page = _decode_page(request, resource, await self._transport.read(request, path, params))
             pages.append(page)
-            if not page.more:
+            if not page.continue_token:
                 return ListResult(request, tuple(pages), page.resource_version)
-            params["continue"] = page.more
+            params["continue"] = page.continue_token
 
     @contextmanager
     def _forgetting_unserved(self, resource: Resource) -> Iterator[None]:

@@ -10,7 +10,7 @@ from typing import Final
 
 import aiohttp
 
-from fivespot.adapters.network.addresses import LOCAL, is_local
+from fivespot.adapters.network.addresses import LOCAL_ADDRESS_TEXT, is_local
 
 _LOOKUP_SECONDS: Final = 5.0
 """Behind a proxy, the resolver may never answer. A reclaim must not wait for it."""
@@ -23,7 +23,7 @@ def refuse_local(address: str) -> None:
     service.
     """
     if is_local(address):
-        raise OSError(errno.EACCES, f"its name resolves to {address}, which is {LOCAL}")
+        raise OSError(errno.EACCES, f"its name resolves to {address}, which is {LOCAL_ADDRESS_TEXT}")
 
 
 class NameCheck:

@@ -8,7 +8,7 @@ import aiohttp
 from aiohttp.client_proto import ResponseHandler
 
 from fivespot.adapters.kube.client.config.tunnel import open_tunnel
-from fivespot.adapters.kube.client.http import CONNECT
+from fivespot.adapters.kube.client.http import CONNECT_TIMEOUT
 
 
 class SocksConnector(aiohttp.BaseConnector):
@@ -35,7 +35,7 @@ class SocksConnector(aiohttp.BaseConnector):
         try:
             _, protocol = await loop.create_connection(
                 lambda: ResponseHandler(loop),
-                sock=await asyncio.to_thread(open_tunnel, self._proxy, str(req.url), CONNECT),
+                sock=await asyncio.to_thread(open_tunnel, self._proxy, str(req.url), CONNECT_TIMEOUT),
                 ssl=self._tls if req.is_ssl() else None,
                 server_hostname=(req.server_hostname or req.host) if req.is_ssl() else None,
             )

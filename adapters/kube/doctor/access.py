@@ -29,7 +29,7 @@ _ACCESS_OF_OTHERS: Final = Resource(
 )
 
 
-async def connection(gateway: Gateway) -> CheckResult:
+async def check_connection(gateway: Gateway) -> CheckResult:
     """Return the server's version and our identity there, or the step that failed."""
     begun = time.monotonic()
     try:
@@ -106,7 +106,7 @@ def user_of(namespace: str, name: str) -> str:
     return f"system:serviceaccount:{namespace}:{name}"
 
 
-async def permissions(
+async def check_permissions(
     gateway: Gateway,
     rights: Iterable[Right],
     subject: str,
@@ -129,13 +129,13 @@ async def permissions(
         other_account = None if user == own_user else account
         granted = await asyncio.gather(*(_is_granted(gateway, right, other_account) for right in distinct))
     except ApiError as error:
-        return [unread(subject, error)]
+        return [could_not_check(subject, error)]
     denied = [right for right, allowed in zip(distinct, granted, strict=True) if not allowed]
     if not denied:
         return [ok(subject, f"all {len(distinct)} are granted to {user}")]
     # Only an optional right has a `loss`: the text that says what does not work without it.
-    required = [right for right in denied if not right.loss]
-    optional = [right for right in denied if right.loss]
+    required = [right for right in denied if not right.effect_if_denied]
+    optional = [right for right in denied if right.effect_if_denied]
     prefix = f"{user} " if other_account else ""
     failures = [failed(subject, prefix + missing, remedy or fix) for missing, fix in denials(required)]
     warnings = [warning(subject, prefix + missing, remedy or fix) for missing, fix in denials(optional)]
@@ -166,7 +166,7 @@ async def _is_granted(gateway: Gateway, right: Right, account: tuple[str, str] |
     return review.get("status", {}).get("allowed") is True
 
 
-def unread(subject: str, error: FivespotError) -> CheckResult:
+def could_not_check(subject: str, error: FivespotError) -> CheckResult:
     """Return the warning that a check was not possible."""
     fix = error.advice() if isinstance(error, ApiError) else ""
     return warning(subject, f"could not be checked: {error}", fix or "try again")
@@ -179,4 +179,4 @@ def not_checked(subject: str, error: ApiError) -> CheckResult:
     """
     if isinstance(error, Forbidden):
         return warning(subject, "could not be checked: you lack the permission", error.advice())
-    return unread(subject, error)
+    return could_not_check(subject, error)

@@ -11,15 +11,15 @@ from fivespot.adapters.kube.client.resources import SECRETS
 from fivespot.adapters.kube.control.machine.children import ChildKey, child_key, unreachable
 from fivespot.adapters.kube.control.machine.secrets import SecretMissing, text_in
 from fivespot.adapters.kube.control.streams import secret_stream
-from fivespot.adapters.kube.doctor.access import connection, permissions, unread
-from fivespot.adapters.kube.doctor.plain_nodes import users_of_nodes
+from fivespot.adapters.kube.doctor.access import check_connection, check_permissions, could_not_check
+from fivespot.adapters.kube.doctor.plain_nodes import check_users_of_nodes
 from fivespot.adapters.kube.doctor.policies import admission_policies
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.errors import FivespotError
-from fivespot.core.text import counted
+from fivespot.core.text import count_with_noun
 from fivespot.core.tools.doctor import admission
 from fivespot.core.tools.doctor.checks import CheckLevel, CheckResult, failed
-from fivespot.core.tools.doctor.permissions import on_nodes
+from fivespot.core.tools.doctor.permissions import node_cluster_rights
 
 _AT_ONCE: Final = 8
 """Child clusters that are checked at the same time."""
@@ -53,25 +53,27 @@ async def _check_child_cluster(
     try:
         gateway = await child_gateway(management, key, allow_local=allow_local)
     except ApiError as error:
-        return [unread(subject, error)]
+        return [could_not_check(subject, error)]
     # A tenant may have written anything into the Secret. An error must not stop the other checks.
     except Exception as error:  # noqa: BLE001
         own_error = error if isinstance(error, FivespotError) else None
         failure = unreachable(own_error, str(error) or type(error).__name__)
         fix = "put a kubeconfig with inline credentials there, as Cluster API does"
-        machines_need = counted(len(machines), "machine needs", "machines need")
+        machines_need = count_with_noun(len(machines), "machine needs", "machines need")
         return [failed(subject, f"{failure.reason}: {failure.why}; {machines_need} it", fix)]
     async with gateway:
-        reached = attrs.evolve(await connection(gateway), subject=subject)
+        reached = attrs.evolve(await check_connection(gateway), subject=subject)
         if reached.level is CheckLevel.FAILED:
             return [reached]
-        findings = await permissions(gateway, on_nodes(machines), f"permissions by {subject}")
+        findings = await check_permissions(
+            gateway, node_cluster_rights(machines), f"permissions by {subject}"
+        )
         if any(machine.intent.reclaim_enabled for machine in machines):
             policies_subject = f"{admission.SUBJECT} by {subject}"
             findings += await admission_policies(
-                gateway, admission.IN_CHILD, policies_subject, as_controller=True
+                gateway, admission.CHILD_CLUSTER_POLICIES, policies_subject, as_controller=True
             )
-        findings += await users_of_nodes(gateway, machines, f" by {subject}")
+        findings += await check_users_of_nodes(gateway, machines, f" by {subject}")
     return [reached, *findings]
 
 

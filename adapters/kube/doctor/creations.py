@@ -9,11 +9,11 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Resource
 from fivespot.adapters.kube.control.machine.dry_run import dry_run
 from fivespot.adapters.kube.control.streams import CAPI_MACHINES
-from fivespot.adapters.kube.doctor.access import permissions, unread
+from fivespot.adapters.kube.doctor.access import check_permissions, could_not_check
 from fivespot.core.api import reasons
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.errors import FivespotError
-from fivespot.core.text import counted
+from fivespot.core.text import count_with_noun
 from fivespot.core.tools.doctor.checks import CheckLevel, CheckResult, ok, warning
 from fivespot.core.tools.doctor.fleet_health import dry_run_problem
 from fivespot.core.tools.doctor.permissions import Right
@@ -29,10 +29,10 @@ async def try_creations(
     try:
         capi = await gateway.resolve(CAPI_MACHINES.group, CAPI_MACHINES.kind, CAPI_MACHINES.version)
     except FivespotError as error:
-        return [unread(_SUBJECT, error)]
+        return [could_not_check(_SUBJECT, error)]
     # A refusal of our own user says nothing about a spec.
     rights = [Right(kind.group, kind.plural, "create") for kind in (capi, *embedded)]
-    first_access_result, *_ = await permissions(gateway, rights, _SUBJECT)
+    first_access_result, *_ = await check_permissions(gateway, rights, _SUBJECT)
     if first_access_result.level is not CheckLevel.OK:
         fix = "run the command as an administrator"
         return [warning(_SUBJECT, f"skipped for this user: {first_access_result.message}", fix)]
@@ -47,8 +47,10 @@ async def try_creations(
         if untried_count and all(result.reason == reasons.DRY_RUN_UNANSWERED for result in results):
             return [
                 *problems,
-                warning(_SUBJECT, f"skipped for {counted(untried_count, 'more machine')}", "try again"),
+                warning(
+                    _SUBJECT, f"skipped for {count_with_noun(untried_count, 'more machine')}", "try again"
+                ),
             ]
     return problems or [
-        ok(_SUBJECT, f"the API server accepts the objects of {counted(len(valid), 'machine')}")
+        ok(_SUBJECT, f"the API server accepts the objects of {count_with_noun(len(valid), 'machine')}")
     ]

@@ -16,13 +16,13 @@ from fivespot.adapters.kube.client.resources import CRDS, Resource
 from fivespot.adapters.kube.client.sandbox_time import sandbox_time
 from fivespot.adapters.kube.control.machine.children import child_key
 from fivespot.adapters.kube.control.streams import CAPI_MACHINES, CLUSTERS, machines_stream, provider_stream
-from fivespot.adapters.kube.doctor.access import connection, permissions, unread
+from fivespot.adapters.kube.doctor.access import check_connection, check_permissions, could_not_check
 from fivespot.adapters.kube.doctor.child_clusters import child_clusters
 from fivespot.adapters.kube.doctor.creations import try_creations
 from fivespot.adapters.kube.doctor.installation import InstallationCheck, Running
 from fivespot.adapters.kube.doctor.obstacles import read_pauses
 from fivespot.adapters.kube.doctor.outages import read_outages, with_waiting_owners
-from fivespot.adapters.kube.doctor.plain_nodes import lacks_agent_pods, own_pods, users_of_nodes
+from fivespot.adapters.kube.doctor.plain_nodes import check_own_pods, check_users_of_nodes, lacks_agent_pods
 from fivespot.adapters.kube.doctor.policies import admission_policies
 from fivespot.adapters.kube.runtime.watch_state import Key, key_of
 from fivespot.adapters.kube.runtime.watches import WatchSpec
@@ -31,21 +31,21 @@ from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 from fivespot.core.api.kinds import KINDS, SCHEDULED_MACHINE, Kind, kinds
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown
 from fivespot.core.decision.lending import is_switched_off
-from fivespot.core.decision.messages import LEND_NODES
+from fivespot.core.decision.messages import GRANT_NODE_RIGHTS_REMEDY
 from fivespot.core.decision.observation import MachineView, ProviderView
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import CAPI_GROUP, CONTROLLER_ACCOUNT, PROVIDER_GROUP
-from fivespot.core.text import counted
+from fivespot.core.text import count_with_noun
 from fivespot.core.tools.doctor import admission, checks, fleet_health, plain_nodes
 from fivespot.core.tools.doctor.checks import CheckLevel, CheckResult, failed, ok, shortened
 from fivespot.core.tools.doctor.deployments import controller_account
 from fivespot.core.tools.doctor.permissions import (
-    FOR_PLAIN_NODES,
-    KUBECONFIGS,
+    KUBECONFIG_SECRET_RIGHTS,
+    PLAIN_NODE_RIGHTS,
     controller,
-    in_use,
     kubeconfig_roles,
-    on_nodes,
+    narrow_wildcard_rights,
+    node_cluster_rights,
 )
 from fivespot.core.tools.fleet import Machine
 
@@ -86,7 +86,7 @@ class Examination:
 
         An unreachable server gives only the first section.
         """
-        reached = await connection(self.gateway)
+        reached = await check_connection(self.gateway)
         if reached.level is CheckLevel.FAILED:
             yield Section(title="management cluster", findings=(reached,))
             return
@@ -97,15 +97,17 @@ class Examination:
         in_service = [machine for machine in machines if not is_switched_off(machine)]
         own_kinds = await self._check_own_kinds(in_service)
         in_own_cluster = [machine for machine in machines if machine.intent.in_own_cluster]
-        running = Running([_SANDBOX]) if in_sandbox else await self.installation.running(in_own_cluster)
+        running = (
+            Running([_SANDBOX]) if in_sandbox else await self.installation.check_how_it_runs(in_own_cluster)
+        )
         yield Section(title="management cluster", findings=(reached, *own_kinds, *running.findings))
 
         findings = [*read_problems, *checks.specs(machines)]
         if not findings:
-            findings = [ok("ScheduledMachines", f"{counted(len(machines), 'machine')}, all valid")]
+            findings = [ok("ScheduledMachines", f"{count_with_noun(len(machines), 'machine')}, all valid")]
         providers = await self._read_providers(in_service)
         findings += await self._check_health(machines, providers, now)
-        findings += plain_nodes.agents(in_service)
+        findings += plain_nodes.check_unconfirmed_agents(in_service)
         if not in_sandbox:
             findings += await self._check_outages(machines)
         yield Section(title="machines", findings=tuple(shortened(findings)))
@@ -195,7 +197,7 @@ class Examination:
         try:
             listed = (await self._read_all(machines_stream(self.allowed))).values()
         except FivespotError as error:
-            return [], [unread("ScheduledMachines", error)]
+            return [], [could_not_check("ScheduledMachines", error)]
         fix = "correct it; until then, the controller ignores it"
         problems = [
             failed("ScheduledMachines", known.why, fix) for known in listed if isinstance(known, Unknown)
@@ -231,16 +233,16 @@ class Examination:
             findings.append(ok("Machine", f"{capi.api_version} is served"))
             listed = (await self._read_all(CAPI_MACHINES)).values()
             capi_machines = [known.value for known in listed if isinstance(known, Present)]
-            findings.append(checks.cluster_api_acts(capi_machines, now))
+            findings.append(checks.check_cluster_api_runs(capi_machines, now))
             in_service = (each for each in machines if not is_switched_off(each))
-            findings += checks.clusters(in_service, await self._read_all(CLUSTERS))
+            findings += checks.check_clusters(in_service, await self._read_all(CLUSTERS))
         except KindNotServed as error:
             # Only a controller that may lend the Nodes of its own cluster is of use without Cluster API.
-            rights = await permissions(self.gateway, FOR_PLAIN_NODES, "permissions", account)
+            rights = await check_permissions(self.gateway, PLAIN_NODE_RIGHTS, "permissions", account)
             needed = bool(machines) or any(each.level is CheckLevel.FAILED for each in rights)
             findings.append(checks.cluster_api_missing(str(error), needed=needed))
         except FivespotError as error:
-            findings.append(unread("Cluster API", error))
+            findings.append(could_not_check("Cluster API", error))
         embedded: set[Resource] = set()
         for (api_version, kind), count in sorted(_count_embedded_kinds(machines).items()):
             findings.append(await self._check_embedded_kind(api_version, kind, count, embedded))
@@ -261,19 +263,19 @@ class Examination:
             embedded.add(resource)
             definition = await _read_crd(self.gateway, resource)
         except KindNotServed as error:
-            text = f"{counted(machine_count, 'machine needs', 'machines need')} it: {error}"
+            text = f"{count_with_noun(machine_count, 'machine needs', 'machines need')} it: {error}"
             return failed(subject, text, "install the provider: clusterctl init")
         except ApiError as error:
-            return unread(subject, error)
+            return could_not_check(subject, error)
         if resource.version != version:
-            machines_ask = counted(machine_count, "machine asks", "machines ask")
+            machines_ask = count_with_noun(machine_count, "machine asks", "machines ask")
             return failed(
                 subject,
                 f"{machines_ask} for {version}, which is not served",
                 f"change apiVersion in their specs to {resource.api_version}, and check the fields beside it",
             )
-        contract_problem = checks.contract(definition) if definition is not None else None
-        machines_use = counted(machine_count, "machine uses", "machines use")
+        contract_problem = checks.check_contract_label(definition) if definition is not None else None
+        machines_use = count_with_noun(machine_count, "machine uses", "machines use")
         return contract_problem or ok(subject, f"{resource.api_version} is served, and {machines_use} it")
 
     async def _check_permissions(
@@ -289,13 +291,13 @@ class Examination:
         secrets = {(key.namespace, key.secret) for key in map(child_key, machines) if key.secret}
         rights = (
             *controller(self.allowed, self.installation.namespace, self.installation.lease),
-            *KUBECONFIGS,
+            *KUBECONFIG_SECRET_RIGHTS,
         )
         only_plain_nodes = bool(machines) and all(machine.intent.node_name for machine in machines)
-        wanted = list(in_use(rights, kinds, secrets))
+        wanted = list(narrow_wildcard_rights(rights, kinds, secrets))
         if only_plain_nodes:
             wanted = [right for right in wanted if right.group != CAPI_GROUP]
-        findings = await permissions(self.gateway, wanted, "permissions", account)
+        findings = await check_permissions(self.gateway, wanted, "permissions", account)
         if not (embedded or only_plain_nodes):
             groups = ", ".join(sorted(self.allowed.every))
             text = f"not checked for kinds of {groups}: no machine uses one"
@@ -311,19 +313,23 @@ class Examination:
         and volumes on these Nodes, and that no pod of 5-Spot runs on a Node that may be lent. `running` says
         how 5-Spot is installed.
         """
-        findings = await permissions(self.gateway, on_nodes(machines), "permissions", account, LEND_NODES)
+        findings = await check_permissions(
+            self.gateway, node_cluster_rights(machines), "permissions", account, GRANT_NODE_RIGHTS_REMEDY
+        )
         if any(machine.intent.reclaim_enabled for machine in machines):
             findings += await admission_policies(
                 self.gateway,
-                admission.IN_CHILD,
+                admission.CHILD_CLUSTER_POLICIES,
                 admission.SUBJECT,
                 as_controller=await self.installation.is_controller(),
                 # The policy comes with the manifests of the agent.
                 optional=running.outside and await lacks_agent_pods(self.gateway),
             )
-        findings += await users_of_nodes(self.gateway, machines)
+        findings += await check_users_of_nodes(self.gateway, machines)
         if not running.outside:
-            findings += await own_pods(self.gateway, self.installation.namespace, movable=running.movable)
+            findings += await check_own_pods(
+                self.gateway, self.installation.namespace, movable=running.movable
+            )
         return findings
 
     # Schedules
@@ -386,7 +392,7 @@ async def examine_kind(gateway: Gateway, kind: Kind, *, needed: bool) -> CheckRe
     except KindNotServed:
         pass
     except ApiError as error:
-        return unread(kind.name, error)
+        return could_not_check(kind.name, error)
     return checks.kind_missing(kind, needed=needed)
 
 

@@ -8,7 +8,7 @@ import attrs
 from fivespot.adapters.kube.client.errors import ApiError, Forbidden, NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import LEASES, NODES, SECRETS, Resource
-from fivespot.adapters.kube.doctor.access import identity, unread, user_of
+from fivespot.adapters.kube.doctor.access import could_not_check, identity, user_of
 from fivespot.adapters.kube.doctor.policies import admission_policies
 from fivespot.adapters.kube.runtime.election.lease import read_lease
 from fivespot.core.decision.observation import MachineView
@@ -18,9 +18,9 @@ from fivespot.core.tools.doctor import admission, checks
 from fivespot.core.tools.doctor.checks import CheckLevel, CheckResult, failed, ok
 from fivespot.core.tools.doctor.deployments import (
     Deployment,
+    check_placement,
     controller_account,
-    ours,
-    placement,
+    our_deployments,
     read_deployment,
     replicas,
 )
@@ -57,7 +57,7 @@ class InstallationCheck:
     lease: str
     impersonating: bool
 
-    async def running(self, machines: list[MachineView]) -> Running:
+    async def check_how_it_runs(self, machines: list[MachineView]) -> Running:
         """Check the Leases, Deployments and admission policies, and return how 5-Spot runs.
 
         `machines` are those that lend Nodes of this cluster.
@@ -67,7 +67,7 @@ class InstallationCheck:
         installed = await self._check_deployments(machines, has_leader=leader.level is CheckLevel.OK)
         policies = await admission_policies(
             self.gateway,
-            admission.IN_MANAGEMENT,
+            admission.MANAGEMENT_CLUSTER_POLICIES,
             admission.SUBJECT,
             as_controller=await self.is_controller(),
         )
@@ -92,18 +92,19 @@ class InstallationCheck:
         except ApiError as error:
             if isinstance(error, Forbidden) and await self.is_controller():
                 return Running([ok("Deployments", "not checked: only other accounts may read them")])
-            return Running([unread("Deployments", error)], CONTROLLER_ACCOUNT)
+            return Running([could_not_check("Deployments", error)], CONTROLLER_ACCOUNT)
         findings = list(replicas(deployments, self.namespace, has_leader=has_leader))
-        if not ours(deployments):
+        if not our_deployments(deployments):
             return Running(findings, await self._service_account(), outside=True)
         try:
             nodes = list((await self.gateway.list(NODES)).each())
         except ApiError as error:
             return Running(
-                [*findings, unread("Nodes for the pods of 5-Spot", error)], controller_account(deployments)
+                [*findings, could_not_check("Nodes for the pods of 5-Spot", error)],
+                controller_account(deployments),
             )
         unplaced = list(
-            placement(deployments, nodes, {each.intent.node_name for each in machines}, self.namespace)
+            check_placement(deployments, nodes, {each.intent.node_name for each in machines}, self.namespace)
         )
         return Running(findings + unplaced, controller_account(deployments), movable=not unplaced)
 
@@ -136,7 +137,7 @@ class InstallationCheck:
         except NotFound:
             return checks.leader(name, "", None, timedelta(), self.clock.now())
         except ApiError as error:
-            return unread(f"Lease {name}", error)
+            return could_not_check(f"Lease {name}", error)
         lasts = timedelta(seconds=lease.duration)
         return checks.leader(name, lease.holder, lease.renewed, lasts, self.clock.now())
 
@@ -145,7 +146,7 @@ class InstallationCheck:
         try:
             listed = await self.gateway.list(LEASES, field_selector=f"metadata.name={self.lease}")
         except ApiError as error:
-            return [unread("other installations", error)]
+            return [could_not_check("other installations", error)]
         leases = {str(item["metadata"]["namespace"]): read_lease(item) for item in listed.each()}
         findings = []
         for namespace, lease in leases.items():

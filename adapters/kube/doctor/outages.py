@@ -20,7 +20,7 @@ from fivespot.adapters.kube.runtime.election.lease import read_lease
 from fivespot.core.decision.observation import MachineView, NodeView
 from fivespot.core.decision.reading.child_cluster import read_node
 from fivespot.core.names import LEADER_LEASE, PROVIDER_LEASE
-from fivespot.core.text import listed, one_line
+from fivespot.core.text import join_first_names, one_line
 from fivespot.core.tools.doctor import checks
 from fivespot.core.tools.doctor.checks import CheckResult
 from fivespot.core.tools.outages import (
@@ -148,7 +148,7 @@ async def _read_waiting_owners(
     where = f" in the cluster of Secret {cluster.namespace}/{cluster.secret}" if cluster.secret else ""
     fix = "look for the annotation 5spot.finos.org/reclaim-requested on these Nodes, or ask their owners"
     return checks.warning(
-        f"requests on the Nodes {listed(names)}{where}", f"could not be checked: {why}", fix
+        f"requests on the Nodes {join_first_names(names)}{where}", f"could not be checked: {why}", fix
     )
 
 

@@ -14,17 +14,17 @@ from fivespot.adapters.kube.client.resources import (
     Object,
     Resource,
 )
-from fivespot.adapters.kube.doctor.access import unread
+from fivespot.adapters.kube.doctor.access import could_not_check
 from fivespot.core.decision.observation import MachineView
-from fivespot.core.names import CONSENT
+from fivespot.core.names import CONSENT_LABEL
 from fivespot.core.tools.doctor import plain_nodes
 from fivespot.core.tools.doctor.checks import CheckResult
-from fivespot.core.tools.doctor.volumes import stranded, tied_volumes
+from fivespot.core.tools.doctor.volumes import tied_volume_warnings, tied_volumes
 
 _CLAIMS: Final = Resource("", "v1", "persistentvolumeclaims", "PersistentVolumeClaim", namespaced=True)
 
 
-async def users_of_nodes(
+async def check_users_of_nodes(
     gateway: Gateway, machines: Sequence[MachineView], subject_suffix: str = ""
 ) -> list[CheckResult]:
     """Check the DaemonSets and volumes that use the machines' Nodes, even if a Node has not consented yet.
@@ -37,7 +37,7 @@ async def users_of_nodes(
     try:
         nodes = (await gateway.list(NODES)).items
     except ApiError as error:
-        return [unread(f"{subject}{subject_suffix}", error) for subject in ("DaemonSets", "volumes")]
+        return [could_not_check(f"{subject}{subject_suffix}", error) for subject in ("DaemonSets", "volumes")]
     lent = [node for node in nodes if node["metadata"]["name"] in names]
     return [
         *await _check_daemon_sets(gateway, lent, machines, f"DaemonSets{subject_suffix}"),
@@ -53,17 +53,17 @@ async def lacks_agent_pods(gateway: Gateway) -> bool:
         return False
 
 
-async def own_pods(gateway: Gateway, namespace: str, *, movable: bool) -> list[CheckResult]:
+async def check_own_pods(gateway: Gateway, namespace: str, *, movable: bool) -> list[CheckResult]:
     """Check that no pod of 5-Spot in its `namespace` is on a Node whose label consents to lending.
 
     A drain of that Node would end the pod. `movable` is False if no other Node would take it.
     """
     try:
         pods = await gateway.list(PODS, namespace)
-        nodes = await gateway.list(NODES, label_selector=CONSENT)
+        nodes = await gateway.list(NODES, label_selector=CONSENT_LABEL)
     except ApiError as error:
-        return [unread("pods of 5-Spot", error)]
-    return plain_nodes.own_pods(pods.each(), nodes.each(), movable=movable)
+        return [could_not_check("pods of 5-Spot", error)]
+    return plain_nodes.check_own_pod_placement(pods.each(), nodes.each(), movable=movable)
 
 
 async def _check_daemon_sets(
@@ -74,11 +74,11 @@ async def _check_daemon_sets(
     `subject` is the title of the results.
     """
     try:
-        return plain_nodes.daemon_sets((await gateway.list(DAEMON_SETS)).items, lent, subject, machines)
+        return plain_nodes.check_daemon_sets((await gateway.list(DAEMON_SETS)).items, lent, subject, machines)
     except NotFound:  # An older sandbox does not serve the kind.
         return []
     except ApiError as error:
-        return [unread(subject, error)]
+        return [could_not_check(subject, error)]
 
 
 async def _check_volumes(
@@ -92,10 +92,10 @@ async def _check_volumes(
     try:
         tied = tied_volumes((await gateway.list(PERSISTENT_VOLUMES)).items, nodes, lent)
     except ApiError as error:
-        return [unread(subject, error)]
+        return [could_not_check(subject, error)]
     claims: Sequence[Object] = ()
     if tied:
         # The claims only serve to skip ephemeral volumes. If they cannot be read, those get a warning, too.
         with contextlib.suppress(ApiError):
             claims = (await gateway.list(_CLAIMS)).items
-    return stranded(tied, claims, subject)
+    return tied_volume_warnings(tied, claims, subject)

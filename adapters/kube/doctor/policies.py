@@ -7,8 +7,8 @@ from fivespot.adapters.kube.client.errors import ApiError, Forbidden
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Resource
 from fivespot.adapters.kube.client.sandbox_time import sandbox_time
-from fivespot.adapters.kube.doctor.access import unread
-from fivespot.core.tools.doctor.admission import ShippedPolicy, enforcement, partly_installed
+from fivespot.adapters.kube.doctor.access import could_not_check
+from fivespot.core.tools.doctor.admission import ShippedPolicy, check_enforcement, partly_installed
 from fivespot.core.tools.doctor.checks import CheckResult, ok
 
 _GROUP: Final = "admissionregistration.k8s.io"
@@ -44,6 +44,6 @@ async def admission_policies(
         if as_controller and isinstance(error, Forbidden):
             return [ok(subject, "not checked: only other accounts may read them")]
         is_sandbox = await sandbox_time(gateway) is not None
-        return [] if is_sandbox else [unread(subject, error)]
+        return [] if is_sandbox else [could_not_check(subject, error)]
     wanted = partly_installed(shipped, [*policies, *bindings]) if optional else shipped
-    return enforcement(wanted, policies, bindings, subject) if wanted else []
+    return check_enforcement(wanted, policies, bindings, subject) if wanted else []

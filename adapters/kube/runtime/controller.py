@@ -22,7 +22,7 @@ from fivespot.core.reconcile.result import Progress, Result
 from fivespot.core.reconcile.urgency import Urgency
 
 _LOG: Final = logging.getLogger(__name__)
-RESYNC: Final = 600.0
+RESYNC_SECONDS: Final = 600.0
 """Seconds from the end of one resync to the start of the next."""
 _RESYNC_RATE: Final = 20
 """Keys per second of a resync. Reconciles without a request do not yield, so more would delay urgent keys."""
@@ -80,14 +80,14 @@ class WorkerLoop:
         """Create the work queue with its metrics, and the Event recorder, which yields to waiting keys."""
         clock = self._clock
         metrics = self._metrics
-        waited = functools.partial(metrics.waited, self._name)
+        waited = functools.partial(metrics.record_queue_wait, self._name)
         self._queue = WorkQueue(clock, urgency=self._urgency, tenant=namespace_of, waited=waited)
         self.events = EventRecorder(
             self._gateway,
             clock,
             self._reporter,
             on_dropped=metrics.event_dropped,
-            wait_for_turn=self._queue.quiet,
+            wait_for_turn=self._queue.wait_until_quiet,
         )
         metrics.watch_queue(self._name, self._queue.__len__)
 
@@ -107,7 +107,7 @@ class WorkerLoop:
             self._queue.add(key, urgency)
             self._on_change(key)
 
-    def forget(self, key: str) -> None:
+    def reset_backoff(self, key: str) -> None:
         """Reset the back-off of a deleted object."""
         self._queue.forget(key)
 
@@ -115,9 +115,9 @@ class WorkerLoop:
         """Return whether a key was enqueued during its reconcile, so that another one follows."""
         return self._queue.dirty(key)
 
-    async def quiet(self) -> None:
+    async def wait_until_quiet(self) -> None:
         """Wait until no key waits for a worker."""
-        await self._queue.quiet()
+        await self._queue.wait_until_quiet()
 
     async def run(self, reconcile: Reconcile, *beside: Callable[[], Coroutine[Any, Any, None]]) -> None:
         """Reconcile keys, and run the tasks in `beside`, until `stop` is called.
@@ -198,7 +198,7 @@ class WorkerLoop:
         """
         # The reconcile that has just ended may have done the urgent work, so compute the urgency again.
         self._queue.lower_urgency(key, self._urgency(key))
-        return self._queue.again(key, min_urgency)
+        return self._queue.claim_rerun(key, min_urgency)
 
     async def _reconcile_once(self, reconcile: Reconcile, key: str, min_urgency: Urgency) -> Result:
         """Reconcile a key once, and log and count the result. Turn an exception into a failed result.
@@ -240,7 +240,7 @@ class WorkerLoop:
         except TimeoutError:
             if not limit.expired():
                 raise
-            return Result(Progress.WAITING, again=True)
+            return Result(Progress.WAITING, requeue_at_once=True)
         finally:
             self._preemptible.pop(key, None)
 
@@ -253,7 +253,7 @@ class WorkerLoop:
             self._queue.forget(key)
         elif result.progress is not Progress.WAITING:
             self._queue.retry(key, result.retry_after)
-        for when in result.at:
+        for when in result.requeue_times:
             self._queue.add_at(key, when)
-        if result.again:
+        if result.requeue_at_once:
             self._queue.add(key)

@@ -34,7 +34,7 @@ class ReverseIndex(Generic[K, T]):
         else:
             self._things_by_key.pop(key, None)
 
-    def of(self, thing: T) -> tuple[K, ...]:
+    def keys_referring_to(self, thing: T) -> tuple[K, ...]:
         """Return the keys that refer to a thing."""
         return tuple(self._keys_by_thing.get(thing, ()))
 

@@ -154,11 +154,13 @@ def _add_process_metrics(process: Process, component: str, elector: Elector | No
 
     text = "1 if this process leads its component."
     metrics = process.metrics
-    metrics.watch_part(component, State("component_leader", text, ("component",), lambda: leads(component)))
+    metrics.add_to_shared_gauge(
+        component, State("component_leader", text, ("component",), lambda: leads(component))
+    )
     if process.is_main:
         metrics.info("controller", "This process.", {"version": VERSION, "instance_id": process.identity})
         metrics.info("tzdata", "The time zone data in use.", {"version": tzdata_version()})
-        metrics.watch_state(State("is_leader", "1 if this process leads.", (), leads))
+        metrics.add_gauges(State("is_leader", "1 if this process leads.", (), leads))
 
 
 def _create_elector(process: Process, election: Election, default_name: str) -> Elector:
@@ -240,7 +242,7 @@ async def _check_api_server(gateway: Gateway) -> Check:
 
     Without changes, the server sends data only once a minute. So after a silence, this sends a request.
     """
-    if gateway.silence < _REACHED_SECONDS:
+    if gateway.seconds_since_last_data < _REACHED_SECONDS:
         return Check("api")
     try:
         async with asyncio.timeout(_PROBE_SECONDS):

@@ -8,8 +8,9 @@ A key is in one of these states:
 
 * A key is never processed twice at once. A key that is added while it is processed is dirty: it runs once
   more afterwards, no matter how often it was added.
-* A dirty key may run again at once (`again`), unless a more urgent key waits.
-* An appointment (`add_at`, `add_on`) adds the key at a later time. For each clock, only the earliest one
+* A dirty key may run again at once (`claim_rerun`), unless a more urgent key waits.
+* An appointment (`add_at`, `add_at_wall_time`) adds the key at a later time. For each clock, only the
+earliest one
   counts. Taking a key cancels its appointments, so each run has to make a new one.
 * The most urgent key is taken first. Tenants with equally urgent keys take turns, each with the key that has
   waited longest. Every FAIR-th take serves the least urgent keys first, so that they never starve.
@@ -27,7 +28,7 @@ from typing import Generic, TypeVar
 
 import attrs
 
-from fivespot.adapters.kube.client.backoff import REMOVAL, URGENT, WORK, Backoff
+from fivespot.adapters.kube.client.backoff import REMOVAL_BACKOFF, URGENT_BACKOFF, WORK_BACKOFF, Backoff
 from fivespot.core.reconcile.urgency import Urgency
 
 K = TypeVar("K", bound=Hashable)
@@ -36,7 +37,7 @@ W = TypeVar("W", float, datetime)
 
 FAIR = 16
 _MOST_URGENT_FIRST = tuple(Urgency)
-_SHORTER_BACKOFFS = {Urgency.NOW: URGENT, Urgency.REMOVAL: REMOVAL}
+_SHORTER_BACKOFFS = {Urgency.NOW: URGENT_BACKOFF, Urgency.REMOVAL: REMOVAL_BACKOFF}
 
 
 @attrs.define(eq=False, repr=False, slots=False)
@@ -49,7 +50,7 @@ class Queue(Generic[K]):
         tenant: returns the tenant of a key.
     """
 
-    _backoff: Backoff = WORK
+    _backoff: Backoff = WORK_BACKOFF
     _urgency: Callable[[K], Urgency] = lambda _: Urgency.CHANGE
     _tenant: Callable[[K], str] = lambda _: ""
 
@@ -107,7 +108,7 @@ class Queue(Generic[K]):
         """Enqueue the key when the monotonic clock reaches `when`, unless it is due earlier by that clock."""
         self._due.add(key, when)
 
-    def add_on(self, key: K, instant: datetime) -> None:
+    def add_at_wall_time(self, key: K, instant: datetime) -> None:
         """Enqueue the key when the wall clock reaches `instant`, even if that clock is set meanwhile."""
         self._dates.add(key, instant)
 
@@ -143,7 +144,7 @@ class Queue(Generic[K]):
 
         Args:
             now: the monotonic clock, for the appointments of `add_at`.
-            at: the wall clock, for the appointments of `add_on`.
+            at: the wall clock, for the appointments of `add_at_wall_time`.
             min_urgency: keys that are less urgent than this are not taken.
             min_busy_workers: for a spare worker, the number of regular ones. It takes nothing while fewer are
                 busy.
@@ -202,7 +203,7 @@ class Queue(Generic[K]):
         if key in self._dirty:
             self._dirty[key] = max(self._dirty[key], urgency)
 
-    def again(self, key: K, min_urgency: Urgency = Urgency.ROUTINE) -> bool:
+    def claim_rerun(self, key: K, min_urgency: Urgency = Urgency.ROUTINE) -> bool:
         """Whether a key in progress has to run again at once: it is dirty, and no more urgent key waits.
 
         If so, the key is no longer dirty. A key below `min_urgency` is left to other workers, as in `take`.
@@ -238,8 +239,8 @@ class Queue(Generic[K]):
         """Return the monotonic time at which the next key of `add_at` is due; None if there is none."""
         return self._due.next()
 
-    def next_date(self) -> datetime | None:
-        """Return the wall-clock time at which the next key of `add_on` is due; None if there is none."""
+    def next_due_wall_time(self) -> datetime | None:
+        """Return when the next key of `add_at_wall_time` is due; None if there is none."""
         return self._dates.next()
 
 

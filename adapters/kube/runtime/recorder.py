@@ -25,7 +25,7 @@ from fivespot.core.decision.actions import Event
 from fivespot.core.ports import Clock
 
 _LOG: Final = logging.getLogger(__name__)
-SERIES: Final = 360.0
+SERIES_GAP_SECONDS: Final = 360.0
 """Seconds after which an equal Event starts a new series (client-go, `tools/events/event_broadcaster.go`)."""
 _MAX_QUEUED: Final = 20_000
 """The most Events in the queue, of a few KB each. A whole fleet may report within one second."""
@@ -102,15 +102,15 @@ class EventRecorder:
     def record(self, about: Metadata, api_version: str, kind: str, event: Event) -> None:
         """Enqueue an Event about an object. `kubectl describe` finds it by the object's uid.
 
-        An equal Event within `SERIES` seconds only raises the count of the first one, as in client-go. This
-        never blocks: if the queue is full, the Event is dropped.
+        An equal Event within `SERIES_GAP_SECONDS` seconds only raises the count of the first one, as in
+        client-go. This never blocks: if the queue is full, the Event is dropped.
         """
         note = _cut_to_bytes(event.message, _NOTE_BYTES)
         content = _Content(uid=about.uid, type=event.severity.value, reason=event.reason, note=note)
         now = self._clock.monotonic()
         at = self._clock.now()
         series = self._series.get(content)
-        if series is None or now - series.last_monotonic >= SERIES:
+        if series is None or now - series.last_monotonic >= SERIES_GAP_SECONDS:
             self._drop_old_series(now)
             series = self._series[content] = _Series(
                 content=content,
@@ -135,7 +135,7 @@ class EventRecorder:
             self._on_dropped()
 
     def _drop_old_series(self, now: float) -> None:
-        """Forget the Events that have not repeated for `SERIES` seconds, so that memory stays bounded.
+        """Forget the Events that have not repeated for `SERIES_GAP_SECONDS`, so that memory stays bounded.
 
         To keep that cheap, do so only each time their number has doubled.
         """
@@ -143,7 +143,7 @@ class EventRecorder:
             self._series = {
                 content: series
                 for content, series in self._series.items()
-                if now - series.last_monotonic < SERIES
+                if now - series.last_monotonic < SERIES_GAP_SECONDS
             }
             self._sweep_at_size = max(_MIN_SWEEP_SIZE, 2 * len(self._series))
 

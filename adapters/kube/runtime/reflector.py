@@ -18,7 +18,7 @@ from typing import Generic
 
 import attrs
 
-from fivespot.adapters.kube.client.backoff import JITTER, STREAM, URGENT
+from fivespot.adapters.kube.client.backoff import JITTER, STREAM_BACKOFF, URGENT_BACKOFF
 from fivespot.adapters.kube.client.errors import (
     ApiError,
     Forbidden,
@@ -110,8 +110,8 @@ class Reflector(Generic[V]):
         self.failing: ApiError | None = None
         self.restart_reasons: Counter[str] = Counter()
         self._selection = (self._namespace, self._label_selector, self._field_selector)
-        self._backoff = URGENT if self._urgent else STREAM
-        self._longest_retry_after = URGENT.most if self._urgent else _LONGEST_RETRY_AFTER
+        self._backoff = URGENT_BACKOFF if self._urgent else STREAM_BACKOFF
+        self._longest_retry_after = URGENT_BACKOFF.most if self._urgent else _LONGEST_RETRY_AFTER
         self._interrupted = False
         self._state = Watching(self._read, self._index_keys, labelled=self._label_selector is not None)
         self._objects_before_unserved: dict[Key, V] = {}
@@ -144,7 +144,7 @@ class Reflector(Generic[V]):
         return self._clock.monotonic() - self._last_response_at
 
     @property
-    def failing_for(self) -> float:
+    def failing_seconds(self) -> float:
         """Seconds since the first of the failures in a row; 0 if the last try succeeded."""
         return max(0.0, self._clock.monotonic() - self._failing_since)
 
@@ -185,12 +185,12 @@ class Reflector(Generic[V]):
         """Whether the server reported this name's object deleted. A live read is then unnecessary."""
         return self._state.is_gone((namespace or "", name))
 
-    def expect(self, namespace: str | None, name: str) -> None:
+    def expect_creation(self, namespace: str | None, name: str) -> None:
         """Forget that an object of this name was deleted, because a new one is about to be created.
 
         Otherwise `is_gone` would stay true if the response to the creation is lost.
         """
-        self._state.expect((namespace or "", name))
+        self._state.expect_creation((namespace or "", name))
 
     def forget_deletions(self) -> None:
         """Forget which objects were seen deleted: another leader may have created them again."""
@@ -205,10 +205,10 @@ class Reflector(Generic[V]):
         was_served = self._state.served
         from_server_cache = self._brief and not self.synced.is_set()
         if not from_server_cache:
-            self._state.listing()
+            self._state.begin_list()
         try:
             result = await self._gateway.list(self.resource, *self._selection, cached=from_server_cache)
-            changes = self._state.listed(result.each(), result.resource_version)
+            changes = self._state.apply_list(result.each(), result.resource_version)
         except NotFound as error:
             return self._handle_not_served(error)
         except ApiError as error:
@@ -241,7 +241,7 @@ class Reflector(Generic[V]):
                     "resource versions went back, as after a restore of etcd; listing again",
                     extra={"resource": self.resource.label},
                 )
-                self._state.expired()
+                self._state.drop_expired_version()
                 return 0.0
             async with aclosing(
                 self._gateway.watch(
@@ -255,7 +255,7 @@ class Reflector(Generic[V]):
                 async for event in events:
                     got_event = True
                     self._record_response()
-                    self._report_change(self._state.event(event))
+                    self._report_change(self._state.apply_event(event))
         except ApiError as raised:
             error = raised
         lasted_seconds = self._clock.monotonic() - begun
@@ -263,7 +263,7 @@ class Reflector(Generic[V]):
         could_not_check_for_restore = isinstance(error, Unavailable) and error.request.verb == "list"
         if could_not_check_for_restore:
             # List again. A later check could miss a restore, because the versions may have caught up by then.
-            self._state.expired()
+            self._state.drop_expired_version()
         # Events followed by "too old" are no progress, so the back-off must not start again.
         made_progress = got_event and not isinstance(error, Gone | NotFound)
         if made_progress or lasted_seconds >= _HEALTHY_AFTER:
@@ -281,7 +281,7 @@ class Reflector(Generic[V]):
         # A 404 may mean that the kind is no longer served. A list will tell. The version is useless anyway.
         if isinstance(error, Gone | NotFound):
             self._count_watch_end("gone")
-            self._state.expired()
+            self._state.drop_expired_version()
             expired_twice = self._last_watch_expired
             self._last_watch_expired = True
             delay = self._back_off(error)
@@ -302,7 +302,7 @@ class Reflector(Generic[V]):
     def _handle_not_served(self, error: NotFound) -> float:
         """Record that the kind is not served, and return the seconds until the next list."""
         self._objects_before_unserved = self.last_known()
-        if self._state.unserved():
+        if self._state.mark_unserved():
             _LOG.warning("%s", error, extra={"resource": self.resource.label})
             self._on_served_change(False)  # noqa: FBT003 - the callback's only argument
         self.failing = None

@@ -8,7 +8,7 @@ import logging
 from collections.abc import Hashable
 from typing import Final
 
-from fivespot.core.reconcile.repeats import TOLERATED, Repeats
+from fivespot.core.reconcile.repeats import MAX_IMMEDIATE_REPEATS, Repeats
 
 _LOG: Final = logging.getLogger(__name__)
 
@@ -28,7 +28,7 @@ class Rewrites:
         The write has to wait only if `stored_status` is not the one which we wrote last. So two
         installations that keep replacing each other's status slow down.
         """
-        allowed_at = self._repeats.due(now)
+        allowed_at = self._repeats.next_write_at(now)
         return allowed_at if allowed_at > now and hash(stored_status) != self._written_hash else now
 
     def wrote(self, name: str, before: Hashable, after: Hashable, now: float) -> None:
@@ -39,7 +39,7 @@ class Rewrites:
         """
         self._repeats.wrote(now, undone=self._written_hash is not None and hash(before) != self._written_hash)
         self._written_hash = hash(after)
-        if self._repeats.times == TOLERATED:
+        if self._repeats.times == MAX_IMMEDIATE_REPEATS:
             _LOG.warning(
                 "another program rewrites the status of %s: "
                 "is 5-Spot installed twice? Uninstall one of the two",

@@ -2,7 +2,8 @@
 
 The state is a cache and an opaque version. Without a version, the next step is a list, which replaces the
 cache and returns the difference. With one, it is a watch from there. Events and bookmarks advance the
-version. It is dropped when the server calls it too old (`expired`) or does not serve the kind (`unserved`):
+version. It is dropped when the server calls it too old (`drop_expired_version`) or does not serve the kind
+(`mark_unserved`):
 
     no version --listed--> version --event, bookmark--> later version
         ^                     |
@@ -14,7 +15,7 @@ ignored. Versions of one resource can be compared as integers (KEP-5504, for Kub
 of etcd before that). If they are not decimal, the last event wins.
 
 After a restore of etcd, versions go back and deleted objects return. So a list overrules all that was known
-when it was requested (`listing`), whatever the versions say. The server also gives a version out a second
+when it was requested (`begin_list`), whatever the versions say. The server also gives a version out a second
 time, to another content. So a list compares contents.
 
 The cache keeps what `read` returns for an object, with its uid and version. Ten thousand objects as decoded
@@ -112,7 +113,7 @@ class Watching(Generic[V]):
         self._index: ReverseIndex[Key, str] = ReverseIndex()
         self._stamps: dict[Key, _Stamp] = {}
         # Keys whose cached value is our own write, which the watch has not delivered yet.
-        self._ahead: set[Key] = set()
+        self._keys_ahead_of_watch: set[Key] = set()
         # Names of objects that the server has reported as deleted. A lost entry costs a live read.
         self._gone: set[Key] = set()
         # Deleted objects whose deletion the watch has not delivered yet. A uid is never used again.
@@ -128,19 +129,19 @@ class Watching(Generic[V]):
         """
         return older(current, self._reached_version)
 
-    def listing(self) -> None:
+    def begin_list(self) -> None:
         """Remember our own writes and deletions that the watch has not delivered, before a list is sent.
 
-        A consistent list that is requested after these changes includes them all. `listed` therefore trusts
-        the list over them without comparing versions, which a restore of etcd may have set back. Do not call
-        this for a list from the server's cache.
+        A consistent list that is requested after these changes includes them all. `apply_list` therefore
+        trusts the list over them without comparing versions, which a restore of etcd may have set back. Do
+        not call this for a list from the server's cache.
         """
-        writes = {key: self._stamps[key] for key in self._ahead}
+        writes = {key: self._stamps[key] for key in self._keys_ahead_of_watch}
         self._undelivered_before_list = _Undelivered(
             writes=writes, deletions=dict(self._undelivered_deletions)
         )
 
-    def listed(self, items: Iterable[Object], version: str) -> list[CacheChange[V]]:
+    def apply_list(self, items: Iterable[Object], version: str) -> list[CacheChange[V]]:
         """Replace the cache by the items of a list at `version`, and return the difference.
 
         Our own writes and deletions stay in effect if they are newer than the list. They count as older if
@@ -176,7 +177,7 @@ class Watching(Generic[V]):
         self.version = version
         self._reached_version = version
         self.served = True
-        self._ahead = ahead
+        self._keys_ahead_of_watch = ahead
         self._undelivered_deletions = still_undelivered
         self._undelivered_before_list = _Undelivered(writes={}, deletions={})
         return self._replace_cache(objects, stamps)
@@ -190,7 +191,7 @@ class Watching(Generic[V]):
     def _keys_ahead_of_list(self, version: str, overruled: _Undelivered) -> set[Key]:
         """Return the keys of our own writes that are newer than a list at `version`, and not overruled."""
         ahead = set()
-        for key in self._ahead:
+        for key in self._keys_ahead_of_watch:
             stamp = self._stamps[key]
             if older(version, stamp.version) and overruled.writes.get(key) != stamp:
                 ahead.add(key)
@@ -213,13 +214,13 @@ class Watching(Generic[V]):
 
     def by_index(self, index_key: str) -> list[V]:
         """Return the cached values of the objects with this index key, such as a Node's provider id."""
-        return [self.objects[key] for key in self._index.of(index_key)]
+        return [self.objects[key] for key in self._index.keys_referring_to(index_key)]
 
     def is_gone(self, key: Key) -> bool:
         """Whether the server reported this name's object deleted, and no other of that name since."""
         return key in self._gone
 
-    def expect(self, key: Key) -> None:
+    def expect_creation(self, key: Key) -> None:
         """Forget that this key was deleted, because the object is about to be created.
 
         It may then exist even if the response to the creation is lost.
@@ -230,7 +231,7 @@ class Watching(Generic[V]):
         """Discard all deletions that were reported so far: another process may have created objects since."""
         self._gone.clear()
 
-    def event(self, event: WatchEvent) -> CacheChange[V] | None:
+    def apply_event(self, event: WatchEvent) -> CacheChange[V] | None:
         """Apply a watch event. Return None if the cache does not change."""
         if version := event.resource_version:
             self.version = self._reached_version = version
@@ -265,7 +266,7 @@ class Watching(Generic[V]):
         # The watch has passed this version and the cache has no such object: it has been deleted since.
         if cached_stamp is None and self._has_reached(stamp.version):
             return None
-        self._ahead.add(key)
+        self._keys_ahead_of_watch.add(key)
         return self._put(key, stamp, item)
 
     def _has_reached(self, version: str) -> bool:
@@ -287,11 +288,11 @@ class Watching(Generic[V]):
         self._undelivered_deletions[key] = stamp
         return self._drop(key)
 
-    def expired(self) -> None:
+    def drop_expired_version(self) -> None:
         """Drop a version that is too old: the next step is a list. The cache stays until then."""
         self.version = None
 
-    def unserved(self) -> bool:
+    def mark_unserved(self) -> bool:
         """Empty the cache of an unserved kind. No `CacheChange` results: the objects may still exist.
 
         Returns:
@@ -303,7 +304,7 @@ class Watching(Generic[V]):
         self.version = None
         self.served = False
         self._index = ReverseIndex()
-        self._ahead = set()
+        self._keys_ahead_of_watch = set()
         self._undelivered_deletions = {}
         self._reached_version = ""
         self._gone.clear()
@@ -313,16 +314,16 @@ class Watching(Generic[V]):
         """Apply an ADDED or MODIFIED event, unless it is stale or changes nothing.
 
         An event is stale if it is about an object known to be deleted, or is older than our own write in
-        the cache. `_ahead` has the keys of such writes.
+        the cache. `_keys_ahead_of_watch` has the keys of such writes.
         """
         stamp = _stamp_of(item)
         cached_stamp = self._stamps.get(key)
         if self._is_known_deleted(key, stamp):
             return None
         if cached_stamp is not None:
-            if key in self._ahead and older(stamp.version, cached_stamp.version):
+            if key in self._keys_ahead_of_watch and older(stamp.version, cached_stamp.version):
                 return None
-            self._ahead.discard(key)
+            self._keys_ahead_of_watch.discard(key)
             if _is_same_version(cached_stamp, stamp):
                 return None
         self._undelivered_deletions.pop(key, None)
@@ -332,7 +333,7 @@ class Watching(Generic[V]):
         """Apply a DELETED event, unless it is stale or the object is not cached.
 
         An event is stale if `remove_gone` has removed the object already, or if our own write in the cache
-        is newer. `_ahead` has the keys of such writes.
+        is newer. `_keys_ahead_of_watch` has the keys of such writes.
         """
         stamp = _stamp_of(item)
         cached_stamp = self._stamps.get(key)
@@ -340,7 +341,9 @@ class Watching(Generic[V]):
             if self._undelivered_deletions[key].uid == stamp.uid:
                 del self._undelivered_deletions[key]  # the watch has now delivered this deletion
             return None
-        if cached_stamp is None or (key in self._ahead and older(stamp.version, cached_stamp.version)):
+        if cached_stamp is None or (
+            key in self._keys_ahead_of_watch and older(stamp.version, cached_stamp.version)
+        ):
             return None
         # The server also sends DELETED when an object only loses the label that the watch selects.
         is_surely_deleted = not self._labelled or (item.get("metadata") or {}).get("deletionTimestamp")
@@ -378,7 +381,7 @@ class Watching(Generic[V]):
 
     def _drop(self, key: Key) -> CacheChange[V]:
         """Remove an object from the cache and its index, and return the change."""
-        self._ahead.discard(key)
+        self._keys_ahead_of_watch.discard(key)
         del self._stamps[key]
         self._index.put(key, ())
         return CacheChange(key, self.objects.pop(key), None)

@@ -9,8 +9,8 @@ from typing import Any, Final, Generic, TypeAlias
 
 import attrs
 
-from fivespot.adapters.clock import cancel_and_wait, event_or_time
-from fivespot.adapters.kube.client.backoff import JITTER, URGENT
+from fivespot.adapters.clock import cancel_and_wait, wait_for_event_or_time
+from fivespot.adapters.kube.client.backoff import JITTER, URGENT_BACKOFF
 from fivespot.adapters.kube.client.errors import ApiError, Forbidden, KindNotServed
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Object, Resource
@@ -187,7 +187,7 @@ class Watches:
             return "it has not been read yet"
         fault = self.fault(stream)
         reflector = self.reflector(stream)
-        if fault is None or (reflector is not None and reflector.failing_for < _UNHEALTHY_AFTER):
+        if fault is None or (reflector is not None and reflector.failing_seconds < _UNHEALTHY_AFTER):
             return ""
         return str(fault)
 
@@ -259,7 +259,7 @@ class Watches:
                 await unserved.wait()
                 return
             pause = _VERSION_CHECK_SECONDS * JITTER.uniform(0.8, 1.2)
-            await event_or_time(unserved, self._clock, self._clock.monotonic() + pause)
+            await wait_for_event_or_time(unserved, self._clock, self._clock.monotonic() + pause)
             with contextlib.suppress(ApiError, KindNotServed):
                 if await self._gateway.resolve(stream.group, stream.kind, stream.version) != resource:
                     return
@@ -296,7 +296,7 @@ class Watches:
             index_keys=stream.index_keys,
             on_change=lambda key, old, new: self._report_change(stream, key, old, new),
             on_served_change=lambda served: None if served else unserved.set(),
-            on_end=lambda reason: self._metrics.restarted(stream.kind, reason),
+            on_end=lambda reason: self._metrics.count_watch_restart(stream.kind, reason),
             on_failing=lambda: self._check_reliability(stream, running),
         )
 
@@ -318,8 +318,8 @@ class Watches:
             running.denied = None
             running.failing_since = math.inf
         else:
-            running.failing_since = now - reflector.failing_for
-            if isinstance(reflector.failing, Forbidden) and reflector.failing_for >= UNRELIABLE_AFTER:
+            running.failing_since = now - reflector.failing_seconds
+            if isinstance(reflector.failing, Forbidden) and reflector.failing_seconds >= UNRELIABLE_AFTER:
                 running.denied = reflector.failing
         is_denied = running.denied is not None
         if recovered or is_denied != was_denied:
@@ -393,7 +393,9 @@ class Watches:
         An urgent stream sleeps only briefly: its kind may seem missing only because a proxy responds with 404
         during an outage.
         """
-        await self._clock.sleep_until(self._clock.monotonic() + (URGENT.most if stream.urgent else seconds))
+        await self._clock.sleep_until(
+            self._clock.monotonic() + (URGENT_BACKOFF.most if stream.urgent else seconds)
+        )
 
     def _report_state(self, stream: WatchSpec[Any], running: _Running) -> None:
         """Notify the users of a watch that its state has changed: it has synced, failed or recovered."""

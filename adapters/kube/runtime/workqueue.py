@@ -1,9 +1,11 @@
 """The work queue: `queue_state` with a clock and an event loop.
 
 A worker gets a key with `get`, reconciles it, and calls `forget` after a success or `retry` after a failure.
-It repeats this while `again` is true, and always calls `done` at the end. It stops when `get` returns None.
+It repeats this while `claim_rerun` is true, and always calls `done` at the end. It stops when `get` returns
+None.
 
-Only `get` and `quiet` wait. Callbacks may call the other methods. All calls have to come from one event loop.
+Only `get` and `wait_until_quiet` wait. Callbacks may call the other methods. All calls have to come from one
+event loop.
 """
 
 import asyncio
@@ -15,8 +17,8 @@ from typing import Generic
 
 import attrs
 
-from fivespot.adapters.clock import event_or_time
-from fivespot.adapters.kube.client.backoff import JITTER, WORK, Backoff
+from fivespot.adapters.clock import wait_for_event_or_time
+from fivespot.adapters.kube.client.backoff import JITTER, WORK_BACKOFF, Backoff
 from fivespot.adapters.kube.runtime.queue_state import K, Queue
 from fivespot.core.ports import Clock
 from fivespot.core.reconcile.urgency import Urgency
@@ -44,7 +46,7 @@ class WorkQueue(Generic[K]):
     """
 
     _clock: Clock
-    _backoff: Backoff = WORK
+    _backoff: Backoff = WORK_BACKOFF
     _random: Random = JITTER
     _urgency: Callable[[K], Urgency] = lambda _: Urgency.CHANGE
     _tenant: Callable[[K], str] = lambda _: ""
@@ -81,7 +83,7 @@ class WorkQueue(Generic[K]):
         wall clock shows it, even if that clock is set meanwhile.
         """
         if isinstance(when, datetime):
-            self._queue.add_on(key, when)
+            self._queue.add_at_wall_time(key, when)
         else:
             self._queue.add_at(key, when)
         self._wake_workers()
@@ -112,7 +114,7 @@ class WorkQueue(Generic[K]):
         self._wake_workers()
         self._drained.set()
 
-    async def quiet(self) -> None:
+    async def wait_until_quiet(self) -> None:
         """Wait until no key waits, the workers are stalled, or the queue is closed.
 
         Low-priority work calls this first. The workers are stalled if keys are in progress, and no regular
@@ -125,7 +127,7 @@ class WorkQueue(Generic[K]):
             if stalled_at <= now:
                 return
             self._drained.clear()
-            await event_or_time(self._drained, self._clock, stalled_at)
+            await wait_for_event_or_time(self._drained, self._clock, stalled_at)
 
     def dirty(self, key: K) -> bool:
         """Whether a key was added again while a worker is processing it."""
@@ -138,12 +140,12 @@ class WorkQueue(Generic[K]):
         """
         self._queue.lower_urgency(key, urgency)
 
-    def again(self, key: K, min_urgency: Urgency = Urgency.ROUTINE) -> bool:
+    def claim_rerun(self, key: K, min_urgency: Urgency = Urgency.ROUTINE) -> bool:
         """Whether the worker has to rerun its key at once: it was added again, and no more urgent key waits.
 
         `min_urgency` is the worker's, as in `get`.
         """
-        if self._closed or not self._queue.again(key, min_urgency):
+        if self._closed or not self._queue.claim_rerun(key, min_urgency):
             return False
         self._since.pop(key, None)  # the key no longer waits, so forget when it was enqueued
         return True
@@ -185,13 +187,13 @@ class WorkQueue(Generic[K]):
     async def _wait_for_work(self, group: "_WorkerGroup") -> None:
         """Wait until `_wake_workers` wakes the group, or the next delayed key is due."""
         group.wake_up.clear()
-        group.due_times = self._queue.next_due(), self._queue.next_date()
+        group.due_times = self._queue.next_due(), self._queue.next_due_wall_time()
         times = [when for when in group.due_times if when is not None]
-        await event_or_time(group.wake_up, self._clock, *times)
+        await wait_for_event_or_time(group.wake_up, self._clock, *times)
 
     def _wake_workers(self) -> None:
         """Wake the waiting workers if a key is ready for them, the next due time has changed, or on close."""
-        due_times = self._queue.next_due(), self._queue.next_date()
+        due_times = self._queue.next_due(), self._queue.next_due_wall_time()
         for (min_urgency, min_busy_workers), group in self._groups.items():
             if (
                 self._closed

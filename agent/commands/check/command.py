@@ -33,7 +33,7 @@ from fivespot.core.errors import FivespotError
 from fivespot.core.protocol.features import UNLOCK
 from fivespot.core.protocol.node_metadata import node_patch
 from fivespot.core.protocol.request import request_annotations
-from fivespot.core.text import counted, listed
+from fivespot.core.text import count_with_noun, join_first_names
 
 
 @click.command("check")
@@ -116,7 +116,7 @@ def _load_config(options: Options, node: NodeState | None) -> AgentConfig:
         return load_armed(options.config)
     if node is None:
         raise FivespotError(f"the list of {SOURCE} is on its Node, which cannot be read")
-    return parse_listed(node.config)
+    return parse_listed(node.config_text)
 
 
 def _test_configuration(options: Options, config: AgentConfig | FivespotError) -> Iterator[str]:
@@ -124,7 +124,7 @@ def _test_configuration(options: Options, config: AgentConfig | FivespotError) -
     if isinstance(config, FivespotError):
         raise config
     source = SOURCE if options.from_node else options.config
-    yield f"{source} looks for {', '.join(config.causes)}"
+    yield f"{source} looks for {', '.join(config.request_cause_texts)}"
 
 
 def _test_processes(
@@ -134,10 +134,10 @@ def _test_processes(
 
     The test fails if other users' processes are hidden. Its lines name each listed program that runs now.
     """
-    if problem := options.procfs.hidden_problem():
+    if problem := options.procfs.why_processes_are_hidden():
         raise FivespotError(problem)
     surveyed = survey(config, options.procfs)
-    yield f"{counted(surveyed.processes, 'process', 'processes')} can be read"
+    yield f"{count_with_noun(surveyed.processes, 'process', 'processes')} can be read"
     when = "when a loan begins" if node is not None and node.closed else "at once"
     for process in surveyed.found:
         if isinstance(process.answer, Hit):
@@ -161,7 +161,7 @@ def _read_node(options: Options) -> NodeState | None:
 def _test_detector(options: Options, config: AgentConfig) -> Iterator[str]:
     """Test that the agent can notice new programs, and yield how: by the kernel's events, or by polling."""
     interval = config.poll_interval.total_seconds()
-    detector = open_detector(options.choice, options.procfs, interval)
+    detector = open_detector(options.detector_choice, options.procfs, interval)
     detector.source.close()
     yield f"{detector.name}: {detector.reason}"
 
@@ -193,10 +193,10 @@ def _test_load(options: Options, node: NodeState | None) -> Iterator[str]:
     """With `onLoad`, measure the owner's load for a second, and yield it with its limit."""
     if node is None or node.load_limit is None:
         return
-    usage = ProcessorUsage().after(time.monotonic(), processor_times(options.load_cgroups))
+    usage = ProcessorUsage().with_reading(time.monotonic(), processor_times(options.load_cgroups))
     time.sleep(1)
-    usage = usage.after(time.monotonic(), processor_times(options.load_cgroups))
-    groups = listed(usage.counters, 5) or f"none of {options.load_cgroups} exists now"
+    usage = usage.with_reading(time.monotonic(), processor_times(options.load_cgroups))
+    groups = join_first_names(usage.counters, 5) or f"none of {options.load_cgroups} exists now"
     yield f"{groups}: {load_text(usage.used / usage.seconds, usage.seconds, node.load_limit)}"
 
 
@@ -215,7 +215,7 @@ def _test_node(options: Options) -> Iterator[str]:
     """Test that the Node exists, is this host's, and would accept a request. Yield a line for each."""
     with closing(options.client()) as client:
         node = client.read()
-        yield f"{client.name} exists{', and carries a reclaim request' if node.requested else ''}"
+        yield f"{client.name} exists{', and carries a reclaim request' if node.has_reclaim_request else ''}"
         host = options.host()
         if host is not None:
             if problem := identity_problem(client.name, host, node.identity):

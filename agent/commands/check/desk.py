@@ -11,7 +11,7 @@ from fivespot.adapters.node.files import read_file
 from fivespot.adapters.node.logind import sessions
 from fivespot.adapters.node.power import has_alarm_clock, power_supplies
 from fivespot.adapters.node.procfs import Procfs
-from fivespot.adapters.node.service import NETWORK_HOOK, UNIT, has_network_manager
+from fivespot.adapters.node.service import AGENT_UNIT_PATH, NETWORK_HOOK, has_network_manager
 from fivespot.adapters.node.sleep import lid
 from fivespot.adapters.node.wake_timer import has_timer
 from fivespot.core.agent.node import NodeState
@@ -45,14 +45,14 @@ def read_desk(procfs: Procfs, node: NodeState | None, matches: Mapping[int, str]
         on_unlock=on_unlock,
         sessions=all_sessions,
         programs=programs,
-        gnome=gnome,
+        gnome_idle_times=gnome,
         matches=list(matches.values()),
         remote_desktops=remote_desktops(procfs, matches),
-        needed=needed_sleep(lid_state, on_battery=is_on_battery(power_supplies())),
+        why_sleep_is_needed=needed_sleep(lid_state, on_battery=is_on_battery(power_supplies())),
         has_alarm_clock=has_alarm_clock(),
         has_timer=next_alarm(node, now) is None or has_timer(),
         autosuspend_ignores_lock=_autosuspend_ignores_lock(procfs),
-        lacks_network_hook=UNIT.exists() and has_network_manager() and not NETWORK_HOOK.exists(),
+        lacks_network_hook=AGENT_UNIT_PATH.exists() and has_network_manager() and not NETWORK_HOOK.exists(),
     )
 
 

@@ -10,7 +10,7 @@ import click
 
 from fivespot.adapters.node import installer, service
 from fivespot.adapters.node.files import read_file
-from fivespot.adapters.node.weights import STATE
+from fivespot.adapters.node.weights import OWNER_FIRST_STATE_FOLDER
 from fivespot.adapters.options import is_given, setting
 from fivespot.agent.commands import run
 from fivespot.agent.commands.install.hidden_files import hidden_file_problem
@@ -19,23 +19,23 @@ from fivespot.agent.commands.options import config_option, while_labelled
 from fivespot.agent.commands.pack import IS_STATIC, own_file
 from fivespot.agent.config.file import parse_armed, read
 from fivespot.agent.config.node_list import read_copy
-from fivespot.core.agent.config.commands import Destination, config_from, installed_file, origins
+from fivespot.core.agent.config.commands import Destination, config_from, entry_patterns, installed_file
 from fivespot.core.agent.config.errors import UnusableConfig
 from fivespot.core.agent.config.file import AgentConfig, parse
 from fivespot.core.agent.config.mistakes import config_mistakes
 from fivespot.core.agent.config.node_list import COPY_PATH
 from fivespot.core.agent.install.installation import (
-    PASSED_ON,
+    OPTIONS_PASSED_TO_RUN,
     Given,
     Installation,
     foreign_program_warning,
     installed,
-    losses,
+    lost_setting_texts,
     next_installation,
     option_words,
 )
 from fivespot.core.agent.install.units import agent_unit, proxy_file
-from fivespot.core.distributions import KUBELET_KUBECONFIGS, WITH_SYSTEMD
+from fivespot.core.distributions import KUBELET_KUBECONFIGS, SYSTEMD_DISTRIBUTIONS_TEXT
 from fivespot.core.errors import FivespotError
 from fivespot.core.protocol.features import FLAG_TRIGGERS, Trigger
 
@@ -48,14 +48,18 @@ _host_root = setting(
 )
 
 
-_SERVICE_OPTIONS: Final = [it for it in run.command.params if it.opts[0].removeprefix("--") in PASSED_ON]
+_SERVICE_OPTIONS: Final = [
+    it for it in run.command.params if it.opts[0].removeprefix("--") in OPTIONS_PASSED_TO_RUN
+]
 
 
 def _trigger_options(command: Callable[..., None]) -> Callable[..., None]:
     """Add a flag to `install` for each trigger that an installation can turn on, such as --on-unlock."""
     for trigger in FLAG_TRIGGERS:
         text = f"{trigger.event.capitalize()} takes the machine back, as with reclaim.{trigger.field}."
-        command = click.option(trigger.option, is_flag=True, help=f"{text} Writes {service.CONFIG}.")(command)
+        command = click.option(trigger.option, is_flag=True, help=f"{text} Writes {service.CONFIG_PATH}.")(
+            command
+        )
     return command
 
 
@@ -68,14 +72,14 @@ def _trigger_options(command: Callable[..., None]) -> Callable[..., None]:
     multiple=True,
     metavar="NAME",
     help="A program that takes the machine back, as in killIfCommands; may be repeated. "
-    f"Writes {service.CONFIG}.",
+    f"Writes {service.CONFIG_PATH}.",
 )
 @_trigger_options
 @click.option(
     "--kubeconfig",
     type=click.Path(readable=False),
     metavar="FILE",
-    help=f"Path of the kubelet's kubeconfig on the host.  [default: that of {WITH_SYSTEMD}]",
+    help=f"Path of the kubelet's kubeconfig on the host.  [default: that of {SYSTEMD_DISTRIBUTIONS_TEXT}]",
 )
 @setting(
     "--node-name",
@@ -161,20 +165,20 @@ def _install_on_host(host_root: str, given: Given, config_path: str, *, while_la
     """Combine the given settings with the installed ones, install the result, and print the warnings."""
     program = own_file()
     with _on_host(host_root):
-        installed_config = read_file(service.CONFIG)
+        installed_config = read_file(service.CONFIG_PATH)
         old = installed(
             service.installed_unit("/"),
             file=installed_config,
             last_list=read_copy(Path(COPY_PATH)).encode(),
             owner_first=service.OWNER_FIRST_UNIT.exists(),
-            proxy=read_file(service.PROXY) or b"",
+            proxy=read_file(service.PROXY_FILE_PATH) or b"",
         )
         new = next_installation(old, given, installed_config)
         mistakes = config_mistakes(parse_armed(new.text, config_path)) if new.text is not None else []
-        foreign_program = foreign_program_warning(read_file(service.PROGRAM))
+        foreign_program = foreign_program_warning(read_file(service.PROGRAM_PATH))
         _install(new, program, may_wait=host_root != "/")
     # With --while-labelled, the DaemonSet's pod installs what the spec says, so no loss needs a warning.
-    lost_settings = losses(old, new) if old and not while_labelled else ()
+    lost_settings = lost_setting_texts(old, new) if old and not while_labelled else ()
     for warning in filter(None, (*lost_settings, foreign_program, *mistakes)):
         click.echo(f"Warning: {warning}", err=True)
 
@@ -223,7 +227,7 @@ def _install(new: Installation, program: bytes, *, may_wait: bool) -> None:
 def _check_files_visible(kubeconfigs: Sequence[str], config_text: bytes | None) -> None:
     """Refuse files that systemd would hide from the service. Only warn if a drop-in may change that."""
     if problem := hidden_file_problem(kubeconfigs, config_text):
-        if not service.has_own_view():
+        if not service.drop_in_changes_file_access():
             raise FivespotError(f"{problem}. Nothing was changed")
         click.echo(f"Warning: unless a drop-in of the unit allows it, {problem}", err=True)
 
@@ -232,7 +236,7 @@ def _check_program_folder() -> None:
     """Refuse a folder in which another user could replace the program."""
     if folder := installer.unsafe_program_folder():
         problem = (
-            f"a user other than root can replace {service.PROGRAM} through {folder}; "
+            f"a user other than root can replace {service.PROGRAM_PATH} through {folder}; "
             f"run `chown root {folder}` and `chmod go-w {folder}`"
         )
         # The static executable only warns. Its earlier releases have installed into such folders, and an
@@ -246,7 +250,7 @@ def _print_running_services(new: Installation) -> None:
     source = (
         "its ScheduledMachine names; `5spot-agent status` shows the list"
         if new.text is None
-        else f"{service.CONFIG} names"
+        else f"{service.CONFIG_PATH} names"
     )
     click.echo(f"{service.UNIT_NAME} runs, and looks for what {source}")
     if new.owner_first:
@@ -262,9 +266,13 @@ def uninstall_command(host_root: str) -> None:
     with _on_host(host_root):
         installer.uninstall()
     click.echo(f"{service.UNIT_NAME} and its files are gone")
-    if STATE.exists():
+    if OWNER_FIRST_STATE_FOLDER.exists():
         click.echo(
-            f"some settings were not restored: {STATE} has their values; a reboot restores them", err=True
+            (
+                f"some settings were not restored: {OWNER_FIRST_STATE_FOLDER} has their values; "
+                "a reboot restores them"
+            ),
+            err=True,
         )
 
 
@@ -281,7 +289,7 @@ def _config_from_flags(
     if from_cluster or is_given("config"):
         other = "--from-cluster" if from_cluster else "--config"
         raise click.UsageError(f"{flag} and {other} both say what the agent looks for; give only one")
-    entries = origins(programs)
+    entries = entry_patterns(programs)
     for each in entries:
         if each.destination is Destination.NOWHERE:
             raise click.UsageError(f"--program {each.entry!r} {each.reason}")

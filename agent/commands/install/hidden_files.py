@@ -8,7 +8,7 @@ from fivespot.adapters.kube.client.config.files import Entry, Files, merge
 from fivespot.adapters.kube.client.errors import NoCluster
 from fivespot.adapters.node.files import read_file
 from fivespot.adapters.node.links import real_path
-from fivespot.adapters.node.service import CONFIG
+from fivespot.adapters.node.service import CONFIG_PATH
 from fivespot.core.agent.install.units import HIDDEN_FOLDERS
 
 
@@ -29,15 +29,15 @@ def _needed_files(kubeconfigs: Sequence[str], text: bytes | None) -> Iterator[tu
     `text` is the content that `install` will write to the program list CONFIG; None if it writes no list.
     """
     for path in kubeconfigs:
-        remedy = f"copy it to a folder such as {CONFIG.parent}, and name the copy"
+        remedy = f"copy it to a folder such as {CONFIG_PATH.parent}, and name the copy"
         yield path, f"the kubeconfig {path}", f"{remedy} with --kubeconfig"
         for field, named in _named_files(path):
             yield named, f"{named}, the {field} of {path}", f"{remedy} in the kubeconfig"
     if text is not None:
         # CONFIG may be a link into a hidden folder. If its content changes, `install` replaces the link by a
         # file, so only the folder has to be checked.
-        list_path = CONFIG if read_file(CONFIG) == text else CONFIG.parent
-        yield str(list_path), f"the list {CONFIG}", "replace the link by a copy"
+        list_path = CONFIG_PATH if read_file(CONFIG_PATH) == text else CONFIG_PATH.parent
+        yield str(list_path), f"the list {CONFIG_PATH}", "replace the link by a copy"
 
 
 def _named_files(kubeconfig: str) -> Iterator[tuple[str, str]]:

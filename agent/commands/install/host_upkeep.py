@@ -18,7 +18,7 @@ from fivespot.core.agent.install.units import is_by_hand
 _STDIN: Final = "/proc/self/fd/0"
 _BY_HAND: Final = (
     "the agent of this host was installed by hand, so this pod changes neither it nor its list; "
-    f"to let the cluster manage it, run `sudo {service.PROGRAM} uninstall` on the host"
+    f"to let the cluster manage it, run `sudo {service.PROGRAM_PATH} uninstall` on the host"
 )
 
 
@@ -40,10 +40,10 @@ def maintain_host_services(host_root: str, kubeconfig: str | None, node_name: st
     stamps = None
     for setup in host_setups(functools.partial(find_access, None), node_name, telemetry):
         by_hand = is_by_hand(service.installed_unit(host_root))
-        telemetry.problem("installation", _BY_HAND if by_hand else "", level="warning")
+        telemetry.set_problem("installation", _BY_HAND if by_hand else "", level="warning")
         if by_hand:
             continue
-        armed = parse(setup.text).armed
+        armed = parse(setup.text).has_program_or_trigger
         if setup == applied_setup:
             if not armed:
                 continue

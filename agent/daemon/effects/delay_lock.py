@@ -52,7 +52,7 @@ class DelayLock:
                 threading.Thread(
                     target=self._forward_signals, args=(signals,), name="stops", daemon=True
                 ).start()
-            self._inhibitor = sleep.delay_stops()
+            self._inhibitor = sleep.delay_sleep_and_shutdown()
         except FivespotError as error:
             return DelayLockAnswered(str(error))
         return DelayLockAnswered()

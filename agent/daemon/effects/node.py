@@ -17,7 +17,7 @@ def call_node(client: "ReclaimRequester", call: NodeCall) -> NodeRead | NodeMiss
     try:
         node = _send(client, call)
     except NotJoined as error:
-        return NodeMissing(client.name, not_joined=str(error))
+        return NodeMissing(client.name, why_not_joined=str(error))
     except (ApiError, NoAccess) as error:
         if isinstance(error, NotFound) and not error.kind_not_served:
             return NodeMissing(client.name)
@@ -33,7 +33,7 @@ def _send(client: "ReclaimRequester", call: NodeCall) -> NodeState:
         case WriteRequest():
             return client.request_reclaim(call.node, call.match.reason, call.match.at)
         case WriteKeep():
-            return client.keep(call.node, call.until, call.now)
+            return client.write_kept_until(call.node, call.until, call.now)
         case WriteHeartbeat():
             return client.renew_heartbeat(call.node, call.heartbeat, call.now)
 

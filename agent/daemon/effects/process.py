@@ -21,7 +21,7 @@ def log_or_exit(telemetry: Telemetry, action: Log | SetProblem | Exit) -> None:
             telemetry.requests += action.requests
             telemetry.log(action.level, action.message, at=None, **dict(action.fields))
         case SetProblem():
-            telemetry.problem(action.part, action.text, level=action.level)
+            telemetry.set_problem(action.part, action.text, level=action.level)
         case Exit(is_removed=True):
             os.kill(os.getpid(), signal.SIGUSR1)
         case Exit():

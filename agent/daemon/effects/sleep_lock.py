@@ -74,7 +74,7 @@ class LockHolder:
         if with_sessions:
             try:
                 sessions = tuple(logind.sessions())
-                lid_takers = sleep.lid_takers()
+                lid_takers = sleep.programs_handling_lid()
             except FivespotError as error:
                 problem = str(error)
         return PowerRead(

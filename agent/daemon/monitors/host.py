@@ -44,7 +44,7 @@ class HostMonitor:
         file = state.settings.while_exists
         return HostChecked(
             program_runs=programs.any_runs(),
-            unread_arguments=programs.problem,
+            why_arguments_unread=programs.problem,
             reading_since=programs.oldest_read_started_at,
             desktop=self.sessions.desktop(),
             processor_times=times,

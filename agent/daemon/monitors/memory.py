@@ -10,7 +10,7 @@ import attrs
 from fivespot.adapters.kube.client.errors import ApiError
 from fivespot.adapters.node.shared_state import read_own_pods, read_shortage
 from fivespot.adapters.node.state_files import write_state
-from fivespot.adapters.node.weights import SHORTAGE, in_force
+from fivespot.adapters.node.weights import SHORTAGE_REPORT_FILE, is_owner_first_in_force
 from fivespot.agent.daemon.store import StateStore
 from fivespot.agent.kube.access import NoAccess
 from fivespot.agent.kube.client import NodeClient
@@ -62,7 +62,7 @@ class MemoryMonitor:
 
     def is_owner_first(self) -> bool:
         """Whether `owner-first` gives the owner precedence over the pods now."""
-        return self._has_state_folder() and in_force(self._folder)
+        return self._has_state_folder() and is_owner_first_in_force(self._folder)
 
     def check(self, node: NodeState | None) -> None:
         """Wake the memory thread if the loan has changed. During a loan, also read the shortage report.
@@ -94,8 +94,8 @@ class MemoryMonitor:
 
     def _read_shortage(self) -> str:
         """Return the shortage report of `owner-first`, and send it as an event if it has changed."""
-        shortage = read_shortage(self._folder / SHORTAGE)
-        if shortage != self._store.state.heartbeats.shortage:
+        shortage = read_shortage(self._folder / SHORTAGE_REPORT_FILE)
+        if shortage != self._store.state.heartbeats.memory_shortage_words:
             self._store.send(ShortageRead(shortage))
         return shortage
 
@@ -117,10 +117,12 @@ class MemoryMonitor:
         shortage = self._read_shortage()
         if shortage != self._last_shortage:
             self._last_shortage = shortage
-            self._schedule = self._schedule.after_shortage(self._store.clocks().awake)
-        if self._store.clocks().awake >= self._schedule.due_at:
+            self._schedule = self._schedule.after_shortage(self._store.clocks().awake_seconds)
+        if self._store.clocks().awake_seconds >= self._schedule.due_at:
             succeeded = self._publish_own_pods()
-            self._schedule = self._schedule.after_list(self._store.clocks().awake, succeeded=succeeded)
+            self._schedule = self._schedule.after_list(
+                self._store.clocks().awake_seconds, succeeded=succeeded
+            )
 
     def _publish_own_pods(self) -> bool:
         """Tell `owner-first` the Node's DaemonSet and static pods, which it ends last.
@@ -141,7 +143,7 @@ class MemoryMonitor:
             problem = f"`ownerFirst` may take the pod of a DaemonSet for a borrower's: {error}"
         finally:
             self._client.close()
-        self._telemetry.problem(_PART, problem, level="warning")
+        self._telemetry.set_problem(_PART, problem, level="warning")
         return not problem
 
     def _write_if_changed(self, old: OwnPods, new: OwnPods) -> None:

@@ -9,12 +9,12 @@ from typing import Final, NamedTuple
 
 import attrs
 
-from fivespot.adapters.node.proc_files import LIMIT_OLD
+from fivespot.adapters.node.proc_files import MAX_READS_IF_OLD_PROCESS
 from fivespot.adapters.node.procfs import Examined, Procfs
-from fivespot.adapters.node.workers import JOB_WAIT, MAX_WORKERS, Job, count_reads_in_flight
+from fivespot.adapters.node.workers import JOB_WAIT_SECONDS, MAX_WORKERS, Job, count_reads_in_flight
 from fivespot.agent.telemetry import Telemetry
 from fivespot.core.agent.config.file import AgentConfig
-from fivespot.core.agent.matching.lasting import Earlier
+from fivespot.core.agent.matching.lasting import EarlierHit
 from fivespot.core.agent.matching.match import Hit, Matcher, MatchResult, Miss, Undecided
 from fivespot.core.agent.matching.process import Exclusion, ProcessFacts
 from fivespot.core.agent.matching.scans import Scan, next_scan
@@ -36,7 +36,7 @@ class _MatchingProcess:
     """A process that matches. `earlier` is its last hit; None if that was a guess, because a read hung."""
 
     started: int
-    earlier: Earlier | None = None
+    earlier: EarlierHit | None = None
     is_reported: bool = False
 
 
@@ -69,7 +69,7 @@ class Programs:
         self._procfs = procfs
         self._telemetry = telemetry
         self._report = report
-        self._itself = procfs.itself()
+        self._agent_identity = procfs.own_process_family()
         self._matcher = Matcher(config)
         self._scan = Scan()
         self._pids_to_read: list[int] = []
@@ -103,12 +103,12 @@ class Programs:
 
         Any thread may ask.
         """
-        return min((reading.job.begun for reading in self._slow_reads), default=math.inf)
+        return min((reading.job.begun_at for reading in self._slow_reads), default=math.inf)
 
     @property
     def problem(self) -> str:
         """Why a listed program may run unnoticed; empty if none can."""
-        return _TOO_MANY_HANGS if count_reads_in_flight() >= LIMIT_OLD else ""
+        return _TOO_MANY_HANGS if count_reads_in_flight() >= MAX_READS_IF_OLD_PROCESS else ""
 
     def switch_list(self, config: AgentConfig) -> None:
         """Switch to another program list. Forget the processes that matched by an entry which it lacks."""
@@ -179,10 +179,15 @@ class Programs:
         known_match = self._matching.get(pid)
         earlier = known_match.earlier if known_match else None
         read_and_match = functools.partial(
-            self._procfs.examine, pid, self._matcher, self._itself, announced=announced, earlier=earlier
+            self._procfs.examine,
+            pid,
+            self._matcher,
+            self._agent_identity,
+            announced=announced,
+            earlier=earlier,
         )
         reading = _Reading(Job(read_and_match), pid, announced, self._matcher, known_match)
-        if reading.job.wait(JOB_WAIT):
+        if reading.job.wait(JOB_WAIT_SECONDS):
             self._handle_finished_read(reading)
         else:
             self._slow_reads = [*self._slow_reads, reading]
@@ -191,7 +196,7 @@ class Programs:
         """Return whether any matching process still runs. Stop at the first one: a browser has dozens."""
         while self._matching:
             pid, process = next(iter(self._matching.items()))
-            if self._procfs.runs(pid, process.started):
+            if self._procfs.is_running(pid, process.started):
                 return True
             del self._matching[pid]
         return False
@@ -206,9 +211,9 @@ class Programs:
         if examined is None:
             return
         facts, result = examined
-        if facts.hangs or isinstance(result, Undecided):
+        if facts.read_hangs or isinstance(result, Undecided):
             self._pids_to_reread.add(facts.pid)
-        if facts.hangs:
+        if facts.read_hangs:
             self._log_hang(facts)
             if self._was_excluded_by_arguments(facts):
                 return
@@ -259,8 +264,8 @@ class Programs:
             self._matching[facts.pid] = process
         is_new_hit = process.earlier is None or process.earlier.hit != hit
         # Store the hit for later reads of this process. After a hang, it is only a guess from the name.
-        if is_new_hit and not facts.hangs:
-            process.earlier = Earlier(hit, facts.started, facts.exe, facts.comm)
+        if is_new_hit and not facts.read_hangs:
+            process.earlier = EarlierHit(hit, facts.started, facts.exe, facts.comm)
         return process
 
     def _pause_scan_once(self) -> None:

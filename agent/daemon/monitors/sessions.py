@@ -39,7 +39,7 @@ class SessionMonitor:
 
     def desktop(self) -> Desktop:
         """Return the last known state of the sessions, without waiting for logind."""
-        return Desktop() if self._follower is None else Desktop(self._problem, self._follower.sign)
+        return Desktop() if self._follower is None else Desktop(self._problem, self._follower.presence_sign)
 
     def _run(self) -> None:
         """Follow logind's sessions until `stop`. If the connection is lost, record why, and reconnect."""

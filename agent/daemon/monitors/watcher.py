@@ -6,7 +6,7 @@ from typing import Final, NoReturn
 
 from fivespot.adapters.node.detector import Choice, Detector, open_detector
 from fivespot.adapters.node.procfs import Procfs
-from fivespot.adapters.node.workers import JOB_WAIT
+from fivespot.adapters.node.workers import JOB_WAIT_SECONDS
 from fivespot.agent.config.file import ListFile
 from fivespot.agent.daemon.monitors.host import HostMonitor
 from fivespot.agent.daemon.monitors.programs import Programs
@@ -70,7 +70,7 @@ class Watcher:
         """
         try:
             while True:
-                if self._store.clocks().awake >= self._next_check_at:
+                if self._store.clocks().awake_seconds >= self._next_check_at:
                     self.check()
                 self.poll()
         finally:
@@ -96,7 +96,7 @@ class Watcher:
         This runs once a second. If the agent polls only because the kernel's events were unavailable, it also
         tries those again from time to time.
         """
-        now = self._store.clocks().awake
+        now = self._store.clocks().awake_seconds
         self._next_check_at = now + _CHECK_INTERVAL
         polls_as_fallback = self._choice is Choice.AUTO and self._detector.name is Choice.POLL
         if polls_as_fallback and now >= self._retry_kernel_events_at:
@@ -126,7 +126,7 @@ class Watcher:
     def finish_scan(self) -> None:
         """Match the remaining processes of the scan."""
         while self._is_scanning:
-            time.sleep(0 if self._programs.can_read_next else JOB_WAIT)
+            time.sleep(0 if self._programs.can_read_next else JOB_WAIT_SECONDS)
             self._advance_scan()
 
     def _longest_wait(self) -> float:
@@ -136,7 +136,7 @@ class Watcher:
         """
         if self._programs.can_read_next:
             return 0
-        return _CHECK_INTERVAL if self._programs.is_done else JOB_WAIT
+        return _CHECK_INTERVAL if self._programs.is_done else JOB_WAIT_SECONDS
 
     def _report_match(self, reason: str, executable: str) -> bool:
         """Tell the decision that a listed program runs.
@@ -164,9 +164,9 @@ class Watcher:
             # Reopen only a polling detector. Reopening the kernel's would lose the events in its buffer.
             if self._detector.name is Choice.POLL and scan.config.poll_interval != old_config.poll_interval:
                 self._replace_detector()
-            if scan.again:
+            if scan.reports_known_matches:
                 self._programs.report_again()
-            self._programs.begin_scan(whole=scan.whole)
+            self._programs.begin_scan(whole=scan.reads_all_processes)
             self._is_scanning = True
 
     def _advance_scan(self) -> None:
@@ -176,15 +176,17 @@ class Watcher:
             self._is_scanning = False
             # If the program list has changed during the scan, tell the decision before the scan's result.
             self._send_list_if_changed()
-            hidden = self._procfs.hidden_problem()
-            self._store.send(ScanFinished(hidden=hidden, owner_first=self._host.memory.is_owner_first()))
+            hidden = self._procfs.why_processes_are_hidden()
+            self._store.send(
+                ScanFinished(why_incomplete=hidden, owner_first=self._host.memory.is_owner_first())
+            )
 
     def _open_detector(self) -> Detector:
         """Open the source of new programs, the kernel's events or polling, and report which one it is.
 
         Also set when to try the kernel's events again, in case `auto` has fallen back to polling.
         """
-        self._retry_kernel_events_at = self._store.clocks().awake + _DETECTOR_RETRY
+        self._retry_kernel_events_at = self._store.clocks().awake_seconds + _DETECTOR_RETRY
         detector = open_detector(self._choice, self._procfs, self._config.poll_interval.total_seconds())
         self._telemetry.use_detector(detector.name, detector.reason)
         return detector

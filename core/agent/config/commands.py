@@ -40,7 +40,7 @@ class EntryPattern:
     reason: str
 
 
-def origins(entries: Iterable[str]) -> tuple[EntryPattern, ...]:
+def entry_patterns(entries: Iterable[str]) -> tuple[EntryPattern, ...]:
     """Convert each entry of `killIfCommands` to a pattern for the agent's `reclaim.toml`, in order.
 
     Each result names the list that gets the pattern, and explains what it matches or why it is left out.
@@ -115,8 +115,8 @@ def _entry_pattern(entry: str) -> EntryPattern:
     because old agents refuse that key.
     """
     pattern = read_entry(entry)
-    if pattern.fault:
-        reason = f"cannot be looked for: {pattern.fault}"
+    if pattern.remedy_if_invalid:
+        reason = f"cannot be looked for: {pattern.remedy_if_invalid}"
         return EntryPattern(entry=entry, destination=Destination.NOWHERE, pattern=pattern.text, reason=reason)
     if pattern.qualifiers:
         destination = Destination.PROGRAM
@@ -136,7 +136,7 @@ def _meaning(pattern: Pattern) -> str:
         meaning = f"matches programs of {'exactly ' if pattern.exact else ''}this name"
     if pattern.ignore_case:
         meaning += ", in upper or lower case"
-    return f"{meaning}; such programs never count" if pattern.exception else meaning
+    return f"{meaning}; such programs never count" if pattern.is_exception else meaning
 
 
 def _patterns_in_list(entries: Sequence[EntryPattern], destination: Destination) -> tuple[str, ...]:

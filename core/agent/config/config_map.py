@@ -50,7 +50,7 @@ def with_known_keys(text: str) -> str:
     return _KNOWN_KEY.sub("", text)
 
 
-def data_for(text: str) -> dict[str, str]:
+def config_map_data(text: str) -> dict[str, str]:
     """Return the `data` of the agent's ConfigMap for a `reclaim.toml`, in a form that all releases accept.
 
     Old agents refuse the key `programs`. So a text with that key is stored under `FULL_KEY`, and the usual
@@ -64,10 +64,10 @@ def data_for(text: str) -> dict[str, str]:
     return {AGENT_CONFIG_KEY: wider, FULL_KEY: text}
 
 
-def text_in(data: Mapping[str, Any]) -> str:
+def config_text_in(data: Mapping[str, Any]) -> str:
     """Return the `reclaim.toml` that the agent should use from its ConfigMap's `data`; empty without one.
 
-    `data` may have two texts: the full one, and a simplified one for old agents (`data_for`). After a
+    `data` may have two texts: the full one, and a simplified one for old agents (`config_map_data`). After a
     rollback, an older controller updates only the simplified text. So the full text is used only while the
     two agree.
     """
@@ -88,7 +88,7 @@ def widened(config: AgentConfig) -> AgentConfig:
     It is for old agents, which refuse that key. Exceptions and `exact:` are dropped, so such an agent may
     request the host too often, but misses no program of the owner.
     """
-    wanted = [pattern for pattern in config.patterns if not pattern.exception]
+    wanted = [pattern for pattern in config.patterns if not pattern.is_exception]
     return attrs.evolve(
         config,
         match_commands=tuple(dict.fromkeys(each.text for each in wanted if not each.in_command_line)),

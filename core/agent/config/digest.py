@@ -20,7 +20,7 @@ def list_digest(config: AgentConfig) -> str:
 
 
 @functools.lru_cache(maxsize=256)
-def confirmation(text: str) -> Heartbeat:
+def expected_heartbeat(text: str) -> Heartbeat:
     """Return the heartbeat of a healthy agent with this `reclaim.toml`.
 
     The controller compares the result's digest with that of the Node's real heartbeat, to learn whether the

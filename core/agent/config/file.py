@@ -93,24 +93,24 @@ class AgentConfig:
         return tuple(attrs.evolve(pattern, ignore_case=True) for pattern in patterns)
 
     @property
-    def looks_for(self) -> tuple[str, ...]:
+    def wanted_pattern_texts(self) -> tuple[str, ...]:
         """The texts of the patterns that request the machine back."""
-        return tuple(dict.fromkeys(it.text for it in self.patterns if not it.exception))
+        return tuple(dict.fromkeys(it.text for it in self.patterns if not it.is_exception))
 
     @property
     def exceptions(self) -> tuple[str, ...]:
         """The texts of the exceptions."""
-        return tuple(dict.fromkeys(it.text for it in self.programs if it.exception))
+        return tuple(dict.fromkeys(it.text for it in self.programs if it.is_exception))
 
     @functools.cached_property
-    def causes(self) -> tuple[str, ...]:
+    def request_cause_texts(self) -> tuple[str, ...]:
         """The programs and triggers that request the machine back, as texts for a person."""
-        return (*self.looks_for, *events_of(self.triggers))
+        return (*self.wanted_pattern_texts, *events_of(self.triggers))
 
     @property
-    def armed(self) -> bool:
+    def has_program_or_trigger(self) -> bool:
         """Whether the configuration has any program or trigger that requests the machine back."""
-        return bool(self.causes)
+        return bool(self.request_cause_texts)
 
 
 def parse(data: bytes) -> AgentConfig:
@@ -183,7 +183,9 @@ class _File:
     document: Mapping[str, Any]
     places: Mapping[Place, int]
 
-    def refused(self, key: str, value: object, remedy: str, *, entry: int | None = None) -> InvalidConfig:
+    def invalid_value_error(
+        self, key: str, value: object, remedy: str, *, entry: int | None = None
+    ) -> InvalidConfig:
         """Return the error for an invalid `value` of a top-level `key`, with its line in the file.
 
         `entry` is the index of the value, if the key has a list. `remedy` tells the user what to write
@@ -195,20 +197,22 @@ class _File:
     def refuse_unknown_keys(self) -> None:
         for key, value in self.document.items():
             if key not in KEYS:
-                raise self.refused(key, value, f"there is no such key; there are {', '.join(KEYS)}")
+                raise self.invalid_value_error(
+                    key, value, f"there is no such key; there are {', '.join(KEYS)}"
+                )
 
     def patterns(self, key: str) -> tuple[Pattern, ...]:
         """Return the patterns in the program list `key`, without repeats, or raise InvalidConfig."""
         entries = self.document.get(key, [])
         if not isinstance(entries, list):
-            raise self.refused(key, entries, 'write a list of strings, such as ["java"]')
+            raise self.invalid_value_error(key, entries, 'write a list of strings, such as ["java"]')
         patterns = []
         for index, entry in enumerate(entries):
             if not isinstance(entry, str):
-                raise self.refused(key, entry, "write a string in quotes", entry=index)
+                raise self.invalid_value_error(key, entry, "write a string in quotes", entry=index)
             pattern = _ENTRY_PARSERS[key](entry)
-            if pattern.fault:
-                raise self.refused(key, entry, pattern.fault, entry=index)
+            if pattern.remedy_if_invalid:
+                raise self.invalid_value_error(key, entry, pattern.remedy_if_invalid, entry=index)
             patterns.append(pattern)
         return tuple(dict.fromkeys(patterns))
 
@@ -219,7 +223,7 @@ class _File:
         if len(entries) > MAX_PATTERNS:
             key, entry = entries[MAX_PATTERNS]
             remedy = f"write at most {MAX_PATTERNS} in all lists together"
-            raise self.refused(key, f"{len(entries)} patterns", remedy, entry=entry)
+            raise self.invalid_value_error(key, f"{len(entries)} patterns", remedy, entry=entry)
 
     def interval(self, key: str) -> timedelta:
         """Return the poll interval in `key`, or its default. Raise InvalidConfig if it is invalid."""
@@ -227,27 +231,31 @@ class _File:
         if value is None:
             return AgentConfig().poll_interval
         if type(value) is not int or not 0 < value <= MAX_INTERVAL // timedelta(milliseconds=1):
-            raise self.refused(key, value, "write a whole number of milliseconds from 1 to 3600000")
+            raise self.invalid_value_error(
+                key, value, "write a whole number of milliseconds from 1 to 3600000"
+            )
         return timedelta(milliseconds=value)
 
     def scope(self, key: str) -> Scope:
         """Return which processes count, by default all but those of pods. Raise InvalidConfig for a typo."""
         value = self.document.get(key, Scope.HOST)
         if not isinstance(value, str) or value not in list(Scope):
-            raise self.refused(key, value, 'write "host" (all but pods) or "all"')
+            raise self.invalid_value_error(key, value, 'write "host" (all but pods) or "all"')
         return Scope(value)
 
     def group(self, key: str) -> str:
         """Return the name or number of the Unix group in `key`, which may run `5spot-agent request`."""
         value = self.document.get(key, AgentConfig().request_group)
         if type(value) not in (str, int) or not re.fullmatch(r"\w[\w .@$-]{0,255}", str(value)):
-            raise self.refused(key, value, 'write the name or the number of a group, such as "users"')
+            raise self.invalid_value_error(
+                key, value, 'write the name or the number of a group, such as "users"'
+            )
         return str(value)
 
     def flag(self, key: str) -> bool:
         value = self.document.get(key, False)
         if not isinstance(value, bool):
-            raise self.refused(key, value, "write true or false, without quotes")
+            raise self.invalid_value_error(key, value, "write true or false, without quotes")
         return value
 
 

@@ -48,7 +48,7 @@ def mistakes(entries: tuple[str, ...]) -> tuple[tuple[int, str], ...]:
     taken for a typing mistake.
     """
     patterns = [read_entry(entry) for entry in entries]
-    exceptions = [pattern for pattern in patterns if pattern.exception]
+    exceptions = [pattern for pattern in patterns if pattern.is_exception]
     warnings = []
     for index, (entry, pattern) in enumerate(zip(entries, patterns, strict=True)):
         warning = _warning_for(entry, pattern, exceptions)
@@ -61,13 +61,13 @@ def mistakes(entries: tuple[str, ...]) -> tuple[tuple[int, str], ...]:
 
 def _warning_for(entry: str, pattern: Pattern, exceptions: list[Pattern]) -> str:
     """Return the mistake in one entry, with its remedy; empty if there is none."""
-    if pattern.fault:
-        return f"the node agent leaves this entry out: {pattern.fault}"
+    if pattern.remedy_if_invalid:
+        return f"the node agent leaves this entry out: {pattern.remedy_if_invalid}"
     typo = None if ARGV_PREFIX in entry else _first_typo(pattern)
     if typo is not None:
         better = " and ".join(map(quoted, _suggested_entries(pattern))) or "the name of each program"
         return f"{typo.why}; write {better}"
-    if not pattern.exception and any(_cancels(exception, pattern) for exception in exceptions):
+    if not pattern.is_exception and any(_cancels(exception, pattern) for exception in exceptions):
         return "an exception has the same text, so this entry never counts; remove the exception"
     return ""
 
@@ -78,7 +78,11 @@ def config_mistakes(config: AgentConfig) -> list[str]:
     Return none if the configuration is not `armed`, that is, if it makes the agent watch for nothing.
     """
     entries = (*config.match_commands, *(pattern.entry for pattern in config.programs))
-    return [f"{entries[index]!r}: {text}" for index, text in mistakes(entries)] if config.armed else []
+    return (
+        [f"{entries[index]!r}: {text}" for index, text in mistakes(entries)]
+        if config.has_program_or_trigger
+        else []
+    )
 
 
 def may_be_list(entry: str) -> bool:
@@ -153,7 +157,7 @@ def _suggested_entries(pattern: Pattern) -> list[str]:
     """
     typo = _first_typo(pattern)
     if typo is None:
-        return [] if pattern.fault else [pattern.entry]
+        return [] if pattern.remedy_if_invalid else [pattern.entry]
     entries = []
     for text in typo.corrections:
         entries += _suggested_entries(read_entry(pattern.qualifiers + text))

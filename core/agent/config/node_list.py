@@ -5,7 +5,7 @@ from typing import Final
 from fivespot.core.agent.config.config_map import with_known_keys
 from fivespot.core.agent.config.errors import NothingToMatch, UnusableConfig
 from fivespot.core.agent.config.file import AgentConfig, InvalidConfig, parse
-from fivespot.core.names import AGENT_CONFIG
+from fivespot.core.names import AGENT_CONFIG_ANNOTATION
 from fivespot.core.protocol.features import AGENT_FIELDS
 from fivespot.core.text import one_line
 
@@ -19,7 +19,7 @@ NO_LIST: Final = (
 )
 
 
-def listed_in(text: str) -> AgentConfig:
+def config_in_annotation(text: str) -> AgentConfig:
     """Parse the configuration in a Node's annotation. Raise InvalidConfig if it is invalid.
 
     Only the settings that a machine's spec can express are kept. Other accounts may be able to write the
@@ -43,12 +43,12 @@ def parse_listed(text: str) -> AgentConfig:
     if not text:
         raise NothingToMatch(NO_LIST)
     try:
-        config = listed_in(text)
+        config = config_in_annotation(text)
     except InvalidConfig as error:
         raise UnusableConfig(
-            f"the annotation {AGENT_CONFIG} of the Node is refused ({one_line(str(error), 300)}); "
+            f"the annotation {AGENT_CONFIG_ANNOTATION} of the Node is refused ({one_line(str(error), 300)}); "
             "if the controller is newer than this agent, upgrade the agent"
         ) from None
-    if not config.armed:
+    if not config.has_program_or_trigger:
         raise NothingToMatch(f"{SOURCE} names no program that the agent can look for; run `5spot lint` on it")
     return config

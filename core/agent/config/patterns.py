@@ -4,7 +4,6 @@ A plain word names a program, and is not searched in arguments. Otherwise `java`
 """
 
 import re
-from collections.abc import Callable
 from typing import Final
 
 import attrs
@@ -32,19 +31,19 @@ class Pattern:
         in_command_line: whether it is searched in the command line; otherwise it is the name of a program.
         exact: whether only whole names and whole arguments count.
         ignore_case: whether `Java` and `java` are the same.
-        exception: whether a process that it matches never counts.
+        is_exception: whether a process that it matches never counts.
     """
 
     text: str
     in_command_line: bool = False
     exact: bool = False
     ignore_case: bool = False
-    exception: bool = False
+    is_exception: bool = False
 
     @property
     def qualifiers(self) -> str:
         """Which of the prefixes `except:`, `exact:` and `nocase:` apply, joined as in an entry."""
-        applies = {EXCEPT: self.exception, EXACT: self.exact, NOCASE: self.ignore_case}
+        applies = {EXCEPT: self.is_exception, EXACT: self.exact, NOCASE: self.ignore_case}
         return "".join(prefix for prefix, is_set in applies.items() if is_set)
 
     @property
@@ -54,7 +53,7 @@ class Pattern:
         return short if read_entry(short) == self else f"{self.qualifiers}{ARGV_PREFIX}{self.text}"
 
     @property
-    def fault(self) -> str:
+    def remedy_if_invalid(self) -> str:
         """The remedy if the pattern is invalid; empty if it is valid."""
         try:
             size = len(self.text.encode())
@@ -78,7 +77,7 @@ def read_entry(entry: str) -> Pattern:
     """Parse one entry of `killIfCommands`, such as `exact:java`, into its prefixes and its text.
 
     A text that cannot be a program's name, such as a path, is searched in the command line. Blanks around the
-    entry and after a prefix are cut. The caller has to check the pattern's `fault`.
+    entry and after a prefix are cut. The caller has to check the pattern's `remedy_if_invalid`.
     """
     rest = _QUALIFIERS.sub("", entry.strip(), count=1)
     qualifiers = entry.strip().removesuffix(rest)
@@ -88,7 +87,7 @@ def read_entry(entry: str) -> Pattern:
         in_command_line=rest.startswith(ARGV_PREFIX) or bool(why_no_name(text)),
         exact=EXACT in qualifiers,
         ignore_case=NOCASE in qualifiers,
-        exception=EXCEPT in qualifiers,
+        is_exception=EXCEPT in qualifiers,
     )
 
 
@@ -103,16 +102,15 @@ def why_no_name(text: str) -> str:
     return "begins with a dash" if text.startswith("-") else ""
 
 
-def covers(wide: Pattern, narrow: Pattern, *, fold_case: Callable[[str], str] = str.casefold) -> bool:
+def covers(wide: Pattern, narrow: Pattern) -> bool:
     """Whether `wide` certainly matches every process that `narrow` matches.
 
-    Both must have the same effect: they are both exceptions, or neither is. If `wide` ignores case, the texts
-    are compared after `fold_case`. Its default is what the agent uses to match a process.
+    Both must have the same effect: they are both exceptions, or neither is.
     """
-    if wide.exception != narrow.exception or wide.in_command_line != narrow.in_command_line:
+    if wide.is_exception != narrow.is_exception or wide.in_command_line != narrow.in_command_line:
         return False
     if wide.exact and not narrow.exact:
         return False
     if wide.ignore_case:
-        return fold_case(wide.text) == fold_case(narrow.text)
+        return wide.text.casefold() == narrow.text.casefold()
     return wide.text == narrow.text and not narrow.ignore_case

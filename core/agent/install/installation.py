@@ -12,7 +12,7 @@ from fivespot.core.agent.install.units import follows_node, options_in
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import AGENT_PROGRAM
 
-PASSED_ON: Final = (
+OPTIONS_PASSED_TO_RUN: Final = (
     "skip-host-id-check",
     "detector",
     "poll",
@@ -22,7 +22,7 @@ PASSED_ON: Final = (
     "load-cgroups",
 )
 """The options of `run` that `install` has, too."""
-_KEPT: Final = frozenset({"kubeconfig", "node-name", *PASSED_ON})
+_KEPT_OPTIONS: Final = frozenset({"kubeconfig", "node-name", *OPTIONS_PASSED_TO_RUN})
 _DETECTOR: Final = frozenset({"detector", "poll"})
 """Two spellings of one setting."""
 _OF_THE_POD: Final = "while-labelled"
@@ -36,14 +36,14 @@ class Installation:
 
     Attributes:
         text: the content of the agent's own program list; None if it follows its machine's spec.
-        last_list: the list that the agent has last read from its Node, if it follows the spec.
+        last_node_config: the list that the agent has last read from its Node, if it follows the spec.
         owner_first: whether the service `owner-first` is installed.
         options: the options of `run`, by name without dashes. A flag has an empty value.
         proxy: the content of the file with the service's proxy variables.
     """
 
     text: bytes | None
-    last_list: bytes = b""
+    last_node_config: bytes = b""
     owner_first: bool = False
     options: Mapping[str, str] = attrs.field(factory=dict)
     proxy: bytes = b""
@@ -57,7 +57,7 @@ class Installation:
     def config(self) -> AgentConfig:
         """The agent's own configuration, else the last one from its Node; an empty one if it is invalid."""
         try:
-            return parse(self.last_list if self.text is None else self.text)
+            return parse(self.last_node_config if self.text is None else self.text)
         except InvalidConfig:
             return AgentConfig()
 
@@ -97,7 +97,7 @@ def installed(
     return Installation(
         # An agent that reads its list from the Node has no list of its own.
         text=None if follows_node(unit) else file or b"",
-        last_list=last_list,
+        last_node_config=last_list,
         owner_first=owner_first,
         options={
             name: value
@@ -146,12 +146,12 @@ def kept_options(options: Mapping[str, str], given: Iterable[str]) -> dict[str, 
     """Return the options of an installed service that stay, because no option in `given` replaces them.
 
     `given` has the names of the options on the command line. `--detector` and `--poll` are one setting, so
-    either replaces both. Only the options in `_KEPT` ever stay.
+    either replaces both. Only the options in `_KEPT_OPTIONS` ever stay.
     """
     replaced = set(given)
     if replaced & _DETECTOR:
         replaced |= _DETECTOR
-    return {name: value for name, value in options.items() if name in _KEPT - replaced}
+    return {name: value for name, value in options.items() if name in _KEPT_OPTIONS - replaced}
 
 
 def option_words(options: Mapping[str, str]) -> list[str]:
@@ -170,7 +170,7 @@ def foreign_program_warning(program: bytes | None) -> str:
     )
 
 
-def losses(old: Installation, new: Installation) -> Iterator[str]:
+def lost_setting_texts(old: Installation, new: Installation) -> Iterator[str]:
     """Yield a sentence for each protection or setting that only the old installation has.
 
     `install` prints these as warnings, because a new program list replaces all earlier settings.
@@ -183,8 +183,8 @@ def losses(old: Installation, new: Installation) -> Iterator[str]:
         yield from _list_losses(old.config, new.config)
     elif old.text is not None:
         old_config = old.config
-        if old_config.armed:
-            named = ", ".join(old_config.causes)
+        if old_config.has_program_or_trigger:
+            named = ", ".join(old_config.request_cause_texts)
             yield f"the list of its ScheduledMachine replaces {DEFAULT_PATH}, which named {named}"
     dropped = {name: value for name, value in old.options.items() if name not in new.options}
     if dropped:
@@ -198,7 +198,7 @@ def _list_losses(old: AgentConfig, new: AgentConfig) -> Iterator[str]:
     lost_programs = _uncovered_entries(old, new, exception=False)
     if lost_programs:
         yield f"the agent no longer looks for {lost_programs}"
-    new_exceptions = _uncovered_entries(new, old, exception=True) if old.armed else ""
+    new_exceptions = _uncovered_entries(new, old, exception=True) if old.has_program_or_trigger else ""
     if new_exceptions:
         yield f"the agent has new exceptions, which never take the machine back: {new_exceptions}"
     for trigger in old.triggers:
@@ -222,5 +222,5 @@ def _uncovered_entries(one: AgentConfig, other: AgentConfig, *, exception: bool)
     return ", ".join(
         pattern.entry
         for pattern in one.patterns
-        if pattern.exception == exception and not any(covers(wide, pattern) for wide in other.patterns)
+        if pattern.is_exception == exception and not any(covers(wide, pattern) for wide in other.patterns)
     )

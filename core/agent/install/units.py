@@ -11,7 +11,7 @@ from fivespot.core.names import AGENT_PROGRAM
 
 PROXY_FILE: Final = "/etc/5spot/proxy.env"
 """Only root may read it: a proxy's URL may have a password, and every user can read a unit."""
-REMOVED: Final = 3
+EXIT_CODE_REMOVED: Final = 3
 """The exit code of an agent that is no longer wanted on its host."""
 HIDDEN_FOLDERS: Final = ("/home", "/root", "/run/user", "/tmp", "/var/tmp")  # noqa: S108
 """What ProtectHome and PrivateTmp hide from the agent (systemd.exec(5))."""
@@ -81,7 +81,7 @@ SystemCallFilter=@system-service
 WantedBy=multi-user.target
 """
 
-OWNER_FIRST: Final = f"""\
+OWNER_FIRST_UNIT_TEXT: Final = f"""\
 # Written by `5spot-agent install --owner-first`. `5spot-agent uninstall` removes it.
 [Unit]
 Description=5-Spot: gives the owner's processes precedence over pods
@@ -155,7 +155,7 @@ def agent_unit(
         node_name=_quoted(f"NODE_NAME={node_name}"),
         proxy=f"\nEnvironmentFile=-{PROXY_FILE}" if proxy else "",
         options="".join(f" {option}" for option in options),
-        removed=REMOVED,
+        removed=EXIT_CODE_REMOVED,
     )
 
 

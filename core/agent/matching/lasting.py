@@ -6,7 +6,7 @@ from fivespot.core.agent.matching.match import Field, Hit
 from fivespot.core.agent.matching.process import ProcessFacts
 
 
-class Earlier(NamedTuple):
+class EarlierHit(NamedTuple):
     """An earlier hit of a process, with the start time, executable and name that the process had then."""
 
     hit: Hit
@@ -23,7 +23,7 @@ class Earlier(NamedTuple):
         """
         if facts.started != self.started:
             return None  # the pid was reused
-        if facts.hangs:
+        if facts.read_hangs:
             return self.hit  # the present command line cannot be read
         is_same_program = (facts.exe, facts.comm) == (self.exe, self.comm)
         if self.hit.field is Field.ARGV and is_same_program:

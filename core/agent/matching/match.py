@@ -15,7 +15,13 @@ from fivespot.core.agent.config.file import AgentConfig, Scope
 from fivespot.core.agent.config.patterns import Pattern
 from fivespot.core.agent.matching.command_line import WORD_BYTE, TextSearch, command_line
 from fivespot.core.agent.matching.ownership import is_borrowers, is_system_job
-from fivespot.core.agent.matching.process import Exclusion, Itself, ProcessFacts, excluded_by_nature, is_agent
+from fivespot.core.agent.matching.process import (
+    AgentIdentity,
+    Exclusion,
+    ProcessFacts,
+    excluded_by_nature,
+    is_agent,
+)
 from fivespot.core.agent.matching.programs import (
     INTERPRETERS,
     basename,
@@ -74,7 +80,7 @@ MatchResult = Hit | Miss | Undecided
 
 MISS = Miss()
 UNDECIDED = Undecided()
-NOBODY = Itself()
+NO_AGENT_PROCESS = AgentIdentity()
 
 
 class Matcher:
@@ -110,7 +116,7 @@ class Matcher:
     def match(
         self,
         facts: ProcessFacts,
-        itself: Itself = NOBODY,
+        itself: AgentIdentity = NO_AGENT_PROCESS,
         *,
         announced: bool = False,
         earlier: Hit | None = None,
@@ -141,10 +147,10 @@ class Matcher:
         return self._apply_exclusions(hit, facts, itself, exceptions)
 
     def _apply_exclusions(
-        self, hit: Hit, facts: ProcessFacts, itself: Itself, exceptions: Sequence["_Group"]
+        self, hit: Hit, facts: ProcessFacts, itself: AgentIdentity, exceptions: Sequence["_Group"]
     ) -> MatchResult:
         """Return the hit with its executable, unless the process is not the owner's, or is an exception."""
-        if facts.cgroup is None or (facts.lineage is None and itself.needs_lineage):
+        if facts.cgroup is None or (facts.ancestor_pids is None and itself.needs_lineage):
             return UNDECIDED
         if is_agent(facts, itself):
             return Miss(Exclusion.AGENT)
@@ -160,7 +166,7 @@ class Matcher:
         executable = undeleted(facts.exe or facts.comm).decode(errors="backslashreplace")
         return attrs.evolve(hit, executable=one_line(executable))
 
-    def by_name(self, facts: ProcessFacts) -> Hit | None:
+    def match_without_exclusions(self, facts: ProcessFacts) -> Hit | None:
         """Match only a process's names and arguments, and ignore all exclusions. Return the hit, or None.
 
         `5spot-agent match` uses this to name the pattern that an excluded process would have matched.
@@ -177,7 +183,7 @@ class Matcher:
         return frozenset(
             pattern
             for pattern in self.config.patterns
-            if pattern.text == hit.pattern and not pattern.exception
+            if pattern.text == hit.pattern and not pattern.is_exception
         )
 
     def words_in(self, arguments: Sequence[bytes]) -> Iterator[str]:
@@ -255,7 +261,7 @@ class _Group:
         argv[0] decides. If the read of the arguments hangs, the beginning has to be enough.
         """
         if not facts.argv:
-            return facts.hangs
+            return facts.read_hangs
         return self._fold(basename(facts.argv[0])) == name
 
     def _pattern_for_name(self, name: bytes) -> str | None:
@@ -319,8 +325,8 @@ def _apply_exceptions(exceptions: Sequence[_Group], facts: ProcessFacts) -> Miss
 
 def _wanted_and_exceptions(patterns: Sequence[Pattern]) -> tuple[list[_Group], list[_Group]]:
     """Split the patterns into wanted programs and `except:` entries, and prepare each part for matching."""
-    wanted = [pattern for pattern in patterns if not pattern.exception]
-    return _groups(wanted), _groups([pattern for pattern in patterns if pattern.exception])
+    wanted = [pattern for pattern in patterns if not pattern.is_exception]
+    return _groups(wanted), _groups([pattern for pattern in patterns if pattern.is_exception])
 
 
 def _groups(patterns: Sequence[Pattern]) -> list[_Group]:

@@ -9,14 +9,14 @@ from fivespot.core.agent.config.file import AgentConfig, Scope
 from fivespot.core.agent.matching.match import (
     COMM_BYTES,
     MISS,
-    NOBODY,
+    NO_AGENT_PROCESS,
     Hit,
     Matcher,
     Miss,
     mentions_only,
     names_of,
 )
-from fivespot.core.agent.matching.process import Exclusion, Itself, ProcessFacts, is_agent
+from fivespot.core.agent.matching.process import AgentIdentity, Exclusion, ProcessFacts, is_agent
 from fivespot.core.agent.matching.programs import INTERPRETERS, basename, interpreter, is_launcher
 
 
@@ -61,19 +61,21 @@ class NearMisses:
         """
         self._strict = Matcher(config)
         self._ignoring_case = Matcher(attrs.evolve(config, ignore_case=True))
-        wanted = tuple(pattern for pattern in config.programs if not pattern.exception)
+        wanted = tuple(pattern for pattern in config.programs if not pattern.is_exception)
         self._without_exclusions = Matcher(attrs.evolve(config, scope=Scope.ALL, programs=wanted))
         inexact = tuple(attrs.evolve(pattern, exact=False) for pattern in wanted)
         self._inexact = Matcher(attrs.evolve(config, programs=inexact))
         names = [
-            pattern.text for pattern in config.patterns if not (pattern.in_command_line or pattern.exception)
+            pattern.text
+            for pattern in config.patterns
+            if not (pattern.in_command_line or pattern.is_exception)
         ]
         self._names_cut_in_comm = [name for name in names if len(name.encode()) > COMM_BYTES]
         self._followed_by_digit = {
             name: re.compile(re.escape(name.encode()) + rb"[0-9]", re.IGNORECASE) for name in names
         }
 
-    def of(self, facts: ProcessFacts, itself: Itself = NOBODY) -> NearMiss | None:
+    def of(self, facts: ProcessFacts, itself: AgentIdentity = NO_AGENT_PROCESS) -> NearMiss | None:
         """Return the pattern that a process almost matches, and why it does not, for `5spot-agent match`.
 
         Return None if it matches, or resembles no pattern. `itself` identifies the agent's own processes.
@@ -83,7 +85,7 @@ class NearMisses:
             why = Nearness.POD if facts.in_pod else Nearness.POD_DESCENDANT
             return self._near_miss_by(self._without_exclusions, facts, itself, why)
         if result == Miss(Exclusion.SYSTEM_JOB):
-            hit = self._strict.by_name(facts)
+            hit = self._strict.match_without_exclusions(facts)
             return NearMiss(hit.pattern, Nearness.SYSTEM_JOB) if hit else None
         if result == Miss(Exclusion.EXCEPTION):
             return self._near_miss_by(self._without_exclusions, facts, itself, Nearness.EXCEPTION)
@@ -99,7 +101,7 @@ class NearMisses:
 
     @staticmethod
     def _near_miss_by(
-        matcher: Matcher, facts: ProcessFacts, itself: Itself, why: Nearness
+        matcher: Matcher, facts: ProcessFacts, itself: AgentIdentity, why: Nearness
     ) -> NearMiss | None:
         """Return a near miss with the reason `why` if a looser `matcher` matches the process; else None."""
         result = matcher.match(facts, itself)

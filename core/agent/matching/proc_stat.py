@@ -2,7 +2,7 @@
 
 import attrs
 
-from fivespot.core.agent.matching.process import DEAD, ProcessFacts
+from fivespot.core.agent.matching.process import DEAD_STATES, ProcessFacts
 
 _PF_EXITING = 0x00000004
 _PF_KTHREAD = 0x00200000
@@ -35,7 +35,7 @@ class Stat:
     @property
     def is_dead(self) -> bool:
         """Whether the process has ended, or is ending."""
-        return self.exiting or self.state in DEAD
+        return self.exiting or self.state in DEAD_STATES
 
 
 def parse_stat(text: bytes) -> Stat | None:

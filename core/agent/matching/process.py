@@ -17,7 +17,7 @@ NAME = b"5spot-agent"
 _POD = re.compile(
     rb"(?:[^/\n]*-)?pod(?:[0-9a-f]{8}([-_])[0-9a-f]{4}(?:\1[0-9a-f]{4}){2}\1[0-9a-f]{12}|[0-9a-f]{32})(?:\.slice)?"
 )
-DEAD = frozenset("ZXx")
+DEAD_STATES = frozenset("ZXx")
 _MAY_BE_IN_EXEC = frozenset("RD")
 """The states of a process during an exec: it runs, or waits for the program's file."""
 _RUNC_INIT_COMM = b"runc:["
@@ -37,13 +37,13 @@ class ProcessFacts:
         is_kernel_thread: whether it is the kernel's own.
         started: its start in clock ticks since the boot. Together with the pid it identifies the process,
             since pids are reused.
-        lineage: the pids of its parent, grandparent and so on; None if they were not read.
+        ancestor_pids: the pids of its parent, grandparent and so on; None if they were not read.
         ancestor_cgroups: the text of /proc/PID/cgroup for each of these.
         links: the paths in patterns that are symbolic links to its executable.
         exiting: whether it has begun to end. It then loses its executable and its arguments.
         group: its process group.
         has_orphan: whether it has ended, and a child with another name still runs.
-        hangs: whether `argv` or `links` is unknown, because a read hangs or too many others do.
+        read_hangs: whether `argv` or `links` is unknown, because a read hangs or too many others do.
     """
 
     pid: int
@@ -55,23 +55,23 @@ class ProcessFacts:
     state: str = "S"
     is_kernel_thread: bool = False
     started: int = 0
-    lineage: tuple[int, ...] | None = ()
+    ancestor_pids: tuple[int, ...] | None = ()
     ancestor_cgroups: tuple[bytes, ...] = ()
     links: tuple[bytes, ...] = ()
     exiting: bool = False
     group: int = 0
     has_orphan: bool = False
-    hangs: bool = False
+    read_hangs: bool = False
 
     @property
     def is_dead(self) -> bool:
         """Whether it has ended, or is ending. A zombie counts as ended."""
-        return self.exiting or self.state in DEAD
+        return self.exiting or self.state in DEAD_STATES
 
     @property
     def in_exec(self) -> bool:
         """Whether it seems to be in the middle of an exec: it has no arguments yet."""
-        return not (self.argv or self.hangs or self.is_kernel_thread) and self.state in _MAY_BE_IN_EXEC
+        return not (self.argv or self.read_hangs or self.is_kernel_thread) and self.state in _MAY_BE_IN_EXEC
 
     @property
     def is_of_windows(self) -> bool:
@@ -105,7 +105,7 @@ def _path_components(cgroup: bytes) -> Iterator[bytes]:
 
 def is_of_kubernetes(comm: bytes, state: str, cgroup: bytes) -> bool:
     """Whether a process is a kubelet or belongs to a pod, and has not ended."""
-    return state not in DEAD and (comm in KUBELET_PROCESSES or is_pod_cgroup(cgroup))
+    return state not in DEAD_STATES and (comm in KUBELET_PROCESSES or is_pod_cgroup(cgroup))
 
 
 def has_v1_hierarchy(text: bytes) -> bool:
@@ -117,7 +117,7 @@ def has_v1_hierarchy(text: bytes) -> bool:
 
 
 @attrs.frozen(kw_only=True)
-class Itself:
+class AgentIdentity:
     """What identifies the agent's own processes.
 
     Attributes:
@@ -194,7 +194,7 @@ def excluded_by_nature(facts: ProcessFacts, *, announced: bool) -> Exclusion | N
     return Exclusion.STARTING_CONTAINER if is_runc else None
 
 
-def is_agent(facts: ProcessFacts, itself: Itself) -> bool:
+def is_agent(facts: ProcessFacts, itself: AgentIdentity) -> bool:
     """Whether a process belongs to the agent, and so never counts as the owner's.
 
     That is the agent itself, its threads, ancestors and descendants, and all that share its cgroup or
@@ -203,7 +203,7 @@ def is_agent(facts: ProcessFacts, itself: Itself) -> bool:
     """
     if (facts.pid, facts.started) in itself.family:
         return True
-    ancestors = facts.lineage or (facts.ppid,)
+    ancestors = facts.ancestor_pids or (facts.ppid,)
     has_pid_in_this_namespace = itself.pid != 0
     if has_pid_in_this_namespace and itself.pid in ancestors:
         return True

@@ -43,18 +43,18 @@ class Grammar:
     """How one interpreter reads its arguments.
 
     Attributes:
-        values: options followed by a value.
+        options_with_value: options followed by a value.
         attached: single letters whose value, if any, is the rest of the argument.
-        code: options that contain or announce code, so that no program is named.
-        names: options whose value is the program.
+        code_options: options that contain or announce code, so that no program is named.
+        program_name_options: options whose value is the program.
         clustered: whether single letters may be joined (`-Im module`).
         next_only: whether a value is always the next argument, even inside a cluster (shells).
     """
 
-    values: frozenset[bytes] = frozenset()
+    options_with_value: frozenset[bytes] = frozenset()
     attached: frozenset[bytes] = frozenset()
-    code: frozenset[bytes] = frozenset()
-    names: frozenset[bytes] = frozenset()
+    code_options: frozenset[bytes] = frozenset()
+    program_name_options: frozenset[bytes] = frozenset()
     clustered: bool = True
     next_only: bool = False
 
@@ -63,28 +63,36 @@ def _words(text: str) -> frozenset[bytes]:
     return frozenset(text.encode().split())
 
 
-_SHELL = Grammar(values=_words("-o -O +o +O --rcfile --init-file"), code=_words("-c -s"), next_only=True)
+_SHELL = Grammar(
+    options_with_value=_words("-o -O +o +O --rcfile --init-file"),
+    code_options=_words("-c -s"),
+    next_only=True,
+)
 _SHELLS = _words("sh bash dash ash zsh ksh mksh fish rbash")
-_PYTHON = Grammar(values=_words("-W -X --check-hash-based-pycs"), code=_words("-c"), names=_words("-m"))
+_PYTHON = Grammar(
+    options_with_value=_words("-W -X --check-hash-based-pycs"),
+    code_options=_words("-c"),
+    program_name_options=_words("-m"),
+)
 _JAVA = Grammar(
-    values=_words(
+    options_with_value=_words(
         "-cp -classpath --class-path -p --module-path --upgrade-module-path --add-modules --limit-modules "
         "--add-reads --add-exports --add-opens --patch-module --enable-native-access --source -d "
         "--describe-module"
     ),
-    names=_words("-m --module"),
+    program_name_options=_words("-m --module"),
     clustered=False,
 )
 _NODE = Grammar(
-    values=_words(
+    options_with_value=_words(
         "-r --require --import -C --conditions --loader --experimental-loader --env-file --title "
         "--icu-data-dir --openssl-config --redirect-warnings --input-type --inspect-port"
     ),
-    code=_words("-e --eval -p --print -pe"),
+    code_options=_words("-e --eval -p --print -pe"),
     clustered=False,
 )
 _LINKING = Grammar(
-    values=_words(
+    options_with_value=_words(
         "--library-path --inhibit-rpath --audit --preload --argv0 --glibc-hwcaps-prepend --glibc-hwcaps-mask"
     ),
     clustered=False,
@@ -96,15 +104,19 @@ _ENV = b"env"
 
 INTERPRETERS: dict[bytes, Grammar] = {
     **dict.fromkeys(_SHELLS, _SHELL),
-    _ENV: Grammar(values=_words("-u -C --unset --chdir"), code=_words("-S --split-string")),
+    _ENV: Grammar(
+        options_with_value=_words("-u -C --unset --chdir"), code_options=_words("-S --split-string")
+    ),
     **dict.fromkeys(_words("python pypy"), _PYTHON),
     b"perl": Grammar(
-        values=_words("-I"), attached=_words("-i -l -0 -M -m -F -C -D -x"), code=_words("-e -E")
+        options_with_value=_words("-I"),
+        attached=_words("-i -l -0 -M -m -F -C -D -x"),
+        code_options=_words("-e -E"),
     ),
     b"ruby": Grammar(
-        values=_words("-I -r -C -X -E --encoding --enable --disable"),
+        options_with_value=_words("-I -r -C -X -E --encoding --enable --disable"),
         attached=_words("-0 -F -i -K -W -x -T"),
-        code=_words("-e"),
+        code_options=_words("-e"),
     ),
     **dict.fromkeys(_words("node nodejs"), _NODE),
     **dict.fromkeys(_words("java javaw"), _JAVA),
@@ -130,7 +142,7 @@ def interpreter(name: bytes) -> bytes:
 
 
 @attrs.frozen
-class Started:
+class InterpretedProgram:
     """What an interpreter runs.
 
     Attributes:
@@ -144,11 +156,11 @@ class Started:
     from_code: bool = False
 
 
-_NOTHING = Started(None)
-_CODE = Started(None, from_code=True)
+_NOTHING = InterpretedProgram(None)
+_CODE = InterpretedProgram(None, from_code=True)
 
 
-def started_program(name: bytes, argv: tuple[bytes, ...]) -> Started:
+def started_program(name: bytes, argv: tuple[bytes, ...]) -> InterpretedProgram:
     """Return what the interpreter `name` of INTERPRETERS runs with the command line `argv`.
 
     For `python -u train.py`, that is `train.py`. The owner may list the script, and not its interpreter.
@@ -162,20 +174,20 @@ def started_program(name: bytes, argv: tuple[bytes, ...]) -> Started:
     return _program_after_options(name, INTERPRETERS[name], argv)
 
 
-def _program_at(argv: tuple[bytes, ...], index: int) -> Started:
+def _program_at(argv: tuple[bytes, ...], index: int) -> InterpretedProgram:
     """Return the program whose command line begins at `argv[index]`; no program if `argv` ends before."""
-    return Started(argv[index], argv[index:]) if index < len(argv) else _NOTHING
+    return InterpretedProgram(argv[index], argv[index:]) if index < len(argv) else _NOTHING
 
 
-def _started_by_wine(argv: tuple[bytes, ...]) -> Started:
+def _started_by_wine(argv: tuple[bytes, ...]) -> InterpretedProgram:
     """Return the Windows program. Wine rewrites its command line, so it comes first or after the loaders."""
     for at, argument in enumerate(argv):
         if not argument.startswith(b"-") and not _WINE.fullmatch(basename(argument)):
-            return Started(argument, argv[at:])
+            return InterpretedProgram(argument, argv[at:])
     return _NOTHING
 
 
-def _program_after_options(name: bytes, grammar: Grammar, argv: tuple[bytes, ...]) -> Started:
+def _program_after_options(name: bytes, grammar: Grammar, argv: tuple[bytes, ...]) -> InterpretedProgram:
     """Skip an interpreter's options by its grammar, and return the script or module that it runs.
 
     The result names no program if there is none, or if the code is on the command line or standard input. The
@@ -192,7 +204,7 @@ def _program_after_options(name: bytes, grammar: Grammar, argv: tuple[bytes, ...
         is_option = argument.startswith(b"-") or (grammar is _SHELL and argument.startswith(b"+"))
         if is_option:
             program_or_next_index = _parse_option(grammar, argv, index)
-            if isinstance(program_or_next_index, Started):
+            if isinstance(program_or_next_index, InterpretedProgram):
                 return program_or_next_index
             index = program_or_next_index
             continue
@@ -204,21 +216,21 @@ def _program_after_options(name: bytes, grammar: Grammar, argv: tuple[bytes, ...
     return _NOTHING
 
 
-def _parse_option(grammar: Grammar, argv: tuple[bytes, ...], index: int) -> Started | int:
+def _parse_option(grammar: Grammar, argv: tuple[bytes, ...], index: int) -> InterpretedProgram | int:
     """Parse the option `argv[index]`. Return what it makes the interpreter run, else the next index."""
     argument = argv[index]
     if grammar.clustered and not argument.startswith(b"--"):
         return _parse_joined_letters(grammar, argv, index)
     option, equals_sign, value = argument.partition(b"=")
-    if option in grammar.code:
+    if option in grammar.code_options:
         return _CODE
-    if option in grammar.names:
+    if option in grammar.program_name_options:
         return _program_named_by_option(argv, index, value)
-    takes_next_argument = option in grammar.values and not equals_sign
+    takes_next_argument = option in grammar.options_with_value and not equals_sign
     return index + 2 if takes_next_argument else index + 1
 
 
-def _parse_joined_letters(grammar: Grammar, argv: tuple[bytes, ...], index: int) -> Started | int:
+def _parse_joined_letters(grammar: Grammar, argv: tuple[bytes, ...], index: int) -> InterpretedProgram | int:
     """Parse one or more single-letter options, such as `-Im`, in `argv[index]`.
 
     Return what they make the interpreter run, else the index of the next argument that is not their value.
@@ -229,11 +241,11 @@ def _parse_joined_letters(grammar: Grammar, argv: tuple[bytes, ...], index: int)
     for position in range(1, len(argument)):
         option = dash_or_plus + argument[position : position + 1]
         attached_value = argument[position + 1 :]
-        if option in grammar.code:
+        if option in grammar.code_options:
             return _CODE
-        if option in grammar.names:
+        if option in grammar.program_name_options:
             return _program_named_by_option(argv, index, attached_value)
-        if option in grammar.values:
+        if option in grammar.options_with_value:
             if not grammar.next_only:
                 return next_index if attached_value else next_index + 1
             next_index += 1  # a shell takes the value from the next argument, and reads further letters
@@ -242,10 +254,12 @@ def _parse_joined_letters(grammar: Grammar, argv: tuple[bytes, ...], index: int)
     return next_index
 
 
-def _program_named_by_option(argv: tuple[bytes, ...], index: int, attached_value: bytes) -> Started:
+def _program_named_by_option(
+    argv: tuple[bytes, ...], index: int, attached_value: bytes
+) -> InterpretedProgram:
     """Return the program that the option `argv[index]` names, as in `python -mpip` or `python -m pip`."""
     if attached_value:
-        return Started(attached_value, (attached_value, *argv[index + 1 :]))
+        return InterpretedProgram(attached_value, (attached_value, *argv[index + 1 :]))
     return _program_at(argv, index + 1)
 
 

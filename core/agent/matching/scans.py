@@ -5,7 +5,7 @@ from typing import Final
 
 import attrs
 
-IN_TURN: Final = 50
+OLD_PROCESSES_PER_SCAN: Final = 50
 """The older processes that one scan reads. All of 2,000 would take more than 1 % of a core."""
 
 
@@ -47,7 +47,7 @@ def next_scan(previous: Scan, pids: Sequence[int]) -> Scan:
 
 
 def _next_in_turn(pids: Sequence[int], after: int) -> list[int]:
-    """Return the next `IN_TURN` pids above `after`. At the end of the list, go on from its start."""
-    higher = [pid for pid in pids if pid > after][:IN_TURN]
-    from_start = pids[: IN_TURN - len(higher)]
+    """Return the next `OLD_PROCESSES_PER_SCAN` pids above `after`. After the last pid comes the first."""
+    higher = [pid for pid in pids if pid > after][:OLD_PROCESSES_PER_SCAN]
+    from_start = pids[: OLD_PROCESSES_PER_SCAN - len(higher)]
     return [*higher, *from_start]

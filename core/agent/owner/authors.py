@@ -14,7 +14,7 @@ class Asker:
     is_privileged: bool = False
 
 
-def ends_after(
+def keep_ends_after_request(
     ends: Mapping[int, datetime], asker: Asker, until: datetime, now: datetime
 ) -> dict[int, datetime]:
     """Return until when each user keeps the host, by uid, after `asker` has run `request --until`.
@@ -31,7 +31,7 @@ def ends_after(
     return {uid: end for uid, end in new_ends.items() if now < end}
 
 
-def overruling_author(ends: Mapping[int, datetime], until: datetime) -> int | None:
+def uid_with_later_keep(ends: Mapping[int, datetime], until: datetime) -> int | None:
     """Return the uid of the user whose keep ends last, if that is after `until`; else None.
 
     `ends` has each user's end time. The reply to a `request --until` or `--cancel` names this user as the

@@ -97,7 +97,7 @@ def answer_to_until(loan: Loan, zone: tzinfo | None = None) -> CommandReply:
     if not about_keep:
         can_be_kept = loan.node is not None and loan.node.is_plain
         about_keep = [_NOT_KEPT if can_be_kept else _CANNOT_KEEP]
-    ok = loan.is_settled and loan.is_kept and loan.waiting_until is None
+    ok = loan.is_settled and loan.is_kept and loan.undelivered_keep_end is None
     lines = [
         *_opening_lines(loan, zone),
         *about_keep,
@@ -123,10 +123,10 @@ def answer_to_cancel(before: Loan, loan: Loan, zone: tzinfo | None = None) -> Co
     has not reached the Node. The lines also say what else keeps the host from being lent.
     """
     causes = hold_and_presence_lines(loan)
-    has_not_reached_node = loan.waiting_until is not None
+    has_not_reached_node = loan.undelivered_keep_end is not None
     if has_not_reached_node:
         return CommandReply(ok=False, lines=[lent_line(loan), *keep_lines(loan, zone), *causes])
-    had_keep = before.is_kept or before.waiting_until is not None
+    had_keep = before.is_kept or before.undelivered_keep_end is not None
     if had_keep:
         done = "You no longer keep this machine."
         if not causes:
@@ -144,7 +144,9 @@ def _opening_lines(loan: Loan, zone: tzinfo | None) -> list[str]:
         return [lent_line(loan), *request_lines(loan, zone)]
     if loan.node is None or loan.is_idle:
         return [lent_line(loan)]
-    is_request_on_course = loan.node.requested and loan.overdue_since is None and not loan.is_unmanaged
+    is_request_on_course = (
+        loan.node.has_reclaim_request and loan.overdue_since is None and not loan.is_unmanaged
+    )
     if not is_request_on_course:
         return list(request_lines(loan, zone))
-    return [_DELIVERED] if loan.node.labelled else [_DELIVERED, _MAY_BE_IGNORED]
+    return [_DELIVERED] if loan.node.has_agent_label else [_DELIVERED, _MAY_BE_IGNORED]

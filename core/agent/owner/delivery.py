@@ -38,14 +38,14 @@ class Match:
     uid: str | None
 
 
-def was_lent(match: Match, node: NodeState, uptime: float) -> bool:
+def was_lent_at_match(match: Match, node: NodeState, uptime: float) -> bool:
     """Whether the Node's present loan had already begun when the match happened.
 
     A match from before the loan must not end it. Only durations are compared, so a wrong clock on the host
     does no harm. `uptime` is the present time.
     """
     if node.closed:
-        return not node.is_idle  # while pods of borrowers remain, each match counts
+        return not node.is_closed_and_idle  # while pods of borrowers remain, each match counts
     match_age = uptime - match.uptime
     if node.lent_since:
         return _was_plain_node_lent(match, node, match_age)
@@ -57,12 +57,12 @@ def _was_plain_node_lent(match: Match, node: NodeState, match_age: float) -> boo
 
     If the loan's start is unreadable or in the future, return True, so that the owner gets the host back.
     """
-    if node.lent_for is None or node.lent_for < 0:
+    if node.lent_seconds is None or node.lent_seconds < 0:
         return True
     # `match.uid` is the loan that the agent knew at the match. It is only the Node's uid if the Node was
     # already open before the controller began the loan.
     was_loan_known = match.uid in {node.loan_id, node.uid}
-    return was_loan_known or match_age <= max(_IN_DOUBT, node.lent_for + _ROUNDING)
+    return was_loan_known or match_age <= max(_IN_DOUBT, node.lent_seconds + _ROUNDING)
 
 
 def _did_node_exist(match: Match, node: NodeState, match_age: float) -> bool:
@@ -89,7 +89,7 @@ def awaits_kubelet(
     reboot. The wait is limited. It counts from the match or from `online_since`, whichever is later: that is
     the uptime since which the API server has been reachable, and the kubelet could not report before.
     """
-    if node.is_idle:  # a request would end no pods
+    if node.is_closed_and_idle:  # a request would end no pods
         return False
     identity_after_report = attrs.evolve(node.identity, boot_id=host.boot_id)
     is_other_host = bool(identity_problem("", host, identity_after_report))

@@ -8,16 +8,16 @@ import attrs
 
 from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner.delivery import Match
-from fivespot.core.instant import format_instant, from_seconds, later
-from fivespot.core.names import KEPT_UNTIL
+from fivespot.core.instant import add_clamped, format_instant, from_unix_seconds
+from fivespot.core.names import KEPT_UNTIL_ANNOTATION
 from fivespot.core.protocol.node_metadata import LONGEST_KEEP, node_patch
 from fivespot.core.protocol.request import KEEP_REASON
 
-WAITING_NAME: Final = "kept-until"
+PENDING_KEEP_FILE_NAME: Final = "kept-until"
 """The file beside the last list that has an end until the Node has it. Agents of 0.4.0 read it, too."""
-RECORD_NAME: Final = "kept-until.json"
+KEEP_RECORD_FILE_NAME: Final = "kept-until.json"
 """The file beside it that has the whole `Keep`."""
-CANCELLED: Final = from_seconds(0)
+CANCELLED_KEEP_END: Final = from_unix_seconds(0)
 """The end that `--cancel` stores. It is in 1970, so a wrong clock cannot turn it into a keep."""
 REFUSED_FOR_GOOD: Final = 2
 """Refusals of the end in a row. A single one may come from an API server that starts."""
@@ -45,7 +45,7 @@ class Keep:
     node_uid: str = ""
     authors: tuple[tuple[int, float], ...] = ()
 
-    def ends(self, node: NodeState | None, now: datetime, uptime: float) -> dict[int, datetime]:
+    def end_times_by_uid(self, node: NodeState | None, now: datetime, uptime: float) -> dict[int, datetime]:
         """Return until when each user keeps the host, by uid and by the host's present clock.
 
         `authors` stores each user's end as seconds before the end of the whole keep. The caller needs the
@@ -53,7 +53,8 @@ class Keep:
         """
         was_written = bool(self.node_uid)
         if node is not None and was_written:
-            end: datetime | None = later(self.until, -node.skew)  # from the cluster's clock to the host's
+            # Convert from the cluster's clock to the host's.
+            end: datetime | None = add_clamped(self.until, -node.clock_skew)
         else:
             end = self.unwritten_end(node, now, uptime)
         if end is None:
@@ -66,7 +67,7 @@ class Keep:
         The time is by the host's present clock. A time in the past means that the keep is cancelled.
         """
         latest_end = now + min(timedelta(seconds=self.seconds), LONGEST_KEEP)
-        end_if_cluster_time = later(self.until, -node.skew) if node is not None else self.until
+        end_if_cluster_time = add_clamped(self.until, -node.clock_skew) if node is not None else self.until
         was_written = bool(self.node_uid)
         if was_written:
             # Write the keep again only to another plain Node. If the same Node lacks it, an administrator has
@@ -94,7 +95,7 @@ def keep_of(ends: Mapping[int, datetime], now: datetime, uptime: float) -> Keep:
     `ends` has these times by uid. If it is empty, the result cancels the keep. `uptime` is the seconds since
     the boot. The keep stores it, and relative times, so that a change of the wall clock does not affect them.
     """
-    until = max(ends.values(), default=CANCELLED)
+    until = max(ends.values(), default=CANCELLED_KEEP_END)
     authors = tuple((uid, (until - end).total_seconds()) for uid, end in ends.items())
     return Keep(until, seconds=max((until - now).total_seconds(), 0), uptime=uptime, authors=authors)
 
@@ -107,7 +108,7 @@ def keep_on(node: NodeState, before: Keep | None = None, *, written: bool = Fals
     """
     if node.kept_until is None:
         return None
-    until = later(node.kept_until, node.skew)
+    until = add_clamped(node.kept_until, node.clock_skew)
     authors = before.authors if before and (written or before.until == until) else ()
     return Keep(until, node_uid=node.uid, authors=authors)
 
@@ -127,11 +128,11 @@ def keep_patch(node: NodeState, until: datetime, now: datetime) -> dict[str, Any
     `until` is by the host's clock. The server refuses the patch if the Node has changed: a loan may have
     begun.
     """
-    value = format_instant((until + node.skew).replace(microsecond=0)) if until > now else None
-    return node_patch(node.uid, {KEPT_UNTIL: value}, node.resource_version)
+    value = format_instant((until + node.clock_skew).replace(microsecond=0)) if until > now else None
+    return node_patch(node.uid, {KEPT_UNTIL_ANNOTATION: value}, node.resource_version)
 
 
-def with_keeping(
+def match_considering_keep(
     match: Match | None, node: NodeState, waiting: datetime | None, now: datetime, refusals: int
 ) -> Match | None:
     """Return the match for which to request this Node back, taking the owner's keep into account.
@@ -141,7 +142,7 @@ def with_keeping(
     """
     is_kept = node.is_kept(now) if waiting is None else now < waiting
     if match is None:
-        if not is_kept or node.is_idle:
+        if not is_kept or node.is_closed_and_idle:
             return None
         # The host is lent during a keep, as by an older controller that does not know `kept-until`.
         match = Match(reason=KEEP_REASON, at=now, uptime=0, uid=node.loan_id)

@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 
 import attrs
 
-from fivespot.core.agent.owner.presence import Sign
+from fivespot.core.agent.owner.presence import PresenceSign
 from fivespot.core.protocol import features
 from fivespot.core.protocol.request import reason_of_trigger
 
@@ -38,14 +38,14 @@ class ProcessorUsage:
     counters: Mapping[str, float] = attrs.Factory(dict)
     totals: tuple[_Total, ...] = ()
 
-    def after(self, now: float, counters: Mapping[str, float]) -> "ProcessorUsage":
+    def with_reading(self, now: float, counters: Mapping[str, float]) -> "ProcessorUsage":
         """Return the usage with another reading. A new or recreated control group counts from now on.
 
         `counters` has the total processor seconds of each of the owner's control groups. Only the readings
         that the average over `WINDOW` needs are kept. After a longer gap, the measurement starts again.
         """
         if self.totals and now - self.totals[-1].at > WINDOW:
-            return ProcessorUsage().after(now, counters)  # a suspend would dilute the next window
+            return ProcessorUsage().with_reading(now, counters)  # a suspend would dilute the next window
         used_before = self.totals[-1].used if self.totals else 0.0
         used_since = sum(
             max(0.0, counter - self.counters.get(group, counter)) for group, counter in counters.items()
@@ -71,14 +71,14 @@ class ProcessorUsage:
         """The owner's average load in cores over the last `WINDOW` seconds. Unmeasured time is idle."""
         return self.used / max(self.seconds, WINDOW)
 
-    def sign(self, limit: float) -> Sign | None:
+    def presence_sign(self, limit: float) -> PresenceSign | None:
         """Return whether the load shows that the owner uses the host, for `spec.reclaim.onLoad`.
 
         The result is LOAD above `limit` cores, UNKNOWN until `WINDOW` seconds are measured, and else None.
         """
         if self.cores > limit:
-            return Sign.LOAD
-        return Sign.UNKNOWN if self.seconds < WINDOW else None
+            return PresenceSign.LOAD
+        return PresenceSign.UNKNOWN if self.seconds < WINDOW else None
 
 
 def load_text(cores: float, seconds: float, limit: float) -> str:

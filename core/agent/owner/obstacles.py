@@ -12,7 +12,7 @@ from fivespot.core.agent.owner.sessions import Session, sign_of_use
 from fivespot.core.agent.owner.sleep import NEEDED_BECAUSE, Sleep, lock_end
 from fivespot.core.protocol.features import AWAY_FOR, KEEP_AWAKE, WAKE_UP
 from fivespot.core.protocol.request import RequestCause
-from fivespot.core.text import counted
+from fivespot.core.text import count_with_noun
 
 GNOME: Final = "gnome-shell"
 _SILENT_LOCKERS: Final = (
@@ -80,11 +80,11 @@ class Desk:
         node: the Node of the host; None if it cannot be read.
         on_unlock: whether the agent follows the sessions.
         programs: the kernel's names of the processes.
-        gnome: the idle times of each user and greeter whose GNOME runs, by uid; None for one whose settings
-            cannot be read.
+        gnome_idle_times: the idle times of each user and greeter whose GNOME runs, by uid; None for one whose
+            settings cannot be read.
         matches: the listed programs that run.
         remote_desktops: the name and the uid of each process of `REMOTE_DESKTOPS` that no entry matches.
-        needed: why lid or battery allow no sleep lock now.
+        why_sleep_is_needed: why lid or battery allow no sleep lock now.
         has_alarm_clock: whether the kernel has a clock that ends a suspend.
         has_timer: False if the Node asks for a wake-up timer, and systemd does not have it.
         autosuspend_ignores_lock: whether autosuspend runs, and its configuration does not name 5-Spot.
@@ -96,10 +96,10 @@ class Desk:
     on_unlock: bool = False
     sessions: Sequence[Session] = ()
     programs: Collection[str] = ()
-    gnome: Mapping[int, IdleTimes | None] = attrs.Factory(dict)
+    gnome_idle_times: Mapping[int, IdleTimes | None] = attrs.Factory(dict)
     matches: Collection[str] = ()
     remote_desktops: Collection[tuple[str, int]] = ()
-    needed: Sleep | None = None
+    why_sleep_is_needed: Sleep | None = None
     has_alarm_clock: bool = True
     has_timer: bool = True
     autosuspend_ignores_lock: bool = False
@@ -119,7 +119,7 @@ def session_count(sessions: Sequence[Session]) -> str:
     desktops = [session for session in sessions if session.is_desktop and not session.has_ended]
     # `sign_of_use` returns why a person may be using a session, and None if the session is not in use.
     locked = sum(sign_of_use(session, sessions) is None for session in desktops)
-    return f"{counted(len(desktops), 'desktop session')}, {locked} locked"
+    return f"{count_with_noun(len(desktops), 'desktop session')}, {locked} locked"
 
 
 def obstacles(desk: Desk) -> list[str]:
@@ -140,10 +140,10 @@ def _owner_warnings(desk: Desk) -> Iterator[str]:
     node = desk.node
     if node is None:
         return
-    absence_ends_hold = node.hold is RequestCause.PRESENCE and desk.waits_for_absence
+    absence_ends_hold = node.hold_cause is RequestCause.PRESENCE and desk.waits_for_absence
     if node.is_kept(desk.now):
         yield "the owner keeps this host, so it is not lent; `5spot-agent request --cancel` ends that"
-    elif node.hold is not None and not absence_ends_hold:
+    elif node.hold_cause is not None and not absence_ends_hold:
         yield "this host was taken back, so it is not lent; `5spot reclaim status` says until when"
     if desk.waits_for_absence:
         for entry in desk.matches:
@@ -169,7 +169,7 @@ def _session_warnings(desk: Desk) -> Iterator[str]:
     for session in desk.sessions:
         may_be_in_use = sign_of_use(session, desk.sessions) is not None
         desktop = f"the desktop of uid {session.uid}"
-        times = desk.gnome.get(session.uid)
+        times = desk.gnome_idle_times.get(session.uid)
         if may_be_in_use and session.is_console:
             until = (
                 "is not lent before that user logs out"
@@ -223,7 +223,7 @@ def _sleep_warnings(desk: Desk) -> Iterator[str]:
     node = desk.node
     if node is None:
         return
-    for uid, times in desk.gnome.items():
+    for uid, times in desk.gnome_idle_times.items():
         if times is None:
             yield f"GNOME's settings of uid {uid} cannot be read, so its idle times are unknown; use sudo"
         elif times.suspend is not None and not node.wants_timer:
@@ -232,8 +232,8 @@ def _sleep_warnings(desk: Desk) -> Iterator[str]:
             waits_for_lock = desk.on_unlock and not is_greeter
             lock_after = times.lock if waits_for_lock else 0
             yield from _idle_suspend_warnings(node, times.suspend, lock_after)
-    if desk.needed is not None and (node.wants_timer or lock_end(node)):
-        yield f"the host is not kept awake now, because {NEEDED_BECAUSE[desk.needed]}"
+    if desk.why_sleep_is_needed is not None and (node.wants_timer or lock_end(node)):
+        yield f"the host is not kept awake now, because {NEEDED_BECAUSE[desk.why_sleep_is_needed]}"
     if desk.autosuspend_ignores_lock and (node.wants_timer or node.awake_until is not None):
         yield (
             "autosuspend ignores the agent's sleep lock, and suspends this host under its pods; add to "
@@ -266,4 +266,4 @@ def _idle_suspend_warnings(node: NodeState, suspend_after: int, lock_after: int 
 
 def _duration_text(seconds: int) -> str:
     """Format a duration for a message: in minutes if they are whole, else in seconds."""
-    return counted(seconds, "second") if seconds % 60 else counted(seconds // 60, "minute")
+    return count_with_noun(seconds, "second") if seconds % 60 else count_with_noun(seconds // 60, "minute")

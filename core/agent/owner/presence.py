@@ -12,7 +12,7 @@ import attrs
 
 from fivespot.core.agent.node import NodeState
 from fivespot.core.protocol.features import AWAY_FOR
-from fivespot.core.protocol.heartbeat import EMPTY_HEARTBEAT, Heartbeat, OwnerReport, of_feature
+from fivespot.core.protocol.heartbeat import EMPTY_HEARTBEAT, Heartbeat, OwnerReport, heartbeat_for_feature
 
 LEAST_ABSENCE: Final = 10
 """Seconds. A shorter `awayFor` counts as this, so that a restless program cannot flood the API server."""
@@ -20,7 +20,7 @@ _GAP: Final = 30.0
 """Seconds between two checks after which the count begins again: a person may have woken the host."""
 
 
-class Sign(Enum):
+class PresenceSign(Enum):
     """Why the owner does not count as away. The first one that applies is shown to the owner."""
 
     LOCK_UNREPORTED = "your desktop has not reported a lock yet; some desktops never do, then log out instead"
@@ -41,11 +41,11 @@ class Presence:
         checked: the time of the last check.
     """
 
-    signs: frozenset[Sign] = frozenset({Sign.UNKNOWN})
+    signs: frozenset[PresenceSign] = frozenset({PresenceSign.UNKNOWN})
     since: float = 0.0
     checked: float = 0.0
 
-    def after_check(self, now: float, signs: Collection[Sign]) -> "Presence":
+    def after_check(self, now: float, signs: Collection[PresenceSign]) -> "Presence":
         """Return the presence after a check at the uptime `now` that has found these signs of the owner.
 
         The count of the owner's absence starts again if this check or the last one has found a sign, such as
@@ -54,21 +54,21 @@ class Presence:
         count_restarts = bool(self.signs or signs) or now - self.checked > _GAP
         return Presence(signs=frozenset(signs), since=now if count_restarts else self.since, checked=now)
 
-    def interrupted(self) -> "Presence":
+    def with_absence_reset(self) -> "Presence":
         """Return a copy in which the count of the owner's absence starts again at the next check.
 
         Any sign of the owner restarts the count, so the copy gets the sign UNKNOWN.
         """
-        return Presence(self.signs | {Sign.UNKNOWN}, self.since, self.checked)
+        return Presence(self.signs | {PresenceSign.UNKNOWN}, self.since, self.checked)
 
-    def absence(self, now: float) -> float:
+    def away_seconds(self, now: float) -> float:
         """Return the seconds for which the owner was away at the last check.
 
         Return 0 if that check has found a sign of the owner, or is too old at the uptime `now`.
         """
         return 0.0 if self.signs or now - self.checked > _GAP else self.checked - self.since
 
-    def answer(self, now: float, node: NodeState | None, at: datetime) -> Heartbeat:
+    def heartbeat_part(self, now: float, node: NodeState | None, at: datetime) -> Heartbeat:
         """Return the part of a heartbeat that tells the controller whether the owner is away.
 
         `now` is the uptime, and `at` is the same instant by the host's wall clock.
@@ -77,10 +77,12 @@ class Presence:
         """
         if node is None or node.away_for is None or node.wanted_until is None:
             return EMPTY_HEARTBEAT
-        if not node.is_asked(at):
-            return answer(away=False)
-        away = self.absence(now) >= needed_absence(node.away_for.seconds)
-        return answer(away=away, lock_unreported=bool(self.signs & {Sign.LOCK_UNREPORTED, Sign.CONSOLE}))
+        if not node.asks_if_owner_is_away(at):
+            return presence_heartbeat(away=False)
+        away = self.away_seconds(now) >= needed_absence(node.away_for.seconds)
+        return presence_heartbeat(
+            away=away, lock_unreported=bool(self.signs & {PresenceSign.LOCK_UNREPORTED, PresenceSign.CONSOLE})
+        )
 
 
 def needed_absence(away_for: int) -> int:
@@ -91,8 +93,8 @@ def needed_absence(away_for: int) -> int:
     return max(away_for, LEAST_ABSENCE)
 
 
-def answer(*, away: bool, lock_unreported: bool = False) -> Heartbeat:
+def presence_heartbeat(*, away: bool, lock_unreported: bool = False) -> Heartbeat:
     """Return the part of a heartbeat that says that the owner is away, or that no screen lock is reported."""
     if away:
-        return of_feature(AWAY_FOR, answer=OwnerReport.AWAY)
-    return of_feature(AWAY_FOR, answer=OwnerReport.LOCK_UNREPORTED if lock_unreported else None)
+        return heartbeat_for_feature(AWAY_FOR, answer=OwnerReport.AWAY)
+    return heartbeat_for_feature(AWAY_FOR, answer=OwnerReport.LOCK_UNREPORTED if lock_unreported else None)

@@ -5,7 +5,7 @@ from typing import Any, Final
 
 import attrs
 
-from fivespot.core.agent.owner.presence import Sign
+from fivespot.core.agent.owner.presence import PresenceSign
 from fivespot.core.protocol import features
 from fivespot.core.protocol.request import reason_of_trigger
 
@@ -96,7 +96,7 @@ class Session:
         """Whether it is a desktop or console that a person may be using."""
         return (self.is_desktop or self.is_console) and not self.locked and not self.has_ended
 
-    def after(self, before: "Session | None") -> "Session":
+    def with_history_from(self, before: "Session | None") -> "Session":
         """Return the session with `has_locked` and `displaced` carried over from an earlier reading.
 
         logind does not remember whether a desktop has ever reported a lock, or has lost its screen to another
@@ -108,7 +108,7 @@ class Session:
         displaced = before.displaced and not self.active
         return attrs.evolve(self, has_locked=has_locked, displaced=displaced)
 
-    def beside(self, sessions: Iterable["Session"]) -> "Session":
+    def marked_if_displaced(self, sessions: Iterable["Session"]) -> "Session":
         """Return the session, marked as `displaced` if it is a desktop and another session has its seat.
 
         The mark lets `request_reason` count it as an unlock when the desktop gets its screen back. A switch
@@ -129,7 +129,7 @@ def _has_lost_seat(session: Session, sessions: Iterable[Session]) -> bool:
     return session.is_local and not session.active and any(other.active for other in on_same_seat)
 
 
-def sign_of_use(session: Session, sessions: Iterable[Session]) -> Sign | None:
+def sign_of_use(session: Session, sessions: Iterable[Session]) -> PresenceSign | None:
     """Return why a person may be using this session; None if it is not in use.
 
     An unlocked session is in use, unless it is local and another session is active on its seat. The active
@@ -139,16 +139,16 @@ def sign_of_use(session: Session, sessions: Iterable[Session]) -> Sign | None:
     if not session.is_unlocked:
         return None
     if session.is_local and not session.active:
-        return None if _has_lost_seat(session, sessions) else Sign.UNKNOWN
+        return None if _has_lost_seat(session, sessions) else PresenceSign.UNKNOWN
     if session.is_console:
-        return Sign.CONSOLE
-    return Sign.UNLOCKED if session.has_locked else Sign.LOCK_UNREPORTED
+        return PresenceSign.CONSOLE
+    return PresenceSign.UNLOCKED if session.has_locked else PresenceSign.LOCK_UNREPORTED
 
 
-def sign_of(sessions: Collection[Session]) -> Sign | None:
+def presence_sign_of(sessions: Collection[Session]) -> PresenceSign | None:
     """Return why a person may be using the host; None if no session is in use."""
     signs = {sign_of_use(session, sessions) for session in sessions}
-    return next((sign for sign in Sign if sign in signs), None)
+    return next((sign for sign in PresenceSign if sign in signs), None)
 
 
 def request_reason(before: Session | None, after: Session, *, announced: bool) -> str:

@@ -10,7 +10,7 @@ from typing import Final
 
 from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner.power import Lid
-from fivespot.core.agent.owner.sessions import Session, sign_of
+from fivespot.core.agent.owner.sessions import Session, presence_sign_of
 from fivespot.core.agent.owner.waking import awaits_loan
 
 _UNPLUGGED: Final = timedelta(seconds=20)
@@ -43,7 +43,7 @@ def lock_end(node: NodeState | None) -> datetime | None:
 
     Return None if it does not, or if the host is requested back.
     """
-    return None if node is None or node.closed or node.requested else node.awake_until
+    return None if node is None or node.closed or node.has_reclaim_request else node.awake_until
 
 
 def sleep_asked_by(node: NodeState | None, now: datetime, *, owner_there: bool) -> Sleep:
@@ -51,7 +51,7 @@ def sleep_asked_by(node: NodeState | None, now: datetime, *, owner_there: bool) 
 
     While a loan is only expected, the host is kept awake only if its owner is not there.
     """
-    if node is None or node.is_kept(now) or (node.requested and not node.is_idle):
+    if node is None or node.is_kept(now) or (node.has_reclaim_request and not node.is_closed_and_idle):
         return Sleep.ALLOWED
     if (until := lock_end(node)) is not None:
         return Sleep.BLOCKED if now < until else Sleep.EXPIRED
@@ -65,7 +65,7 @@ def needed_sleep(lid: Lid, *, on_battery: bool) -> Sleep | None:
     return Sleep.ON_BATTERY if on_battery else None
 
 
-def owed_since(
+def suspend_owed_since(
     since: datetime | None, needed: Sleep | None, now: datetime, *, kept_awake: bool
 ) -> datetime | None:
     """Return since when the agent has to make up for a suspend that it has prevented; else None.
@@ -81,7 +81,7 @@ def owed_since(
     return now if kept_awake else None
 
 
-def is_due(since: datetime | None, lid: Lid, now: datetime) -> bool:
+def is_owed_suspend_due(since: datetime | None, lid: Lid, now: datetime) -> bool:
     """Whether to make up for a prevented suspend now: at once for a closed lid, else after a short delay.
 
     `since` is when the host began to need its sleep; None if no suspend is owed. The delay lets an owner who
@@ -100,4 +100,4 @@ def has_to_suspend(lid: Lid, sessions: Collection[Session]) -> bool:
         return lid is Lid.CLOSED_FOR_DESKTOP
     local_sessions = [session for session in sessions if session.is_local and not session.has_ended]
     has_desktop_or_greeter = any(session.is_graphical or session.is_desktop for session in local_sessions)
-    return has_desktop_or_greeter and sign_of(sessions) is None
+    return has_desktop_or_greeter and presence_sign_of(sessions) is None

@@ -11,13 +11,13 @@ from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.config.node_list import SOURCE
 from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner.delivery import Match
-from fivespot.core.agent.owner.presence import Sign, needed_absence
+from fivespot.core.agent.owner.presence import PresenceSign, needed_absence
 from fivespot.core.agent.owner.sleep import Sleep
 from fivespot.core.names import AGENT_PROGRAM
 from fivespot.core.protocol.features import Trigger
 from fivespot.core.protocol.pods import ClosedPods
 from fivespot.core.protocol.request import RequestCause, cause_in
-from fivespot.core.text import counted, one_line
+from fivespot.core.text import count_with_noun, one_line
 
 LAST_RESORT: Final = (
     'If you cannot wait, call your IT department, or see "If nobody answers" in docs/owners.md of 5-Spot.'
@@ -56,18 +56,20 @@ class Loan:
         node: the Node at its last read; None if there was none.
         problem: why `node` may be wrong now; empty if it was just read.
         match: the cause of the request, else the last match.
-        undelivered: whether a match has yet to reach the Node.
+        has_undelivered_request: whether a match has yet to reach the Node.
         undelivered_for: the age of the oldest such match, in seconds.
         just_requested: whether the agent has written a request in the last seconds. It may be obeyed already.
-        waiting_until: the end of a `request --until` that has yet to reach the Node.
-        was_delivered, refused: whether a Node has had that end before, and whether the cluster forbids it.
-        absence: why the agent has found no Node; empty if it has one, or does not know.
+        undelivered_keep_end: the end of a `request --until` that has yet to reach the Node.
+        keep_was_delivered, keep_was_refused: whether a Node has had that end before, and whether the cluster
+            forbids it.
+        why_no_node: why the agent has found no Node; empty if it has one, or does not know.
         runs_kubernetes: whether a kubelet or a pod runs although the agent has no Node.
-        signs, away: why the owner counts as there, and for how many seconds the owner has been away.
+        presence_signs, owner_away_seconds: why the owner counts as there, and for how many seconds the owner
+            has been away.
         sleep: the state of the sleep lock.
-        alarm: when the timer of `wakeUp` ends a sleep; None without a timer.
-        expects_loan: whether `alarm` is for an announced loan. Otherwise the host wakes only to read its
-            Node.
+        wake_alarm_at: when the timer of `wakeUp` ends a sleep; None without a timer.
+        expects_loan: whether `wake_alarm_at` is for an announced loan. Otherwise the host wakes only to read
+            its Node.
         alarm_problem: why there is no timer.
     """
 
@@ -76,18 +78,18 @@ class Loan:
     node: NodeState | None = None
     problem: str = ""
     match: Match | None = None
-    undelivered: bool = False
+    has_undelivered_request: bool = False
     undelivered_for: float = 0.0
     just_requested: bool = False
-    waiting_until: datetime | None = None
-    was_delivered: bool = False
-    refused: bool = False
-    absence: str = ""
+    undelivered_keep_end: datetime | None = None
+    keep_was_delivered: bool = False
+    keep_was_refused: bool = False
+    why_no_node: str = ""
     runs_kubernetes: bool = False
-    signs: Collection[Sign] = ()
-    away: float = 0.0
+    presence_signs: Collection[PresenceSign] = ()
+    owner_away_seconds: float = 0.0
     sleep: Sleep = Sleep.ALLOWED
-    alarm: datetime | None = None
+    wake_alarm_at: datetime | None = None
     expects_loan: bool = True
     alarm_problem: str = ""
 
@@ -99,7 +101,7 @@ class Loan:
     @property
     def is_idle(self) -> bool:
         """Whether the last read has found no Node, or one on which a request would end no pod."""
-        return self.node is None or self.node.is_idle
+        return self.node is None or self.node.is_closed_and_idle
 
     @property
     def has_pods(self) -> bool:
@@ -109,7 +111,7 @@ class Loan:
     @property
     def is_unmanaged(self) -> bool:
         """Whether pods may run, and no controller would end them."""
-        return self.node is not None and not self.node.managed and not self.node.is_idle
+        return self.node is not None and not self.node.managed and not self.node.is_closed_and_idle
 
     @property
     def is_kept(self) -> bool:
@@ -124,27 +126,29 @@ class Loan:
         """
         if (node := self.node) is None:
             return None
-        cause = cause_in(node.reason) if node.requested and node.lent_since else node.hold
+        cause = (
+            cause_in(node.request_reason) if node.has_reclaim_request and node.lent_since else node.hold_cause
+        )
         return None if cause is RequestCause.KEEPING else cause
 
     @property
     def is_settled(self) -> bool:
         """Whether the Node is known to have a request, or to need none: `5spot-agent request` succeeds."""
-        requested = self.node is not None and self.node.requested
+        requested = self.node is not None and self.node.has_reclaim_request
         return not (self.problem or self.runs_kubernetes) and (self.is_idle or requested)
 
     @property
     def overdue_since(self) -> datetime | None:
         """When the request on the Node was made, if the machine should be back by now."""
         node = self.node
-        if node is None or not node.requested or node.requested_at is None:
+        if node is None or not node.has_reclaim_request or node.requested_at is None:
             return None
         return node.requested_at if self.at - node.requested_at > _ANSWER else None
 
     @property
     def is_requested(self) -> bool:
         """Whether the Node has a request, and pods that it would end."""
-        return self.node is not None and self.node.requested and not self.is_idle
+        return self.node is not None and self.node.has_reclaim_request and not self.is_idle
 
     @property
     def is_under_way(self) -> bool:
@@ -160,7 +164,7 @@ class Loan:
     def awaits_delivery(self) -> bool:
         """Whether the agent has yet to write a request to the Node, while pods may still run."""
         has_nothing_to_end = self.is_closed and self.is_idle and not self.problem
-        return self.undelivered and not has_nothing_to_end
+        return self.has_undelivered_request and not has_nothing_to_end
 
     @property
     def is_unanswered_too_long(self) -> bool:
@@ -204,7 +208,7 @@ def status_lines(
     yield from keep_lines(loan, zone)
     main_reason, further_reasons = _why_lent_or_not(loan, zone)
     yield from main_reason
-    if source and config.armed:
+    if source and config.has_program_or_trigger:
         yield f"The agent has its list from {source}."
     yield from further_reasons
     yield from _sleep_lines(loan, zone)
@@ -212,8 +216,11 @@ def status_lines(
     if why_blind:
         yield f"The agent may miss your programs now: {one_line(why_blind)}."
     yield from limits_of_request(loan)
-    if loan.alarm is not None and not loan.expects_loan:
-        yield f"If it sleeps, it wakes itself on {_format_time(loan.alarm, zone)} to ask when it is wanted."
+    if loan.wake_alarm_at is not None and not loan.expects_loan:
+        yield (
+            "If it sleeps, "
+            f"it wakes itself on {_format_time(loan.wake_alarm_at, zone)} to ask when it is wanted."
+        )
 
 
 def _why_lent_or_not(loan: Loan, zone: tzinfo | None) -> tuple[list[str], list[str]]:
@@ -226,7 +233,7 @@ def _why_lent_or_not(loan: Loan, zone: tzinfo | None) -> tuple[list[str], list[s
         return list(_why_lent_lines(loan, node, zone)), reasons
     if loan.is_kept:
         return [], reasons  # `keep_lines` has the main reason
-    if loan.hold or loan.waiting_until or node.is_asked(loan.at):
+    if loan.hold or loan.undelivered_keep_end or node.asks_if_owner_is_away(loan.at):
         return reasons[:1], reasons[1:]
     away = f", once you have been away for {node.away_for.text}" if node.away_for is not None else ""
     return [f"The cluster does not ask for it now. It may be lent when its schedule allows that{away}."], []
@@ -245,8 +252,8 @@ def _sleep_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
     """Yield the lines of `status` on a closed Node's sleep lock, and on waking the host for the next loan."""
     if loan.is_closed and loan.sleep.value:
         yield loan.sleep.value
-    if loan.alarm is not None and loan.expects_loan:
-        yield f"If it sleeps, it wakes itself on {_format_time(loan.alarm, zone)} for the next loan."
+    if loan.wake_alarm_at is not None and loan.expects_loan:
+        yield f"If it sleeps, it wakes itself on {_format_time(loan.wake_alarm_at, zone)} for the next loan."
     elif loan.alarm_problem and loan.node is not None and loan.node.wants_timer:
         yield f"If it sleeps, it misses the next loan: {one_line(loan.alarm_problem)}."
 
@@ -254,7 +261,7 @@ def _sleep_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
 def lent_line(loan: Loan) -> str:
     """Return the sentence that tells the owner whether the machine is lent."""
     if loan.runs_kubernetes:  # although the agent has found no Node
-        why = one_line(loan.problem or loan.absence)
+        why = one_line(loan.problem or loan.why_no_node)
         return f"This machine is probably lent: Kubernetes runs on it. The agent cannot check it now: {why}."
     if loan.problem:
         state = (
@@ -276,13 +283,16 @@ def lent_line(loan: Loan) -> str:
 
 def keep_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
     """Yield the line about the owner's `request --until`; nothing if there is none."""
-    until = loan.waiting_until  # the end of a keep that the agent has yet to write to the Node
+    until = loan.undelivered_keep_end  # the end of a keep that the agent has yet to write to the Node
     # An earlier Node had this keep, so the cluster has got it. The agent only repeats it for the next Node.
-    awaits_new_node = loan.was_delivered and loan.node is None
+    awaits_new_node = loan.keep_was_delivered and loan.node is None
     if until is not None and not awaits_new_node:
         # An end that is not in the future cancels a keep.
         wish = f"to keep it until {_format_time(until, zone)}" if until > loan.at else "to keep it no longer"
-        yield f"Your request {wish} has not reached the cluster. {_REFUSED if loan.refused else _TRYING}"
+        yield (
+            f"Your request {wish} has not reached the cluster. "
+            f"{_REFUSED if loan.keep_was_refused else _TRYING}"
+        )
         return
     if until is None and loan.node is not None and loan.is_kept:
         until = loan.node.kept_until
@@ -294,7 +304,9 @@ def keep_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
 def request_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
     """Yield the lines about the progress of a request to give the machine back."""
     if loan.node is not None and loan.is_requested:
-        the_request = f"The request to give it back ({one_line(loan.node.reason, 100) or 'no reason'})"
+        the_request = (
+            f"The request to give it back ({one_line(loan.node.request_reason, 100) or 'no reason'})"
+        )
         made_at = loan.overdue_since
         since = f" It was made on {_format_time(made_at, zone)}." if made_at else ""
         if loan.is_unmanaged:
@@ -313,7 +325,7 @@ def request_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
     elif loan.runs_kubernetes:
         yield "The agent cannot ask for it back now."
         yield LAST_RESORT
-    elif not (loan.is_kept or loan.waiting_until):
+    elif not (loan.is_kept or loan.undelivered_keep_end):
         yield "No request is waiting."
 
 
@@ -326,7 +338,7 @@ def hold_and_presence_lines(loan: Loan) -> list[str]:
     node = loan.node
     if node is None or loan.problem or loan.is_unmanaged:
         return []
-    is_about_to_close = node.requested and node.is_plain
+    is_about_to_close = node.has_reclaim_request and node.is_plain
     if not (node.closed or is_about_to_close):
         return []
     hold_lines = [_hold_line(loan)] if loan.hold else []
@@ -334,18 +346,20 @@ def hold_and_presence_lines(loan: Loan) -> list[str]:
     if node.away_for is None or not node.closed:
         return hold_lines
     cluster_waits = f"The cluster waits until you have been away for {node.away_for.text}"
-    first_sign = next((sign for sign in Sign if sign in loan.signs), None)
+    first_sign = next((sign for sign in PresenceSign if sign in loan.presence_signs), None)
     waiting_line = f"{cluster_waits}: {first_sign.value}." if first_sign else f"{cluster_waits}."
     # The first line is the main reason. The owner's absence ends neither a keep nor a hold by hand.
-    outlasts_absence = loan.is_kept or loan.waiting_until is not None or loan.hold is RequestCause.BY_HAND
-    if outlasts_absence or not node.is_asked(loan.at):
+    outlasts_absence = (
+        loan.is_kept or loan.undelivered_keep_end is not None or loan.hold is RequestCause.BY_HAND
+    )
+    if outlasts_absence or not node.asks_if_owner_is_away(loan.at):
         return [*hold_lines, waiting_line]
     if first_sign is not None:
         return [waiting_line, *hold_lines]
-    seconds_left = needed_absence(node.away_for.seconds) - loan.away
+    seconds_left = needed_absence(node.away_for.seconds) - loan.owner_away_seconds
     if seconds_left > 0:
         minutes_left = math.ceil(seconds_left / 60)
-        return [f"{cluster_waits}: that is in {counted(minutes_left, 'minute')}.", *hold_lines]
+        return [f"{cluster_waits}: that is in {count_with_noun(minutes_left, 'minute')}.", *hold_lines]
     away_line = f"You have been away for {node.away_for.text}, so the cluster may lend it at any moment."
     return [away_line, *hold_lines]
 
@@ -359,7 +373,7 @@ def _hold_line(loan: Loan) -> str:
 
 def _why_lent_lines(loan: Loan, node: NodeState, zone: tzinfo | None) -> Iterator[str]:
     """Yield the lines on who has begun the loan and when, and on the sleep lock."""
-    seconds_lent = node.lent_for if node.lent_since else node.age
+    seconds_lent = node.lent_seconds if node.lent_since else node.age
     since = ""
     if seconds_lent is not None and seconds_lent > 0:
         since = f" on {_format_time(loan.at - timedelta(seconds=seconds_lent), zone)}"
@@ -385,12 +399,12 @@ def _program_and_trigger_lines(
     in_doubt = loan.runs_kubernetes or loan.is_unmanaged
     if hangs:
         yield f"The agent hangs, so no program gives it back now. Use `sudo {AGENT_PROGRAM} request`."
-    elif source == SOURCE and not config.armed:
+    elif source == SOURCE and not config.has_program_or_trigger:
         yield f"No program gives it back: the agent has no list yet. It waits for one from {source}."
-    elif config.looks_for or not config.triggers:
+    elif config.wanted_pattern_texts or not config.triggers:
         yield (
             f"These programs {'should ' if in_doubt else ''}give it back: "
-            f"{', '.join(config.looks_for) or 'none'}."
+            f"{', '.join(config.wanted_pattern_texts) or 'none'}."
         )
     if config.exceptions:
         yield f"These do not count: {', '.join(config.exceptions)}."

@@ -4,7 +4,7 @@ from datetime import datetime, timedelta
 from typing import Final, NamedTuple
 
 from fivespot.core.agent.node import NodeState
-from fivespot.core.instant import later
+from fivespot.core.instant import add_clamped
 from fivespot.core.protocol.node_metadata import LEASE
 
 _MARGIN: Final = timedelta(minutes=2)
@@ -47,7 +47,7 @@ def loan_alarms(node: NodeState | None) -> tuple[datetime, ...]:
         # The schedule may be inactive at that time, so the host wakes only to read its Node again.
         return ()
     away_for = timedelta(seconds=node.away_for.seconds if node.away_for else 0)
-    return later(node.wake_at, -away_for - _MARGIN), node.wake_at
+    return add_clamped(node.wake_at, -away_for - _MARGIN), node.wake_at
 
 
 def next_alarm(node: NodeState | None, now: datetime, added: datetime | None = None) -> datetime | None:
@@ -72,8 +72,8 @@ def alarm_at_suspend(
     """
     if node is None or not node.wants_timer or _is_abandoned(node, now):
         return SuspendAlarm(None, before.window_end)
-    soon = later(now, _SECOND_CHANCE)
-    latest = later(now, _LONGEST_SLEEP)
+    soon = add_clamped(now, _SECOND_CHANCE)
+    latest = add_clamped(now, _LONGEST_SLEEP)
     window_end = node.recheck_at or latest
     alarms = loan_alarms(node)
     has_window_begun = bool(alarms) and alarms[-1] <= now
@@ -98,8 +98,8 @@ def awaits_loan(node: NodeState | None, now: datetime) -> bool:
     first_alarm, wake_at = alarms
     # While the controller asks whether the owner is away, it renews `wake-at` within each LEASE. Do not wait
     # for `wanted-until` instead: that may be days ahead, even if the controller has stopped.
-    timeout = LEASE if node.is_asked(now) else _LOAN_TIMEOUT
-    return first_alarm <= now < later(wake_at, timeout)
+    timeout = LEASE if node.asks_if_owner_is_away(now) else _LOAN_TIMEOUT
+    return first_alarm <= now < add_clamped(wake_at, timeout)
 
 
 def awaits_next_start(node: NodeState | None, now: datetime) -> bool:
@@ -108,7 +108,7 @@ def awaits_next_start(node: NodeState | None, now: datetime) -> bool:
     The agent postpones its own suspend meanwhile, so that it can set the timer for the next loan first.
     """
     at = None if node is None else node.recheck_at
-    return at is not None and at <= now < later(at, _RECHECK)
+    return at is not None and at <= now < add_clamped(at, _RECHECK)
 
 
 def was_woken(node: NodeState | None, checked: datetime, now: datetime, added: datetime | None) -> bool:
@@ -117,7 +117,7 @@ def was_woken(node: NodeState | None, checked: datetime, now: datetime, added: d
     If so, 5-Spot is the reason why the host is awake, and may have to suspend it again. `added` is the extra
     alarm that was set at the suspend.
     """
-    return any(checked < alarm <= now < later(alarm, _RESUME) for alarm in _timer_alarms(node, added))
+    return any(checked < alarm <= now < add_clamped(alarm, _RESUME) for alarm in _timer_alarms(node, added))
 
 
 def _timer_alarms(node: NodeState | None, added: datetime | None) -> list[datetime]:
@@ -137,4 +137,4 @@ def _timer_alarms(node: NodeState | None, added: datetime | None) -> list[dateti
 def _is_abandoned(node: NodeState, now: datetime) -> bool:
     """Whether all times on the Node are so old that no controller seems to run."""
     instants = (node.wake_at, node.recheck_at, node.awake_until)
-    return all(later(it, _ABANDONED_AFTER) < now for it in instants if it is not None)
+    return all(add_clamped(it, _ABANDONED_AFTER) < now for it in instants if it is not None)

@@ -14,7 +14,7 @@ from fivespot.core.agent.resources.weights import Changes, Setting, Values
 MIB: Final = 2**20
 _GRID: Final = 16 * MIB
 """A limit moves in these steps, to save writes."""
-_MARK: Final = 320 * 1024
+_OWN_LIMIT_MARK_BYTES: Final = 320 * 1024
 """Our limits are this much above a whole MiB, so that a later process tells them from the
 kubelet's. It is a multiple of each page size, because the kernel rounds a limit to pages."""
 _FOR_KUBELET: Final = 160 * MIB
@@ -32,15 +32,15 @@ _ZRAM: Final = re.compile(r"^\S*/(zram\d+)\S*\s+partition\s", re.MULTILINE)
 class MemoryUsage:
     """The memory of the host, or of a control group."""
 
-    held: int
+    unreclaimable_bytes: int
     """What the kernel cannot drop: the data of programs, tmpfs, and the kernel's own memory. No file."""
     swapped: int = 0
     active: int = 0
     """What the kernel can drop, but the kubelet counts as used."""
     shared: int = 0
-    """The part of `held` that is in a tmpfs."""
-    pool: int = 0
-    """The part of `held` in which zswap and zram keep swapped pages."""
+    """The part of `unreclaimable_bytes` that is in a tmpfs."""
+    compressed_pool_bytes: int = 0
+    """The part of `unreclaimable_bytes` in which zswap and zram keep swapped pages."""
     in_pool: int = 0
     """The size of these pages before their compression."""
 
@@ -69,22 +69,22 @@ class Room:
         return self.reserve // 3
 
     @property
-    def floor(self) -> int:
+    def min_borrower_bytes(self) -> int:
         """The bytes that the borrowers' pods may always keep. To free so few would not help the owner."""
         return self.reserve // 4
 
     @property
     def available(self) -> int:
         """The bytes that programs can get at once, without swap."""
-        return self.size - self.usage.held - self.slow_cache
+        return self.size - self.usage.unreclaimable_bytes - self.slow_cache
 
-    def spare(self, pods: MemoryUsage) -> int:
+    def bytes_pods_may_grow(self, pods: MemoryUsage) -> int:
         """Return the bytes by which the pods may still grow; negative if they have to shrink.
 
         That is the memory that is not held, less the reserve, and less the bytes that processes outside the
         pods need to get their pages back from swap.
         """
-        return self.size - self.usage.held - self._to_swap_in(pods) - self.reserve
+        return self.size - self.usage.unreclaimable_bytes - self._to_swap_in(pods) - self.reserve
 
     def _to_swap_in(self, pods: MemoryUsage) -> int:
         """Return the bytes that processes outside the pods would need to get their pages back from swap.
@@ -95,8 +95,8 @@ class Room:
         usage = self.usage
         # zram does not tell whose pages it has. Assume that the pods' swapped pages are in the pool, as far
         # as they fit, and not on a disk.
-        pool_of_pods = usage.pool * min(pods.swapped, usage.in_pool) // max(usage.in_pool, 1)
-        pool_of_others = usage.pool - pool_of_pods
+        pool_of_pods = usage.compressed_pool_bytes * min(pods.swapped, usage.in_pool) // max(usage.in_pool, 1)
+        pool_of_others = usage.compressed_pool_bytes - pool_of_pods
         swapped_of_others = usage.swapped - pods.swapped
         return max(swapped_of_others - pool_of_others, 0)
 
@@ -122,7 +122,7 @@ class RecentUse:
         So the first reading is the recent peak. The limit of all pods has to stay above it: the kubelet
         compares the limit with a use that it has read some seconds before, and would evict pods.
         """
-        used = pods.held + pods.active
+        used = pods.unreclaimable_bytes + pods.active
         larger = ((at, size) for at, size in self.readings if size > used and now - at < _KUBELET_LAG)
         return RecentUse((*larger, (now, used)))
 
@@ -134,8 +134,8 @@ def pods_limit(room: Room, pods: MemoryUsage, current: int | None, peak: int = 0
     `peak` is the pods' highest use in the last seconds.
     """
     # Stay above the pods' use: if they reach this limit, the kernel ends the pods of DaemonSets first.
-    lowest = max(pods.held + pods.active, peak) + max(room.floor, _FOR_KUBELET)
-    wanted = max(pods.held + room.spare(pods) + room.margin, lowest)
+    lowest = max(pods.unreclaimable_bytes + pods.active, peak) + max(room.min_borrower_bytes, _FOR_KUBELET)
+    wanted = max(pods.unreclaimable_bytes + room.bytes_pods_may_grow(pods) + room.margin, lowest)
     if current is not None and _is_marked(current):
         is_high_enough = current >= lowest - _GRID
         if is_high_enough and abs(current - wanted) <= room.reserve // 8:
@@ -148,8 +148,8 @@ def seconds_to_next_reading(room: Room, pods: MemoryUsage) -> float:
 
     The result is infinite if the pods have no memory to give up: a reading could not help the owner then.
     """
-    spare = max(room.spare(pods), 0)
-    if pods.held + spare <= room.floor:
+    spare = max(room.bytes_pods_may_grow(pods), 0)
+    if pods.unreclaimable_bytes + spare <= room.min_borrower_bytes:
         return float("inf")
     bytes_left = min(room.available, spare + room.reserve)
     return max(bytes_left / _FASTEST_GROWTH, SHORTEST_PAUSE)
@@ -166,14 +166,14 @@ def bans_swap(room: Room, pods: MemoryUsage) -> bool:
 
 
 def _can_give_up_memory(room: Room, pods: MemoryUsage) -> bool:
-    """Whether the pods hold, or may grow to, more than the `floor` that they may always keep."""
+    """Whether the pods hold, or may grow to, more than the `min_borrower_bytes` that they may always keep."""
     return seconds_to_next_reading(room, pods) < float("inf")
 
 
 def has_moved(before: Room, now: Room) -> bool:
     """Whether so much memory was taken or freed that the limits must be computed again."""
-    no_pods = MemoryUsage(held=0)
-    return abs(now.spare(no_pods) - before.spare(no_pods)) > before.reserve // 16
+    no_pods = MemoryUsage(unreclaimable_bytes=0)
+    return abs(now.bytes_pods_may_grow(no_pods) - before.bytes_pods_may_grow(no_pods)) > before.reserve // 16
 
 
 def limit_changes(current: Values, originals: Values, wanted: Values) -> Changes:
@@ -233,18 +233,18 @@ def _lower_or_restore(
 def limit_below(size: int) -> int:
     """Round a size down to a memory limit that is recognizable as ours, but not below the lowest such limit.
 
-    Our limits are `_MARK` bytes above a whole MiB, so that a later run can tell them from the kubelet's. They
-    move in steps of `_GRID`, to save writes.
+    Our limits are `_OWN_LIMIT_MARK_BYTES` bytes above a whole MiB, so that a later run can tell them from the
+    kubelet's. They move in steps of `_GRID`, to save writes.
     """
-    return max(size - (size - _MARK) % _GRID, _MARK)
+    return max(size - (size - _OWN_LIMIT_MARK_BYTES) % _GRID, _OWN_LIMIT_MARK_BYTES)
 
 
 def limit_above(used: int) -> int:
     """Round the usage of a control group up to a memory limit that is recognizable as ours.
 
-    Our limits are `_MARK` bytes above a whole MiB. cgroup v1 refuses a limit below the usage.
+    Our limits are `_OWN_LIMIT_MARK_BYTES` bytes above a whole MiB. cgroup v1 refuses a limit below the usage.
     """
-    return used + (_MARK - used) % MIB
+    return used + (_OWN_LIMIT_MARK_BYTES - used) % MIB
 
 
 def host_room(meminfo: str, arcstats: str = "", zram: Iterable[str] = ()) -> Room:
@@ -269,7 +269,9 @@ def host_room(meminfo: str, arcstats: str = "", zram: Iterable[str] = ()) -> Roo
     zfs_cache = max(number(arcstats, "size ", column=1) - number(arcstats, "c_min ", column=1), 0)
     slow_cache = min(zfs_cache + size("GPUReclaim"), used)
     swapped = max(swap - size("SwapFree") - size("SwapCached"), 0)
-    usage = MemoryUsage(held=used - slow_cache, swapped=swapped, pool=pool, in_pool=in_pool)
+    usage = MemoryUsage(
+        unreclaimable_bytes=used - slow_cache, swapped=swapped, compressed_pool_bytes=pool, in_pool=in_pool
+    )
     return Room(size=total, usage=usage, has_swap=swap > 0, slow_cache=slow_cache)
 
 
@@ -293,12 +295,12 @@ def group_usage(used: int, stat: str, in_swap: int = 0) -> MemoryUsage:
 
     active = size("active_file") + number(stat, "slab_reclaimable ")
     return MemoryUsage(
-        held=max(used - active - size("inactive_file"), 0),
+        unreclaimable_bytes=max(used - active - size("inactive_file"), 0),
         swapped=size("swap") or max(in_swap - size("swapcached"), 0),
         active=active,
         shared=size("shmem"),
         # cgroup v2 charges a group for its share of zswap. No group is charged for zram.
-        pool=number(stat, "zswap "),
+        compressed_pool_bytes=number(stat, "zswap "),
         in_pool=number(stat, "zswapped "),
     )
 
@@ -312,5 +314,5 @@ def number(text: str, label: str, column: int = 0) -> int:
 
 
 def _is_marked(limit: int) -> bool:
-    """Whether this program has set the limit: only its limits are `_MARK` above a whole MiB."""
-    return limit % MIB == _MARK
+    """Whether this program has set the limit: only its own are `_OWN_LIMIT_MARK_BYTES` above a whole MiB."""
+    return limit % MIB == _OWN_LIMIT_MARK_BYTES

@@ -35,11 +35,11 @@ def is_tight(room: Room, pods: MemoryUsage, before: Shortage) -> bool:
     That is so if less than `room.floor` bytes are left before pods must end. While the last shortage,
     `before`, lasts, the threshold is at least the bytes that it `needed`.
     """
-    growth_until_pods_must_end = room.spare(pods) - room.margin
-    return growth_until_pods_must_end < max(before.needed, room.floor)
+    growth_until_pods_must_end = room.bytes_pods_may_grow(pods) - room.margin
+    return growth_until_pods_must_end < max(before.needed, room.min_borrower_bytes)
 
 
-def give_way(
+def choose_pods_to_limit(
     room: Room,
     pods: MemoryUsage,
     sizes: Mapping[str, int],
@@ -60,12 +60,14 @@ def give_way(
         before: the shortage that the last call has returned.
         now: seconds of a monotonic clock.
     """
-    spare = room.spare(pods)
+    spare = room.bytes_pods_may_grow(pods)
     borrowed = {uid: size for uid, size in sizes.items() if uid not in own}
     named = {uid: until for uid, until in before.named.items() if now < until and uid not in own}
     # `spare` is what the pods may still take before the reserve. Naming begins `room.margin` bytes earlier.
-    to_name = _choose_pods_to_shrink(borrowed, missing=room.margin - spare, keep=room.floor, first=named)
-    to_limit = _choose_pods_to_shrink(borrowed, missing=-spare, keep=room.floor, first=named)
+    to_name = _choose_pods_to_shrink(
+        borrowed, missing=room.margin - spare, keep=room.min_borrower_bytes, first=named
+    )
+    to_limit = _choose_pods_to_shrink(borrowed, missing=-spare, keep=room.min_borrower_bytes, first=named)
     for uid in to_name | to_limit:
         seconds = _LASTS if uid in to_limit else _CALM
         named[uid] = max(named.get(uid, 0), now + seconds)
@@ -73,7 +75,7 @@ def give_way(
     # The Node's own pods may stay while the host has free memory. So `free` is used here, and not `spare`,
     # which also subtracts what the owner's programs have in swap.
     own_sizes = {uid: size for uid, size in sizes.items() if uid in own}
-    free = room.size - room.usage.held
+    free = room.size - room.usage.unreclaimable_bytes
     freed_by_borrowers = sum(borrowed[uid] for uid in to_limit)
     still_missing = room.reserve - free - freed_by_borrowers
     to_limit |= _choose_pods_to_shrink(own_sizes, missing=still_missing, keep=room.reserve, first=())
@@ -94,9 +96,9 @@ def _extend_or_end(
     grow by `spare`. `room.floor` is what they may always keep.
     """
     left_for_borrowers = held + spare - room.margin
-    if pods_must_end or left_for_borrowers < room.floor:
+    if pods_must_end or left_for_borrowers < room.min_borrower_bytes:
         # The same pods have to fit again, with half a margin to spare.
-        needed = max(held, room.floor) + room.margin // 2
+        needed = max(held, room.min_borrower_bytes) + room.margin // 2
         return attrs.evolve(shortage, needed=max(shortage.needed, needed), until=now + _LASTS)
     if now >= shortage.until:
         return attrs.evolve(shortage, needed=0, until=0.0)

@@ -13,7 +13,12 @@ from fivespot.core.agent.rules.scans import scan_result
 from fivespot.core.agent.rules.triggers import trigger_states
 from fivespot.core.agent.rules.watch import presence_now
 from fivespot.core.agent.state import AgentState, Clocks, StepResult
-from fivespot.core.protocol.heartbeat import RENEW_AFTER, Heartbeat, of_feature, of_words
+from fivespot.core.protocol.heartbeat import (
+    RENEW_AFTER,
+    Heartbeat,
+    heartbeat_for_feature,
+    heartbeat_from_words,
+)
 
 _NO_SCAN: Final = Heartbeat(digest="none")
 _LOAN_FOLLOWS: Final = 5.0
@@ -22,7 +27,7 @@ _LOAN_FOLLOWS: Final = 5.0
 
 def on_shortage_read(state: AgentState, event: ShortageRead, _clocks: Clocks) -> StepResult:
     """Store the memory shortage that `owner-first` reports, for the next heartbeat."""
-    return StepResult(evolve(state, heartbeats=evolve(state.heartbeats, shortage=event.words)))
+    return StepResult(evolve(state, heartbeats=evolve(state.heartbeats, memory_shortage_words=event.words)))
 
 
 def on_scan_finished(state: AgentState, _event: ScanFinished, _clocks: Clocks) -> StepResult:
@@ -31,7 +36,7 @@ def on_scan_finished(state: AgentState, _event: ScanFinished, _clocks: Clocks) -
     `is_urgent` delays a heartbeat that equals the last attempt. After a scan it must not: a new loan may be
     waiting for this heartbeat, whose content can be the same as before.
     """
-    return StepResult(evolve(state, heartbeats=evolve(state.heartbeats, tried=None)))
+    return StepResult(evolve(state, heartbeats=evolve(state.heartbeats, last_attempted=None)))
 
 
 def due_write(state: AgentState, clocks: Clocks) -> WriteHeartbeat | None:
@@ -62,7 +67,7 @@ def is_urgent(state: AgentState, clocks: Clocks) -> bool:
     server may just have refused the write.
     """
     write = due_write(state, clocks)
-    return write is not None and write.heartbeat != state.heartbeats.tried
+    return write is not None and write.heartbeat != state.heartbeats.last_attempted
 
 
 def record_write(state: AgentState, write: WriteHeartbeat, clocks: Clocks) -> AgentState:
@@ -87,15 +92,15 @@ def _may_write(state: AgentState, node: NodeState, clocks: Clocks) -> bool:
     A closed Node wants them only while the controller asks whether the owner is away. `run --once` writes
     none, and neither does an agent whose last sync with the API server has failed.
     """
-    if state.settings.once or state.known.error or not node.labelled:
+    if state.settings.once or state.known_node.error or not node.has_agent_label:
         return False
     if undelivered_end(state, clocks) is not None:
         return False
     if node.closed:
         # Do not wait for `requests.waiting` to empty: a build may start matching programs all the time, and
         # the heartbeat's report on the owner accounts for these matches.
-        return node.is_asked(clocks.now)
-    return state.request_would_end_pods and not state.requests.waiting
+        return node.asks_if_owner_is_away(clocks.now)
+    return state.request_would_end_pods and not state.requests.waiting_matches
 
 
 def _heartbeat_announcing_stop(state: AgentState, node: NodeState) -> Heartbeat | None:
@@ -103,9 +108,9 @@ def _heartbeat_announcing_stop(state: AgentState, node: NodeState) -> Heartbeat 
 
     Unlike a full heartbeat, it lets no pod onto the Node, so it does not wait for a scan of the processes.
     """
-    if node.closed or not state.is_stopping:
+    if node.closed or not state.host_is_stopping:
         return None
-    return evolve(node.heartbeat or _NO_SCAN, answer=None, host_stops=True)
+    return evolve(node.heartbeat or _NO_SCAN, owner_report=None, host_stops=True)
 
 
 def _full_heartbeat(state: AgentState, node: NodeState, clocks: Clocks) -> Heartbeat | None:
@@ -120,9 +125,9 @@ def _full_heartbeat(state: AgentState, node: NodeState, clocks: Clocks) -> Heart
         # `problem` is None until the trigger has a result, and empty if the trigger works.
         if trigger_state.problem is None:
             return None
-        heartbeat |= of_feature(trigger, works=not trigger_state.problem)
-    if state.heartbeats.shortage and not node.closed:
-        heartbeat |= of_words(state.heartbeats.shortage.split())
+        heartbeat |= heartbeat_for_feature(trigger, works=not trigger_state.problem)
+    if state.heartbeats.memory_shortage_words and not node.closed:
+        heartbeat |= heartbeat_from_words(state.heartbeats.memory_shortage_words.split())
     presence = _presence_part(state, node, clocks)
     return heartbeat | presence | sleep_lock.heartbeat_part(state) | wake_timer.heartbeat_part(state)
 
@@ -134,9 +139,9 @@ def _heartbeat_withdrawing_away(state: AgentState, node: NodeState, clocks: Cloc
     """
     if node.heartbeat is None or not node.heartbeat.is_away or _presence_part(state, node, clocks).is_away:
         return None
-    return evolve(node.heartbeat, answer=None)
+    return evolve(node.heartbeat, owner_report=None)
 
 
 def _presence_part(state: AgentState, node: NodeState, clocks: Clocks) -> Heartbeat:
     """Return the part of a heartbeat that says whether the owner is away."""
-    return presence_now(state, clocks).answer(clocks.uptime, node, clocks.now)
+    return presence_now(state, clocks).heartbeat_part(clocks.uptime, node, clocks.now)

@@ -26,14 +26,16 @@ def on_stop_announced(state: AgentState, event: StopAnnounced, clocks: Clocks) -
 
     The owner's absence is counted from zero again, so that no loan begins on a host that is about to stop.
     """
-    if state.is_stopping:
+    if state.host_is_stopping:
         return StepResult(state)
-    alarm = SuspendAlarm(at=None, window_end=state.stop.alarm.window_end)
+    alarm = SuspendAlarm(at=None, window_end=state.host_stop.alarm.window_end)
     if event.is_sleep:
         alarm = alarm_at_suspend(
             node_with_keep(state, clocks), clocks.now, alarm, on_battery=event.on_battery
         )
-    state = evolve(restart_absence(state), stop=evolve(state.stop, announced_at=clocks, alarm=alarm))
+    state = evolve(
+        restart_absence(state), host_stop=evolve(state.host_stop, announced_at=clocks, alarm=alarm)
+    )
     log = Log("info", f"the host is about to {'sleep' if event.is_sleep else 'shut down'}")
     return StepResult(with_urgent_sync(state), (log,))
 
@@ -43,7 +45,7 @@ def on_stop_ended(state: AgentState, _event: StopEnded, _clocks: Clocks) -> Step
 
     The delay lock may be retried at once: logind has refused each new lock until now.
     """
-    return StepResult(evolve(state, stop=evolve(state.stop, announced_at=None, retry_at=0.0)))
+    return StepResult(evolve(state, host_stop=evolve(state.host_stop, announced_at=None, retry_at=0.0)))
 
 
 def on_signals_lost(state: AgentState, _event: StopSignalsLost, clocks: Clocks) -> StepResult:
@@ -51,7 +53,7 @@ def on_signals_lost(state: AgentState, _event: StopSignalsLost, clocks: Clocks) 
 
     Without the signals, the lock would only make the owner wait.
     """
-    return StepResult(evolve(state, stop=evolve(state.stop, retry_at=clocks.uptime + _RETRY)))
+    return StepResult(evolve(state, host_stop=evolve(state.host_stop, retry_at=clocks.uptime + _RETRY)))
 
 
 def on_lock_answered(state: AgentState, event: DelayLockAnswered, clocks: Clocks) -> StepResult:
@@ -59,15 +61,15 @@ def on_lock_answered(state: AgentState, event: DelayLockAnswered, clocks: Clocks
 
     A refusal is no fault of the agent: a server may have no logind.
     """
-    stop = evolve(state.stop, in_flight=False, problem=event.problem)
+    stop = evolve(state.host_stop, in_flight=False, problem=event.problem)
     if not event.problem:
-        return StepResult(evolve(state, stop=stop))
+        return StepResult(evolve(state, host_stop=stop))
     stop = evolve(stop, has_lock=False, retry_at=clocks.uptime + _RETRY)
-    was_logged = event.problem == state.stop.problem
+    was_logged = event.problem == state.host_stop.problem
     if was_logged:
-        return StepResult(evolve(state, stop=stop))
+        return StepResult(evolve(state, host_stop=stop))
     log = Log("warning", f"a suspend or a shutdown will not wait for the pods: {event.problem}")
-    return StepResult(evolve(state, stop=stop), (log,))
+    return StepResult(evolve(state, host_stop=stop), (log,))
 
 
 def plan(state: AgentState, clocks: Clocks) -> StepResult:
@@ -76,7 +78,7 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
     Before a stop is announced, the agent holds the lock whenever a stop would have to wait. Afterwards, it
     releases the lock when it is ready, or when the delay is over.
     """
-    stop = state.stop
+    stop = state.host_stop
     if stop.in_flight or state.settings.once:
         return StepResult(state)
     if stop.announced_at is None:
@@ -85,7 +87,7 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
             return StepResult(state)
         return _set_delay_lock(state, held=wants_lock)
     # The clock `awake` does not count the time of a suspend.
-    seconds_left = stop.announced_at.awake + state.settings.stop_delay - clocks.awake
+    seconds_left = stop.announced_at.awake_seconds + state.settings.stop_delay - clocks.awake_seconds
     if stop.has_lock:
         return _release_lock_when_ready(state, clocks, seconds_left)
     # The host still runs long after the delay, so logind's signal that the stop has ended was lost.
@@ -99,22 +101,24 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
 def _release_lock_when_ready(state: AgentState, clocks: Clocks, seconds_left: float) -> StepResult:
     """Let the host stop once the pods have ended and the wake-up timer is set, or the delay is over."""
     may_have_pods = _may_have_pods(state)
-    is_setting_timer = state.timer is not None and state.timer.in_flight
+    is_setting_timer = state.wake_timer is not None and state.wake_timer.in_flight
     if seconds_left > 0 and (may_have_pods or is_setting_timer):
-        if state.sync.call is None:
+        if state.sync.call_in_flight is None:
             return StepResult(state)
         # The sync with the API server schedules no tick while its call is in flight. If that call hangs,
         # only this tick releases the lock in time.
         return StepResult(state, (ScheduleTick(clocks.uptime + seconds_left),))
     release = _set_delay_lock(state, held=False)
     if may_have_pods:
-        return release.after(Log("warning", "the host stops, although the end of its pods is not confirmed"))
+        return release.with_earlier_actions(
+            Log("warning", "the host stops, although the end of its pods is not confirmed")
+        )
     return release
 
 
 def delays_stop(state: AgentState) -> bool:
     """Whether logind is delaying a suspend or a shutdown for the agent now."""
-    return state.is_stopping and state.stop.has_lock
+    return state.host_is_stopping and state.host_stop.has_lock
 
 
 def _needs_lock(state: AgentState) -> bool:
@@ -123,7 +127,7 @@ def _needs_lock(state: AgentState) -> bool:
     If the owner's request cannot reach the cluster, no controller would end the pods. So the host does not
     wait for them then.
     """
-    has_undeliverable_request = bool(state.requests.waiting and state.known.error)
+    has_undeliverable_request = bool(state.requests.waiting_matches and state.known_node.error)
     if _is_lent(state) and not has_undeliverable_request:
         return True
     return state.node is not None and state.node.wants_timer
@@ -135,7 +139,7 @@ def _is_lent(state: AgentState) -> bool:
     Without that label, the controller does not read the agent's heartbeats.
     """
     node = state.node
-    return node is not None and node.labelled and not node.closed
+    return node is not None and node.has_agent_label and not node.closed
 
 
 def _may_have_pods(state: AgentState) -> bool:
@@ -152,5 +156,5 @@ def _set_delay_lock(state: AgentState, *, held: bool) -> StepResult:
     The call is recorded as in flight, so that no second one starts before its result.
     """
     return StepResult(
-        evolve(state, stop=evolve(state.stop, has_lock=held, in_flight=True)), (SetDelayLock(held),)
+        evolve(state, host_stop=evolve(state.host_stop, has_lock=held, in_flight=True)), (SetDelayLock(held),)
     )

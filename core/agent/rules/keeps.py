@@ -7,7 +7,7 @@ from attrs import evolve
 from fivespot.core.agent.actions import Log, SetProblem, WriteKeep
 from fivespot.core.agent.events import CallFailed, CallFailure, KeepRequested
 from fivespot.core.agent.node import NodeState
-from fivespot.core.agent.owner.authors import ends_after, overruling_author
+from fivespot.core.agent.owner.authors import keep_ends_after_request, uid_with_later_keep
 from fivespot.core.agent.owner.keeping import REFUSED_FOR_GOOD, keep_of, keep_on
 from fivespot.core.agent.state import AgentState, Clocks, StepResult, with_urgent_sync
 from fivespot.core.instant import format_instant
@@ -18,16 +18,16 @@ def on_keep_requested(state: AgentState, event: KeepRequested, clocks: Clocks) -
 
     Each user has an end of their own, and the latest one counts. An urgent sync then writes it to the Node.
     """
-    keep = state.keeping.keep
+    keep = state.keep_state.keep
     uid = event.asker.uid
-    old_ends = keep.ends(state.node, clocks.now, clocks.uptime) if keep is not None else {}
-    new_ends = ends_after(old_ends, event.asker, event.until, clocks.now)
-    overruled_by = overruling_author(new_ends, event.until)
+    old_ends = keep.end_times_by_uid(state.node, clocks.now, clocks.uptime) if keep is not None else {}
+    new_ends = keep_ends_after_request(old_ends, event.asker, event.until, clocks.now)
+    overruled_by = uid_with_later_keep(new_ends, event.until)
     had_own_end = uid in old_ends
     # If another user keeps the host for longer, the asker may only change an end that the asker already has.
     if overruled_by is None or had_own_end:
         keep = keep_of(new_ends, clocks.now, clocks.uptime)
-    state = evolve(state, keeping=evolve(state.keeping, keep=keep, overruled_by=overruled_by))
+    state = evolve(state, keep_state=evolve(state.keep_state, keep=keep, overruled_by_uid=overruled_by))
 
     option = f"--until {format_instant(event.until)}" if clocks.now < event.until else "--cancel"
     if overruled_by is None:
@@ -44,13 +44,13 @@ def undelivered_end(state: AgentState, clocks: Clocks) -> datetime | None:
 
     A time in the past means that the keep is cancelled.
     """
-    keep = state.keeping.keep
-    return None if keep is None else keep.unwritten_end(state.known.node, clocks.now, clocks.uptime)
+    keep = state.keep_state.keep
+    return None if keep is None else keep.unwritten_end(state.known_node.node, clocks.now, clocks.uptime)
 
 
-def own_end(state: AgentState, clocks: Clocks) -> datetime | None:
+def owner_keep_end(state: AgentState, clocks: Clocks) -> datetime | None:
     """Return until when the owner keeps the host, whether a Node has that end or not; None without a keep."""
-    keep = state.keeping.keep
+    keep = state.keep_state.keep
     until = None if keep is None else keep.unwritten_end(None, clocks.now, clocks.uptime)
     return until if until is not None and clocks.now < until else None
 
@@ -65,7 +65,7 @@ def node_with_keep(state: AgentState, clocks: Clocks) -> NodeState | None:
 def due_write(state: AgentState, clocks: Clocks) -> WriteKeep | None:
     """Return the write that puts the owner's keep on the Node; None if the Node needs none."""
     node = state.node
-    keep = state.keeping.keep
+    keep = state.keep_state.keep
     end = undelivered_end(state, clocks)
     if node is None or keep is None or end is None or not node.is_plain:
         return None
@@ -83,7 +83,7 @@ def adopt_keep_of_node(state: AgentState, clocks: Clocks, written: WriteKeep | N
     the user has changed it during the write, or if the Node is not plain yet but may still need the keep.
     """
     node = state.node
-    keeping = state.keeping
+    keeping = state.keep_state
     if node is None:
         return StepResult(state)
     keep = keeping.keep
@@ -95,20 +95,21 @@ def adopt_keep_of_node(state: AgentState, clocks: Clocks, written: WriteKeep | N
     changed_during_write = written is not None and written.keep != keep
     if (node.is_plain or needs_no_write) and not changed_during_write:
         keep = keep_on(node, keep, written=unwritten_end is not None)
-    actions = (SetProblem("keep", ""),) if keeping.has_failed else ()
-    keeping = evolve(keeping, keep=keep, has_plain_node=has_plain_node, has_failed=False, refusals=0)
-    return StepResult(evolve(state, keeping=keeping), actions)
+    actions = (SetProblem("keep", ""),) if keeping.last_write_failed else ()
+    keeping = evolve(keeping, keep=keep, has_plain_node=has_plain_node, last_write_failed=False, refusals=0)
+    return StepResult(evolve(state, keep_state=keeping), actions)
 
 
 def record_failure(state: AgentState, event: CallFailed) -> StepResult:
     """Record that writing the keep to the Node has failed, and count the refusals in a row."""
-    refusals = state.keeping.refusals + 1 if event.failure is CallFailure.REFUSED else 0
+    refusals = state.keep_state.refusals + 1 if event.failure is CallFailure.REFUSED else 0
     problem = SetProblem("keep", f"`request --until` was not written: {event.message}")
     return StepResult(
-        evolve(state, keeping=evolve(state.keeping, has_failed=True, refusals=refusals)), (problem,)
+        evolve(state, keep_state=evolve(state.keep_state, last_write_failed=True, refusals=refusals)),
+        (problem,),
     )
 
 
 def needs_retry(state: AgentState) -> bool:
     """Whether the last write of the keep has failed, and a retry may succeed soon."""
-    return state.keeping.has_failed and state.keeping.refusals < REFUSED_FOR_GOOD
+    return state.keep_state.last_write_failed and state.keep_state.refusals < REFUSED_FOR_GOOD

@@ -11,7 +11,7 @@ from attrs import evolve
 
 from fivespot.core.agent.actions import Exit, FindKubernetes, Log
 from fivespot.core.agent.events import HostChecked, KubernetesSearched
-from fivespot.core.agent.rules.watch import hangs, stalled_for
+from fivespot.core.agent.rules.watch import host_read_hangs, stalled_for
 from fivespot.core.agent.state import AgentState, Clocks, Lifetime, StepResult, with_urgent_sync
 
 _HANG_TIMEOUT: Final = 30
@@ -32,15 +32,15 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
     """
     lifetime = state.lifetime
     noticed_at = lifetime.hang_seen_at
-    if not hangs(state, clocks) or state.settings.dry_run or state.settings.once:
+    if not host_read_hangs(state, clocks) or state.settings.dry_run or state.settings.once:
         if noticed_at is not None:
             state = evolve(state, lifetime=evolve(lifetime, hang_seen_at=None))
         return StepResult(state)
     if noticed_at is None:
-        return StepResult(evolve(state, lifetime=evolve(lifetime, hang_seen_at=clocks.awake)))
+        return StepResult(evolve(state, lifetime=evolve(lifetime, hang_seen_at=clocks.awake_seconds)))
     has_timed_out = stalled_for(state, clocks) > _HANG_TIMEOUT
-    may_still_resume = clocks.awake - noticed_at < _RESUME_TIMEOUT
-    if not has_timed_out or may_still_resume or state.requests.waiting:
+    may_still_resume = clocks.awake_seconds - noticed_at < _RESUME_TIMEOUT
+    if not has_timed_out or may_still_resume or state.requests.waiting_matches:
         return StepResult(state)
     text = f"a read has hung for {_HANG_TIMEOUT} seconds, so the agent ends; check the host's network mounts"
     return _exit(state, Log("error", text), is_removed=False)
@@ -69,21 +69,23 @@ def on_host_checked(state: AgentState, event: HostChecked, clocks: Clocks) -> St
 
 def _has_lost_label(state: AgentState) -> bool:
     """Whether the agent's label was removed. A Node that registers again merely has no label yet."""
-    node = state.known.node
-    return node is not None and not node.labelled and not state.lifetime.node_was_deleted
+    node = state.known_node.node
+    return node is not None and not node.has_agent_label and not state.lifetime.node_was_deleted
 
 
 def _search_kubernetes_if_due(state: AgentState, clocks: Clocks) -> StepResult:
-    if clocks.uptime < state.lifetime.search_at:
+    if clocks.uptime < state.lifetime.next_kubernetes_search_at:
         return StepResult(state)
     # No second search begins while this one is in flight.
-    state = evolve(state, lifetime=evolve(state.lifetime, search_at=math.inf))
+    state = evolve(state, lifetime=evolve(state.lifetime, next_kubernetes_search_at=math.inf))
     return StepResult(with_urgent_sync(state), (FindKubernetes(),))
 
 
 def on_kubernetes_searched(state: AgentState, event: KubernetesSearched, clocks: Clocks) -> StepResult:
     """Exit if the host has left its cluster and the search found no kubelet or pod; else search later."""
-    state = evolve(state, lifetime=evolve(state.lifetime, search_at=clocks.uptime + _SEARCH_INTERVAL))
+    state = evolve(
+        state, lifetime=evolve(state.lifetime, next_kubernetes_search_at=clocks.uptime + _SEARCH_INTERVAL)
+    )
     why = _why_host_has_left(state, clocks)
     if not why:
         return StepResult(state)
@@ -108,9 +110,9 @@ def _with_signs_of_leaving(state: AgentState, event: HostChecked, clocks: Clocks
     if not event.file_is_missing:
         missing_since = None
     elif missing_since is None:
-        missing_since = clocks.awake
-    is_labelled = state.known.node is not None and state.known.node.labelled
-    was_deleted = state.known.is_deleted or (lifetime.node_was_deleted and not is_labelled)
+        missing_since = clocks.awake_seconds
+    is_labelled = state.known_node.node is not None and state.known_node.node.has_agent_label
+    was_deleted = state.known_node.is_deleted or (lifetime.node_was_deleted and not is_labelled)
     return evolve(lifetime, file_missing_since=missing_since, node_was_deleted=was_deleted)
 
 
@@ -119,7 +121,7 @@ def _why_host_has_left(state: AgentState, clocks: Clocks) -> str:
     if state.settings.while_labelled and state.lifetime.node_was_deleted:
         return "the Node was deleted"
     since = state.lifetime.file_missing_since
-    if since is not None and clocks.awake - since >= _MISSING_TIMEOUT:
+    if since is not None and clocks.awake_seconds - since >= _MISSING_TIMEOUT:
         return f"{state.settings.while_exists} is gone"
     return ""
 

@@ -49,7 +49,7 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
     urgent one waits only for `not_before`. Only one call is in flight at a time.
     """
     sync = state.sync
-    if sync.call is not None or state.settings.dry_run:
+    if sync.call_in_flight is not None or state.settings.dry_run:
         return StepResult(state)
     is_urgent = sync.is_urgent or heartbeats.is_urgent(state, clocks)
     next_sync_at = sync.not_before if is_urgent else max(sync.not_before, sync.due_at)
@@ -70,10 +70,12 @@ def remember_node(state: AgentState, event: NodeRead, _clocks: Clocks) -> StepRe
 
     The last error stays until the whole sync has succeeded.
     """
-    host = state.settings.host
+    host = state.settings.expected_identity
     mismatch = "" if host is None else identity_problem(event.name, host, event.node.identity)
-    known = KnownNode(name=event.name, node=event.node, mismatch=mismatch, error=state.known.error)
-    return StepResult(evolve(state, known=known))
+    known = KnownNode(
+        name=event.name, node=event.node, identity_problem=mismatch, error=state.known_node.error
+    )
+    return StepResult(evolve(state, known_node=known))
 
 
 def on_call_succeeded(state: AgentState, _event: NodeRead, clocks: Clocks) -> StepResult:
@@ -82,7 +84,7 @@ def on_call_succeeded(state: AgentState, _event: NodeRead, clocks: Clocks) -> St
     The stages are: read the Node, write the keep, write the reclaim request, write the heartbeat. A write
     that is not due is skipped.
     """
-    match state.sync.call:
+    match state.sync.call_in_flight:
         case WriteHeartbeat() as write:
             state = heartbeats.record_write(state, write, clocks)
             return StepResult(_schedule_next_sync(state, clocks), (SetProblem("heartbeat", ""),))
@@ -95,7 +97,7 @@ def on_call_succeeded(state: AgentState, _event: NodeRead, clocks: Clocks) -> St
             if keep_write is not None:
                 return _start_call(state, keep_write)
             state, actions = keeps.adopt_keep_of_node(state, clocks)
-    return _continue_after_keep(state, clocks).after(*actions)
+    return _continue_after_keep(state, clocks).with_earlier_actions(*actions)
 
 
 def on_call_failed(state: AgentState, event: CallFailed, clocks: Clocks) -> StepResult:
@@ -105,12 +107,12 @@ def on_call_failed(state: AgentState, event: CallFailed, clocks: Clocks) -> Step
     request. A heartbeat is retried soon after a conflict, and otherwise at the next sync.
     """
     is_conflict = event.failure is CallFailure.CONFLICT
-    match state.sync.call:
+    match state.sync.call_in_flight:
         case WriteRequest(is_cached=True) if is_conflict:
             return _start_call(state, ReadNode())
         case WriteKeep() if not is_conflict:
             state, actions = keeps.record_failure(state, event)
-            return _continue_after_keep(state, clocks).after(*actions)
+            return _continue_after_keep(state, clocks).with_earlier_actions(*actions)
         case WriteHeartbeat() if is_conflict:
             # The Node stays closed until it has the heartbeat, so do not wait for the next regular sync.
             state = _with_pause(state, clocks, _PAUSE)
@@ -130,7 +132,7 @@ def _finish_failed_sync(state: AgentState, event: CallFailed, clocks: Clocks) ->
     fresh_as_of = state.sync.fresh_as_of if is_conflict else state.sync.begun_at
     state = evolve(
         state,
-        known=evolve(state.known, name=event.name, error=event.message),
+        known_node=evolve(state.known_node, name=event.name, error=event.message),
         sync=evolve(state.sync, online_since=None, fresh_as_of=fresh_as_of),
     )
     return StepResult(_end_sync(state, clocks, needs_retry=True), (SetProblem("node", event.message),))
@@ -142,12 +144,12 @@ def on_node_missing(state: AgentState, event: NodeMissing, clocks: Clocks) -> St
     Forget the Node, and the causes to request the host that this sync has handled: nothing is lent. On a host
     that is in no cluster at all, this is no error.
     """
-    why = event.not_joined or f"there is no Node {event.name}; if it has another name, set --node-name"
-    is_host_in_cluster = not event.not_joined
-    is_deleted = state.known.is_deleted or is_host_in_cluster
+    why = event.why_not_joined or f"there is no Node {event.name}; if it has another name, set --node-name"
+    is_host_in_cluster = not event.why_not_joined
+    is_deleted = state.known_node.is_deleted or is_host_in_cluster
     state = evolve(
         requests.without_handled_matches(state),
-        known=KnownNode(name=event.name, absence=why, is_deleted=is_deleted),
+        known_node=KnownNode(name=event.name, why_no_node=why, is_deleted=is_deleted),
         sync=evolve(state.sync, fresh_as_of=state.sync.begun_at),
     )
     problem = SetProblem("node", why, "error" if is_host_in_cluster else "info")
@@ -160,9 +162,9 @@ def _begin_sync(state: AgentState, clocks: Clocks) -> StepResult:
     The sync handles only the causes to request the host (matches) that wait now. The cached Node is not used
     after an error, if it is another host's, or while a keep has yet to be written to it.
     """
-    sync = evolve(state.sync, begun_at=clocks.uptime, matches=state.requests.waiting, is_urgent=False)
+    sync = evolve(state.sync, begun_at=clocks.uptime, matches=state.requests.waiting_matches, is_urgent=False)
     state = evolve(state, sync=sync)
-    if state.known.problem or keeps.undelivered_end(state, clocks) is not None:
+    if state.known_node.problem or keeps.undelivered_end(state, clocks) is not None:
         return _start_call(state, ReadNode())
     # The Node was read a few seconds ago. If it has not changed since, the owner waits for only one call.
     return _start_request_if_due(state, clocks, is_cached=True) or _start_call(state, ReadNode())
@@ -175,7 +177,7 @@ def _continue_after_keep(state: AgentState, clocks: Clocks) -> StepResult:
 
 def _start_call(state: AgentState, call: NodeCall) -> StepResult:
     """Return the step that sends an API call, and records it as in flight so that no second one starts."""
-    return StepResult(evolve(state, sync=evolve(state.sync, call=call)), (call,))
+    return StepResult(evolve(state, sync=evolve(state.sync, call_in_flight=call)), (call,))
 
 
 def _start_request_if_due(state: AgentState, clocks: Clocks, *, is_cached: bool = False) -> StepResult | None:
@@ -187,7 +189,7 @@ def _start_request_if_due(state: AgentState, clocks: Clocks, *, is_cached: bool 
     match = requests.due_request(state, clocks)
     if node is None or match is None:
         return None
-    state = evolve(state, requests=evolve(state.requests, sent=match))
+    state = evolve(state, requests=evolve(state.requests, unconfirmed_match=match))
     return _start_call(state, WriteRequest(node, match, is_cached))
 
 
@@ -201,19 +203,19 @@ def _finish_successful_sync(state: AgentState, clocks: Clocks) -> StepResult:
     online_since = clocks.uptime if sync.online_since is None else sync.online_since
     state = evolve(
         state,
-        known=evolve(state.known, error=""),
+        known_node=evolve(state.known_node, error=""),
         sync=evolve(sync, online_since=online_since, fresh_as_of=sync.begun_at),
     )
     awaits_report = _awaits_kubelet(state, clocks, online_since)
     if not awaits_report:
         state = requests.without_handled_matches(state)
     state = _end_sync(state, clocks, needs_retry=awaits_report or keeps.needs_retry(state))
-    problem = SetProblem("node", state.known.mismatch)
+    problem = SetProblem("node", state.known_node.identity_problem)
     heartbeat_write = heartbeats.due_write(state, clocks)
     if heartbeat_write is None:
         return StepResult(state, (problem,))
-    state = evolve(state, heartbeats=evolve(state.heartbeats, tried=heartbeat_write.heartbeat))
-    return _start_call(state, heartbeat_write).after(problem)
+    state = evolve(state, heartbeats=evolve(state.heartbeats, last_attempted=heartbeat_write.heartbeat))
+    return _start_call(state, heartbeat_write).with_earlier_actions(problem)
 
 
 def _awaits_kubelet(state: AgentState, clocks: Clocks, online_since: float) -> bool:
@@ -222,9 +224,9 @@ def _awaits_kubelet(state: AgentState, clocks: Clocks, online_since: float) -> b
     Until then the Node has the old boot id, so the agent cannot tell that it is this host's. `online_since`
     is the uptime from which the API server has been reachable.
     """
-    host = state.settings.host
-    node = state.known.node
-    if host is None or node is None or not state.known.mismatch or not state.sync.matches:
+    host = state.settings.expected_identity
+    node = state.known_node.node
+    if host is None or node is None or not state.known_node.identity_problem or not state.sync.matches:
         return False
     return awaits_kubelet(state.sync.matches[-1], node, host, clocks.uptime, online_since)
 
@@ -237,9 +239,9 @@ def _end_sync(state: AgentState, clocks: Clocks, *, needs_retry: bool) -> AgentS
     """
     has_written_request = state.requests.written_at >= state.sync.begun_at
     if state.sync.matches and not has_written_request:
-        is_idle = state.known.node is not None and state.known.node.is_idle
+        is_idle = state.known_node.node is not None and state.known_node.node.is_closed_and_idle
         state = _with_pause(state, clocks, _IDLE_PAUSE if is_idle else _PAUSE)
-    owner_waits = bool(state.requests.waiting) or keeps.undelivered_end(state, clocks) is not None
+    owner_waits = bool(state.requests.waiting_matches) or keeps.undelivered_end(state, clocks) is not None
     failures = state.sync.failures + 1 if needs_retry and owner_waits else 0
     state = evolve(state, sync=evolve(state.sync, matches=(), failures=failures))
     return _schedule_next_sync(state, clocks)
@@ -265,4 +267,4 @@ def _schedule_next_sync(state: AgentState, clocks: Clocks) -> AgentState:
         delay = _BEFORE_LOAN
     else:
         delay = _SYNC_INTERVAL
-    return evolve(state, sync=evolve(state.sync, call=None, due_at=clocks.uptime + delay))
+    return evolve(state, sync=evolve(state.sync, call_in_flight=None, due_at=clocks.uptime + delay))

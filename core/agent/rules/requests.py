@@ -4,8 +4,8 @@ from attrs import evolve
 
 from fivespot.core.agent.actions import Log
 from fivespot.core.agent.events import HostChecked, HostRequested, KeepRequested, Matched, NodeRead, Unlocked
-from fivespot.core.agent.owner.delivery import Match, was_lent
-from fivespot.core.agent.owner.keeping import with_keeping
+from fivespot.core.agent.owner.delivery import Match, was_lent_at_match
+from fivespot.core.agent.owner.keeping import match_considering_keep
 from fivespot.core.agent.rules.keeps import undelivered_end
 from fivespot.core.agent.rules.triggers import needs_sessions, trigger_states
 from fivespot.core.agent.rules.watch import restart_absence
@@ -34,7 +34,7 @@ def on_unlocked(state: AgentState, event: Unlocked, clocks: Clocks) -> StepResul
 
 def on_host_checked(state: AgentState, _event: HostChecked, clocks: Clocks) -> StepResult:
     """Request the host if pods may run and a trigger shows the owner, such as an unlocked desktop."""
-    if state.request_would_end_pods and not state.requests.waiting:
+    if state.request_would_end_pods and not state.requests.waiting_matches:
         for trigger in trigger_states(state).values():
             if trigger.lasting_reason:
                 return StepResult(_with_match(state, trigger.lasting_reason, clocks))
@@ -61,15 +61,17 @@ def on_keep_requested(state: AgentState, event: KeepRequested, clocks: Clocks) -
 
 def on_node_read(state: AgentState, event: NodeRead, clocks: Clocks) -> StepResult:
     """Log our last request if the Node now has it, even if the response to the write was lost."""
-    sent = state.requests.sent
+    sent = state.requests.unconfirmed_match
     if sent is None:
         return StepResult(state)
-    requests = evolve(state.requests, sent=None)
-    if not event.node.requested or event.node.reason != sent.reason:
+    requests = evolve(state.requests, unconfirmed_match=None)
+    if not event.node.has_reclaim_request or event.node.request_reason != sent.reason:
         return StepResult(evolve(state, requests=requests))
     fields = (("node", event.name), ("exe", sent.executable))
     log = Log("info", f"requested the machine back: {sent.reason}", fields, requests=1)
-    return StepResult(evolve(state, requests=evolve(requests, shown=sent, written_at=clocks.uptime)), (log,))
+    return StepResult(
+        evolve(state, requests=evolve(requests, match_for_status=sent, written_at=clocks.uptime)), (log,)
+    )
 
 
 def expects_request(state: AgentState) -> bool:
@@ -88,11 +90,15 @@ def due_request(state: AgentState, clocks: Clocks) -> Match | None:
     owner's keep.
     """
     node = state.node
-    if node is None or node.requested:
+    if node is None or node.has_reclaim_request:
         return None
-    matches_during_loan = (match for match in state.sync.matches if was_lent(match, node, clocks.uptime))
+    matches_during_loan = (
+        match for match in state.sync.matches if was_lent_at_match(match, node, clocks.uptime)
+    )
     first_match = next(matches_during_loan, None)
-    return with_keeping(first_match, node, undelivered_end(state, clocks), clocks.now, state.keeping.refusals)
+    return match_considering_keep(
+        first_match, node, undelivered_end(state, clocks), clocks.now, state.keep_state.refusals
+    )
 
 
 def without_handled_matches(state: AgentState) -> AgentState:
@@ -100,8 +106,8 @@ def without_handled_matches(state: AgentState) -> AgentState:
 
     A match from after the start of the sync stays, because it needs a newer read of the Node.
     """
-    waiting = tuple(match for match in state.requests.waiting if match not in state.sync.matches)
-    return evolve(state, requests=evolve(state.requests, waiting=waiting))
+    waiting = tuple(match for match in state.requests.waiting_matches if match not in state.sync.matches)
+    return evolve(state, requests=evolve(state.requests, waiting_matches=waiting))
 
 
 def _with_match(state: AgentState, reason: str, clocks: Clocks, executable: str = "") -> AgentState:
@@ -119,13 +125,13 @@ def _with_match(state: AgentState, reason: str, clocks: Clocks, executable: str 
         uptime=clocks.uptime,
         uid=_last_known_loan_id(state),
     )
-    node = state.known.node
-    has_pending_request = bool(requests.waiting) or (node is not None and node.requested)
-    shown = requests.shown
+    node = state.known_node.node
+    has_pending_request = bool(requests.waiting_matches) or (node is not None and node.has_reclaim_request)
+    shown = requests.match_for_status
     if shown is None or not has_pending_request:
         shown = match
-    first_and_latest = (*requests.waiting[:1], match)
-    requests = evolve(requests, waiting=first_and_latest, shown=shown)
+    first_and_latest = (*requests.waiting_matches[:1], match)
+    requests = evolve(requests, waiting_matches=first_and_latest, match_for_status=shown)
     return with_urgent_sync(evolve(state, requests=requests))
 
 
@@ -135,7 +141,7 @@ def _last_known_loan_id(state: AgentState) -> str | None:
     It is stored with each cause to request the host, so that a cause from before a loan does not end that
     loan.
     """
-    known = state.known
+    known = state.known_node
     if known.node is not None:
         return known.node.loan_id
-    return "" if known.absence else None
+    return "" if known.why_no_node else None

@@ -71,16 +71,16 @@ def on_node_read(state: AgentState, _event: NodeRead, clocks: Clocks) -> StepRes
     if state.settings.list_file or state.node is None:
         return StepResult(state)
     # Uncomment the newer keys first: the stored copy may be read as an ordinary file, as after a rollback.
-    text = with_known_keys(state.node.config)
-    if text == state.scans.node_text:
+    text = with_known_keys(state.node.config_text)
+    if text == state.scans.node_config_text:
         return StepResult(state)
-    state = evolve(state, scans=evolve(state.scans, node_text=text))
+    state = evolve(state, scans=evolve(state.scans, node_config_text=text))
     parsed = read_node_list(text)
     result = on_config_read(state, parsed, clocks)
     if parsed.config is None:
         return result  # the previous list stays in force, also after a restart
-    text_to_store = text if parsed.config.armed else ""
-    return result.after(StoreList(text_to_store))
+    text_to_store = text if parsed.config.has_program_or_trigger else ""
+    return result.with_earlier_actions(StoreList(text_to_store))
 
 
 def on_node_missing(state: AgentState, _event: NodeMissing, _clocks: Clocks) -> StepResult:
@@ -100,9 +100,12 @@ def on_host_checked(state: AgentState, _event: HostChecked, clocks: Clocks) -> S
     due_at = clocks.uptime + _SCAN_INTERVAL
     if _needs_whole_scan(state):
         scans = evolve(
-            scans, list_is_new=False, loan_id=_reclaimable_loan_id(state), result=None, due_at=due_at
+            scans, list_is_new=False, loan_id=_reclaimable_loan_id(state), heartbeat_part=None, due_at=due_at
         )
-        return StepResult(evolve(state, scans=scans), (BeginScan(scans.config, whole=True, again=True),))
+        return StepResult(
+            evolve(state, scans=scans),
+            (BeginScan(scans.config, reads_all_processes=True, reports_known_matches=True),),
+        )
     if clocks.uptime < scans.due_at:
         return StepResult(state)
     return StepResult(evolve(state, scans=evolve(scans, due_at=due_at)), (BeginScan(scans.config),))
@@ -115,7 +118,8 @@ def on_execs_lost(state: AgentState, _event: ExecsLost, _clocks: Clocks) -> Step
     """
     text = "the kernel dropped events, because programs start too fast; reading all processes"
     return StepResult(
-        restart_absence(state), (Log("warning", text), BeginScan(state.scans.config, whole=True))
+        restart_absence(state),
+        (Log("warning", text), BeginScan(state.scans.config, reads_all_processes=True)),
     )
 
 
@@ -125,15 +129,15 @@ def on_scan_finished(state: AgentState, event: ScanFinished, clocks: Clocks) -> 
     If the agent cannot see other users' processes, `event.hidden` says why. The scan then does not count:
     report that in /readyz, and restart the count of the owner's absence.
     """
-    scans = evolve(state.scans, hidden=event.hidden)
-    if event.hidden:
+    scans = evolve(state.scans, why_incomplete=event.why_incomplete)
+    if event.why_incomplete:
         state = restart_absence(state)
     else:
         result = Heartbeat(digest=list_digest(scans.config), owner_first=event.owner_first)
-        scans = evolve(scans, result=result, finished_at=clocks.uptime)
-    had_no_result = state.scans.result is None
-    updates_readyz = event.hidden != state.scans.hidden or had_no_result
-    actions = (SetProblem("processes", event.hidden),) if updates_readyz else ()
+        scans = evolve(scans, heartbeat_part=result, finished_at=clocks.uptime)
+    had_no_result = state.scans.heartbeat_part is None
+    updates_readyz = event.why_incomplete != state.scans.why_incomplete or had_no_result
+    actions = (SetProblem("processes", event.why_incomplete),) if updates_readyz else ()
     return StepResult(evolve(state, scans=scans), actions)
 
 
@@ -141,7 +145,7 @@ def scan_result(state: AgentState, clocks: Clocks) -> Heartbeat | None:
     """Return what the last scan contributes to a heartbeat; None if that scan is too old or invalid."""
     if _needs_whole_scan(state) or clocks.uptime - state.scans.finished_at >= _SCAN_COUNTS_FOR:
         return None
-    return state.scans.result
+    return state.scans.heartbeat_part
 
 
 def _needs_whole_scan(state: AgentState) -> bool:

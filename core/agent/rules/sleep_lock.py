@@ -25,9 +25,9 @@ from fivespot.core.agent.owner.waking import awaits_next_start, loan_alarms, was
 from fivespot.core.agent.rules.keeps import node_with_keep
 from fivespot.core.agent.rules.watch import presence_now
 from fivespot.core.agent.state import AgentState, Clocks, SleepLock, StepResult
-from fivespot.core.instant import later
+from fivespot.core.instant import add_clamped
 from fivespot.core.protocol.features import KEEP_AWAKE
-from fivespot.core.protocol.heartbeat import EMPTY_HEARTBEAT, Heartbeat, of_feature
+from fivespot.core.protocol.heartbeat import EMPTY_HEARTBEAT, Heartbeat, heartbeat_for_feature
 from fivespot.core.protocol.node_metadata import LEASE
 
 _CHECK_INTERVAL: Final = 5.0
@@ -43,12 +43,12 @@ def wanted_sleep(state: AgentState, clocks: Clocks) -> Sleep:
     A reclaim request allows sleep at once, even before it has reached the Node.
     The controller's `awake-until` is a lease: the lock expires if its value is not renewed in time.
     """
-    if state.requests.waiting:
+    if state.requests.waiting_matches:
         return Sleep.ALLOWED
     node = node_with_keep(state, clocks)
     wanted = sleep.sleep_asked_by(node, clocks.now, owner_there=bool(presence_now(state, clocks).signs))
     # A wrong wall clock, here or on the controller, must not extend the lease.
-    if wanted is Sleep.BLOCKED and clocks.uptime - state.lock.lease_seen_at >= LEASE.total_seconds():
+    if wanted is Sleep.BLOCKED and clocks.uptime - state.sleep_lock.lease_seen_at >= LEASE.total_seconds():
         return Sleep.EXPIRED
     # If the owner runs `request` while the host waits for a loan, allow sleep. `node` cannot show such a
     # request, because the agent writes none on a closed Node.
@@ -65,12 +65,12 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
 
     Regular checks happen only while the lock is in use.
     """
-    lock = state.lock
-    if lock.call is not None or state.settings.once:
+    lock = state.sleep_lock
+    if lock.call_in_flight is not None or state.settings.once:
         return StepResult(state)
     if not _is_in_use(state):
         if lock.checked_at is not None:
-            state = evolve(state, lock=evolve(lock, checked_at=None))
+            state = evolve(state, sleep_lock=evolve(lock, checked_at=None))
         return StepResult(state)
     wanted = wanted_sleep(state, clocks)
     if wanted is lock.wanted and clocks.uptime < lock.due_at:
@@ -85,10 +85,12 @@ def on_node_read(state: AgentState, event: NodeRead, clocks: Clocks) -> StepResu
     seen, so that a wrong wall clock cannot keep the host awake.
     """
     node = event.node
-    lease = None if node.awake_until is None else later(node.awake_until, node.skew)
-    if lease == state.lock.lease:
+    lease = None if node.awake_until is None else add_clamped(node.awake_until, node.clock_skew)
+    if lease == state.sleep_lock.awake_until:
         return StepResult(state)
-    return StepResult(evolve(state, lock=evolve(state.lock, lease=lease, lease_seen_at=clocks.uptime)))
+    return StepResult(
+        evolve(state, sleep_lock=evolve(state.sleep_lock, awake_until=lease, lease_seen_at=clocks.uptime))
+    )
 
 
 def on_power_read(state: AgentState, event: PowerRead, clocks: Clocks) -> StepResult:
@@ -97,23 +99,27 @@ def on_power_read(state: AgentState, event: PowerRead, clocks: Clocks) -> StepRe
     A desktop does not repeat a suspend that logind has refused, so the agent owes that suspend.
     """
     wanted = wanted_sleep(state, clocks)
-    old_lock = state.lock
+    old_lock = state.sleep_lock
     lid = lid_after(old_lock.lid, event.lid, on_battery=event.on_battery)
     needed = sleep.needed_sleep(lid, on_battery=event.on_battery)
     # On mains power, a closed lid asks for a suspend only if the agent has seen it open before. A laptop
     # whose lid was closed all along has not been refused a suspend.
     has_prevented = old_lock.kept_awake and (event.on_battery or old_lock.lid is Lid.OPEN)
-    owed_since = sleep.owed_since(old_lock.owed_since, needed, clocks.now, kept_awake=has_prevented)
+    owed_since = sleep.suspend_owed_since(
+        old_lock.suspend_owed_since, needed, clocks.now, kept_awake=has_prevented
+    )
 
-    new_lock = evolve(_with_idle_blocking(old_lock, event, clocks), call=None, wanted=wanted, lid=lid)
+    new_lock = evolve(
+        _with_idle_blocking(old_lock, event, clocks), call_in_flight=None, wanted=wanted, lid=lid
+    )
     is_lock_current = event.lock_is_held and new_lock.blocks_idle == old_lock.blocks_idle
-    state = evolve(state, lock=new_lock)
+    state = evolve(state, sleep_lock=new_lock)
     state, actions = _take_or_release_lock(state, needed, is_lock_current=is_lock_current)
 
     if owed_since is None:
-        return _forget_owed_suspend(state).after(*actions)
-    state = evolve(state, lock=evolve(state.lock, owed_since=owed_since))
-    return _suspend_if_due(state, evolve(event, lid=lid), clocks).after(*actions)
+        return _forget_owed_suspend(state).with_earlier_actions(*actions)
+    state = evolve(state, sleep_lock=evolve(state.sleep_lock, suspend_owed_since=owed_since))
+    return _suspend_if_due(state, evolve(event, lid=lid), clocks).with_earlier_actions(*actions)
 
 
 def _take_or_release_lock(state: AgentState, needed: Sleep | None, *, is_lock_current: bool) -> StepResult:
@@ -122,7 +128,7 @@ def _take_or_release_lock(state: AgentState, needed: Sleep | None, *, is_lock_cu
     `needed` is why the host must be free to sleep, for its lid or battery; None if it need not be.
     `is_lock_current` says that logind still has our lock, and that this lock has the right `blocks_idle`.
     """
-    lock = state.lock
+    lock = state.sleep_lock
     is_lock_wanted = lock.wanted in LOCK_REASONS
     if not is_lock_wanted:
         return _enter_lock_state(state, lock.wanted)
@@ -135,11 +141,12 @@ def _take_or_release_lock(state: AgentState, needed: Sleep | None, *, is_lock_cu
 
 def on_lock_answered(state: AgentState, event: LockAnswered, _clocks: Clocks) -> StepResult:
     """Record that logind has granted the sleep lock, or report its refusal. The next check tries again."""
-    state = evolve(state, lock=evolve(state.lock, call=None))
+    state = evolve(state, sleep_lock=evolve(state.sleep_lock, call_in_flight=None))
     if not event.problem:
-        return _enter_lock_state(state, state.lock.wanted)
+        return _enter_lock_state(state, state.sleep_lock.wanted)
     return StepResult(
-        evolve(state, lock=evolve(state.lock, state=Sleep.REFUSED)), (SetProblem(_PART, event.problem),)
+        evolve(state, sleep_lock=evolve(state.sleep_lock, state=Sleep.REFUSED)),
+        (SetProblem(_PART, event.problem),),
     )
 
 
@@ -148,25 +155,25 @@ def on_suspend_answered(state: AgentState, event: SuspendAnswered, _clocks: Cloc
 
     After a refusal, report it in /readyz. The next check tries again.
     """
-    why = state.lock.call.why if isinstance(state.lock.call, Suspend) else ""
-    state = evolve(state, lock=evolve(state.lock, call=None))
+    why = state.sleep_lock.call_in_flight.why if isinstance(state.sleep_lock.call_in_flight, Suspend) else ""
+    state = evolve(state, sleep_lock=evolve(state.sleep_lock, call_in_flight=None))
     if event.problem:
         return StepResult(state, (_cannot_suspend_warning(why, event.problem),))
-    return _forget_owed_suspend(state).after(
+    return _forget_owed_suspend(state).with_earlier_actions(
         Log("info", f"suspending the host: {why}, and 5-Spot has kept it awake")
     )
 
 
 def awaits_logind(state: AgentState) -> bool:
     """Whether a loan asks for the sleep lock, and logind has yet to answer. The heartbeat waits for that."""
-    return lock_end(state.node) is not None and state.lock.state is Sleep.ALLOWED
+    return lock_end(state.node) is not None and state.sleep_lock.state is Sleep.ALLOWED
 
 
 def heartbeat_part(state: AgentState) -> Heartbeat:
     """Return what a heartbeat says about `keepAwake`."""
     if lock_end(state.node) is None:
         return EMPTY_HEARTBEAT
-    return of_feature(KEEP_AWAKE, works=state.lock.state is not Sleep.REFUSED)
+    return heartbeat_for_feature(KEEP_AWAKE, works=state.sleep_lock.state is not Sleep.REFUSED)
 
 
 def _is_in_use(state: AgentState) -> bool:
@@ -178,21 +185,21 @@ def _is_in_use(state: AgentState) -> bool:
     node = state.node
     if node is not None and (node.wants_timer or lock_end(node) is not None):
         return True
-    lock = state.lock
-    return lock.state is not Sleep.ALLOWED or lock.owed_since is not None or lock.lid is Lid.DOCKED
+    lock = state.sleep_lock
+    return lock.state is not Sleep.ALLOWED or lock.suspend_owed_since is not None or lock.lid is Lid.DOCKED
 
 
 def _start_check(state: AgentState, wanted: Sleep, clocks: Clocks) -> StepResult:
     """Release the sleep lock if it is not `wanted`, and read lid and battery if they matter."""
     state, actions = _record_check(state, wanted, clocks)
-    lock = state.lock
+    lock = state.sleep_lock
     if wanted not in LOCK_REASONS:
-        state, actions = _enter_lock_state(state, wanted).after(*actions)
-    owes_suspend = lock.owed_since is not None
+        state, actions = _enter_lock_state(state, wanted).with_earlier_actions(*actions)
+    owes_suspend = lock.suspend_owed_since is not None
     # A docked lid is read even without a lock, to notice when the laptop leaves its dock.
     if wanted in LOCK_REASONS or lock.kept_awake or owes_suspend or lock.lid is Lid.DOCKED:
         with_sessions = owes_suspend or clocks.uptime >= lock.sessions_due_at
-        return _start_call(state, ReadPower(with_sessions)).after(*actions)
+        return _start_call(state, ReadPower(with_sessions)).with_earlier_actions(*actions)
     return StepResult(state, actions)
 
 
@@ -202,19 +209,23 @@ def _record_check(state: AgentState, wanted: Sleep, clocks: Clocks) -> StepResul
     Only a host that 5-Spot has kept awake can be owed a suspend. If the host has slept since the last check,
     the agent no longer owes the earlier suspend.
     """
-    last_check = state.lock.checked_at
-    kept_awake = state.lock.state in LOCK_REASONS
+    last_check = state.sleep_lock.checked_at
+    kept_awake = state.sleep_lock.state in LOCK_REASONS
     has_slept = last_check is not None and clocks.has_slept_since(last_check)
-    lid = state.lock.lid
+    lid = state.sleep_lock.lid
     if lid is Lid.OPEN and (has_slept or not kept_awake):
         lid = None  # unknown: it may have been closed while the agent did not watch it
     actions: tuple[Action, ...] = ()
     if last_check is not None and has_slept:
         state, actions = _forget_owed_suspend(state)
-        kept_awake = was_woken(node_with_keep(state, clocks), last_check.now, clocks.now, state.stop.alarm.at)
+        kept_awake = was_woken(
+            node_with_keep(state, clocks), last_check.now, clocks.now, state.host_stop.alarm.at
+        )
     due_at = clocks.uptime + _CHECK_INTERVAL
-    lock = evolve(state.lock, wanted=wanted, checked_at=clocks, due_at=due_at, kept_awake=kept_awake, lid=lid)
-    return StepResult(evolve(state, lock=lock), actions)
+    lock = evolve(
+        state.sleep_lock, wanted=wanted, checked_at=clocks, due_at=due_at, kept_awake=kept_awake, lid=lid
+    )
+    return StepResult(evolve(state, sleep_lock=lock), actions)
 
 
 def _with_idle_blocking(lock: SleepLock, power: PowerRead, clocks: Clocks) -> SleepLock:
@@ -224,7 +235,7 @@ def _with_idle_blocking(lock: SleepLock, power: PowerRead, clocks: Clocks) -> Sl
     does respect a lock for `idle`. The agent blocks `idle` only while a Plasma's screen is locked, because
     the lock then does not keep the screen on.
     """
-    has_read_sessions = lock.call == ReadPower(with_sessions=True) and not power.problem
+    has_read_sessions = lock.call_in_flight == ReadPower(with_sessions=True) and not power.problem
     if not has_read_sessions:
         return lock
     plasmas = [session for session in power.sessions if is_plasma(session, power.lid_takers)]
@@ -234,18 +245,18 @@ def _with_idle_blocking(lock: SleepLock, power: PowerRead, clocks: Clocks) -> Sl
 
 def _start_call(state: AgentState, call: SleepCall) -> StepResult:
     """Return the step that sends a call to logind, and marks it in flight so that no check overlaps it."""
-    return StepResult(evolve(state, lock=evolve(state.lock, call=call)), (call,))
+    return StepResult(evolve(state, sleep_lock=evolve(state.sleep_lock, call_in_flight=call)), (call,))
 
 
 def _enter_lock_state(state: AgentState, new: Sleep) -> StepResult:
     """Record and log a new state of the sleep lock. Release the lock if the new state needs none."""
-    old = state.lock.state
+    old = state.sleep_lock.state
     if new is old:
         return StepResult(state)
     release = (ReleaseLock(),) if old in LOCK_REASONS and new not in LOCK_REASONS else ()
     log = Log("info", f"{_PART}: {new.name.lower().replace('_', ' ')}")
     return StepResult(
-        evolve(state, lock=evolve(state.lock, state=new)), (*release, SetProblem(_PART, ""), log)
+        evolve(state, sleep_lock=evolve(state.sleep_lock, state=new)), (*release, SetProblem(_PART, ""), log)
     )
 
 
@@ -255,7 +266,7 @@ def _suspend_if_due(state: AgentState, power: PowerRead, clocks: Clocks) -> Step
     It waits while the agent still has to read the time of the next loan. If logind will suspend the host, or
     a person uses it, the owed suspend is forgotten.
     """
-    if not sleep.is_due(state.lock.owed_since, power.lid, clocks.now):
+    if not sleep.is_owed_suspend_due(state.sleep_lock.suspend_owed_since, power.lid, clocks.now):
         return StepResult(state)
     if awaits_next_start(state.node, clocks.now):
         return StepResult(state)
@@ -269,9 +280,12 @@ def _suspend_if_due(state: AgentState, power: PowerRead, clocks: Clocks) -> Step
 
 def _forget_owed_suspend(state: AgentState) -> StepResult:
     """Forget a suspend that the agent had to make up for, and clear its problem in /readyz."""
-    if state.lock.owed_since is None:
+    if state.sleep_lock.suspend_owed_since is None:
         return StepResult(state)
-    return StepResult(evolve(state, lock=evolve(state.lock, owed_since=None)), (SetProblem("suspend", ""),))
+    return StepResult(
+        evolve(state, sleep_lock=evolve(state.sleep_lock, suspend_owed_since=None)),
+        (SetProblem("suspend", ""),),
+    )
 
 
 def _cannot_suspend_warning(why: str, problem: str) -> SetProblem:

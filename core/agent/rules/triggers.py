@@ -4,7 +4,7 @@ from collections.abc import Callable, Mapping
 from typing import Final, NamedTuple
 
 from fivespot.core.agent.owner.load import BUSY, WINDOW, load_text
-from fivespot.core.agent.owner.presence import Sign
+from fivespot.core.agent.owner.presence import PresenceSign
 from fivespot.core.agent.owner.sessions import UNLOCKED
 from fivespot.core.agent.state import AgentState
 from fivespot.core.protocol.features import LOAD, UNLOCK, Trigger
@@ -22,7 +22,7 @@ class TriggerState(NamedTuple):
     """
 
     problem: str | None
-    sign: Sign | None = Sign.UNKNOWN
+    sign: PresenceSign | None = PresenceSign.UNKNOWN
     lasting_reason: str = ""
     detail: str = ""
 
@@ -49,15 +49,15 @@ def _unlock_state(state: AgentState) -> TriggerState | None:
     """
     if not needs_sessions(state):
         return None
-    desktop = state.watch.desktop
+    desktop = state.host_watch.desktop
     if desktop.problem != "":  # also None, while the monitor starts
         return TriggerState(desktop.problem)
     node = state.node
-    is_in_use = desktop.sign not in {None, Sign.UNKNOWN}
+    is_in_use = desktop.presence_sign not in {None, PresenceSign.UNKNOWN}
     # Without `awayFor`, a loan may begin under an unlocked desktop. Only the next unlock ends that loan.
     use_requests_host = node is not None and (node.closed or node.away_for is not None)
     lasting_reason = UNLOCKED if is_in_use and use_requests_host else ""
-    return TriggerState(problem="", sign=desktop.sign, lasting_reason=lasting_reason)
+    return TriggerState(problem="", sign=desktop.presence_sign, lasting_reason=lasting_reason)
 
 
 def _load_state(state: AgentState) -> TriggerState | None:
@@ -74,12 +74,12 @@ def _load_state(state: AgentState) -> TriggerState | None:
             return TriggerState(problem=None)  # not known until the Node is read
         # Report a problem, so that the heartbeat does not confirm `onLoad` before the Node has the limit.
         return TriggerState("its Node has no limit; set spec.reclaim.onLoad", sign=None)
-    if state.watch.load_problem != "":  # also None, while the monitor starts
-        return TriggerState(state.watch.load_problem)
-    usage = state.watch.usage
-    sign = usage.sign(limit)
+    if state.host_watch.load_problem != "":  # also None, while the monitor starts
+        return TriggerState(state.host_watch.load_problem)
+    usage = state.host_watch.usage
+    sign = usage.presence_sign(limit)
     detail = f"The load of your programs is {load_text(usage.cores, WINDOW, limit)}."
-    lasting_reason = BUSY if sign is Sign.LOAD else ""
+    lasting_reason = BUSY if sign is PresenceSign.LOAD else ""
     return TriggerState(problem="", sign=sign, lasting_reason=lasting_reason, detail=detail)
 
 

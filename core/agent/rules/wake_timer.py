@@ -11,7 +11,7 @@ from fivespot.core.agent.owner.waking import next_alarm
 from fivespot.core.agent.rules.keeps import node_with_keep
 from fivespot.core.agent.state import AgentState, Clocks, StepResult, WakeTimer
 from fivespot.core.protocol.features import WAKE_UP
-from fivespot.core.protocol.heartbeat import EMPTY_HEARTBEAT, Heartbeat, of_feature
+from fivespot.core.protocol.heartbeat import EMPTY_HEARTBEAT, Heartbeat, heartbeat_for_feature
 from fivespot.core.retry import doubling_delay
 
 _FIRST_RETRY: Final = 10.0
@@ -27,12 +27,12 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
 
     Nothing happens until a Node asks for a timer. An agent that ends after one scan (`once`) sets none.
     """
-    timer = state.timer
+    timer = state.wake_timer
     if state.settings.once:
         return StepResult(state)
     if timer is None and not _node_wants_timer(state):
         return StepResult(state)
-    suspend_alarm = state.stop.alarm.at if state.is_stopping else None
+    suspend_alarm = state.host_stop.alarm.at if state.host_is_stopping else None
     alarm = next_alarm(node_with_keep(state, clocks), clocks.now, suspend_alarm)
     if timer is None:
         # Send the first `SetTimer` even without an alarm: it removes a timer that an earlier agent has left.
@@ -41,33 +41,33 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
         is_retry_due = clocks.uptime >= timer.retry_at
         if timer.in_flight or (_is_same_alarm(alarm, timer.at) and not is_retry_due):
             return StepResult(state)
-    return StepResult(evolve(state, timer=evolve(timer, at=alarm, in_flight=True)), (SetTimer(alarm),))
+    return StepResult(evolve(state, wake_timer=evolve(timer, at=alarm, in_flight=True)), (SetTimer(alarm),))
 
 
 def on_timer_answered(state: AgentState, event: TimerAnswered, clocks: Clocks) -> StepResult:
     """Record and log that systemd has set or removed the wake-up timer, or else retry with back-off."""
-    timer = state.timer or WakeTimer(at=None)
+    timer = state.wake_timer or WakeTimer(at=None)
     problem = SetProblem(_PART, event.problem, "warning")
     if not event.problem:
         shown = "none" if timer.at is None else f"{timer.at:%Y-%m-%d %H:%M:%S} UTC"
         return StepResult(
-            evolve(state, timer=WakeTimer(at=timer.at)), (Log("info", f"{_PART}: {shown}"), problem)
+            evolve(state, wake_timer=WakeTimer(at=timer.at)), (Log("info", f"{_PART}: {shown}"), problem)
         )
     failures = timer.failures + 1
     retry_at = clocks.uptime + doubling_delay(failures, _FIRST_RETRY, _LAST_RETRY)
     timer = WakeTimer(at=timer.at, problem=event.problem, failures=failures, retry_at=retry_at)
-    return StepResult(evolve(state, timer=timer), (problem,))
+    return StepResult(evolve(state, wake_timer=timer), (problem,))
 
 
 def confirmed_alarm(state: AgentState) -> datetime | None:
     """Return when the wake-up timer fires, if systemd has confirmed that timer; else None."""
-    timer = state.timer
+    timer = state.wake_timer
     return None if timer is None or timer.in_flight or timer.problem else timer.at
 
 
 def timer_problem(state: AgentState) -> str:
     """Return why the last timer was not set; empty if it was."""
-    return "" if state.timer is None else state.timer.problem
+    return "" if state.wake_timer is None else state.wake_timer.problem
 
 
 def heartbeat_part(state: AgentState) -> Heartbeat:
@@ -76,7 +76,9 @@ def heartbeat_part(state: AgentState) -> Heartbeat:
     It does not wait for a `SetTimer` in flight, because no loan depends on the timer.
     """
     return (
-        of_feature(WAKE_UP, works=not timer_problem(state)) if _node_wants_timer(state) else EMPTY_HEARTBEAT
+        heartbeat_for_feature(WAKE_UP, works=not timer_problem(state))
+        if _node_wants_timer(state)
+        else EMPTY_HEARTBEAT
     )
 
 

@@ -8,7 +8,7 @@ from attrs import evolve
 from fivespot.core.agent.actions import Action, Log, SetProblem
 from fivespot.core.agent.events import HostChecked
 from fivespot.core.agent.owner.load import ProcessorUsage
-from fivespot.core.agent.owner.presence import Presence, Sign
+from fivespot.core.agent.owner.presence import Presence, PresenceSign
 from fivespot.core.agent.rules.triggers import TriggerState, needs_sessions, trigger_states
 from fivespot.core.agent.state import AgentState, Clocks, StepResult, Watch
 from fivespot.core.protocol.features import LOAD, Trigger
@@ -22,43 +22,45 @@ def on_host_checked(state: AgentState, event: HostChecked, clocks: Clocks) -> St
 
     An agent that may have missed the owner does not count the owner as away. Changed problems go to /readyz.
     """
-    before = state.watch
-    state = evolve(state, watch=_with_readings(state, event, clocks))
+    before = state.host_watch
+    state = evolve(state, host_watch=_with_readings(state, event, clocks))
     triggers = trigger_states(state)
     signs = _signs_of_owner(state, triggers, clocks, program_runs=event.program_runs)
-    presence = state.watch.presence.after_check(clocks.uptime, signs)
+    presence = state.host_watch.presence.after_check(clocks.uptime, signs)
     problems = tuple(_problems(state, triggers))
     actions: list[Action] = []
     has_reached_logind = event.desktop.problem == "" and before.desktop.problem != ""
     if needs_sessions(state) and has_reached_logind:
         actions.append(Log("info", "watching logind for an unlock or a login"))
     actions += [SetProblem(part, text) for part, text in problems if (part, text) not in before.problems]
-    watch = evolve(state.watch, presence=presence, problems=problems)
-    return StepResult(evolve(state, watch=watch), tuple(actions))
+    watch = evolve(state.host_watch, presence=presence, problems=problems)
+    return StepResult(evolve(state, host_watch=watch), tuple(actions))
 
 
 def _signs_of_owner(
     state: AgentState, triggers: Mapping[Trigger, TriggerState], clocks: Clocks, *, program_runs: bool
-) -> set[Sign]:
+) -> set[PresenceSign]:
     """Return each reason why the owner does not count as away now."""
     signs = {trigger.sign for trigger in triggers.values() if trigger.sign is not None}
     if program_runs:
-        signs.add(Sign.PROGRAM)
-    may_miss_programs = why_blind(state) or hangs(state, clocks) or not state.scans.config.armed
+        signs.add(PresenceSign.PROGRAM)
+    may_miss_programs = (
+        why_blind(state) or host_read_hangs(state, clocks) or not state.scans.config.has_program_or_trigger
+    )
     if may_miss_programs:
-        signs.add(Sign.UNKNOWN)
-    if state.is_stopping:
-        signs.add(Sign.UNKNOWN)  # no loan may begin on a host that is about to stop
+        signs.add(PresenceSign.UNKNOWN)
+    if state.host_is_stopping:
+        signs.add(PresenceSign.UNKNOWN)  # no loan may begin on a host that is about to stop
     return signs
 
 
 def presence_now(state: AgentState, clocks: Clocks) -> Presence:
     """Return the owner's presence. After a suspend, or while a read hangs, the owner is not away."""
-    presence = state.watch.presence
-    checked_at = state.watch.checked_at
+    presence = state.host_watch.presence
+    checked_at = state.host_watch.checked_at
     # The owner may have woken the host from its suspend.
     has_slept = checked_at is not None and clocks.has_slept_since(checked_at)
-    return presence.interrupted() if has_slept or hangs(state, clocks) else presence
+    return presence.with_absence_reset() if has_slept or host_read_hangs(state, clocks) else presence
 
 
 def restart_absence(state: AgentState) -> AgentState:
@@ -66,20 +68,22 @@ def restart_absence(state: AgentState) -> AgentState:
 
     Use it after a sign of the owner, or a gap in the monitoring, that the next check may not find.
     """
-    return evolve(state, watch=evolve(state.watch, presence=state.watch.presence.interrupted()))
+    return evolve(
+        state, host_watch=evolve(state.host_watch, presence=state.host_watch.presence.with_absence_reset())
+    )
 
 
 def why_blind(state: AgentState) -> str:
     """Return why a listed program may run unnoticed although the watcher works; empty if none can."""
-    return state.scans.hidden or state.watch.unread_arguments
+    return state.scans.why_incomplete or state.host_watch.why_arguments_unread
 
 
 def stalled_for(state: AgentState, clocks: Clocks) -> float:
     """Return the seconds for which the watcher has made no progress. A suspend does not count."""
-    return clocks.awake - state.watch.progress_at
+    return clocks.awake_seconds - state.host_watch.progress_at
 
 
-def hangs(state: AgentState, clocks: Clocks) -> bool:
+def host_read_hangs(state: AgentState, clocks: Clocks) -> bool:
     """Whether a read of the host hangs."""
     return stalled_for(state, clocks) > _HANGS_AFTER
 
@@ -93,24 +97,24 @@ def _with_readings(state: AgentState, event: HostChecked, clocks: Clocks) -> Wat
         usage = ProcessorUsage()
         load_problem = event.load_problem or None  # None: the agent has not tried to measure
     else:
-        usage = state.watch.usage.after(clocks.uptime, event.processor_times)
+        usage = state.host_watch.usage.with_reading(clocks.uptime, event.processor_times)
         load_problem = ""  # the measurement works
     return Watch(
         presence=presence_now(state, clocks),
         desktop=event.desktop,
         usage=usage,
         load_problem=load_problem,
-        unread_arguments=event.unread_arguments,
-        progress_at=min(clocks.awake, event.reading_since),
+        why_arguments_unread=event.why_arguments_unread,
+        progress_at=min(clocks.awake_seconds, event.reading_since),
         checked_at=clocks,
     )
 
 
 def _problems(state: AgentState, triggers: Mapping[Trigger, TriggerState]) -> Iterator[tuple[str, str]]:
     """Yield the name of each part of /readyz with its problem; empty if it works, or is not needed."""
-    logind_problem = state.watch.desktop.problem
+    logind_problem = state.host_watch.desktop.problem
     if logind_problem is not None:
         yield "logind", logind_problem if needs_sessions(state) else ""
     load_problem = triggers[LOAD].problem if LOAD in triggers else None
     yield "load", load_problem or ""
-    yield "arguments", state.watch.unread_arguments
+    yield "arguments", state.host_watch.why_arguments_unread

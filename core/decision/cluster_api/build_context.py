@@ -8,7 +8,7 @@ from fivespot.core.decision.actions import Role
 from fivespot.core.decision.cluster_api import ownership
 from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.nodes import joined_node, our_node
-from fivespot.core.decision.cluster_api.spec_check import current_check, next_check
+from fivespot.core.decision.cluster_api.spec_check import current_check, next_dry_run_at
 from fivespot.core.decision.knowledge import Absent, Known, T, Unknown, value_of
 from fivespot.core.decision.lending import may_lack_record
 from fivespot.core.decision.messages import PAUSED_ITSELF
@@ -22,7 +22,7 @@ from fivespot.core.decision.observation import (
 from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.want import target as targets
-from fivespot.core.names import PAUSED
+from fivespot.core.names import CAPI_PAUSED_ANNOTATION
 
 
 def context_of(obs: Observation, now: datetime, policy: Policy) -> CapiContext:
@@ -78,13 +78,13 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> CapiContext:
         infrastructure=infrastructure,
         node=node if target.up else joined,
         request=request,
-        stale=stale_request,
-        foreign=foreign,
+        stale_reclaim_request=stale_request,
+        foreign_roles=foreign,
         cluster=cluster,
         paused_by=paused_by,
-        joined=value_of(joined),
+        joined_node=value_of(joined),
         spec_check=check,
-        check_at=next_check(obs, check, now),
+        check_at=next_dry_run_at(obs, check, now),
         adoptions=ownership.adoptions(meta, capi, infrastructure, bootstrap),
     )
 
@@ -111,10 +111,10 @@ def _absent_if_unserved(
 
 def _paused_by(machine: MachineView, capi: CapiMachineView | None, cluster: ClusterView | None) -> str | None:
     """Return what pauses the machine, as text for a message; None if it is not paused."""
-    if PAUSED in machine.metadata.annotations:
+    if CAPI_PAUSED_ANNOTATION in machine.metadata.annotations:
         return PAUSED_ITSELF
-    if capi is not None and PAUSED in capi.metadata.annotations:
-        return f"the annotation {PAUSED} on its Machine"
+    if capi is not None and CAPI_PAUSED_ANNOTATION in capi.metadata.annotations:
+        return f"the annotation {CAPI_PAUSED_ANNOTATION} on its Machine"
     if cluster is not None and cluster.paused:
         return f"spec.paused of Cluster {machine.intent.cluster_name}"
     return None

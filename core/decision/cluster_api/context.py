@@ -23,8 +23,8 @@ class CapiContext(ReconcileContext):
 
     Attributes:
         capi, bootstrap, infrastructure: our objects. An object of that name that is not ours is absent.
-        stale: the reclaim request on the Node, if it was meant for the previous Machine.
-        foreign: the roles of objects that are not ours.
+        stale_reclaim_request: the reclaim request on the Node, if it was meant for the previous Machine.
+        foreign_roles: the roles of objects that are not ours.
         cluster: the Cluster; None if it does not exist or could not be read.
         spec_check, check_at: the new `status.specCheck`, and when the spec needs a dry run.
     """
@@ -34,8 +34,8 @@ class CapiContext(ReconcileContext):
     capi: Known[CapiMachineView]
     bootstrap: Known[DependentView]
     infrastructure: Known[DependentView]
-    stale: Request | None
-    foreign: tuple[Role, ...]
+    stale_reclaim_request: Request | None
+    foreign_roles: tuple[Role, ...]
     cluster: ClusterView | None
     spec_check: SpecCheck | None
     check_at: datetime | None
@@ -50,7 +50,7 @@ class CapiContext(ReconcileContext):
         )
 
     @property
-    def unknown(self) -> Unknown | None:
+    def first_unreadable_part(self) -> Unknown | None:
         """The first of `parts` that could not be read; None if all could."""
         return next((part for _, part in self.parts if isinstance(part, Unknown)), None)
 
@@ -64,7 +64,7 @@ class CapiContext(ReconcileContext):
         )
 
     @property
-    def running(self) -> CapiMachineView | None:
+    def running_capi_machine(self) -> CapiMachineView | None:
         """Our Machine, if it was read and is not being deleted."""
         capi = self.capi
         return capi.value if isinstance(capi, Present) and not capi.value.metadata.deleting else None
@@ -77,13 +77,13 @@ class CapiContext(ReconcileContext):
         a Node that looks like our orphaned one, and that we must not touch.
         """
         was_read_live = self.obs.machine_confirmed or self.obs.last_node_confirmed
-        belongs_to_user = Role.MACHINE in self.foreign
+        belongs_to_user = Role.MACHINE in self.foreign_roles
         return was_read_live and gone(self.capi) and not belongs_to_user
 
     @property
     def loan_goes_on(self) -> bool:
         """Whether our Machine exists, and is not being deleted."""
-        return self.running is not None
+        return self.running_capi_machine is not None
 
     @property
     def may_keep_host(self) -> bool:
@@ -100,12 +100,12 @@ class CapiContext(ReconcileContext):
         )
 
     @property
-    def loan_began(self) -> datetime | None:
+    def loan_began_at(self) -> datetime | None:
         """When our Machine was created."""
         return self.capi.value.metadata.created_at if isinstance(self.capi, Present) else None
 
     @property
-    def is_recorded(self) -> bool:
+    def is_loan_in_status(self) -> bool:
         """Whether `status.machineRef` is set, and no Machine with another uid was found."""
         capi = value_of(self.capi)
         recorded = self.status.machine_ref
@@ -114,4 +114,4 @@ class CapiContext(ReconcileContext):
     @property
     def may_record_node(self) -> bool:
         """Whether `status.nodeRef` may name the Node: not while the Node has a stale reclaim request."""
-        return self.stale is None
+        return self.stale_reclaim_request is None

@@ -5,8 +5,8 @@ from fivespot.core.api.common import ObjectReference
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.host_reset import reset_condition
-from fivespot.core.decision.cluster_api.host_users import host_user, kind_of_user
-from fivespot.core.decision.cluster_api.leftovers.orphaned_node import settle
+from fivespot.core.decision.cluster_api.host_users import kind_of_user, other_object_using_host
+from fivespot.core.decision.cluster_api.leftovers.orphaned_node import settle_orphaned_node
 from fivespot.core.decision.cluster_api.ownership import reference
 from fivespot.core.decision.cluster_api.spec_check import spec_condition
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, value_of
@@ -30,8 +30,8 @@ def findings_of(context: CapiContext, plan: Plan) -> Findings:
         provider_id=_provider_id(plan, capi, stored.provider_id),
         spec_check=context.spec_check,
         check_at=context.check_at,
-        references=_references_condition(context),
-        host_shared=_shared_host_warning(context),
+        references_condition=_references_condition(context),
+        host_shared_text=_shared_host_warning(context),
         spec_accepted=spec_condition(context.spec_check) if context.machine.spec else None,
         host_reset=reset_condition(context, plan),
         node_stays=not (context.target.up or context.has_host) and _has_orphaned_node(context),
@@ -88,7 +88,7 @@ def _shared_host_warning(context: CapiContext) -> str:
     machine = context.machine
     if other := context.obs.same_host:
         return messages.host_shared(machine.metadata.key, other, machine.host)
-    user = host_user(context)
+    user = other_object_using_host(context)
     return messages.host_has_user(machine.host, kind_of_user(user), user.metadata.name) if user else ""
 
 
@@ -99,6 +99,8 @@ def _has_orphaned_node(context: CapiContext) -> bool:
     """
     if isinstance(context.obs.last_node, Absent):
         return False
-    orphan = settle(context)
+    orphan = settle_orphaned_node(context)
     is_recorded_but_unreadable = orphan.unknown is not None and orphan.node_ref is not None
-    return orphan.pending or (is_recorded_but_unreadable and context.status.return_deadline is not None)
+    return orphan.is_removal_pending or (
+        is_recorded_but_unreadable and context.status.return_deadline is not None
+    )

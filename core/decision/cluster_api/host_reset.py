@@ -14,7 +14,7 @@ from fivespot.core.decision.lending import must_leave_now
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.phase import Existence, Phase
 from fivespot.core.decision.plan import ConditionState, Plan
-from fivespot.core.instant import later
+from fivespot.core.instant import add_clamped
 
 _UNREACHABLE_AFTER: Final = timedelta(seconds=40)
 """A Node becomes unreachable when its kubelet has been silent for at least this long."""
@@ -29,7 +29,7 @@ def reset_condition(context: CapiContext, plan: Plan) -> ConditionState | None:
     The reset uninstalls the host's kubelet. A provider tries that once, and reports no error if the host is
     off.
     """
-    node = context.joined
+    node = context.joined_node
     capi = value_of(context.capi)
     plan_deletes = any(isinstance(action, Delete) for action in actions_in(plan.groups))
     if node is not None and capi is not None:
@@ -80,7 +80,7 @@ def _was_just_deleted(context: CapiContext, deleted_at: datetime | None) -> bool
     # For a kill switch, the controller deletes the Machine before it writes status, and that write may fail.
     # Status may then lag for long, so also limit the time.
     status_lacks_kill = context.machine.intent.kill_switch and not must_leave_now(context.status, asked=False)
-    return status_lacks_kill and context.now < later(deleted_at, _UNREACHABLE_AFTER)
+    return status_lacks_kill and context.now < add_clamped(deleted_at, _UNREACHABLE_AFTER)
 
 
 def _reset_in_doubt(context: CapiContext) -> ConditionState | None:
@@ -91,7 +91,7 @@ def _reset_in_doubt(context: CapiContext) -> ConditionState | None:
     cluster = context.cluster
     if cluster is None or cluster.deleting:
         return None
-    capi = context.running
+    capi = context.running_capi_machine
     if capi is None or not capi.node_name:
         return None
     text = messages.node_unseen(capi.node_name, _bootstrap_kind(context))

@@ -15,7 +15,7 @@ from fivespot.core.decision.plan import Plan, required
 from fivespot.core.names import HOST_IN_USE, K0SMOTRON_KIND, MACHINE_KIND, MACHINE_LABEL
 
 
-def host_user(context: CapiContext) -> DependentView | None:
+def other_object_using_host(context: CapiContext) -> DependentView | None:
     """Return another infrastructure object that uses the host of our spec, or is about to; else None."""
     for other in _other_objects_with_host(context, context.machine.host):
         has_installed_host = other.done
@@ -49,7 +49,7 @@ def displaced_by(context: CapiContext) -> str:
         return ""  # our own object has installed the host
     if recorded_name := ours.metadata.annotations.get(HOST_IN_USE):
         return recorded_name
-    if context.joined is not None:
+    if context.joined_node is not None:
         return ""  # our Node has joined, so our kubelet runs there, and only the reset stops it
     installers = (other for other in _other_objects_with_host(context, ours.host) if other.done)
     return next((installer.metadata.name for installer in installers), "")

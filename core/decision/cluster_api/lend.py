@@ -47,8 +47,8 @@ def _with_hours_withdrawn(context: CapiContext, plan: Plan) -> Plan:
     is_machine_absent = isinstance(context.capi, Absent)
     if is_machine_absent:
         node = value_of(context.obs.last_node)
-    elif context.paused_by is not None and context.running is None:
-        node = context.joined
+    elif context.paused_by is not None and context.running_capi_machine is None:
+        node = context.joined_node
     else:
         return plan
     if node is None or node.unschedulable or plan.parts_to_read:
@@ -92,16 +92,16 @@ def tends_node(context: CapiContext) -> bool:
 
     The Node of a deleted Machine is deleted with it.
     """
-    return context.running is not None and not is_orphaning_machine(context)
+    return context.running_capi_machine is not None and not is_orphaning_machine(context)
 
 
 def node_to_stop(context: CapiContext) -> NodeView | None:
     """Return the Node whose pods must be stopped at once; None if there is none, or if it may be a user's."""
-    if context.joined is None:
+    if context.joined_node is None:
         return orphaned_node.orphan_awaited_by_owner(context) if context.machine_is_proven_gone else None
     # If neither our Machine nor status shows a loan, a user may have taken over the Node that status names.
     is_our_loan = isinstance(context.capi, Present) or is_lent(context.status)
-    return context.joined if is_our_loan and context.is_due_back_now else None
+    return context.joined_node if is_our_loan and context.is_due_back_now else None
 
 
 def needs_live_machine_read(context: CapiContext) -> bool:

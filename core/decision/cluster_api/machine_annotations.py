@@ -4,7 +4,7 @@ from collections.abc import Mapping
 
 from fivespot.core import names
 from fivespot.core.api.machine_spec import EmbeddedMetadata
-from fivespot.core.decision.actions import Action, AnnotateMachine, LabelMachine, differing
+from fivespot.core.decision.actions import Action, AnnotateMachine, LabelMachine, minimal_patch
 from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.manifest import template_keys
 from fivespot.core.decision.cluster_api.ownership import reference
@@ -23,9 +23,11 @@ def unpause(context: CapiContext, capi: CapiMachineView) -> tuple[AnnotateMachin
     if not capi.paused_condition or context.paused_by is not None or context.cluster is None:
         return ()
     cluster_generation = str(context.cluster.generation)
-    if capi.metadata.annotations.get(names.UNPAUSED) == cluster_generation:
+    if capi.metadata.annotations.get(names.UNPAUSED_ANNOTATION) == cluster_generation:
         return ()
-    return (AnnotateMachine(target=reference(capi), annotations={names.UNPAUSED: cluster_generation}),)
+    return (
+        AnnotateMachine(target=reference(capi), annotations={names.UNPAUSED_ANNOTATION: cluster_generation}),
+    )
 
 
 def removal_annotations(context: CapiContext, capi: CapiMachineView) -> dict[str, str | None]:
@@ -70,4 +72,4 @@ def _template_patch(
     are no longer wanted. The keys of others stay.
     """
     unwanted = {key: None for key in recorded.split(",") if key in present and key not in wanted}
-    return {**differing(present, wanted), **unwanted}
+    return {**minimal_patch(present, wanted), **unwanted}

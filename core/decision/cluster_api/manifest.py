@@ -94,13 +94,13 @@ def host_in(fields: Mapping[str, Any]) -> str:
     return sys.intern(f"{address.lower().rstrip('.')}:{port}")
 
 
-def drift(wanted: str, annotations: Mapping[str, str]) -> tuple[str, ...]:
+def changed_spec_fields(wanted: str, annotations: Mapping[str, str]) -> tuple[str, ...]:
     """Return the names of the spec fields that have changed since an object was created.
 
     `wanted` is `made_of` of the present spec. The result is empty if the object's `annotations` lack
     `created-from`.
     """
-    origin = annotations.get(names.CREATED_FROM)
+    origin = annotations.get(names.CREATED_FROM_ANNOTATION)
     if not wanted or not origin or origin == wanted:
         return ()
     return _changed_fields(wanted, origin)
@@ -177,7 +177,7 @@ def _metadata(
         "name": machine.name,
         "namespace": machine.namespace,
         "labels": {**labels, names.MACHINE_LABEL: machine.name, names.CLUSTER_LABEL: spec.cluster_name},
-        "annotations": {**annotations, names.CREATED_FROM: origin},
+        "annotations": {**annotations, names.CREATED_FROM_ANNOTATION: origin},
         "ownerReferences": [owner_reference(machine, controller=controller)],
     }
 

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from fivespot.core.decision.messages import paused
-from fivespot.core.text import listed
+from fivespot.core.text import join_first_names
 
 # Creating the machine
 
@@ -103,7 +103,7 @@ JOINS_UNTIL_EDITED: Final = (
 def unknown_fields(fields: Sequence[str]) -> str:
     """Report fields of the embedded objects that their CRDs lack, as a strict dry run has found."""
     return (
-        f"the provider does not know {listed(fields, 10)}: "
+        f"the provider does not know {join_first_names(fields, 10)}: "
         "correct the spelling or the apiVersion (kubectl explain lists the fields)"
     )
 
@@ -245,7 +245,7 @@ def held_by_finalizers(what: str, finalizers: Sequence[str], ssh_key: str, comma
     """
     secret = f", and does the SSH Secret {ssh_key} exist" if ssh_key else ""
     return (
-        f"{what} still has the finalizer {listed(finalizers)}: does its controller run{secret}? "
+        f"{what} still has the finalizer {join_first_names(finalizers)}: does its controller run{secret}? "
         f"If you have cleaned the host up yourself: {command}"
     )
 

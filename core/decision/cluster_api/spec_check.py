@@ -22,7 +22,7 @@ from fivespot.core.api.common import condition, in_brief
 from fivespot.core.api.machine_status import SpecCheck
 from fivespot.core.decision.actions import Create, Role
 from fivespot.core.decision.cluster_api import messages
-from fivespot.core.decision.cluster_api.manifest import creations, drift
+from fivespot.core.decision.cluster_api.manifest import changed_spec_fields, creations
 from fivespot.core.decision.knowledge import Absent, Present, value_of
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.observation import CapiMachineView, MachineView, Observation
@@ -58,7 +58,7 @@ def _has_passed_short_check(obs: Observation) -> bool:
     return obs.spec_check == Present(passed_short_check(obs.machine))
 
 
-def short_check(obs: Observation) -> Create | None:
+def sole_create_to_dry_run(obs: Observation) -> Create | None:
     """Return the create of the infrastructure object if only that needs a dry run; None if all three do.
 
     This short check saves two requests. It is enough for a new machine without objects or failures, whose
@@ -99,8 +99,8 @@ def _paths(value: object, path: tuple[str, ...]) -> Iterator[tuple[str, ...]]:
 def for_full_check(obs: Observation) -> Observation:
     """Return the observation changed so that all three objects get a dry run, and not the short check.
 
-    Use it for dry runs that no create follows. It marks the short check as passed, because `short_check` then
-    chooses the full one.
+    Use it for dry runs that no create follows. It marks the short check as passed, because
+    `sole_create_to_dry_run` then chooses the full one.
     """
     return attrs.evolve(obs, spec_check=Present(passed_short_check(obs.machine)))
 
@@ -197,7 +197,7 @@ def _with_new_result(obs: Observation, capi: CapiMachineView | None, check: Spec
     was_just_created = (
         capi is not None
         and not is_lent(machine.status)
-        and not drift(machine.made_of, capi.metadata.annotations)
+        and not changed_spec_fields(machine.made_of, capi.metadata.annotations)
     )
     if was_just_created and (passed_only_short_check or check.reason == reasons.DRY_RUN_REFUSED):
         # The API server has accepted the real objects, which proves more than the earlier dry run.
@@ -229,7 +229,7 @@ def blocks_creation(check: SpecCheck | None) -> bool:
     return check is not None and check.reason == reasons.UNKNOWN_FIELDS and not check.lenient
 
 
-def next_check(obs: Observation, check: SpecCheck | None, now: datetime) -> datetime | None:
+def next_dry_run_at(obs: Observation, check: SpecCheck | None, now: datetime) -> datetime | None:
     """Return when the spec needs a dry run; None if it needs none, or cannot have one now.
 
     An unchecked spec needs one at once. A dry run that has not passed is repeated with a back-off.

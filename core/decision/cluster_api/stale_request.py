@@ -20,7 +20,7 @@ def stale_request(context: CapiContext, machine_uid: str) -> tuple[Reclaim | Non
     take a later request for stale, too.
     """
     record = reclaim_record(context)
-    request = context.stale
+    request = context.stale_reclaim_request
     if request is None or (record is not None and record.stale_cleared_for == machine_uid):
         return record, ()
     event = Event(reasons.RECLAIM_REQUEST_STALE, messages.stale_request_removed(request.reason))
@@ -37,7 +37,7 @@ def clear_stale(context: CapiContext, node: NodeView, machine_uid: str) -> tuple
     With that record, any later request counts as a real one.
     """
     record = context.status.reclaim
-    request = context.stale
+    request = context.stale_reclaim_request
     if request is None or record is None or record.stale_cleared_for != machine_uid:
         return ()
     target = ReclaimedNode(name=node.name, uid=node.uid)

@@ -12,17 +12,17 @@ import attrs
 from fivespot.core.decision.actions import DeletePod, EvictPod, Group, PodEndCause, actions_in
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.node.agent_features import announces_stop
-from fivespot.core.decision.node.disruption import explained
+from fivespot.core.decision.node.disruption import with_disruption_cause
 from fivespot.core.decision.node.drain import confirmed_deletion, has_to_go
 from fivespot.core.decision.node.stop_work import stop_times
 from fivespot.core.decision.observation import NodeView, PodView
 from fivespot.core.decision.plan import Plan, best_effort, groups_of
-from fivespot.core.instant import instant_or_none, later
-from fivespot.core.names import UNREACHABLE
+from fivespot.core.instant import add_clamped, instant_or_none
+from fivespot.core.names import UNREACHABLE_TAINT
 
 _HEAD_START: Final = timedelta(seconds=10)
 """How long before Kubernetes' own deletion we delete a pod. Clocks may differ, and the request takes time."""
-_FOR_EVER: Final = 10**9
+_ENDLESS_TOLERATION_SECONDS: Final = 10**9
 """Seconds above which a toleration counts as endless. A longer one would overflow."""
 
 
@@ -36,7 +36,7 @@ def with_pods_ended(context: ReconcileContext, plan: Plan) -> Plan:
 
     They replace the plan's evictions of the same pods, which a PodDisruptionBudget may refuse.
     """
-    node = context.joined
+    node = context.joined_node
     if node is None or not is_absent(node) or context.paused_by is not None:
         return plan
     cause, times = _deletion_times(context, node)
@@ -44,9 +44,9 @@ def with_pods_ended(context: ReconcileContext, plan: Plan) -> Plan:
     due_pods = [pod for pod, at in times if at <= context.now and pod.uid not in already_deleted]
     due_uids = {pod.uid for pod in due_pods}
     groups = [_without_evictions(group, due_uids) for group in plan.groups]
-    deletions = best_effort(*explained(map(confirmed_deletion, due_pods), cause, node, due_pods))
-    wakes = (*plan.wakes, *(at for _, at in times))
-    return attrs.evolve(plan, groups=groups_of(*groups, deletions), wakes=wakes)
+    deletions = best_effort(*with_disruption_cause(map(confirmed_deletion, due_pods), cause, node, due_pods))
+    wakes = (*plan.requeue_times, *(at for _, at in times))
+    return attrs.evolve(plan, groups=groups_of(*groups, deletions), requeue_times=wakes)
 
 
 def _without_evictions(group: Group, pod_uids: set[str]) -> Group:
@@ -68,7 +68,7 @@ def _deletion_times(
     spec = context.machine.spec
     if announces_stop(node) and context.loan_goes_on and spec is not None and spec.has_agent:
         return PodEndCause.HOST_STOPS, [
-            (pod, later(at, context.obs.clock_set_by)) for pod, at in stop_times(context)
+            (pod, add_clamped(at, context.obs.clock_set_by)) for pod, at in stop_times(context)
         ]
     silent_since = _silent_since(node)
     if silent_since is None:
@@ -78,7 +78,7 @@ def _deletion_times(
         if has_to_go(pod) and not pod.deleting:
             tolerated_until = _toleration_end(pod, silent_since)
             if tolerated_until is not None:
-                times.append((pod, later(tolerated_until, -_HEAD_START)))
+                times.append((pod, add_clamped(tolerated_until, -_HEAD_START)))
     return PodEndCause.HOST_SILENT, times
 
 
@@ -87,12 +87,12 @@ def _toleration_end(pod: PodView, since: datetime) -> datetime | None:
 
     `since` is when the Node got the taint `unreachable`.
     """
-    if pod.unreachable_seconds is None or pod.unreachable_seconds > _FOR_EVER:
+    if pod.unreachable_seconds is None or pod.unreachable_seconds > _ENDLESS_TOLERATION_SECONDS:
         return None
     # For a pod that arrived after the taint and has not started, count from its arrival.
     # Otherwise each replacement pod on this Node would be deleted at once, in a loop.
     start = since if pod.running else max(since, pod.arrived_at or since)
-    return later(start, timedelta(seconds=max(pod.unreachable_seconds, 0)))
+    return add_clamped(start, timedelta(seconds=max(pod.unreachable_seconds, 0)))
 
 
 def _silent_since(node: NodeView) -> datetime | None:
@@ -103,6 +103,6 @@ def _silent_since(node: NodeView) -> datetime | None:
     if node.reachable:
         return None
     for taint in node.taints:
-        if taint.key == UNREACHABLE and taint.effect == "NoExecute":
+        if taint.key == UNREACHABLE_TAINT and taint.effect == "NoExecute":
             return instant_or_none(taint.time_added)
     return None

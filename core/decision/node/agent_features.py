@@ -4,17 +4,22 @@ from collections.abc import Iterable
 from datetime import datetime, timedelta
 from typing import Final
 
-from fivespot.core.agent.config.digest import confirmation, list_digest
+from fivespot.core.agent.config.digest import expected_heartbeat, list_digest
 from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
 from fivespot.core.decision.node.agent_setup import agent_file
 from fivespot.core.decision.observation import NodeView
-from fivespot.core.names import AGENT_CONFIG, AWAKE_UNTIL, WAKE_AT, WANTED_UNTIL
+from fivespot.core.names import (
+    AGENT_CONFIG_ANNOTATION,
+    AWAKE_UNTIL_ANNOTATION,
+    WAKE_AT_ANNOTATION,
+    WANTED_UNTIL_ANNOTATION,
+)
 from fivespot.core.protocol import keys
 from fivespot.core.protocol.features import AWAY_FOR, KEEP_AWAKE, TRIGGERS, WAKE_UP, AgentFeature, Trigger
 from fivespot.core.protocol.heartbeat import Heartbeat
 
-_NO_PROGRAMS: Final = list_digest(AgentConfig())
+_EMPTY_PROGRAM_LIST_DIGEST: Final = list_digest(AgentConfig())
 _ANNOTATION_TIMEOUT: Final = timedelta(seconds=90)
 """How long an agent may take to confirm a trigger in a Node annotation: two heartbeats.
 
@@ -29,33 +34,33 @@ The configuration may come through a ConfigMap and an installer.
 
 def is_asked(node: NodeView, now: datetime) -> bool:
     """Whether the Node's `wanted-until` is in the future, so its agent has to report if the owner is away."""
-    until = keys.WANTED_UNTIL.on(node)
+    until = keys.WANTED_UNTIL.value_on(node)
     return until is not None and now < until
 
 
 def announces_stop(node: NodeView) -> bool:
     """Whether the Node's heartbeat says that its host is about to sleep or shut down."""
-    beat = keys.HEARTBEAT.on(node)
+    beat = keys.HEARTBEAT.value_on(node)
     return beat is not None and beat.host_stops
 
 
-def features_on(spec: ScheduledMachineSpec, node: NodeView) -> tuple[AgentFeature, ...]:
+def features_to_confirm(spec: ScheduledMachineSpec, node: NodeView) -> tuple[AgentFeature, ...]:
     """Return the features that the agent has to confirm: the spec's triggers, and those set on the Node.
 
     The controller requests three features through the Node: to report the owner's absence, to keep the host
     awake, and to wake it.
     """
     asked = (
-        (AWAY_FOR, WANTED_UNTIL in node.annotations),
-        (KEEP_AWAKE, AWAKE_UNTIL in node.labels),
-        (WAKE_UP, WAKE_AT in node.annotations),
+        (AWAY_FOR, WANTED_UNTIL_ANNOTATION in node.annotations),
+        (KEEP_AWAKE, AWAKE_UNTIL_ANNOTATION in node.labels),
+        (WAKE_UP, WAKE_AT_ANNOTATION in node.annotations),
     )
     return (*spec.triggers, *(feature for feature, is_on in asked if is_on))
 
 
 def watches_programs_of_spec(spec: ScheduledMachineSpec, beat: Heartbeat) -> bool:
     """Whether the heartbeat shows that the agent watches the list of programs in the spec."""
-    return beat.digest == confirmation(agent_file(spec)).digest
+    return beat.digest == expected_heartbeat(agent_file(spec)).digest
 
 
 def confirms_owner_detection(spec: ScheduledMachineSpec, beat: Heartbeat) -> bool:
@@ -68,7 +73,7 @@ def ignored_triggers(triggers: Iterable[Trigger], node: NodeView) -> tuple[Trigg
 
     The agent does not watch for these, so it could miss the owner.
     """
-    beat = keys.HEARTBEAT.on(node)
+    beat = keys.HEARTBEAT.value_on(node)
     return () if beat is None else tuple([trigger for trigger in triggers if beat.confirms(trigger) is None])
 
 
@@ -81,7 +86,7 @@ def is_overdue(trigger: Trigger, spec: ScheduledMachineSpec, node: NodeView, rep
     """
     if trigger.annotation:
         return trigger.annotation in node.annotations and repeated_for >= _ANNOTATION_TIMEOUT
-    has_arrived = node.annotations.get(AGENT_CONFIG) == agent_file(spec, comments=False)
+    has_arrived = node.annotations.get(AGENT_CONFIG_ANNOTATION) == agent_file(spec, comments=False)
     return has_arrived and repeated_for >= _CONFIG_TIMEOUT
 
 
@@ -90,5 +95,7 @@ def watches_nothing(node: NodeView) -> bool:
 
     Such an agent would never give the host back, so a taint keeps new pods away.
     """
-    beat = keys.HEARTBEAT.on(node)
-    return beat is not None and beat.digest == _NO_PROGRAMS and beat.fulfilled.isdisjoint(TRIGGERS)
+    beat = keys.HEARTBEAT.value_on(node)
+    return (
+        beat is not None and beat.digest == _EMPTY_PROGRAM_LIST_DIGEST and beat.fulfilled.isdisjoint(TRIGGERS)
+    )

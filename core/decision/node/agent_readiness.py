@@ -15,14 +15,14 @@ from fivespot.core.decision.knowledge import Unknown
 from fivespot.core.decision.node import messages
 from fivespot.core.decision.node.agent_features import (
     announces_stop,
-    features_on,
+    features_to_confirm,
     is_asked,
     watches_nothing,
     watches_programs_of_spec,
 )
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plan import ConditionState
-from fivespot.core.instant import later
+from fivespot.core.instant import add_clamped
 from fivespot.core.names import AGENT_TAINT
 from fivespot.core.protocol import keys
 from fivespot.core.protocol.features import KEEP_AWAKE, LOAD, UNLOCK, AgentFeature
@@ -38,7 +38,7 @@ AGENT_PROBLEMS: Final = frozenset(
     {reasons.AGENT_NOT_SEEN, reasons.AGENT_SILENT, reasons.AGENT_OUTDATED, *_REASON_OF_FAILURE.values()}
 )
 """The reasons that cause a Warning, and count in the gauge."""
-OWNER_UNSEEN: Final = AGENT_PROBLEMS | {reasons.LOCK_NOT_REPORTED}
+OWNER_UNSEEN_REASONS: Final = AGENT_PROBLEMS | {reasons.LOCK_NOT_REPORTED}
 """With these reasons, no agent can say that the owner is away."""
 
 _START_TIMEOUT: Final = timedelta(minutes=4)
@@ -75,8 +75,8 @@ def agent_readiness(context: ReconcileContext) -> Readiness:
     if spec is None or not spec.has_agent or not _is_agent_needed_now(context):
         return _NO_AGENT
     stored = condition(context.status.conditions, reasons.AGENT_READY)
-    if context.joined is not None:
-        readiness = _by_heartbeat(context, context.joined, spec, stored)
+    if context.joined_node is not None:
+        readiness = _by_heartbeat(context, context.joined_node, spec, stored)
         return _with_taint_named(readiness) if _is_unwatched(context) else readiness
     if stored is None or not isinstance(context.node, Unknown):
         return _NO_AGENT
@@ -116,7 +116,7 @@ def with_startup_taint(recorded: Sequence[Taint], node: NodeView) -> Sequence[Ta
 def _is_unwatched(context: ReconcileContext) -> bool:
     """Whether a lent host needs an agent, but the agent watches for nothing or has announced a stop."""
     spec = context.machine.spec
-    node = context.joined
+    node = context.joined_node
     return (
         spec is not None
         and spec.has_agent
@@ -140,7 +140,7 @@ def _is_agent_needed_now(context: ReconcileContext) -> bool:
     if context.may_keep_host:
         # An urgent removal already frees the host as fast as possible.
         return context.target.manner is not Manner.NOW
-    node = context.joined
+    node = context.joined_node
     # A closed Node opens when its agent answers the controller's ask: the owner is away.
     return node is not None and node.ready and is_asked(node, context.now)
 
@@ -153,7 +153,7 @@ def _by_heartbeat(
     The first problem counts: no heartbeat, a silent agent, a host that stops, an outdated configuration, a
     failing feature, or a desktop that reports no lock. The result also says when to check again.
     """
-    beat = keys.HEARTBEAT.on(node)
+    beat = keys.HEARTBEAT.value_on(node)
     starting = ConditionState("Unknown", reasons.AGENT_STARTING, messages.agent_starting(node.name, spec))
     if beat is None:
         text = messages.agent_not_seen(node.name, spec, lent=context.loan_goes_on)
@@ -180,7 +180,7 @@ def _by_heartbeat(
     if failure := _feature_failure(node, spec, beat):
         return Readiness(failure, silent_at)
     check_at = silent_at
-    if beat.answer is OwnerReport.LOCK_UNREPORTED and not context.loan_goes_on:
+    if beat.owner_report is OwnerReport.LOCK_UNREPORTED and not context.loan_goes_on:
         warn_at = _lock_overdue_at(context, stored)
         if warn_at <= context.now:
             text = messages.lock_not_reported(node.name)
@@ -197,7 +197,7 @@ def _earliest(*times: datetime | None) -> datetime | None:
 
 def _feature_failure(node: NodeView, spec: ScheduledMachineSpec, beat: Heartbeat) -> ConditionState | None:
     """Return AgentReady as False for the first essential feature that the heartbeat does not confirm."""
-    for feature in features_on(spec, node):
+    for feature in features_to_confirm(spec, node):
         if feature in _REASON_OF_FAILURE and not beat.confirms(feature):
             text = messages.agent_fails(node.name, feature)
             return ConditionState("False", _REASON_OF_FAILURE[feature], text)
@@ -213,14 +213,14 @@ def _lock_overdue_at(context: ReconcileContext, stored: Condition | None) -> dat
     if is_warned_already:
         return context.now
     since = stored.last_transition_time if stored is not None and stored.status == "True" else None
-    return later(since or context.now.replace(microsecond=0), _FIRST_LOCK_TIMEOUT)
+    return add_clamped(since or context.now.replace(microsecond=0), _FIRST_LOCK_TIMEOUT)
 
 
 def _config_mismatch(node: NodeView, spec: ScheduledMachineSpec, beat: Heartbeat) -> str:
     """Return how the agent's configuration differs from the spec; empty if it does not."""
     if not watches_programs_of_spec(spec, beat):
         return messages.agent_outdated(node.name)
-    ignored = (feature for feature in features_on(spec, node) if beat.confirms(feature) is None)
+    ignored = (feature for feature in features_to_confirm(spec, node) if beat.confirms(feature) is None)
     return next((messages.agent_ignores(node.name, feature) for feature in ignored), "")
 
 
@@ -232,7 +232,7 @@ def _starting_or_problem(
     The wait counts from when the stored condition became Unknown.
     """
     since = stored.last_transition_time if stored is not None and stored.status == "Unknown" else None
-    until = later(since or context.now.replace(microsecond=0), _START_TIMEOUT)
+    until = add_clamped(since or context.now.replace(microsecond=0), _START_TIMEOUT)
     if context.now >= until or (stored is not None and stored.reason in AGENT_PROBLEMS):
         return Readiness(problem)
     return Readiness(starting, until)
@@ -249,7 +249,7 @@ def _watching(
         owner_first = ConditionState("False", reasons.OWNER_NOT_FIRST, text)
     failures = [
         messages.agent_fails(node.name, feature)
-        for feature in features_on(spec, node)
+        for feature in features_to_confirm(spec, node)
         if feature in beat.failed
     ]
     text = "; ".join((text, *failures))
@@ -262,4 +262,4 @@ def _heartbeat_expiry(context: ReconcileContext, limit: timedelta | None) -> dat
     Callers stop trusting the heartbeat then. Return None without a limit, or if its age is not measured.
     """
     heartbeat = context.obs.heartbeat
-    return None if heartbeat is None or limit is None else later(context.now, limit - heartbeat.age)
+    return None if heartbeat is None or limit is None else add_clamped(context.now, limit - heartbeat.age)

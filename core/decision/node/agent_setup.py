@@ -6,7 +6,7 @@ An agent that was installed by hand without a list reads the annotation of its N
 
 import functools
 
-from fivespot.core.agent.config.commands import config_from, origins, render
+from fivespot.core.agent.config.commands import config_from, entry_patterns, render
 from fivespot.core.agent.config.config_map import for_older_agents
 from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.api import reasons
@@ -18,7 +18,7 @@ from fivespot.core.decision.messages import step_failed
 from fivespot.core.decision.node import messages
 from fivespot.core.decision.observation import AgentConfigView, MachineView, NodeView
 from fivespot.core.decision.plan import ConditionState
-from fivespot.core.names import AGENT_CONFIG
+from fivespot.core.names import AGENT_CONFIG_ANNOTATION
 from fivespot.core.protocol.features import Trigger
 from fivespot.core.protocol.node_metadata import is_labelled
 
@@ -77,7 +77,7 @@ def _config_map_steps(
 
 def _label_steps(node: NodeView, *, agent: bool, config: str | None) -> tuple[LabelNode, ...]:
     """Return the action that sets the agent's label and annotation on the Node; none if they match."""
-    if (is_labelled(node.labels), node.annotations.get(AGENT_CONFIG)) == (agent, config):
+    if (is_labelled(node.labels), node.annotations.get(AGENT_CONFIG_ANNOTATION)) == (agent, config):
         return ()
     return (LabelNode(node=node.name, uid=node.uid, agent=agent, config=config),)
 
@@ -85,7 +85,7 @@ def _label_steps(node: NodeView, *, agent: bool, config: str | None) -> tuple[La
 def agent_condition(context: ReconcileContext) -> ConditionState | None:
     """Return the condition AgentProjected; None if no agent is wanted, and none is left to remove."""
     spec = context.machine.spec
-    node = context.joined
+    node = context.joined_node
     if spec is None or node is None or not (spec.has_agent or is_labelled(node.labels)):
         return None
     failure = context.obs.failure
@@ -116,7 +116,7 @@ def _rendered(commands: tuple[str, ...], triggers: tuple[Trigger, ...], *, comme
     The result is cached, because each reconcile compares it with the cluster. The form without comments goes
     into a Node annotation, and is adapted so that older agents can read it.
     """
-    entries = origins(commands)
+    entries = entry_patterns(commands)
     text = render(config_from(entries, AgentConfig(triggers=triggers)), entries if comments else ())
     return text if comments else for_older_agents(text)
 

@@ -8,10 +8,10 @@ from datetime import datetime
 from fivespot.core.api.machine_status import Manner
 from fivespot.core.decision.actions import SetLabels
 from fivespot.core.decision.context import ReconcileContext
-from fivespot.core.decision.node.lease import lease_end, renewal_of
+from fivespot.core.decision.node.lease import lease_end, renewal_due_at
 from fivespot.core.decision.observation import NodeView
-from fivespot.core.instant import seconds
-from fivespot.core.names import AWAKE_UNTIL
+from fivespot.core.instant import to_unix_seconds
+from fivespot.core.names import AWAKE_UNTIL_ANNOTATION
 from fivespot.core.protocol import keys
 
 
@@ -21,7 +21,7 @@ def awake_upkeep(context: ReconcileContext) -> tuple[tuple[SetLabels, ...], tupl
     With `spec.reclaim.keepAwake`, the agent keeps the host from sleeping until that time. The time runs out
     if no controller renews it. The patch that ends a loan removes the label, too.
     """
-    node = context.joined
+    node = context.joined_node
     spec = context.machine.spec
     now = context.now
     if node is None or spec is None or not context.loan_goes_on or context.paused_by is not None:
@@ -29,15 +29,15 @@ def awake_upkeep(context: ReconcileContext) -> tuple[tuple[SetLabels, ...], tupl
     if context.target.manner is Manner.NOW:
         return (), ()  # an urgent removal must not wait for a write of this label
     if spec.reclaim is None or not spec.reclaim.keep_awake:
-        removal = _set_awake_until(node, None) if AWAKE_UNTIL in node.labels else ()
+        removal = _set_awake_until(node, None) if AWAKE_UNTIL_ANNOTATION in node.labels else ()
         return removal, ()
-    present = keys.AWAKE_UNTIL.on(node)
+    present = keys.AWAKE_UNTIL.value_on(node)
     wanted = lease_end(present, now, context.policy)
     if wanted != present:
-        return _set_awake_until(node, str(seconds(wanted))), ()
-    renewals = (renewal_of(wanted),) if context.policy.renew_marks else ()
+        return _set_awake_until(node, str(to_unix_seconds(wanted))), ()
+    renewals = (renewal_due_at(wanted),) if context.policy.renew_marks else ()
     return (), renewals
 
 
 def _set_awake_until(node: NodeView, value: str | None) -> tuple[SetLabels, ...]:
-    return (SetLabels(node=node.name, uid=node.uid, labels={AWAKE_UNTIL: value}),)
+    return (SetLabels(node=node.name, uid=node.uid, labels={AWAKE_UNTIL_ANNOTATION: value}),)

@@ -8,7 +8,7 @@ from fivespot.core.api.machine_spec import DrainTimeout
 from fivespot.core.api.machine_status import Decider, Manner, Shutdown
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.observation import Intent, Slot
-from fivespot.core.instant import later
+from fivespot.core.instant import add_clamped
 
 _NEVER_WAITS = frozenset(
     {Decider.DELETED, Decider.KILL_SWITCH, Decider.RECLAIM, Decider.OWNER, Decider.CLUSTER_DELETING}
@@ -43,13 +43,13 @@ def _with_deadlines(context: ReconcileContext, shutdown: Shutdown) -> Shutdown:
     if shutdown.started_at is None and needs_slot and context.obs.slot is Slot.WAITING:
         return shutdown
     # If the start is in the future, the clock was set back while no controller ran: start again now.
-    started = min(shutdown.started_at or context.removal_time, context.removal_time)
+    started = min(shutdown.started_at or context.now_on_removal_clock, context.now_on_removal_clock)
     if shutdown.deadline is not None and context.machine.spec is None:
         return shutdown  # an invalid spec must not shorten a deadline
     intent = context.machine.intent
     removal_timeout = timedelta(seconds=intent.graceful_shutdown_timeout.seconds)
-    drain_end = drain_deadline(intent, started, context.removal_time)
-    removal_end = later(started, removal_timeout)
+    drain_end = drain_deadline(intent, started, context.now_on_removal_clock)
+    removal_end = add_clamped(started, removal_timeout)
     if (started, drain_end, removal_end) == (shutdown.started_at, shutdown.drain_deadline, shutdown.deadline):
         return shutdown
     return attrs.evolve(shutdown, started_at=started, drain_deadline=drain_end, deadline=removal_end)
@@ -58,14 +58,14 @@ def _with_deadlines(context: ReconcileContext, shutdown: Shutdown) -> Shutdown:
 def drain_deadline(intent: Intent, since: datetime | None, now: datetime) -> datetime:
     """Return when a drain times out. It begins now if `since` is None, or if the clock was set back."""
     limit = min(intent.node_drain_timeout.seconds, intent.graceful_shutdown_timeout.seconds)
-    return later(min(since or now, now), timedelta(seconds=limit))
+    return add_clamped(min(since or now, now), timedelta(seconds=limit))
 
 
 def has_timed_out(context: ReconcileContext, shutdown: Shutdown | None) -> bool:
     """Whether the drain is past its deadline, and `onDrainTimeout: Hold` does not extend it."""
     if shutdown is None or shutdown.drain_deadline is None or outlasts_deadlines(context, shutdown):
         return False
-    return context.removal_time >= shutdown.drain_deadline
+    return context.now_on_removal_clock >= shutdown.drain_deadline
 
 
 def must_be_stored(stored: Shutdown, wanted: Shutdown) -> bool:
@@ -90,7 +90,7 @@ def outlasts_deadlines(context: ReconcileContext, shutdown: Shutdown) -> bool:
     """
     ends = forced_end(context, shutdown)
     ignores_timeout = context.machine.intent.on_drain_timeout is DrainTimeout.HOLD
-    return ignores_timeout and (ends is None or context.removal_time < ends)
+    return ignores_timeout and (ends is None or context.now_on_removal_clock < ends)
 
 
 def forced_end(context: ReconcileContext, shutdown: Shutdown) -> datetime | None:
@@ -99,4 +99,6 @@ def forced_end(context: ReconcileContext, shutdown: Shutdown) -> datetime | None
     Only the drain of a deleted machine has such an end, and only with `--force-finalizer-on-timeout`.
     """
     forced = context.policy.force_finalizer_on_timeout and context.machine.metadata.deleting
-    return later(shutdown.deadline, context.policy.cleanup_grace) if forced and shutdown.deadline else None
+    return (
+        add_clamped(shutdown.deadline, context.policy.cleanup_grace) if forced and shutdown.deadline else None
+    )

@@ -23,7 +23,7 @@ from fivespot.core.instant import format_instant
 REPLACEMENT: Final = "Replacement"
 """`status.shutdown.cause` while the machine is wanted."""
 
-_OF_DRAIN: Final = {
+_POD_END_CAUSE_BY_DRAIN: Final = {
     Decider.PROVIDER.value: PodEndCause.SCHEDULE,
     Decider.HELD.value: PodEndCause.SCHEDULE,
     Decider.NEVER_RESOLVED.value: PodEndCause.SCHEDULE,
@@ -42,7 +42,7 @@ def cause_of_drain(context: ReconcileContext) -> PodEndCause:
     shutdown = context.status.shutdown
     if shutdown is None:
         return PodEndCause.LEFT_OVER
-    return _OF_DRAIN.get(shutdown.cause or "", PodEndCause.OPERATOR)
+    return _POD_END_CAUSE_BY_DRAIN.get(shutdown.cause or "", PodEndCause.OPERATOR)
 
 
 def cause_of_stop(context: ReconcileContext, node: NodeView) -> PodEndCause:
@@ -61,7 +61,9 @@ def cause_of_stop(context: ReconcileContext, node: NodeView) -> PodEndCause:
     return PodEndCause.KILL_SWITCH
 
 
-def explained(actions: Iterable[A], cause: PodEndCause, node: NodeView, pods: Sequence[PodView]) -> list[A]:
+def with_disruption_cause(
+    actions: Iterable[A], cause: PodEndCause, node: NodeView, pods: Sequence[PodView]
+) -> list[A]:
     """Return the evictions or deletions with `why` set: the cause and the message for the pod's author."""
     text = messages.pods_ended(node.name, cause)
     pod_by_uid = {pod.uid: pod for pod in pods}

@@ -14,14 +14,14 @@ import attrs
 
 from fivespot.core.decision.actions import DeletePod, EvictPod
 from fivespot.core.decision.observation import BlockedEviction, NodeView, PodView, ReturningPods
-from fivespot.core.instant import later
+from fivespot.core.instant import add_clamped
 
 FIRST_WAIT: Final = timedelta(seconds=1)
 LONGEST_WAIT: Final = timedelta(minutes=1)
 """The back-off before a pod that has come back is ended again doubles from the first to the longest."""
-MOST_NAMED: Final = 110
+MAX_PODS_IN_STATUS: Final = 110
 """The most pods that status lists: as many as a kubelet runs by default."""
-NEVER_GONE: Final = 5
+RETURNS_COUNTED_AS_ENDLESS: Final = 5
 """After pods have come back this many times, we assume that they always will."""
 
 
@@ -30,7 +30,7 @@ class Drain:
     """The state of a drain, and its next evictions.
 
     Attributes:
-        remaining: pods that must still leave, with the terminating pods whose end is awaited.
+        remaining_pods: pods that must still leave, with the terminating pods whose end is awaited.
         due: uids of the remaining pods that still run, and have no back-off.
         evictions: the pods to evict now.
         blocked_by: `namespace/name: budget` for each pod that a PodDisruptionBudget protects.
@@ -38,7 +38,7 @@ class Drain:
         returning: those of the remaining pods that come back after each eviction.
     """
 
-    remaining: tuple[PodView, ...]
+    remaining_pods: tuple[PodView, ...]
     due: frozenset[str]
     evictions: tuple[EvictPod, ...]
     blocked_by: tuple[str, ...]
@@ -48,7 +48,7 @@ class Drain:
     @property
     def done(self) -> bool:
         """Whether the node is empty."""
-        return not self.remaining and not self.volumes
+        return not self.remaining_pods and not self.volumes
 
 
 def has_to_go(pod: PodView) -> bool:
@@ -59,7 +59,7 @@ def has_to_go(pod: PodView) -> bool:
     return not (pod.mirror or pod.daemon or pod.finished)
 
 
-def is_completing(pod: PodView) -> bool:
+def may_run_to_completion(pod: PodView) -> bool:
     """Whether a drain waits for the pod to complete instead of evicting it (label `wait-completed`)."""
     return pod.may_complete and not pod.deleting
 
@@ -104,7 +104,7 @@ def drain_of(
     owners_in_back_off = {entry.owner for entry in still_returning if now < entry.evicted_at}
     due_pods = [pod for pod in leaving if not pod.deleting and controller_of(pod) not in owners_in_back_off]
     return Drain(
-        remaining=remaining,
+        remaining_pods=remaining,
         due=frozenset([pod.uid for pod in due_pods]),
         evictions=tuple([_eviction(pod, grace_limit) for pod in due_pods if not pod.may_complete]),
         blocked_by=_blocked_by_entries(remaining, blocked, known_blocked) if blocked or known_blocked else (),
@@ -176,7 +176,7 @@ def unstoppable_pods(pods: Sequence[PodView]) -> tuple[str, ...]:
         for pod in pods
         if not pod.finished and (pod.daemon or pod.mirror or (pod.deleting and not pod.forced))
     ]
-    return tuple(sorted(pod.key for pod in left)[:MOST_NAMED])
+    return tuple(sorted(pod.key for pod in left)[:MAX_PODS_IN_STATUS])
 
 
 def forced_deletion(pod: PodView, node: NodeView) -> DeletePod:
@@ -216,19 +216,21 @@ class DrainHistory:
 
     Attributes:
         owners: the owner of each pod that was seen, by the pod's uid.
-        evicted: owners of evicted pods.
+        evicted_uids: owners of evicted pods.
         returning: pods that their owners replaced on the same Node.
         volumes: whether any pod had a PersistentVolumeClaim.
         placed: whether any pod that has to leave got its `nodeName` from its creator (`PodView.placed`).
     """
 
     owners: Mapping[str, str] = attrs.field(factory=dict)
-    evicted: frozenset[str] = frozenset()
+    evicted_uids: frozenset[str] = frozenset()
     returning: tuple[ReturningPods, ...] = ()
     volumes: bool = False
     placed: bool = False
 
-    def seen(self, pods: Sequence[PodView], evicted: Collection[str], now: datetime) -> "DrainHistory":
+    def after_listing(
+        self, pods: Sequence[PodView], evicted: Collection[str], now: datetime
+    ) -> "DrainHistory":
         """Return the history after `pods` were listed. `evicted` has the uids evicted since the last call.
 
         Here, an owner is a pod's controller. If an owner has had a pod evicted, each listing with a new pod
@@ -236,17 +238,17 @@ class DrainHistory:
         tolerates the cordon would be evicted in a tight loop.
         """
         newly_evicted_owners = {self.owners.get(uid, "") for uid in evicted} - {""}
-        evicted_owners = self.evicted | newly_evicted_owners
+        evicted_owners = self.evicted_uids | newly_evicted_owners
         owners_of_new_pods = {pod.uid: controller_of(pod) for pod in pods if pod.uid not in self.owners}
         returned_owners = evicted_owners.intersection(owners_of_new_pods.values())
-        if not owners_of_new_pods and evicted_owners == self.evicted:
+        if not owners_of_new_pods and evicted_owners == self.evicted_uids:
             return self
         returning = {entry.owner: entry for entry in self.returning}
         for owner in returned_owners:
             returning[owner] = _count_return(owner, returning.get(owner), now)
         return DrainHistory(
             owners={**self.owners, **owners_of_new_pods},
-            evicted=evicted_owners,
+            evicted_uids=evicted_owners,
             returning=tuple(returning.values()),
             volumes=self.volumes or any(pod.claims for pod in pods),
             placed=self.placed or any(pod.placed and has_to_go(pod) and not pod.skips_drain for pod in pods),
@@ -258,4 +260,4 @@ def _count_return(owner: str, before: ReturningPods | None, now: datetime) -> Re
     times = before.times if before is not None else 0
     doublings = min(times, 10)  # limited, so that the timedelta cannot overflow
     wait = min(FIRST_WAIT * 2**doublings, LONGEST_WAIT)
-    return ReturningPods(owner=owner, times=times + 1, evicted_at=later(now, wait))
+    return ReturningPods(owner=owner, times=times + 1, evicted_at=add_clamped(now, wait))

@@ -14,14 +14,14 @@ from fivespot.core.decision.knowledge import Present, Unknown, value_of
 from fivespot.core.decision.node import messages
 from fivespot.core.decision.node.cordon import cordon, cordoned_by_us
 from fivespot.core.decision.node.deadlines import forced_end, outlasts_deadlines
-from fivespot.core.decision.node.disruption import cause_of_drain, explained
-from fivespot.core.decision.node.drain import Drain, confirmed_deletion, drain_of, is_completing
+from fivespot.core.decision.node.disruption import cause_of_drain, with_disruption_cause
+from fivespot.core.decision.node.drain import Drain, confirmed_deletion, drain_of, may_run_to_completion
 from fivespot.core.decision.node.leaving import leaving
 from fivespot.core.decision.observation import NodeView, PodView
 from fivespot.core.decision.plan import Plan, best_effort, required
-from fivespot.core.instant import later
+from fivespot.core.instant import add_clamped
 
-DETACHING: Final = timedelta(seconds=5)
+VOLUME_POLL_INTERVAL: Final = timedelta(seconds=5)
 """How often to read the volumes again: no watch reports that one was detached."""
 
 
@@ -48,7 +48,7 @@ class DrainStep:
     @property
     def left(self) -> str:
         """What is still on the Node, for a message."""
-        pods = [pod.key for pod in self.drain.remaining]
+        pods = [pod.key for pod in self.drain.remaining_pods]
         return messages.left_on_node(pods, len(self.drain.volumes))
 
 
@@ -59,7 +59,7 @@ def drain_step(context: ReconcileContext, shutdown: Shutdown, node: NodeView) ->
     Node is empty or the time is up. The result also has `shutdown` with the drain's progress.
     """
     obs = context.obs
-    now = context.removal_time
+    now = context.now_on_removal_clock
     goes_on_after_timeout = outlasts_deadlines(context, shutdown)
     pods: tuple[PodView, ...] = value_of(obs.pods) or ()
     drain = drain_of(
@@ -79,7 +79,7 @@ def drain_step(context: ReconcileContext, shutdown: Shutdown, node: NodeView) ->
     shutdown = attrs.evolve(
         shutdown,
         cordoned=cordoned_by_us(context, node),
-        remaining_pods=len(drain.remaining),
+        remaining_pods=len(drain.remaining_pods),
         blocked_by=drain.blocked_by,
         drained_at=(shutdown.drained_at or now) if empty else None,
     )
@@ -97,7 +97,7 @@ def with_volumes(context: ReconcileContext, drain: Drain, node: NodeView) -> Dra
     volumes, the VolumeAttachments decide.
     """
     obs = context.obs
-    if drain.remaining or not node.unschedulable or not node.reachable:
+    if drain.remaining_pods or not node.unschedulable or not node.reachable:
         return drain
     if not drain.volumes and not obs.had_volumes:
         return drain
@@ -110,13 +110,13 @@ def with_volumes(context: ReconcileContext, drain: Drain, node: NodeView) -> Dra
 
 def evictions(context: ReconcileContext, drain: Drain, node: NodeView) -> list[EvictPod]:
     """Return the next evictions of a drain, each with the explanation for the pod's author."""
-    return explained(drain.evictions, cause_of_drain(context), node, context.pods)
+    return with_disruption_cause(drain.evictions, cause_of_drain(context), node, context.pods)
 
 
 def timeout_deletions(drain: Drain, node: NodeView) -> list[DeletePod]:
     """Return the deletions of the pods that are left when a drain times out. This frees their volumes."""
-    left = [pod for pod in drain.remaining if not pod.deleting]
-    return explained(map(confirmed_deletion, left), PodEndCause.DRAIN_TIMEOUT, node, left)
+    left = [pod for pod in drain.remaining_pods if not pod.deleting]
+    return with_disruption_cause(map(confirmed_deletion, left), PodEndCause.DRAIN_TIMEOUT, node, left)
 
 
 def overdue_deletions(drain: Drain, node: NodeView) -> list[DeletePod]:
@@ -140,11 +140,13 @@ def evict(context: ReconcileContext, step: DrainStep, node: NodeView, before_evi
         node.name,
         step.left,
         protected=drain.blocked_by,
-        completing=[pod.key for pod in drain.remaining if is_completing(pod)],
+        completing=[pod.key for pod in drain.remaining_pods if may_run_to_completion(pod)],
         recreated=[entry.owner for entry in drain.returning if entry.times > 1],
         volumes_unreadable=volumes.why if isinstance(volumes, Unknown) else None,
     )
-    read_volumes_at = later(context.removal_time, DETACHING) if drain.volumes else None
+    read_volumes_at = (
+        add_clamped(context.now_on_removal_clock, VOLUME_POLL_INTERVAL) if drain.volumes else None
+    )
     return leaving(
         context,
         step.shutdown,

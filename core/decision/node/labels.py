@@ -4,21 +4,27 @@ from collections.abc import Mapping
 from datetime import datetime, timedelta
 from typing import Final
 
-from fivespot.core.decision.actions import SetLabels, differing
+from fivespot.core.decision.actions import SetLabels, minimal_patch
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.node.notice import Notice
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.want.verdict import stale_until
-from fivespot.core.instant import NO_END, later
-from fivespot.core.names import HOURS_LEFT, LEAVES_AT, LENT, LENT_VALUE, STAYS
+from fivespot.core.instant import NO_END, add_clamped
+from fivespot.core.names import (
+    HOURS_BY_STAYS_LABEL,
+    HOURS_LEFT_LABEL,
+    LEAVES_AT,
+    LENT_LABEL_AND_TAINT,
+    LENT_VALUE,
+)
 from fivespot.core.protocol.keys import KeyLocation, NodeStep, removed_by
 
-NOT_LENT: Final[Mapping[str, None]] = removed_by(NodeStep.RETURN, KeyLocation.LABEL)
+LOAN_LABELS_REMOVAL: Final[Mapping[str, None]] = removed_by(NodeStep.RETURN, KeyLocation.LABEL)
 """The change of labels for a Node that is no longer lent."""
-NO_HOURS: Final[Mapping[str, None]] = dict.fromkeys((HOURS_LEFT, *STAYS))
+HOUR_LABELS_REMOVAL: Final[Mapping[str, None]] = dict.fromkeys((HOURS_LEFT_LABEL, *HOURS_BY_STAYS_LABEL))
 """The change of labels for a Node that promises no hours."""
 _HOUR: Final = timedelta(hours=1)
-_EARLY: Final = timedelta(minutes=2)
+_HOURS_LEFT_MARGIN: Final = timedelta(minutes=2)
 """How much earlier the hours are lowered: the writes for a whole fleet take time."""
 _MOST_HOURS: Final = 168
 """The hours of a Node without an announced end, at most. A label that stays at this limit needs no writes."""
@@ -40,7 +46,9 @@ def label_upkeep(
     if notice is not None and notice.leaves_at is not None:
         # A label value cannot begin with a minus.
         leaves_at = str(max(0, int(notice.leaves_at.timestamp())))
-    return _set_labels(node, {LENT: LENT_VALUE, LEAVES_AT: leaves_at, **hour_labels(hours)}), wakes
+    return _set_labels(
+        node, {LENT_LABEL_AND_TAINT: LENT_VALUE, LEAVES_AT: leaves_at, **hour_labels(hours)}
+    ), wakes
 
 
 def _hours_to_promise(
@@ -50,7 +58,7 @@ def _hours_to_promise(
     if notice is None:
         return None, ()
     hours, wakes = _hours_left(notice, context.now) if context.policy.label_hours else (None, ())
-    promises_most_hours = node.labels.get(HOURS_LEFT) == str(_MOST_HOURS)
+    promises_most_hours = node.labels.get(HOURS_LEFT_LABEL) == str(_MOST_HOURS)
     if hours is None and promises_most_hours and _has_just_become_stale(context):
         # Each edit of a provider makes its answer stale for a moment. Keep the label meanwhile: to remove it
         # and set it again would cost two writes for each Node.
@@ -65,7 +73,7 @@ def _has_just_become_stale(context: ReconcileContext) -> bool:
 
 def _lower_existing_hours(node: NodeView, hours: int | None) -> tuple[SetLabels, ...]:
     """Return the action that lowers the Node's labels to `hours`. It adds none, and raises none."""
-    promised = node.labels.get(HOURS_LEFT)
+    promised = node.labels.get(HOURS_LEFT_LABEL)
     if hours is not None and promised is not None and promised.isdecimal():
         hours = min(hours, int(promised))
     lowered = {name: value for name, value in hour_labels(hours).items() if name in node.labels}
@@ -80,9 +88,9 @@ def hour_labels(hours: int | None) -> Mapping[str, str | None]:
     The label is always "true", so the constraint only selects Nodes, and never spreads the pods.
     """
     if hours is None:
-        return NO_HOURS
-    return {HOURS_LEFT: str(hours)} | {
-        name: "true" if hours >= least else None for name, least in STAYS.items()
+        return HOUR_LABELS_REMOVAL
+    return {HOURS_LEFT_LABEL: str(hours)} | {
+        name: "true" if hours >= least else None for name, least in HOURS_BY_STAYS_LABEL.items()
     }
 
 
@@ -91,12 +99,12 @@ def withdraw_hours(node: NodeView | None) -> tuple[SetLabels, ...]:
 
     It is for a Node that is not cordoned yet: our cordon removes these labels itself.
     """
-    return _set_labels(node, NO_HOURS) if node is not None else ()
+    return _set_labels(node, HOUR_LABELS_REMOVAL) if node is not None else ()
 
 
 def withdraw_labels(node: NodeView) -> tuple[SetLabels, ...]:
     """Return the action that removes the labels from a Node that stays in its cluster without 5-Spot."""
-    return _set_labels(node, NOT_LENT)
+    return _set_labels(node, LOAN_LABELS_REMOVAL)
 
 
 def _hours_left(notice: Notice, now: datetime) -> tuple[int | None, tuple[datetime, ...]]:
@@ -110,18 +118,18 @@ def _hours_left(notice: Notice, now: datetime) -> tuple[int | None, tuple[dateti
         hours = min(hours, _MOST_HOURS)
     if hours == 0 or until >= NO_END:
         return hours, ()
-    decreases_at = later(until, -_EARLY - hours * _HOUR)
+    decreases_at = add_clamped(until, -_HOURS_LEFT_MARGIN - hours * _HOUR)
     return hours, (decreases_at,)
 
 
 def _whole_hours(left: timedelta) -> int:
-    """Return the value of `hours-left`: the time `left`, less the margin `_EARLY`, rounded down to hours."""
+    """Return the value of `hours-left`: the time `left`, less a margin, rounded down to hours."""
     # The machine is requeued when exactly N hours and the margin are left. With a microsecond less, the
     # result is N - 1 already at that instant.
-    return max(0, (left - _EARLY - timedelta.resolution) // _HOUR)
+    return max(0, (left - _HOURS_LEFT_MARGIN - timedelta.resolution) // _HOUR)
 
 
 def _set_labels(node: NodeView, wanted: Mapping[str, str | None]) -> tuple[SetLabels, ...]:
     """Return the action that gives the Node the `wanted` labels; none if it has them. None removes one."""
-    changed = differing(node.labels, wanted)
+    changed = minimal_patch(node.labels, wanted)
     return (SetLabels(node=node.name, uid=node.uid, labels=changed),) if changed else ()

@@ -7,7 +7,7 @@ from datetime import datetime, timedelta
 from typing import Final
 
 from fivespot.core.decision.policy import Policy
-from fivespot.core.instant import LAST_SECOND, from_seconds, later
+from fivespot.core.instant import LAST_SECOND, add_clamped, from_unix_seconds
 from fivespot.core.protocol.node_metadata import LEASE
 
 _RENEWED_BEFORE: Final = timedelta(hours=1)
@@ -21,17 +21,17 @@ def lease_end(present: datetime | None, now: datetime, policy: Policy) -> dateti
     """
     if not policy.renew_marks:
         # A simulation skips the hourly renewals, so it needs a time that never expires.
-        return from_seconds(LAST_SECOND)
-    if present is not None and now < renewal_of(present) and present <= later(now, LEASE):
+        return from_unix_seconds(LAST_SECOND)
+    if present is not None and now < renewal_due_at(present) and present <= add_clamped(now, LEASE):
         return present
-    return later(now, LEASE).replace(microsecond=0)
+    return add_clamped(now, LEASE).replace(microsecond=0)
 
 
 def next_check_of(end: datetime, now: datetime, policy: Policy) -> datetime:
     """Return when to renew a label or annotation that expires at `end`; `end` if no renewal lies ahead."""
-    return renewal_of(end) if policy.renew_marks and now < renewal_of(end) else end
+    return renewal_due_at(end) if policy.renew_marks and now < renewal_due_at(end) else end
 
 
-def renewal_of(end: datetime) -> datetime:
+def renewal_due_at(end: datetime) -> datetime:
     """Return when to renew a label or annotation that expires at `end`."""
-    return later(end, -_RENEWED_BEFORE)
+    return add_clamped(end, -_RENEWED_BEFORE)

@@ -13,7 +13,7 @@ from fivespot.core.decision.node.labels import withdraw_hours
 from fivespot.core.decision.phase import Existence, Goal
 from fivespot.core.decision.plan import Plan, best_effort, groups_of
 from fivespot.core.decision.records import last_node, node_reference, reclaim_record
-from fivespot.core.instant import later
+from fivespot.core.instant import add_clamped
 
 
 def leaving(
@@ -32,8 +32,8 @@ def leaving(
     In an urgent removal, `reason` is replaced by that of the reclaim or the kill switch.
 
     `shutdown` is the new `status.shutdown`. The machine is requeued at its deadline, and at `wakes`; both are
-    on the clock of `context.removal_time`. `reclaim` replaces `status.reclaim` if it is given, and `remedy`
-    is advice that ends the message.
+    on the clock of `context.now_on_removal_clock`. `reclaim` replaces `status.reclaim` if it is given, and
+    `remedy` is advice that ends the message.
     """
     if context.target.manner is Manner.NOW:
         reason = (
@@ -45,15 +45,19 @@ def leaving(
         reason=reason,
         message=message,
         remedy=remedy,
-        closes=True,
+        closes_node=True,
         groups=groups_of(*groups),
         events=events,
         shutdown=shutdown,
         reclaim=reclaim if reclaim is not None else reclaim_record(context),
         last_node=last_node(context, node),
         node_ref=node_reference(context, node),
-        wakes=tuple(
-            [later(at, context.obs.clock_set_by) for at in (shutdown.deadline, *wakes) if at is not None]
+        requeue_times=tuple(
+            [
+                add_clamped(at, context.obs.clock_set_by)
+                for at in (shutdown.deadline, *wakes)
+                if at is not None
+            ]
         ),
     )
 

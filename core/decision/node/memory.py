@@ -8,7 +8,7 @@ from fivespot.core.decision.actions import DeletePod, PodEndCause
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.node import messages
 from fivespot.core.decision.node.agent_readiness import agent_readiness
-from fivespot.core.decision.node.disruption import explained
+from fivespot.core.decision.node.disruption import with_disruption_cause
 from fivespot.core.decision.node.drain import confirmed_deletion
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plan import ConditionState
@@ -33,7 +33,7 @@ def memory_deletions(context: ReconcileContext) -> list[DeletePod]:
     While the agent names pods, an unfinished pod that claims a DaemonSet which does not exist is deleted too.
     The agent cannot read DaemonSets, so it believes that claim, and spares the pod.
     """
-    node = context.joined
+    node = context.joined_node
     if (
         node is None
         or not asks_to_end_pods(node)
@@ -50,7 +50,7 @@ def memory_deletions(context: ReconcileContext) -> list[DeletePod]:
         lacks_its_daemon_set = pod.controller is not None and pod.controller.kind == "DaemonSet"
         if pod.uid in named_uids or (lacks_its_daemon_set and not pod.finished):
             pods.append(pod)
-    return explained(map(confirmed_deletion, pods), PodEndCause.MEMORY, node, pods)
+    return with_disruption_cause(map(confirmed_deletion, pods), PodEndCause.MEMORY, node, pods)
 
 
 def memory_taints(context: ReconcileContext) -> tuple[NodeTaint, ...]:
@@ -66,7 +66,7 @@ def memory_condition(context: ReconcileContext) -> ConditionState | None:
 
     Either the agent reports a shortage, or the kubelet reports MemoryPressure under `ownerFirst`.
     """
-    if (node := context.joined) is None:
+    if (node := context.joined_node) is None:
         return None
     if _is_memory_short(context):
         return ConditionState("False", reasons.MEMORY_SHORT, messages.memory_short(node.name))
@@ -80,8 +80,8 @@ def memory_condition(context: ReconcileContext) -> ConditionState | None:
 def _is_memory_short(context: ReconcileContext) -> bool:
     """Whether a live agent on the lent host reports that the owner leaves too little memory for new pods."""
     return (
-        context.joined is not None
-        and _heartbeat(context.joined).memory_short
+        context.joined_node is not None
+        and _heartbeat(context.joined_node).memory_short
         and _trusts_agent_reports(context)
     )
 
@@ -99,4 +99,4 @@ def _trusts_agent_reports(context: ReconcileContext) -> bool:
 
 def _heartbeat(node: NodeView) -> Heartbeat:
     """Return the agent's heartbeat from the Node's annotation; one that reports nothing if there is none."""
-    return keys.HEARTBEAT.on(node) or EMPTY_HEARTBEAT
+    return keys.HEARTBEAT.value_on(node) or EMPTY_HEARTBEAT

@@ -5,9 +5,9 @@ from typing import Final
 
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
 from fivespot.core.decision.actions import PodEndCause
-from fivespot.core.names import AGENT_PROGRAM, DRAIN, LEAVING_TAINT, SYSTEM_NAMESPACE
+from fivespot.core.names import AGENT_PROGRAM, CAPI_DRAIN_LABEL, LEAVING_TAINT, SYSTEM_NAMESPACE
 from fivespot.core.protocol.features import AgentFeature, Trigger, events_of
-from fivespot.core.text import counted, listed
+from fivespot.core.text import count_with_noun, join_first_names
 
 # The Node of the machine
 
@@ -23,13 +23,13 @@ def leaving_soon(node: str, at: str) -> str:
 
 
 def taints_set(count: int) -> str:
-    return f"{counted(count, 'taint')} set"
+    return f"{count_with_noun(count, 'taint')} set"
 
 
 def taint_conflict(taints: Sequence[str]) -> str:
     """Report taints of others that have the key and effect of one in the spec, but another value."""
     return (
-        f"the Node has {listed(taints)} already, not set by 5-Spot: "
+        f"the Node has {join_first_names(taints)} already, not set by 5-Spot: "
         "remove it from the Node or from spec.nodeTaints"
     )
 
@@ -249,28 +249,32 @@ def draining(
     if volumes_unreadable is not None:
         text += f"; VolumeAttachments could not be read: {volumes_unreadable}"
     if protected:
-        text += f"; protected: {listed(protected)}"
+        text += f"; protected: {join_first_names(protected)}"
     if completing:
-        text += f"; not evicted, because of the label {DRAIN}: wait-completed: {listed(completing)}"
+        text += (
+            f"; not evicted, because of the label {CAPI_DRAIN_LABEL}: wait-completed: "
+            f"{join_first_names(completing)}"
+        )
     if recreated:
         text += (
             "; recreated on this Node after each eviction, because they tolerate the cordon: "
-            f"{listed(recreated)}. Remove the toleration, or label their pods {DRAIN}: skip"
+            f"{join_first_names(recreated)}. Remove the toleration, "
+            f"or label their pods {CAPI_DRAIN_LABEL}: skip"
         )
     return text
 
 
 def left_on_node(pods: Sequence[str], volumes: int) -> str:
     """Return what a drain still waits for."""
-    parts = [f"{counted(len(pods), 'pod')} left ({listed(pods)})"] if pods else []
+    parts = [f"{count_with_noun(len(pods), 'pod')} left ({join_first_names(pods)})"] if pods else []
     if volumes:
-        parts.append(f"{counted(volumes, 'volume')} attached")
+        parts.append(f"{count_with_noun(volumes, 'volume')} attached")
     return " and ".join(parts) or "nothing left"
 
 
 def drain_blocked(protected: Sequence[str]) -> str:
     """Report a blocked drain. Each entry of `protected` names a pod and its PodDisruptionBudget."""
-    return f"a PodDisruptionBudget blocks the drain: {listed(protected)}"
+    return f"a PodDisruptionBudget blocks the drain: {join_first_names(protected)}"
 
 
 # For the authors of pods

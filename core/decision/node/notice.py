@@ -18,12 +18,12 @@ from fivespot.core.decision.node import messages
 from fivespot.core.decision.node.taints import applied_taints
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.want.verdict import announced_end
-from fivespot.core.instant import NO_END, format_instant, later
+from fivespot.core.instant import NO_END, add_clamped, format_instant
 from fivespot.core.names import LEAVING_TAINT
 from fivespot.core.protocol.keys import KeyLocation, NodeStep, removed_by
 
 _TAINT: Final = NodeTaint(key=LEAVING_TAINT, effect=TaintEffect.NO_SCHEDULE)
-_TEMPORARY: Final = removed_by(NodeStep.LEAVE, KeyLocation.TAINT)
+_TEMPORARY_TAINT_KEYS: Final = removed_by(NodeStep.LEAVE, KeyLocation.TAINT)
 
 
 @attrs.frozen(kw_only=True)
@@ -41,7 +41,7 @@ class Notice:
     stays_until: datetime | None = None
 
 
-def notice_of(context: ReconcileContext) -> Notice | None:
+def leave_notice_of(context: ReconcileContext) -> Notice | None:
     """Return when a wanted machine with `spec.notice` is expected to leave; None for all other machines.
 
     The Node's labels and the taint `leaving` follow from these times, so that pods can avoid a Node that
@@ -75,7 +75,7 @@ def notice_of(context: ReconcileContext) -> Notice | None:
             stays_until = None
     if leaves_at is None:
         return Notice(stays_until=stays_until)
-    taint_at = later(leaves_at, -timedelta(seconds=spec.notice.seconds))
+    taint_at = add_clamped(leaves_at, -timedelta(seconds=spec.notice.seconds))
     if stays_until is not None and stays_until >= leaves_at:
         stays_until = None  # the lower bound adds nothing to `leaves_at`
     return Notice(leaves_at=leaves_at, taint_at=taint_at, stays_until=stays_until)
@@ -116,13 +116,13 @@ def withdraw_notice(node: NodeView) -> tuple[Action, ...]:
     """Return the action that removes the temporary taints from a Node that 5-Spot leaves."""
     recorded = applied_taints(node.annotations)
     taint_keys = {taint.key for taint in recorded} | {taint.key for taint in node.taints}
-    if taint_keys.isdisjoint(_TEMPORARY):
+    if taint_keys.isdisjoint(_TEMPORARY_TAINT_KEYS):
         return ()
     untaint = SetTaints(
         node=node.name,
         resource_version=node.resource_version,
-        taints=tuple(taint for taint in node.taints if taint.key not in _TEMPORARY),
-        applied=tuple(taint for taint in recorded if taint.key not in _TEMPORARY),
+        taints=tuple(taint for taint in node.taints if taint.key not in _TEMPORARY_TAINT_KEYS),
+        applied=tuple(taint for taint in recorded if taint.key not in _TEMPORARY_TAINT_KEYS),
     )
     return (untaint,)
 

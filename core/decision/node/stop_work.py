@@ -16,7 +16,7 @@ from fivespot.core.decision.actions import DeletePod, Group
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, Unknown, value_of
 from fivespot.core.decision.node.cordon import cordon
-from fivespot.core.decision.node.disruption import cause_of_stop, explained
+from fivespot.core.decision.node.disruption import cause_of_stop, with_disruption_cause
 from fivespot.core.decision.node.drain import (
     FIRST_WAIT,
     confirmed_deletion,
@@ -27,7 +27,7 @@ from fivespot.core.decision.node.drain import (
 )
 from fivespot.core.decision.observation import Failure, NodeView, Observation, PodView, ReturningPods
 from fivespot.core.decision.plan import best_effort
-from fivespot.core.instant import later
+from fivespot.core.instant import add_clamped
 
 HEAD_START: Final = 1.0
 """Seconds that the removal gets to stop the pods, before the controller does so independently."""
@@ -49,11 +49,11 @@ def pod_deletions(context: ReconcileContext, node: NodeView) -> list[DeletePod]:
     pod that keeps coming back gets only the short back-off of `stop_times`.
     """
     if context.resets_host_after_loan:
-        deletions = forced_deletions(node, context.pods, context.obs.returning, context.removal_time)
+        deletions = forced_deletions(node, context.pods, context.obs.returning, context.now_on_removal_clock)
     else:
-        due = [pod for pod, at in stop_times(context) if at <= context.removal_time]
+        due = [pod for pod, at in stop_times(context) if at <= context.now_on_removal_clock]
         deletions = [confirmed_deletion(pod) for pod in due]
-    return explained(deletions, cause_of_stop(context, node), node, context.pods)
+    return with_disruption_cause(deletions, cause_of_stop(context, node), node, context.pods)
 
 
 def stop_times(context: ReconcileContext) -> list[tuple[PodView, datetime]]:
@@ -68,16 +68,16 @@ def stop_times(context: ReconcileContext) -> list[tuple[PodView, datetime]]:
             entries = back_off(context, pod, FIRST_WAIT)
             # The first replacement is deleted at once. `evicted_at` is when to end the next one.
             back_off_ends = [entry.evicted_at for entry in entries if entry.times > 1]
-            times.append((pod, min(back_off_ends, default=context.removal_time)))
+            times.append((pod, min(back_off_ends, default=context.now_on_removal_clock)))
     return times
 
 
 def first_seen(context: ReconcileContext, pod: PodView) -> datetime:
-    """Return when the controller first saw a pod, on the clock of `context.removal_time`.
+    """Return when the controller first saw a pod, on the clock of `context.now_on_removal_clock`.
 
     A pod's drain deadline and back-off count from then. A pod without a recorded age counts as new.
     """
-    return later(context.removal_time, -context.obs.pod_ages.get(pod.uid, timedelta()))
+    return add_clamped(context.now_on_removal_clock, -context.obs.pod_ages.get(pod.uid, timedelta()))
 
 
 def back_off(context: ReconcileContext, pod: PodView, longest: timedelta) -> list[ReturningPods]:
@@ -87,7 +87,7 @@ def back_off(context: ReconcileContext, pod: PodView, longest: timedelta) -> lis
     entry's `evicted_at` says when to end the replacement. In the result, that time is at most `longest` after
     `pod` was first seen, so newer pods cannot prolong the back-off.
     """
-    latest_end = later(first_seen(context, pod), longest)
+    latest_end = add_clamped(first_seen(context, pod), longest)
     owner = controller_of(pod)
     entries = [entry for entry in context.obs.returning if entry.owner == owner]
     return [attrs.evolve(entry, evicted_at=min(entry.evicted_at, latest_end)) for entry in entries]
@@ -114,7 +114,7 @@ class StopStep:
 
     state: StopState
     shutdown: Shutdown
-    record: Reclaim
+    reclaim_record: Reclaim
     until: datetime | None = None
     empty: bool = False
 
@@ -127,7 +127,7 @@ def stop_step(context: ReconcileContext, shutdown: Shutdown, record: Reclaim) ->
     number of pods, when they were deleted, and which of them cannot be stopped.
     """
     obs = context.obs
-    now = context.removal_time
+    now = context.now_on_removal_clock
     pods = value_of(context.obs.pods)
     if _is_cluster_out_of_reach(obs):
         return StopStep(StopState.OUT_OF_REACH, shutdown, record)
@@ -166,9 +166,9 @@ def _wait_for_kubelet(
     `empty` says that no pod is left that has to go. If only the cache shows that, return UNCONFIRMED instead
     of TIME_IS_UP.
     """
-    now = context.removal_time
+    now = context.now_on_removal_clock
     since = record.pods_deleted_at or record.observed_at or now
-    until = later(since, context.policy.pod_stop_wait)
+    until = add_clamped(since, context.policy.pod_stop_wait)
     # `now` is before `since` if the clock was set back. Do not wait then: the owner needs the host.
     if since <= now < until:
         return StopStep(StopState.STOPPING, shutdown, record, until)

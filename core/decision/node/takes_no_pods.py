@@ -11,11 +11,11 @@ from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.observation import FoundTaint, NodeView
 from fivespot.core.decision.phase import Existence
 from fivespot.core.decision.plan import ConditionState, Plan
-from fivespot.core.instant import instant_or_none, later
+from fivespot.core.instant import add_clamped, instant_or_none
 from fivespot.core.names import CORDONED_BY
 
 _NO_NETWORK: Final = "node.kubernetes.io/network-unavailable"
-PRESSURES: Final = {
+REASON_BY_PRESSURE_TAINT: Final = {
     "node.kubernetes.io/disk-pressure": reasons.DISK_PRESSURE,
     "node.kubernetes.io/pid-pressure": reasons.PID_PRESSURE,
     _NO_NETWORK: reasons.NETWORK_UNAVAILABLE,
@@ -60,7 +60,7 @@ def _pressure_on(context: ReconcileContext, node: NodeView) -> tuple[ConditionSt
         return None, None
     wake_at = None
     for taint in node.taints:
-        if taint.key not in PRESSURES:
+        if taint.key not in REASON_BY_PRESSURE_TAINT:
             continue
         if taint.key == _NO_NETWORK:
             network_due_at = _network_due_at(context, node, taint)
@@ -68,7 +68,7 @@ def _pressure_on(context: ReconcileContext, node: NodeView) -> tuple[ConditionSt
                 wake_at = network_due_at
                 continue
         text = f"Node {node.name} takes no pods: Kubernetes has given it the taint {taint.key}"
-        return ConditionState("False", PRESSURES[taint.key], text), None
+        return ConditionState("False", REASON_BY_PRESSURE_TAINT[taint.key], text), None
     return None, wake_at
 
 
@@ -78,7 +78,7 @@ def _network_due_at(context: ReconcileContext, node: NodeView, taint: FoundTaint
     Until that time, `taint` (network-unavailable) is normal, and is not reported. The plugin's time counts
     from the latest of these: the start of the loan, the last change of Ready, and the adding of the taint.
     """
-    starts = (context.loan_began, node.ready_changed_at, instant_or_none(taint.time_added))
+    starts = (context.loan_began_at, node.ready_changed_at, instant_or_none(taint.time_added))
     # A time far in the future comes from a wrong clock.
     plausible_starts = [at for at in starts if at is not None and at - context.now <= _NETWORK_START]
-    return later(max(plausible_starts), _NETWORK_START) if plausible_starts else None
+    return add_clamped(max(plausible_starts), _NETWORK_START) if plausible_starts else None

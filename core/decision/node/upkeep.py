@@ -37,7 +37,7 @@ from fivespot.core.decision.node.awake import awake_upkeep
 from fivespot.core.decision.node.cordon import lifted_cordon_events, uncordon
 from fivespot.core.decision.node.labels import label_upkeep, withdraw_labels
 from fivespot.core.decision.node.memory import memory_taints
-from fivespot.core.decision.node.notice import Notice, notice_events, notice_of, notice_taints
+from fivespot.core.decision.node.notice import Notice, leave_notice_of, notice_events, notice_taints
 from fivespot.core.decision.node.taints import TaintPlan, applied_taints, plan_taints
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plan import ConditionState, Plan, Taints, best_effort
@@ -52,8 +52,8 @@ def with_upkeep(context: ReconcileContext, plan: Plan) -> Plan:
 
     The plan also gets the taints for status, and the Events.
     """
-    if (node := context.joined) is None:
-        return plan if plan.closes else attrs.evolve(plan, taints=_taints_without_node(context))
+    if (node := context.joined_node) is None:
+        return plan if plan.closes_node else attrs.evolve(plan, taints=_taints_without_node(context))
     planned = actions_in(plan.groups)
     if any(map(_ends_loan, planned)):
         return plan
@@ -62,9 +62,9 @@ def with_upkeep(context: ReconcileContext, plan: Plan) -> Plan:
         # The owner waits for the host, so skip the upkeep. At most the sleep lock is renewed.
         return _with_actions(plan, awake_actions, wakes)
     recorded = applied_taints(node.annotations)
-    notice = notice_of(context)
-    taints = _taint_plan(context, node, notice, closes=plan.closes)
-    labelling, relabel_at = _label_actions(context, node, notice, closes=plan.closes)
+    notice = leave_notice_of(context)
+    taints = _taint_plan(context, node, notice, closes=plan.closes_node)
+    labelling, relabel_at = _label_actions(context, node, notice, closes=plan.closes_node)
     begins_removal = plan.shutdown is not None and context.status.shutdown is None
     actions: tuple[Action, ...]
     if begins_removal or any(isinstance(action, ChangeNode | Cordon) for action in planned):
@@ -72,11 +72,11 @@ def with_upkeep(context: ReconcileContext, plan: Plan) -> Plan:
     elif context.paused_by is not None:
         actions = labelling  # during a pause, only the hours in the labels go on counting down
     else:
-        actions = _node_patches(context, node, taints, labelling, closes=plan.closes)
+        actions = _node_patches(context, node, taints, labelling, closes=plan.closes_node)
     events = plan.events
     if context.loan_goes_on:
         events += notice_events(context, notice, node, recorded)
-    if not plan.closes:
+    if not plan.closes_node:
         events += lifted_cordon_events(context, node)
     taint_at = (notice.taint_at,) if notice is not None and notice.taint_at is not None else ()
     return _with_actions(
@@ -114,7 +114,7 @@ def lacks_taints(context: ReconcileContext, node: NodeView) -> bool:
 
     A closed Node opens only after that write, so that the scheduler never finds it without its taints.
     """
-    return bool(_set_taints(node, _taint_plan(context, node, notice_of(context), closes=False)))
+    return bool(_set_taints(node, _taint_plan(context, node, leave_notice_of(context), closes=False)))
 
 
 def _ends_loan(action: Action) -> bool:
@@ -132,7 +132,7 @@ def _with_actions(
     Each action gets a best-effort group of its own, so that one failure does not stop the rest.
     """
     groups = (*plan.groups, *[best_effort(action) for action in actions])
-    return attrs.evolve(plan, groups=groups, wakes=plan.wakes + wakes, **report)
+    return attrs.evolve(plan, groups=groups, requeue_times=plan.requeue_times + wakes, **report)
 
 
 def _label_actions(
@@ -152,8 +152,8 @@ def _cap_kept_until(context: ReconcileContext, node: NodeView) -> tuple[ChangeNo
 
     With `kept-until`, the owner keeps the host out. A later time may come from a wrong clock on the host.
     """
-    allowed_end = context.facts.need.host.kept_until  # the Node's value, capped at a week from now
-    if allowed_end is None or allowed_end == keys.KEPT_UNTIL.on(node):
+    allowed_end = context.facts.owner_need.host.kept_until  # the Node's value, capped at a week from now
+    if allowed_end is None or allowed_end == keys.KEPT_UNTIL.value_on(node):
         return ()
     patch = ChangeNode(
         step=NodeStep.CLAIM,

@@ -24,15 +24,15 @@ class Ends:
 
     Attributes:
         at: the time at which the cause ends.
-        next_window: whether the provider's next window ends it.
-        absence: how long the owner must be away to end it.
-        keeping: whether it ends at the time given to `5spot-agent request --until`.
+        at_next_window: whether the provider's next window ends it.
+        after_owner_away_for: how long the owner must be away to end it.
+        when_keep_expires: whether it ends at the time given to `5spot-agent request --until`.
     """
 
     at: datetime | None = None
-    next_window: bool = False
-    absence: Duration | None = None
-    keeping: bool = False
+    at_next_window: bool = False
+    after_owner_away_for: Duration | None = None
+    when_keep_expires: bool = False
 
     @property
     def owner_condition_text(self) -> str:
@@ -40,9 +40,9 @@ class Ends:
 
         It is "the owner has been away for 30m", or "the time that the owner has named".
         """
-        if self.absence:
-            return messages.away(self.absence.text)
-        if self.keeping:
+        if self.after_owner_away_for:
+            return messages.away(self.after_owner_away_for.text)
+        if self.when_keep_expires:
             return messages.NAMED_TIME
         return ""
 
@@ -52,9 +52,9 @@ class Ends:
 
         They are "when the owner has been away for 30m", or "at the time that the owner has named".
         """
-        if self.absence:
+        if self.after_owner_away_for:
             return f"when {self.owner_condition_text}"
-        if self.keeping:
+        if self.when_keep_expires:
             return f"at {self.owner_condition_text}"
         return ""
 
@@ -64,9 +64,9 @@ class Ends:
 
         Borrowers can read Nodes, so the request's own reason, which may name a program, is left out.
         """
-        if self.absence:
+        if self.after_owner_away_for:
             return PRESENCE_REASON
-        return KEEP_REASON if self.keeping else None
+        return KEEP_REASON if self.when_keep_expires else None
 
 
 def ends_of_hold(machine: MachineView, reason: str | None) -> Ends:
@@ -79,13 +79,13 @@ def ends_of_hold(machine: MachineView, reason: str | None) -> Ends:
     is_plain_node = bool(intent.node_name)
     return Ends(
         at=hold_until(machine),
-        next_window=intent.rejoin is Rejoin.NEXT_WINDOW,
-        absence=intent.away_for if cause is RequestCause.PRESENCE else None,
-        keeping=is_plain_node and cause is RequestCause.KEEPING,
+        at_next_window=intent.rejoin is Rejoin.NEXT_WINDOW,
+        after_owner_away_for=intent.away_for if cause is RequestCause.PRESENCE else None,
+        when_keep_expires=is_plain_node and cause is RequestCause.KEEPING,
     )
 
 
-def is_released(machine: MachineView, now: datetime) -> bool:
+def is_hold_over(machine: MachineView, now: datetime) -> bool:
     """Whether the stored hold is over, so that the machine may be lent again. False without a hold.
 
     A hold ends by a release annotation whose value is the hold's `observedAt`, by `enabled: false`, by
@@ -101,7 +101,7 @@ def is_released(machine: MachineView, now: datetime) -> bool:
         (stored.observed_at is not None and release_annotation == format_instant(stored.observed_at))
         or not machine.intent.enabled
         or (ends.at is not None and now >= ends.at)
-        or (ends.next_window and stored.window_opened_at is not None)
+        or (ends.at_next_window and stored.window_opened_at is not None)
         or stored.owner_done_at is not None
     )
 
@@ -112,6 +112,6 @@ def follow_host(machine: MachineView, host: HostReport, hold: Reclaim, now: date
     The next reconcile finds that field in status, and releases the hold.
     """
     ends = ends_of_hold(machine, hold.reason)
-    owner_has_left = ends.absence and host.is_away
-    keep_has_ended = ends.keeping and host.is_read and host.kept_until is None
+    owner_has_left = ends.after_owner_away_for and host.is_owner_away
+    keep_has_ended = ends.when_keep_expires and host.is_read and host.kept_until is None
     return attrs.evolve(hold, owner_done_at=now) if owner_has_left or keep_has_ended else hold

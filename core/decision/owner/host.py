@@ -18,7 +18,7 @@ class HostReport(NamedTuple):
         kept_until: the end of `5spot-agent request --until`; None if no such request applies.
         waiting: why `spec.reclaim.awayFor` keeps the Node closed; empty if it does not.
         is_read: whether the Node was read, so that it would show such a request.
-        is_away: whether the agent has confirmed an absence of `awayFor` since the last loan.
+        is_owner_away: whether the agent has confirmed an absence of `awayFor` since the last loan.
         check_at: when to requeue: `wanted-until` may need its renewal then, or it or the agent's reply
             expires.
     """
@@ -26,11 +26,11 @@ class HostReport(NamedTuple):
     kept_until: datetime | None = None
     waiting: str = ""
     is_read: bool = False
-    is_away: bool = False
+    is_owner_away: bool = False
     check_at: datetime | None = None
 
 
-SILENT: Final = HostReport()
+EMPTY_HOST_REPORT: Final = HostReport()
 
 
 def last_report(machine: MachineView, now: datetime) -> HostReport:

@@ -9,7 +9,7 @@ from typing import NamedTuple
 from fivespot.core.api import reasons
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.owner import messages
-from fivespot.core.decision.owner.ends import Ends, ends_of_hold, is_released
+from fivespot.core.decision.owner.ends import Ends, ends_of_hold, is_hold_over
 from fivespot.core.decision.owner.host import HostReport, last_report
 from fivespot.core.decision.reclaim.messages import reclaim_held, reclaim_in_progress
 from fivespot.core.decision.reclaim.request import held, in_progress
@@ -20,7 +20,7 @@ class OwnerCause(NamedTuple):
     """One cause for which the owner has the host: a sentence for people, and the events that end it."""
 
     message: str
-    ends: Ends
+    ending_events: Ends
 
 
 class OwnerNeed(NamedTuple):
@@ -28,28 +28,28 @@ class OwnerNeed(NamedTuple):
 
     Attributes:
         reclaim: a request, its reclaim, or the hold after it.
-        keeping: a keep, which the owner sets with `5spot-agent request --until`.
-        presence: with `awayFor`, the owner is there, or no agent has said otherwise.
-        host: the host's report, from which `keeping` and `presence` are derived.
+        keep_cause: a keep, which the owner sets with `5spot-agent request --until`.
+        presence_cause: with `awayFor`, the owner is there, or no agent has said otherwise.
+        host: the host's report, from which `keep_cause` and `presence_cause` are derived.
     """
 
     reclaim: OwnerCause | None
-    keeping: OwnerCause | None
-    presence: OwnerCause | None
+    keep_cause: OwnerCause | None
+    presence_cause: OwnerCause | None
     host: HostReport
 
     @property
-    def after_release(self) -> str:
+    def causes_after_release_text(self) -> str:
         """The causes that remain after an operator releases the hold, in words; empty without any."""
-        return "; ".join([cause.message for cause in (self.keeping, self.presence) if cause])
+        return "; ".join([cause.message for cause in (self.keep_cause, self.presence_cause) if cause])
 
     @property
     def reason(self) -> str:
         """The reason for a condition while the owner has the host without a hold: a keep, else presence."""
-        return reasons.KEPT_BY_OWNER if self.keeping else reasons.WAITING_FOR_OWNER
+        return reasons.KEPT_BY_OWNER if self.keep_cause else reasons.WAITING_FOR_OWNER
 
 
-def not_before(kept_until: datetime | None, at: datetime | None) -> datetime | None:
+def postponed_past_keep(kept_until: datetime | None, at: datetime | None) -> datetime | None:
     """Return `at`, postponed to the end of the owner's keep if that is later; None if `at` is None."""
     if at is None or kept_until is None:
         return at
@@ -70,7 +70,7 @@ def loan_after_keep(
         is_active: the answer of the schedule, or of an override that replaces it.
         changes_at: when that answer changes next.
     """
-    at = not_before(kept_until, at)
+    at = postponed_past_keep(kept_until, at)
     if at is None or kept_until is None:
         return at
     if is_active:
@@ -89,7 +89,7 @@ def need_of(machine: MachineView, host: HostReport, requested: Request | None, n
         reclaim = OwnerCause(messages.requested(requested.reason), ends_of_hold(machine, requested.reason))
     elif record is not None and in_progress(record):
         reclaim = OwnerCause(reclaim_in_progress(record.reason), ends_of_hold(machine, record.reason))
-    elif record is not None and held(record) and not is_released(machine, now):
+    elif record is not None and held(record) and not is_hold_over(machine, now):
         reclaim = OwnerCause(reclaim_held(record.reason), ends_of_hold(machine, record.reason))
     if (until := host.kept_until) is not None:
         keeping = OwnerCause(messages.kept(intent.node_name, until), Ends(at=until))
@@ -97,7 +97,7 @@ def need_of(machine: MachineView, host: HostReport, requested: Request | None, n
         # During a keep, the controller does not ask the agent whether the owner is away. So use the general
         # text: the wait for the owner's absence is still to come.
         text = messages.opens_when_away(intent.away_for.text) if keeping else host.waiting
-        presence = OwnerCause(text, Ends(absence=intent.away_for))
+        presence = OwnerCause(text, Ends(after_owner_away_for=intent.away_for))
     return OwnerNeed(reclaim, keeping, presence, host)
 
 

@@ -17,7 +17,7 @@ from fivespot.core.decision.plain_node.steps import has_closed_taint, is_closed
 from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.want import target as targets
-from fivespot.core.names import CLAIMED_BY, LENT_SINCE, PAUSED
+from fivespot.core.names import CAPI_PAUSED_ANNOTATION, CLAIMED_BY_ANNOTATION, LENT_SINCE
 from fivespot.core.protocol import keys
 
 
@@ -55,7 +55,7 @@ def needs_pods(machine: MachineView, node: NodeView) -> bool:
     return may_have_to_end_pods and refusal(machine.metadata, node) is None
 
 
-def is_idle(machine: MachineView, node: NodeView) -> bool:
+def only_monitors_pods(machine: MachineView, node: NodeView) -> bool:
     """Whether the Node's pods are only monitored, and no drain waits for them.
 
     That is so on a closed Node. A Node that is about to open counts as idle, too, which saves a list request.
@@ -80,7 +80,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
     request = reclaims.request_on(node) if lent_since is not None else None
     requested = request if reclaims.accepts_request(machine) else None
     untainted = node is not None and not has_closed_taint(node)
-    opened_by_us = untainted and node is not None and keys.LENT_SINCE.on(node) is not None
+    opened_by_us = untainted and node is not None and keys.LENT_SINCE.value_on(node) is not None
     is_unrecorded_loan = opened_by_us and may_lack_record(status)
     open_by_status = is_lent(status) and lent_since is not None and (node is None or untainted)
     # If the provider has never answered, the Node stays open only if `lent` is true.
@@ -106,9 +106,9 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
         facts=facts,
         target=target,
         node=Absent() if node is None and isinstance(obs.node, Present) else obs.node,
-        joined=node,
+        joined_node=node,
         request=request,
-        paused_by=PAUSED_ITSELF if PAUSED in machine.metadata.annotations else None,
+        paused_by=PAUSED_ITSELF if CAPI_PAUSED_ANNOTATION in machine.metadata.annotations else None,
         lent_since=lent_since,
         taint_was_removed=has_lost_our_taint,
     )
@@ -133,10 +133,13 @@ def _lent_since(obs: Observation, our_node: NodeView | None, now: datetime) -> d
     if observed is None or _is_back_with_owner(obs.machine, observed):
         return None
     if our_node is not None:
-        return keys.LENT_SINCE.on(our_node) or stored or now.replace(microsecond=0)
+        return keys.LENT_SINCE.value_on(our_node) or stored or now.replace(microsecond=0)
     # The machine may no longer touch the open Node, for example because its consent label was removed.
     # The owner still lacks the host, so status keeps the loan, unless another machine has taken over.
-    is_claimed_by_other = observed.annotations.get(CLAIMED_BY) not in {None, obs.machine.metadata.key}
+    is_claimed_by_other = observed.annotations.get(CLAIMED_BY_ANNOTATION) not in {
+        None,
+        obs.machine.metadata.key,
+    }
     return None if is_claimed_by_other else stored
 
 
@@ -147,7 +150,7 @@ def _is_back_with_owner(machine: MachineView, node: NodeView) -> bool:
     """
     if is_closed(node):
         return True
-    node_shows_no_loan = CLAIMED_BY in node.annotations and LENT_SINCE not in node.annotations
+    node_shows_no_loan = CLAIMED_BY_ANNOTATION in node.annotations and LENT_SINCE not in node.annotations
     if not node_shows_no_loan:
         return False
     # Status has to agree: it records no loan, or a removal that ends the loan.

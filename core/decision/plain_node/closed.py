@@ -8,7 +8,7 @@ from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.phase import Existence
 from fivespot.core.decision.plain_node import pods, steps
 from fivespot.core.decision.plain_node.context import PlainContext
-from fivespot.core.decision.plain_node.waking import wake_renewal
+from fivespot.core.decision.plain_node.waking import wake_annotation_renewal_at
 from fivespot.core.decision.plan import Plan, best_effort, groups_of
 from fivespot.core.decision.records import last_node, reclaim_record
 
@@ -21,12 +21,12 @@ def keep_closed(context: PlainContext, node: NodeView, state: Existence, reason:
     `message` go into status.
     """
     urgent = pods.must_end_now(context, node)
-    unwanted = pods.unwanted(context)
+    unwanted = pods.unwanted_pods(context)
     may_act = urgent or context.paused_by is None
     taint_has_failed = context.taint_was_removed or any(not pod.deleting for pod in unwanted)
     plan = keep(context, node, state, reason, message, close=taint_has_failed and may_act)
     pod_endings, wakes = pods.next_pod_endings(context, node, urgent=urgent) if may_act else ((), ())
-    if is_asked(node, context.now) and (renewal := wake_renewal(context, node)) is not None:
+    if is_asked(node, context.now) and (renewal := wake_annotation_renewal_at(context, node)) is not None:
         wakes = [*wakes, renewal]
     disturbed = pods.condition_of(context, node)
     return attrs.evolve(
@@ -34,8 +34,8 @@ def keep_closed(context: PlainContext, node: NodeView, state: Existence, reason:
         groups=groups_of(*plan.groups, best_effort(*pod_endings)),
         disturbed=disturbed,
         remedy=cordon_stays(context.machine_key) if steps.has_our_cordon(node) else "",
-        if_stalled=disturbed.message if unwanted and disturbed is not None else "",
-        wakes=(*plan.wakes, *wakes),
+        remedy_if_stalled=disturbed.message if unwanted and disturbed is not None else "",
+        requeue_times=(*plan.requeue_times, *wakes),
     )
 
 

@@ -30,7 +30,7 @@ from fivespot.core.decision.reclaim.messages import reclaim_in_progress
 from fivespot.core.decision.records import new_reclaim, reclaim_events, reclaim_record
 from fivespot.core.decision.want.target import Target
 from fivespot.core.decision.want.verdict import STALE_GRACE, Verdict
-from fivespot.core.instant import later
+from fivespot.core.instant import add_clamped
 from fivespot.core.names import LENT_SINCE
 
 _NO_PROVIDER: Final = (reasons.PROVIDER_NOT_FOUND, reasons.PROVIDER_CRD_NOT_INSTALLED)
@@ -108,8 +108,8 @@ def _wait_for_first_answer(context: PlainContext, step: DrainStep, node: NodeVie
     if started is None or deadline is None:
         return None
     half_of_drain = (deadline - started) / 2
-    until = later(started, min(STALE_GRACE, half_of_drain))
-    if context.removal_time >= until:
+    until = add_clamped(started, min(STALE_GRACE, half_of_drain))
+    if context.now_on_removal_clock >= until:
         return None
     text = messages.closing(node.name, messages.awaits_answer(context.verdict.message))
     return leaving(context, step.shutdown, reasons.GRACE_PERIOD_ACTIVE, text, wakes=(until,))
@@ -120,7 +120,7 @@ def _wait_for_pod_list(context: PlainContext, shutdown: Shutdown, node: NodeView
     pods = context.obs.pods
     why = pods if isinstance(pods, Unknown) else Unknown(reasons.NODE_DRAINING, "they are being listed")
     plan = leaving(context, shutdown, why.reason, messages.pods_unreadable(node.name, why.why))
-    return attrs.evolve(plan, if_stalled=shared.RUN_DOCTOR)
+    return attrs.evolve(plan, remedy_if_stalled=shared.RUN_DOCTOR)
 
 
 def _end_drained_loan(context: PlainContext, step: DrainStep, node: NodeView) -> Plan:
@@ -148,9 +148,11 @@ def _end_timed_out_drain(context: PlainContext, step: DrainStep, node: NodeView)
 
     The kubelet first gets `unmount_wait` to end the pods and to free their volumes.
     """
-    unmounts_end = later(step.shutdown.drain_deadline or context.removal_time, context.policy.unmount_wait)
+    unmounts_end = add_clamped(
+        step.shutdown.drain_deadline or context.now_on_removal_clock, context.policy.unmount_wait
+    )
     deletions = [*overdue_deletions(step.drain, node), *grace_period_cuts(context, node)]
-    is_over = not deletions and context.removal_time >= unmounts_end
+    is_over = not deletions and context.now_on_removal_clock >= unmounts_end
     giving_back = steps.give_back(context, node, reclaim_record(context)) if is_over else ()
     text = messages.closing(node.name, drain_timed_out(step.left))
     actions = best_effort(*deletions, *giving_back)
@@ -172,7 +174,7 @@ def _stop_pods_at_once(context: PlainContext, shutdown: Shutdown, node: NodeView
     if record is not None and reclaims.in_progress(record):
         step = stop_step(context, shutdown, record)
         shutdown = step.shutdown
-        record = step.record
+        record = step.reclaim_record
         kubelet_wait_ends = step.until
         text = reclaim_in_progress(record.reason)
     stop_actions: tuple[Action, ...] = (
@@ -194,4 +196,4 @@ def _stop_pods_at_once(context: PlainContext, shutdown: Shutdown, node: NodeView
         events=reclaim_events(context, record) if request is not None and record is not None else (),
         reclaim=record,
     )
-    return attrs.evolve(plan, if_stalled=shared.RUN_DOCTOR if isinstance(pods, Unknown) else "")
+    return attrs.evolve(plan, remedy_if_stalled=shared.RUN_DOCTOR if isinstance(pods, Unknown) else "")

@@ -10,7 +10,7 @@ from fivespot.core.decision.plain_node import messages
 from fivespot.core.distributions import CONTROL_PLANE_LABELS
 from fivespot.core.protocol.node_metadata import has_capi_metadata
 
-LEFT_ALONE: Final = frozenset({reasons.NO_CONSENT, reasons.NODE_REFUSED, reasons.NODE_NOT_FOUND})
+NODE_LEFT_ALONE_REASONS: Final = frozenset({reasons.NO_CONSENT, reasons.NODE_REFUSED, reasons.NODE_NOT_FOUND})
 """The reasons of a machine that does not touch the Node of its `spec.node`."""
 
 
@@ -39,14 +39,14 @@ def refusal(machine: Metadata, node: NodeView) -> Refusal | None:
     """Return why the machine must leave the Node alone; None if it may open and close it."""
     if why := why_never_lent(node):
         return Refusal(reasons.NODE_REFUSED, why)
-    consent = node.labels.get(names.CONSENT)
+    consent = node.labels.get(names.CONSENT_LABEL)
     if consent != machine.namespace:
         return Refusal(
             reasons.NO_CONSENT, messages.no_consent(node.name, machine.namespace, other=bool(consent))
         )
     # If two machines name this Node, the one that claimed it first keeps it. A claim counts only if its
     # machine is in the namespace that the consent label names.
-    claimed_by = node.annotations.get(names.CLAIMED_BY, "")
+    claimed_by = node.annotations.get(names.CLAIMED_BY_ANNOTATION, "")
     if claimed_by != machine.key and claimed_by.startswith(f"{consent}/"):
         return Refusal(reasons.NODE_REFUSED, messages.claimed(node.name, claimed_by))
     return None

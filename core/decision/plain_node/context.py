@@ -29,17 +29,17 @@ class PlainContext(ReconcileContext):
         return self.lent_since is not None
 
     @property
-    def loan_began(self) -> datetime | None:
+    def loan_began_at(self) -> datetime | None:
         """When the present loan began; None without one."""
         return self.lent_since
 
     @property
-    def hold_on_host(self) -> str | None:
+    def hold_copy_on_node(self) -> str | None:
         """The text of the Node's annotation that copies a hold from status; None without one.
 
         Also None if the Node is lent: a person has opened it since the reclaim, which ends the hold.
         """
-        node = self.joined
+        node = self.joined_node
         if node is None or self.loan_goes_on:
             return None
         return node.annotations.get(RECLAIM_HOLD)

@@ -23,15 +23,15 @@ from fivespot.core.decision.plan import ConditionState, Findings, Plan, best_eff
 from fivespot.core.decision.reclaim.request import held
 from fivespot.core.decision.records import reclaim_record
 from fivespot.core.decision.returned import drop_finalizer, hold_after_reclaim, why_not_lent
-from fivespot.core.instant import later
-from fivespot.core.names import CLAIMED_BY
+from fivespot.core.instant import add_clamped
+from fivespot.core.names import CLAIMED_BY_ANNOTATION
 
 _NEVER_HAD_ACCESS: Final = CHILD_OUT_OF_REACH - {reasons.CHILD_CLUSTER_UNREACHABLE}
 
 
 def plan_for(context: PlainContext) -> Plan:
     """Return the plan for a plain Node, chosen by whether it is readable, ours, lent and wanted."""
-    node = context.joined
+    node = context.joined_node
     if isinstance(context.node, Unknown):
         plan = _report_unreadable_node(context, context.node)
     elif node is None:
@@ -54,18 +54,18 @@ def tends_node(context: PlainContext) -> bool:
     If a second machine names the same Node, the upkeep waits until one of the two has written `claimed-by`.
     Without that wait, the two could undo each other's changes.
     """
-    node = context.joined
-    return node is not None and (CLAIMED_BY in node.annotations or not context.obs.same_host)
+    node = context.joined_node
+    return node is not None and (CLAIMED_BY_ANNOTATION in node.annotations or not context.obs.same_host)
 
 
 def node_to_stop(context: PlainContext) -> NodeView | None:
     """Return the Node whose pods must be stopped at once; None if there is none, or if it is closed."""
-    return context.joined if context.is_due_back_now and context.loan_goes_on else None
+    return context.joined_node if context.is_due_back_now and context.loan_goes_on else None
 
 
 def _with_taints_of_others(context: PlainContext, plan: Plan) -> Plan:
     """Add NodeUndisturbed to a plan if our taint was removed, or a Ready Node has `out-of-service`."""
-    if (node := context.joined) is None:
+    if (node := context.joined_node) is None:
         return plan
     if context.taint_was_removed:
         disturbed = ConditionState("False", reasons.CLOSED_TAINT_REMOVED, messages.taint_removed(node.name))
@@ -95,7 +95,7 @@ def _with_hold(context: PlainContext, plan: Plan) -> Plan:
     record, events = hold_after_reclaim(context)
     message_describes_hold = plan.reason == reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE
     running: tuple[str, ...] = ()
-    if record is not None and held(record) and context.joined is not None:
+    if record is not None and held(record) and context.joined_node is not None:
         if isinstance(context.obs.pods, Present):
             running = pods.survivors(context)
         elif context.status.reclaim is not None:
@@ -108,7 +108,7 @@ def _with_hold(context: PlainContext, plan: Plan) -> Plan:
         reclaim=record,
         events=plan.events + events,
         scheduled=plan.message if message_describes_hold else "",
-        wakes=(*plan.wakes, until) if until is not None else plan.wakes,
+        requeue_times=(*plan.requeue_times, until) if until is not None else plan.requeue_times,
     )
 
 
@@ -152,7 +152,7 @@ def _report_unreadable_node(context: PlainContext, unknown: Unknown) -> Plan:
         groups=groups_of(drop_finalizer(context) if untouched else None),
         machine_ready=ConditionState("Unknown", unknown.reason, unknown.why),
         remedy=messages.close_by_hand(name) if context.loan_goes_on and not context.target.up else "",
-        if_stalled=shared.RUN_DOCTOR,
+        remedy_if_stalled=shared.RUN_DOCTOR,
     )
 
 
@@ -223,9 +223,9 @@ def _with_deletion_limited(context: PlainContext, plan: Plan) -> Plan:
     ):
         return plan
     removal_timeout = timedelta(seconds=context.machine.intent.graceful_shutdown_timeout.seconds)
-    times_out_at = later(meta.deleting_since, removal_timeout + context.policy.cleanup_grace)
+    times_out_at = add_clamped(meta.deleting_since, removal_timeout + context.policy.cleanup_grace)
     if context.now < times_out_at:
-        return attrs.evolve(plan, wakes=(*plan.wakes, times_out_at))
+        return attrs.evolve(plan, requeue_times=(*plan.requeue_times, times_out_at))
     # Keep the finalizer while the Node may be open: no machine would be left to close it, or to answer a
     # reclaim request.
     if context.policy.force_finalizer_on_timeout and not context.loan_goes_on:
@@ -233,8 +233,10 @@ def _with_deletion_limited(context: PlainContext, plan: Plan) -> Plan:
     is_about_to_finish = finalizer_removal in plan.groups and context.obs.failure is None
     if is_about_to_finish:
         return plan
-    remedy = plan.remedy + shared.stuck(shared.remove_finalizers("sm", meta.namespace, meta.name))
-    return attrs.evolve(plan, reason=reasons.FINALIZER_CLEANUP_TIMED_OUT, remedy=remedy, if_stalled="")
+    remedy = plan.remedy + shared.stuck_deletion_remedy(
+        shared.remove_finalizers("sm", meta.namespace, meta.name)
+    )
+    return attrs.evolve(plan, reason=reasons.FINALIZER_CLEANUP_TIMED_OUT, remedy=remedy, remedy_if_stalled="")
 
 
 def findings_of(context: PlainContext, _plan: Plan) -> Findings:
@@ -245,4 +247,4 @@ def findings_of(context: PlainContext, _plan: Plan) -> Findings:
     machine = context.machine
     other = context.obs.same_host
     shared_with = messages.node_shared(machine.metadata.key, other, machine.intent.node_name) if other else ""
-    return Findings(lent_since=context.lent_since, host_shared=shared_with)
+    return Findings(lent_since=context.lent_since, host_shared_text=shared_with)

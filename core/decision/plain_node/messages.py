@@ -5,19 +5,19 @@ from typing import Final
 
 from fivespot.core.decision.observation import PodView
 from fivespot.core.names import (
-    CLAIMED_BY,
+    CAPI_DRAIN_LABEL,
+    CLAIMED_BY_ANNOTATION,
     CLOSED_TAINT,
-    CONSENT,
-    DRAIN,
+    CONSENT_LABEL,
     KUBECTL_FIELD_MANAGER,
     OUT_OF_SERVICE,
 )
-from fivespot.core.text import listed, one_line
+from fivespot.core.text import join_first_names, one_line
 
 
 def consent_command(nodes: Sequence[str], namespace: str) -> str:
     """Return the command that labels Nodes, so that the machines of `namespace` may lend them."""
-    return f"kubectl label node {' '.join(nodes)} --overwrite {CONSENT}={namespace}"
+    return f"kubectl label node {' '.join(nodes)} --overwrite {CONSENT_LABEL}={namespace}"
 
 
 def close_command(nodes: Sequence[str]) -> str:
@@ -60,7 +60,7 @@ def claimed(node: str, first: str) -> str:
     """Say that another machine, `first`, has claimed the Node, and how to remove a leftover claim."""
     return (
         f"ScheduledMachine {one_line(first, 127)} lends Node {node} already; "
-        f"if that no longer exists: kubectl annotate node {node} {CLAIMED_BY}-"
+        f"if that no longer exists: kubectl annotate node {node} {CLAIMED_BY_ANNOTATION}-"
     )
 
 
@@ -85,7 +85,7 @@ def closed_until_ready(node: str) -> str:
     return f"Node {node} is not Ready, and stays closed until it is"
 
 
-def scan(node: str) -> str:
+def awaits_first_scan(node: str) -> str:
     """Say that a Node waits for its agent's first scan of the host's processes before it opens."""
     return f"Node {node} opens when its agent has found no program of the owner"
 
@@ -116,8 +116,9 @@ def pods_unreadable(node: str, why: str) -> str:
 def pods_arrived(node: str, names: Iterable[str]) -> str:
     """Report pods that reached a closed Node despite its taint. `names` are pods or their controllers."""
     return (
-        f"Node {node} is closed, but has pods, which 5-Spot ends: {listed(sorted(names))}. Remove their "
-        f"nodeName or their toleration of {CLOSED_TAINT}, or label them {DRAIN}: skip"
+        f"Node {node} is closed, but has pods, which 5-Spot ends: {join_first_names(sorted(names))}. "
+        "Remove their "
+        f"nodeName or their toleration of {CLOSED_TAINT}, or label them {CAPI_DRAIN_LABEL}: skip"
     )
 
 
@@ -125,7 +126,7 @@ def pods_completing(node: str, pods: Sequence[PodView]) -> str:
     """Report pods on a closed Node that are not evicted yet, because a label asks to let them complete."""
     return (
         f"Node {node} is closed, but these pods may run for spec.nodeDrainTimeout, because they have the "
-        f"label {DRAIN}: wait-completed: {_named(pods)}. If the owner needs the host, delete them"
+        f"label {CAPI_DRAIN_LABEL}: wait-completed: {_named(pods)}. If the owner needs the host, delete them"
     )
 
 
@@ -139,7 +140,7 @@ def pods_ending(node: str, pods: Sequence[PodView]) -> str:
 
 def pods_survive(pods: Sequence[str]) -> str:
     """Name the pods that still run during a hold, such as those of DaemonSets."""
-    return f"a reclaim does not end these pods, which still run: {listed(pods, 10)}"
+    return f"a reclaim does not end these pods, which still run: {join_first_names(pods, 10)}"
 
 
 def awaits_pods(node: str) -> str:
@@ -163,7 +164,7 @@ def out_of_service(node: str) -> str:
 def pods_spared(node: str, pods: Sequence[PodView]) -> str:
     """Report pods that stay on a closed Node because a label exempts them, and how to end them."""
     return (
-        f"Node {node} is closed, but these pods stay, because they have the label {DRAIN}: skip: "
+        f"Node {node} is closed, but these pods stay, because they have the label {CAPI_DRAIN_LABEL}: skip: "
         f"{_named(pods)}. If the owner needs the host, delete them, or use `5spot kill-switch`"
     )
 
@@ -192,7 +193,7 @@ def left_open(node: str) -> str:
 
 def _named(pods: Sequence[PodView]) -> str:
     """Return the pods' `namespace/name` as a sorted list for a message."""
-    return listed(sorted(pod.key for pod in pods))
+    return join_first_names(sorted(pod.key for pod in pods))
 
 
 def node_shared(machine: str, other: str, node: str) -> str:

@@ -17,7 +17,7 @@ from fivespot.core.decision.plain_node.closed import keep, keep_closed
 from fivespot.core.decision.plain_node.context import PlainContext
 from fivespot.core.decision.plan import ConditionState, Plan, groups_of, required
 from fivespot.core.decision.records import node_reference
-from fivespot.core.instant import later
+from fivespot.core.instant import add_clamped
 from fivespot.core.names import AGENT_HEARTBEAT, OUT_OF_SERVICE
 
 
@@ -29,7 +29,7 @@ def begin_loan(context: PlainContext, node: NodeView) -> Plan:
     """
     if (obstacle := _obstacle(context, node)) is not None:
         plan = keep_closed(context, node, Existence.JOINING, obstacle.reason, obstacle.message)
-        return attrs.evolve(plan, if_stalled=obstacle.if_stalled or plan.if_stalled)
+        return attrs.evolve(plan, remedy_if_stalled=obstacle.remedy_if_stalled or plan.remedy_if_stalled)
     # The scheduler must never find the Node open before the upkeep has set its other taints. A Node with an
     # agent opens later in any case, after the agent's scan.
     opens_later = _has_agent(context) or lacks_taints(context, node)
@@ -84,10 +84,12 @@ def _open_when_ready(context: PlainContext, node: NodeView) -> Plan:
     """Return the plan for a lent Node that still has our taint: remove the taint once nothing is awaited."""
     if (obstacle := _obstacle(context, node)) is not None:
         plan = keep(context, node, Existence.JOINING, obstacle.reason, obstacle.message)
-        return attrs.evolve(plan, if_stalled=obstacle.if_stalled)
+        return attrs.evolve(plan, remedy_if_stalled=obstacle.remedy_if_stalled)
     if (until := _first_heartbeat_deadline(context, node)) is not None:
-        plan = keep(context, node, Existence.JOINING, reasons.PROVISIONING, messages.scan(node.name))
-        return attrs.evolve(plan, wakes=(*plan.wakes, until))
+        plan = keep(
+            context, node, Existence.JOINING, reasons.PROVISIONING, messages.awaits_first_scan(node.name)
+        )
+        return attrs.evolve(plan, requeue_times=(*plan.requeue_times, until))
     plan = keep(context, node, Existence.JOINING, reasons.PROVISIONING, messages.opening(node.name))
     if lacks_taints(context, node):
         # The upkeep sets the Node's other taints first. A later reconcile opens the Node.
@@ -103,7 +105,7 @@ def _first_heartbeat_deadline(context: PlainContext, node: NodeView) -> datetime
     since = context.lent_since
     if since is None or not _has_agent(context) or AGENT_HEARTBEAT in node.annotations:
         return None
-    until = later(since, context.policy.scan_wait)
+    until = add_clamped(since, context.policy.scan_wait)
     return until if since <= context.now < until else None
 
 

@@ -28,17 +28,17 @@ from fivespot.core.decision.node.agent_features import (
 from fivespot.core.decision.node.lease import next_check_of
 from fivespot.core.decision.observation import MachineView, NodeView, Observation
 from fivespot.core.decision.owner import messages
-from fivespot.core.decision.owner.host import SILENT, HostReport, last_report
+from fivespot.core.decision.owner.host import EMPTY_HOST_REPORT, HostReport, last_report
 from fivespot.core.decision.plain_node.steps import has_closed_taint
 from fivespot.core.decision.policy import Policy
-from fivespot.core.instant import later
+from fivespot.core.instant import add_clamped
 from fivespot.core.protocol import keys
 from fivespot.core.protocol.heartbeat import Heartbeat, OwnerReport
 from fivespot.core.protocol.node_metadata import LONGEST_KEEP
 
-_ANSWER_COUNTS: Final = timedelta(minutes=3)
+_AGENT_REPLY_LIFETIME: Final = timedelta(minutes=3)
 """For how long an answer shows that the agent lives."""
-_CLOCKS_DIFFER: Final = timedelta(minutes=10)
+_MAX_CLOCK_SKEW: Final = timedelta(minutes=10)
 
 
 class _State(Enum):
@@ -68,7 +68,9 @@ def _waits_while_closed(inputs: _RuleInputs) -> bool:
     # rules keep such a Node closed, and report the real cause instead of the owner.
     if not inputs.node.ready:
         return False
-    if names.PAUSED in inputs.obs.machine.metadata.annotations and not is_asked(inputs.node, inputs.now):
+    if names.CAPI_PAUSED_ANNOTATION in inputs.obs.machine.metadata.annotations and not is_asked(
+        inputs.node, inputs.now
+    ):
         return False
     return not (inputs.away and has_closed_taint(inputs.node))
 
@@ -81,7 +83,7 @@ def _cancels_opening(inputs: _RuleInputs) -> bool:
     """
     if inputs.opening_deadline is None or inputs.now >= inputs.opening_deadline:
         return True
-    has_reported = keys.HEARTBEAT.on(inputs.node) is not None
+    has_reported = keys.HEARTBEAT.value_on(inputs.node) is not None
     return has_reported and not inputs.away
 
 
@@ -117,7 +119,7 @@ def _keeps_draining(inputs: _RuleInputs) -> bool:
     """Whether the drain continues: only a fresh report that the owner is away cancels it."""
     beat = inputs.obs.heartbeat
     removal = inputs.obs.machine.status.shutdown
-    if not inputs.away or beat is None or not beat.renewed or beat.age >= _ANSWER_COUNTS:
+    if not inputs.away or beat is None or not beat.renewed or beat.age >= _AGENT_REPLY_LIFETIME:
         return True
     # The report cancels a removal only if it came after the start of that removal. There may be no removal
     # to cancel, because none starts during a pause.
@@ -146,7 +148,7 @@ def owner_facts(
     machine = obs.machine
     away_for = obs.machine.intent.away_for
     if node is None:
-        return last_report(machine, now) if isinstance(obs.node, Unknown) else SILENT
+        return last_report(machine, now) if isinstance(obs.node, Unknown) else EMPTY_HOST_REPORT
     if (kept_until := _kept_until(machine, node, now)) is not None or away_for is None:
         return HostReport(kept_until, is_read=True)
     state = _state_of(machine, node, since)
@@ -155,20 +157,20 @@ def owner_facts(
     opening_deadline = None
     if state is _State.OPENING and since is not None and since <= now:
         # The agent has `scan_wait` to repeat that the owner is away. Once it has, the Node gets more time.
-        opening_deadline = later(since, _ANSWER_COUNTS if away else policy.scan_wait)
+        opening_deadline = add_clamped(since, _AGENT_REPLY_LIFETIME if away else policy.scan_wait)
     check_at = _next_check(node, opening_deadline, now, policy)
     owner_has_host = _OWNER_WAITS[state](_RuleInputs(obs, node, now, away, opening_deadline))
     if owner_has_host:
         why = _waiting_message(machine, node, reply, away_for.text)
         return HostReport(waiting=why, is_read=True, check_at=check_at)
-    return HostReport(is_read=True, is_away=away and state is _State.CLOSED, check_at=check_at)
+    return HostReport(is_read=True, is_owner_away=away and state is _State.CLOSED, check_at=check_at)
 
 
 def _next_check(
     node: NodeView, opening_deadline: datetime | None, now: datetime, policy: Policy
 ) -> datetime | None:
     """Return the earlier of `opening_deadline` and the renewal or expiry of the Node's `wanted-until`."""
-    asked_until = keys.WANTED_UNTIL.on(node)
+    asked_until = keys.WANTED_UNTIL.value_on(node)
     if asked_until is None:
         return opening_deadline
     renew_at = next_check_of(asked_until, now, policy)
@@ -181,7 +183,7 @@ def _waiting_message(machine: MachineView, node: NodeView, reply: Heartbeat | No
         return messages.awaits_trigger(node.name, ignored[0])
     if reply is None or reply.is_away:  # if the Node waits in spite of "away", it needs a newer reply
         return messages.awaits_agent(node.name, away_for)
-    lock_unreported = reply.answer is OwnerReport.LOCK_UNREPORTED
+    lock_unreported = reply.owner_report is OwnerReport.LOCK_UNREPORTED
     return messages.awaits_owner(node.name, away_for, lock_unreported=lock_unreported)
 
 
@@ -205,23 +207,23 @@ def _kept_until(machine: MachineView, node: NodeView, now: datetime) -> datetime
 
     The result is capped at a week from now, because the agent's clock may have been wrong.
     """
-    if (until := keys.KEPT_UNTIL.on(node)) is None or until <= now:
+    if (until := keys.KEPT_UNTIL.value_on(node)) is None or until <= now:
         return None
     # An end that was accepted once stays valid, even if the controller's clock is set back afterwards.
     was_accepted = until == machine.status.kept_until
-    if was_accepted or until <= later(now, LONGEST_KEEP + _CLOCKS_DIFFER):
+    if was_accepted or until <= add_clamped(now, LONGEST_KEEP + _MAX_CLOCK_SKEW):
         return until
     # Round to the hour. Otherwise the cap, and so status, would change in each reconcile until the capped end
     # is written to the Node.
-    return later(now, LONGEST_KEEP).replace(minute=0, second=0, microsecond=0)
+    return add_clamped(now, LONGEST_KEEP).replace(minute=0, second=0, microsecond=0)
 
 
 def _valid_reply(machine: MachineView, node: NodeView, now: datetime) -> Heartbeat | None:
     """Return the heartbeat if it is a valid reply to the present ask whether the owner is away; else None."""
     spec = machine.spec
     away_for = machine.intent.away_for
-    beat = keys.HEARTBEAT.on(node)
+    beat = keys.HEARTBEAT.value_on(node)
     if spec is None or away_for is None or beat is None:
         return None
-    is_ask_current = node.annotations.get(names.AWAY_FOR) == away_for.text and is_asked(node, now)
+    is_ask_current = node.annotations.get(names.AWAY_FOR_ANNOTATION) == away_for.text and is_asked(node, now)
     return beat if is_ask_current and confirms_owner_detection(spec, beat) else None

@@ -8,18 +8,18 @@ import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
-from fivespot.core.decision.actions import NO_REQUEST, DeletePod, EvictPod
+from fivespot.core.decision.actions import REQUEST_REMOVAL_PATCH, DeletePod, EvictPod
 from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.node.deadlines import drain_deadline
 from fivespot.core.decision.node.drain import (
     LONGEST_WAIT,
-    MOST_NAMED,
-    NEVER_GONE,
+    MAX_PODS_IN_STATUS,
+    RETURNS_COUNTED_AS_ENDLESS,
     confirmed_deletion,
     controller_of,
     drain_of,
     has_to_go,
-    is_completing,
+    may_run_to_completion,
     unstoppable_pods,
 )
 from fivespot.core.decision.node.drain_step import evictions, overdue_deletions
@@ -29,13 +29,13 @@ from fivespot.core.decision.plain_node import messages
 from fivespot.core.decision.plain_node.context import PlainContext
 from fivespot.core.decision.plan import ConditionState
 from fivespot.core.decision.reclaim.request import request_on
-from fivespot.core.instant import later
-from fivespot.core.names import HAS_PODS
+from fivespot.core.instant import add_clamped
+from fivespot.core.names import HAS_PODS_ANNOTATION
 from fivespot.core.protocol import keys
 from fivespot.core.protocol.pods import ClosedPods
 
 
-def unwanted(context: PlainContext) -> list[PodView]:
+def unwanted_pods(context: PlainContext) -> list[PodView]:
     """Return the pods that must not stay on a closed Node.
 
     The label that skips drains exempts a pod, except under the kill switch. The returned pods have
@@ -65,7 +65,7 @@ def _request_applies(context: PlainContext, node: NodeView) -> bool:
     requested_at = node.requested_at
     if context.taint_was_removed or _invites_requests(node) or requested_at is None:
         return True
-    return any(pod.arrived_at is None or pod.arrived_at <= requested_at for pod in unwanted(context))
+    return any(pod.arrived_at is None or pod.arrived_at <= requested_at for pod in unwanted_pods(context))
 
 
 def pod_annotations(context: PlainContext, node: NodeView) -> Mapping[str, str | None]:
@@ -83,12 +83,15 @@ def pod_annotations(context: PlainContext, node: NodeView) -> Mapping[str, str |
     else:
         # If `has-pods` has invited a request, that request is done: it can end no more pods.
         removes_request = _invites_requests(node)
-    return {HAS_PODS: has_pods.value if has_pods else None, **(NO_REQUEST if removes_request else {})}
+    return {
+        HAS_PODS_ANNOTATION: has_pods.value if has_pods else None,
+        **(REQUEST_REMOVAL_PATCH if removes_request else {}),
+    }
 
 
 def _invites_requests(node: NodeView) -> bool:
     """Whether the Node's `has-pods` tells the agent that a reclaim request would end a pod sooner."""
-    return keys.HAS_PODS.on(node) is ClosedPods.STOPPABLE
+    return keys.HAS_PODS.value_on(node) is ClosedPods.STOPPABLE
 
 
 def _has_pods_value(context: PlainContext, node: NodeView) -> ClosedPods | None:
@@ -98,7 +101,7 @@ def _has_pods_value(context: PlainContext, node: NodeView) -> ClosedPods | None:
     ends, and ENDING if the pods are being ended already.
     """
     # Under a hold or the kill switch, a request would end no pod sooner.
-    if not context.is_due_back_now and any(not pod.deleting for pod in unwanted(context)):
+    if not context.is_due_back_now and any(not pod.deleting for pod in unwanted_pods(context)):
         return ClosedPods.STOPPABLE if context.machine.intent.reclaim_enabled else ClosedPods.STAYING
     pods = _pods_to_go(context)
     if any(_is_spared(context, pod) for pod in pods):
@@ -106,9 +109,9 @@ def _has_pods_value(context: PlainContext, node: NodeView) -> ClosedPods | None:
     # If a workload keeps replacing its evicted pods, `has-pods` stays until the next eviction is due.
     # Otherwise each new pod would cost two patches: one to set the annotation, and one to remove it.
     expects_return = any(
-        entry.times > 1 and context.removal_time < entry.evicted_at for entry in context.obs.returning
+        entry.times > 1 and context.now_on_removal_clock < entry.evicted_at for entry in context.obs.returning
     )
-    return ClosedPods.ENDING if pods or (expects_return and HAS_PODS in node.annotations) else None
+    return ClosedPods.ENDING if pods or (expects_return and HAS_PODS_ANNOTATION in node.annotations) else None
 
 
 def grace_period_cuts(context: PlainContext, node: NodeView) -> list[DeletePod]:
@@ -127,7 +130,7 @@ class PodEndings(NamedTuple):
     """The evictions and deletions that are due now, and the times to requeue for later ones."""
 
     actions: list[EvictPod | DeletePod]
-    wakes: list[datetime]
+    requeue_times: list[datetime]
 
 
 def next_pod_endings(context: PlainContext, node: NodeView, *, urgent: bool) -> PodEndings:
@@ -137,8 +140,8 @@ def next_pod_endings(context: PlainContext, node: NodeView, *, urgent: bool) -> 
     and deleted at its own deadline.
     """
     actions: list[EvictPod | DeletePod] = [*grace_period_cuts(context, node)]
-    pods = unwanted(context)
-    now = context.removal_time
+    pods = unwanted_pods(context)
+    now = context.now_on_removal_clock
     wakes = [_deletion_deadline(context, pod) for pod in pods]
     if urgent:
         uids = {pod.uid for pod in pods}
@@ -152,8 +155,9 @@ def next_pod_endings(context: PlainContext, node: NodeView, *, urgent: bool) -> 
             drain = drain_of(node, [pod], (), deadline=deadline, now=now, returning=back_offs)
             actions += overdue_deletions(drain, node) if now >= deadline else evictions(context, drain, node)
             wakes += [entry.evicted_at for entry in back_offs]
-    # `wakes` are on the clock of `removal_time`, which leaves out jumps of the wall clock. Add those again.
-    return PodEndings(actions, [later(at, context.obs.clock_set_by) for at in wakes])
+    # `wakes` are on the removal clock, which leaves out jumps of the wall clock.
+    # Add those again.
+    return PodEndings(actions, [add_clamped(at, context.obs.clock_set_by) for at in wakes])
 
 
 def must_keep_finalizer(context: PlainContext, node: NodeView) -> bool:
@@ -163,14 +167,16 @@ def must_keep_finalizer(context: PlainContext, node: NodeView) -> bool:
     """
     if grace_period_cuts(context, node):
         return True
-    always_returning = {entry.owner for entry in context.obs.returning if entry.times >= NEVER_GONE}
-    for pod in unwanted(context):
+    always_returning = {
+        entry.owner for entry in context.obs.returning if entry.times >= RETURNS_COUNTED_AS_ENDLESS
+    }
+    for pod in unwanted_pods(context):
         if controller_of(pod) in always_returning:
             # Its workload replaces each evicted pod, so the finalizer would stay forever.
             continue
         if not pod.deleting:
             return True
-        if pod.has_long_grace and context.removal_time < _deletion_deadline(context, pod):
+        if pod.has_long_grace and context.now_on_removal_clock < _deletion_deadline(context, pod):
             return True
     return False
 
@@ -178,7 +184,7 @@ def must_keep_finalizer(context: PlainContext, node: NodeView) -> bool:
 def survivors(context: PlainContext) -> tuple[str, ...]:
     """Return the pods that a hold does not end, as `namespace/name`."""
     spared = [pod.key for pod in _pods_to_go(context) if _is_spared(context, pod)]
-    return (*unstoppable_pods(context.pods), *sorted(spared))[:MOST_NAMED]
+    return (*unstoppable_pods(context.pods), *sorted(spared))[:MAX_PODS_IN_STATUS]
 
 
 def condition_of(context: PlainContext, node: NodeView) -> ConditionState | None:
@@ -186,7 +192,7 @@ def condition_of(context: PlainContext, node: NodeView) -> ConditionState | None
 
     The condition reports the borrowers' pods that are still on a closed Node, and why each kind stays.
     """
-    if not (pods := unwanted(context)):
+    if not (pods := unwanted_pods(context)):
         # Report the pods that the label for skipping drains has spared: any borrower can set that label,
         # and no reset of the host ends these pods.
         if spared := _pods_to_go(context):
@@ -194,7 +200,7 @@ def condition_of(context: PlainContext, node: NodeView) -> ConditionState | None
         return None
     if not node.reachable:
         return ConditionState("Unknown", reasons.PODS_WAIT_FOR_HOST, messages.pods_wait(node.name, pods))
-    if all(map(is_completing, pods)) and not must_end_now(context, node):
+    if all(map(may_run_to_completion, pods)) and not must_end_now(context, node):
         return ConditionState("False", reasons.PODS_ON_CLOSED_NODE, messages.pods_completing(node.name, pods))
     if text := _arrivals_message(context, node, pods):
         return ConditionState("False", reasons.PODS_ON_CLOSED_NODE, text)
@@ -232,7 +238,7 @@ def _deletion_deadline(context: PlainContext, pod: PodView) -> datetime:
 
     `onDrainTimeout: Hold` does not apply: it is for the work of a loan, and these pods came after it.
     """
-    return drain_deadline(context.machine.intent, first_seen(context, pod), context.removal_time)
+    return drain_deadline(context.machine.intent, first_seen(context, pod), context.now_on_removal_clock)
 
 
 def _pods_to_go(context: PlainContext) -> list[PodView]:

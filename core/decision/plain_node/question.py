@@ -12,8 +12,8 @@ from fivespot.core.decision.node.lease import lease_end
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.owner.need import need_of
 from fivespot.core.decision.want.target import Facts, offer_of
-from fivespot.core.decision.want.verdict import OVERDUE, Verdict, announced_end, is_punctual
-from fivespot.core.instant import format_instant, later
+from fivespot.core.decision.want.verdict import TRANSITION_OVERDUE_AFTER, Verdict, announced_end, is_punctual
+from fivespot.core.instant import add_clamped, format_instant
 from fivespot.core.protocol import keys
 from fivespot.core.protocol.features import AWAY_FOR
 from fivespot.core.protocol.heartbeat import EMPTY_HEARTBEAT
@@ -26,11 +26,11 @@ def without_owner_wait_if_expired(facts: Facts, verdict: Verdict) -> Facts:
     The provider has probably died then. Status should report that, through `gate.py`, and not blame the
     owner.
     """
-    host = facts.need.host
+    host = facts.owner_need.host
     if not host.waiting or not _has_expired(facts, verdict):
         return facts
     need = need_of(facts.obs.machine, host._replace(waiting=""), facts.requested, facts.now)
-    return attrs.evolve(facts, need=need)
+    return attrs.evolve(facts, owner_need=need)
 
 
 def owner_annotations(context: ReconcileContext, node: NodeView, step: NodeStep) -> dict[str, str | None]:
@@ -40,14 +40,14 @@ def owner_annotations(context: ReconcileContext, node: NodeView, step: NodeStep)
     removes a keep that has ended, and a heartbeat that replies to an earlier ask.
     """
     away_for = context.machine.intent.away_for
-    kept_until = context.facts.need.host.kept_until
+    kept_until = context.facts.owner_need.host.kept_until
     away_for_text = away_for.text if away_for else None
     wanted_until = _wanted_until_value(context, node)
-    annotations = {names.AWAY_FOR: away_for_text, names.WANTED_UNTIL: wanted_until}
+    annotations = {names.AWAY_FOR_ANNOTATION: away_for_text, names.WANTED_UNTIL_ANNOTATION: wanted_until}
     if (spec := context.machine.spec) is not None:
         annotations |= spec.trigger_annotations
     if kept_until is None:
-        annotations[names.KEPT_UNTIL] = None
+        annotations[names.KEPT_UNTIL_ANNOTATION] = None
     if _is_heartbeat_outdated(context, node, step, away_for=away_for_text, will_ask=wanted_until is not None):
         annotations[names.AGENT_HEARTBEAT] = None
     return annotations
@@ -62,13 +62,15 @@ def _is_heartbeat_outdated(
     a new ask. `will_ask` says whether the Node has `wanted-until` after the patch, and `away_for` is its
     `away-for` then.
     """
-    beat = keys.HEARTBEAT.on(node) or EMPTY_HEARTBEAT
+    beat = keys.HEARTBEAT.value_on(node) or EMPTY_HEARTBEAT
     if will_ask:
         # The ask begins, or is about another length of absence.
-        ask_changes = not is_asked(node, context.now) or away_for != node.annotations.get(names.AWAY_FOR)
+        ask_changes = not is_asked(node, context.now) or away_for != node.annotations.get(
+            names.AWAY_FOR_ANNOTATION
+        )
     else:
         # The ask ends, if the Node still has a reply or `wanted-until`.
-        ask_changes = bool(beat.confirms(AWAY_FOR)) or names.WANTED_UNTIL in node.annotations
+        ask_changes = bool(beat.confirms(AWAY_FOR)) or names.WANTED_UNTIL_ANNOTATION in node.annotations
     if step is NodeStep.RETURN:
         # The loan ends. With `awayFor`, a reply from this loan must not begin the next one.
         return ask_changes or away_for is not None
@@ -86,16 +88,16 @@ def _wanted_until_value(context: ReconcileContext, node: NodeView) -> str | None
     agent's reports even if no controller runs then.
     """
     facts = context.facts
-    hold = context.facts.need.reclaim
-    if context.machine.intent.away_for is None or facts.need.keeping or not offer_of(facts).up:
+    hold = context.facts.owner_need.reclaim
+    if context.machine.intent.away_for is None or facts.owner_need.keep_cause or not offer_of(facts).up:
         return None
-    hold_outlasts_absence = hold is not None and hold.ends.absence is None
+    hold_outlasts_absence = hold is not None and hold.ending_events.after_owner_away_for is None
     if hold_outlasts_absence or _has_expired(facts, context.verdict):
         return None
     if (end := _end_of_offer(facts, context.verdict)) is not None and context.now < end:
         return format_instant(end)
     # No end lies ahead, so write an expiry time that the controller keeps renewing.
-    return format_instant(lease_end(keys.WANTED_UNTIL.on(node), context.now, context.policy))
+    return format_instant(lease_end(keys.WANTED_UNTIL.value_on(node), context.now, context.policy))
 
 
 def _end_of_offer(facts: Facts, verdict: Verdict) -> datetime | None:
@@ -107,7 +109,7 @@ def _end_of_offer(facts: Facts, verdict: Verdict) -> datetime | None:
     offer = offer_of(facts)
     status = facts.obs.machine.status
     end = offer.until if offer.decider is Decider.OVERRIDE else announced_end(verdict, status)
-    return later(end, OVERDUE).replace(microsecond=0) if end is not None else None
+    return add_clamped(end, TRANSITION_OVERDUE_AFTER).replace(microsecond=0) if end is not None else None
 
 
 def _has_expired(facts: Facts, verdict: Verdict) -> bool:

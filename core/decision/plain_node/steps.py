@@ -5,8 +5,8 @@ from typing import Final
 
 from fivespot.core import names
 from fivespot.core.api.machine_status import Reclaim
-from fivespot.core.decision.actions import ChangeNode, differing
-from fivespot.core.decision.node.labels import NO_HOURS, NOT_LENT
+from fivespot.core.decision.actions import ChangeNode, minimal_patch
+from fivespot.core.decision.node.labels import HOUR_LABELS_REMOVAL, LOAN_LABELS_REMOVAL
 from fivespot.core.decision.node.taints import applied_taints, plan_taints
 from fivespot.core.decision.observation import FoundTaint, NodeView
 from fivespot.core.decision.plain_node.context import PlainContext
@@ -63,14 +63,14 @@ def annotate_pods(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ..
     That annotation tells the agent, and so the owner, whether borrowers' pods are left. It has to stay
     current while the machine is paused, so the controller sends this patch then. There is none during a loan.
     """
-    if context.loan_goes_on or names.CLAIMED_BY not in node.annotations:
+    if context.loan_goes_on or names.CLAIMED_BY_ANNOTATION not in node.annotations:
         return ()
     change = ChangeNode(
         step=NodeStep.CLAIM,
         node=node.name,
         resource_version=node.resource_version,
         labels={},
-        annotations=differing(node.annotations, pod_annotations(context, node)),
+        annotations=minimal_patch(node.annotations, pod_annotations(context, node)),
     )
     return (change,) if change.annotations else ()
 
@@ -87,7 +87,7 @@ def lend(context: PlainContext, node: NodeView, *, and_open: bool) -> tuple[Chan
         node,
         NodeStep.LEND,
         taints=_without_taint(node) if and_open else None,
-        labels={names.LENT: names.LENT_VALUE},
+        labels={names.LENT_LABEL_AND_TAINT: names.LENT_VALUE},
         annotations={**removed_by(NodeStep.LEND, KeyLocation.ANNOTATION), names.LENT_SINCE: since},
     )
 
@@ -102,7 +102,9 @@ def close(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
 
     An existing cordon may be a user's, and stays as it is.
     """
-    return _patch_with_claim(context, node, NodeStep.CLOSE, taints=_with_taint(node), labels=NO_HOURS)
+    return _patch_with_claim(
+        context, node, NodeStep.CLOSE, taints=_with_taint(node), labels=HOUR_LABELS_REMOVAL
+    )
 
 
 def give_back(context: PlainContext, node: NodeView, record: Reclaim | None) -> tuple[ChangeNode, ...]:
@@ -115,7 +117,7 @@ def give_back(context: PlainContext, node: NodeView, record: Reclaim | None) -> 
         **removed_by(NodeStep.RETURN, KeyLocation.ANNOTATION),
         names.RECLAIM_HOLD: copy_for_host(context, record),
     }
-    return _patch_with_claim(context, node, NodeStep.RETURN, labels=NOT_LENT, annotations=ended)
+    return _patch_with_claim(context, node, NodeStep.RETURN, labels=LOAN_LABELS_REMOVAL, annotations=ended)
 
 
 def leave(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
@@ -193,8 +195,8 @@ def _patch_with_claim(
         resource_version=node.resource_version,
         taints=None if taints == node.taints else taints,
         cordoned=cordoned,
-        labels=differing(node.labels, {names.EXCLUDE_DISRUPTION: exclusion, **(labels or {})}),
-        annotations=differing(node.annotations, {**claimed, **(annotations or {})}),
+        labels=minimal_patch(node.labels, {names.EXCLUDE_DISRUPTION: exclusion, **(labels or {})}),
+        annotations=minimal_patch(node.annotations, {**claimed, **(annotations or {})}),
     )
     changes = change.taints is not None or cordoned is not None or change.labels or change.annotations
     return (change,) if changes else ()
@@ -207,13 +209,13 @@ def _claim_annotations(
     is_lent_after = step is NodeStep.LEND or (context.loan_goes_on and step is not NodeStep.RETURN)
     about_owner = owner_annotations(context, node, step)
     about_pods = {} if is_lent_after else pod_annotations(context, node)
-    waits_for_owner = not is_lent_after and about_owner[names.WANTED_UNTIL] is not None
+    waits_for_owner = not is_lent_after and about_owner[names.WANTED_UNTIL_ANNOTATION] is not None
     return {
         **about_owner,
         **about_pods,
-        names.WAKE_AT: wake_at_value(context, node, waits_for_owner=waits_for_owner),
-        names.RECHECK_AT: recheck_at_value(context),
-        names.CLAIMED_BY: context.machine_key,
+        names.WAKE_AT_ANNOTATION: wake_at_value(context, node, waits_for_owner=waits_for_owner),
+        names.RECHECK_AT_ANNOTATION: recheck_at_value(context),
+        names.CLAIMED_BY_ANNOTATION: context.machine_key,
         names.LENT_SINCE: format_instant(context.lent_since) if context.lent_since is not None else None,
         names.CORDONED_BY: context.machine_key if has_cordon_after else None,
         names.RECLAIM_HOLD: None if context.loan_goes_on else copy_for_host(context, reclaim_record(context)),

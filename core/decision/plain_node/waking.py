@@ -3,13 +3,13 @@
 from datetime import datetime
 
 from fivespot.core.decision.context import ReconcileContext
-from fivespot.core.decision.node.lease import renewal_of
+from fivespot.core.decision.node.lease import renewal_due_at
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.owner.ends import Ends
 from fivespot.core.decision.want.target import Facts, offer_of
 from fivespot.core.decision.want.verdict import announced_end, announced_start
-from fivespot.core.instant import format_instant, later
-from fivespot.core.names import WAKE_AT
+from fivespot.core.instant import add_clamped, format_instant
+from fivespot.core.names import WAKE_AT_ANNOTATION
 from fivespot.core.protocol import keys
 from fivespot.core.protocol.node_metadata import LEASE
 
@@ -21,7 +21,7 @@ def wake_at_value(context: ReconcileContext, node: NodeView, *, waits_for_owner:
 
     If a loan could begin now, and the Node's value is already in the past, that value stays.
     `waits_for_owner` says that the Node will be closed, and waits for its owner to leave. In that case the
-    past value is replaced once `wake_renewal` is due.
+    past value is replaced once `wake_annotation_renewal_at` is due.
     """
     if not _wakes_up(context):
         return None
@@ -29,11 +29,11 @@ def wake_at_value(context: ReconcileContext, node: NodeView, *, waits_for_owner:
     start = _earliest_loan(context, announced_start(context.verdict, context.status))
     if start is None:
         return None
-    present = keys.WAKE_AT.on(node)
+    present = keys.WAKE_AT.value_on(node)
     if start <= now and present is not None and present <= now:
-        renewal = wake_renewal(context, node) if waits_for_owner else None
+        renewal = wake_annotation_renewal_at(context, node) if waits_for_owner else None
         if renewal is None or now < renewal:
-            return node.annotations[WAKE_AT]
+            return node.annotations[WAKE_AT_ANNOTATION]
     return format_instant(start.replace(microsecond=0))
 
 
@@ -61,17 +61,17 @@ def recheck_at_value(context: ReconcileContext) -> str | None:
     return format_instant(max(earliest, offer_ends).replace(microsecond=0))
 
 
-def wake_renewal(context: ReconcileContext, node: NodeView) -> datetime | None:
+def wake_annotation_renewal_at(context: ReconcileContext, node: NodeView) -> datetime | None:
     """Return when to renew `wake-at` on a Node that waits for its owner to leave; None if its host sleeps.
 
     The annotation tells the agent when to wake its host. The result is also None without the annotation, or
     if the policy renews nothing.
     """
-    present = keys.WAKE_AT.on(node)
+    present = keys.WAKE_AT.value_on(node)
     if present is None or not node.ready or not context.policy.renew_marks:
         return None
     # `wake-at` is a start, not an expiry. It is renewed as if it expired `LEASE` after that start.
-    return renewal_of(later(present, LEASE))
+    return renewal_due_at(add_clamped(present, LEASE))
 
 
 def _wakes_up(context: ReconcileContext) -> bool:
@@ -90,11 +90,11 @@ def _earliest_loan(context: ReconcileContext, opens: datetime | None) -> datetim
     """
     facts = context.facts
     now = context.now
-    hold = facts.need.reclaim
+    hold = facts.owner_need.reclaim
     ends_of_obstacles = (
         *_ends_of_schedule_and_override(facts, opens),
-        now if hold is None else _end_of_hold(hold.ends, opens, now),
-        facts.need.host.kept_until or now,
+        now if hold is None else _end_of_hold(hold.ending_events, opens, now),
+        facts.owner_need.host.kept_until or now,
     )
     if None in ends_of_obstacles:
         return None  # one of the ends is unknown
@@ -121,6 +121,6 @@ def _end_of_hold(ends: Ends, opens: datetime | None, now: datetime) -> datetime 
     Return `now` if the hold ends when the owner is away, or when the owner's keep ends. The caller assumes
     that the owner is away, and considers the end of the keep separately.
     """
-    if ends.absence or ends.keeping:
+    if ends.after_owner_away_for or ends.when_keep_expires:
         return now
-    return opens if ends.next_window else ends.at
+    return opens if ends.at_next_window else ends.at

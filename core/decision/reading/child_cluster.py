@@ -4,12 +4,18 @@ from collections.abc import Mapping
 from typing import Any
 
 from fivespot.core import names
-from fivespot.core.agent.config.config_map import text_in
+from fivespot.core.agent.config.config_map import config_text_in
 from fivespot.core.api.codec import decode_metadata
 from fivespot.core.api.common import NO_TEXTS
 from fivespot.core.decision.observation import CUT_GRACE, AgentConfigView, FoundTaint, NodeView, PodView
-from fivespot.core.decision.reading.fields import condition_in, condition_status, entries, part, text_of
-from fivespot.core.decision.reading.managed_fields import is_placed, requested_at
+from fivespot.core.decision.reading.fields import (
+    condition_in,
+    condition_status,
+    entries,
+    mapping_field,
+    text_of,
+)
+from fivespot.core.decision.reading.managed_fields import bypassed_scheduler, requested_at
 from fivespot.core.distributions import CONTROL_PLANE_LABELS
 from fivespot.core.instant import instant_or_none
 from fivespot.core.protocol.keys import TABLE
@@ -20,7 +26,12 @@ _SHORT_GRACE = 300
 
 _NODE_KEYS = frozenset(
     {key.name for key in TABLE}
-    | {names.K0SMOTRON_MACHINE, names.NODE_MACHINE, names.NODE_CLUSTER_NAMESPACE, names.EXCLUDE_DISRUPTION}
+    | {
+        names.K0SMOTRON_MACHINE,
+        names.NODE_MACHINE_ANNOTATION,
+        names.NODE_CLUSTER_NAMESPACE,
+        names.EXCLUDE_DISRUPTION,
+    }
     | {*CONTROL_PLANE_LABELS}
 )
 """The labels and annotations of a Node that decisions use: ours, and those of other programs."""
@@ -29,18 +40,18 @@ _NODE_KEYS = frozenset(
 def read_node(document: Mapping[str, Any]) -> NodeView:
     """Read a Node."""
     metadata = decode_metadata(document.get("metadata"))
-    spec = part(document, "spec")
-    status = part(document, "status")
+    spec = mapping_field(document, "spec")
+    status = mapping_field(document, "status")
     ready = condition_status(status, "Ready")
     return NodeView(
         name=metadata.name,
         uid=metadata.uid,
         resource_version=metadata.resource_version,
         provider_id=text_of(spec, "providerID"),
-        system_uuid=text_of(part(status, "nodeInfo"), "systemUUID"),
-        kubelet_version=text_of(part(status, "nodeInfo"), "kubeletVersion"),
+        system_uuid=text_of(mapping_field(status, "nodeInfo"), "systemUUID"),
+        kubelet_version=text_of(mapping_field(status, "nodeInfo"), "kubeletVersion"),
         deleting=metadata.deleting,
-        requested_at=requested_at(part(document, "metadata")),
+        requested_at=requested_at(mapping_field(document, "metadata")),
         ready=ready == "True",
         ready_changed_at=instant_or_none(condition_in(status, "Ready").get("lastTransitionTime")),
         reachable=ready != "Unknown",
@@ -72,25 +83,25 @@ def read_agent_config(document: Mapping[str, Any]) -> AgentConfigView:
     return AgentConfigView(
         uid=metadata.uid,
         node_uid=next((owner.uid for owner in metadata.owners if owner.kind == "Node"), ""),
-        text=text_in(part(document, "data")),
-        owner_first=text_of(part(document, "data"), names.OWNER_FIRST_KEY) == "true",
+        text=config_text_in(mapping_field(document, "data")),
+        owner_first=text_of(mapping_field(document, "data"), names.OWNER_FIRST_KEY) == "true",
     )
 
 
 def read_pod(document: Mapping[str, Any]) -> PodView:
     """Read a Pod."""
     metadata = decode_metadata(document.get("metadata"))
-    spec = part(document, "spec")
-    status = part(document, "status")
+    spec = mapping_field(document, "spec")
+    status = mapping_field(document, "status")
     phase = status.get("phase")
     grace = spec.get("terminationGracePeriodSeconds")
     claims = [_claim_name(volume, metadata.name) for volume in entries(spec, "volumes")]
     owner = next((owner for owner in metadata.owners if owner.controller), None)
     # Cluster API ignores the case and one hyphen (drainLabelFilter in its drain/filters.go).
-    drain_label = metadata.labels.get(names.DRAIN, "").lower()
-    placed = is_placed(part(document, "metadata"))
+    drain_label = metadata.labels.get(names.CAPI_DRAIN_LABEL, "").lower()
+    placed = bypassed_scheduler(mapping_field(document, "metadata"))
     bound_at = instant_or_none(condition_in(status, "PodScheduled").get("lastTransitionTime"))
-    deletion_grace = part(document, "metadata").get("deletionGracePeriodSeconds")
+    deletion_grace = mapping_field(document, "metadata").get("deletionGracePeriodSeconds")
     return PodView(
         namespace=metadata.namespace,
         name=metadata.name,
@@ -119,7 +130,7 @@ def read_pod(document: Mapping[str, Any]) -> PodView:
 
 def _claim_name(volume: Mapping[str, Any], pod_name: str) -> str:
     """Return the name of a volume's PersistentVolumeClaim; empty if it has none."""
-    name = text_of(part(volume, "persistentVolumeClaim"), "claimName")
+    name = text_of(mapping_field(volume, "persistentVolumeClaim"), "claimName")
     if not name and "ephemeral" in volume:
         # The claim of a generic ephemeral volume is named `<pod>-<volume>`.
         return f"{pod_name}-{text_of(volume, 'name')}"
@@ -132,7 +143,7 @@ def _unreachable_seconds(spec: Mapping[str, Any]) -> int | None:
     As in Kubernetes' taint eviction, the first matching toleration counts. Without one, the result is 0.
     """
     for toleration in entries(spec, "tolerations"):
-        key_matches = text_of(toleration, "key") in {"", names.UNREACHABLE}
+        key_matches = text_of(toleration, "key") in {"", names.UNREACHABLE_TAINT}
         value_matches = text_of(toleration, "operator") == "Exists" or not text_of(toleration, "value")
         if key_matches and value_matches and text_of(toleration, "effect") in {"", "NoExecute"}:
             seconds = toleration.get("tolerationSeconds")

@@ -8,7 +8,13 @@ from fivespot.core.api.common import ObjectReference
 from fivespot.core.decision.cluster_api.manifest import host_in
 from fivespot.core.decision.knowledge import Absent, Known, Present
 from fivespot.core.decision.observation import CapiMachineView, ClusterView, DependentView, HostAccess
-from fivespot.core.decision.reading.fields import condition_in, condition_status, entries, part, text_of
+from fivespot.core.decision.reading.fields import (
+    condition_in,
+    condition_status,
+    entries,
+    mapping_field,
+    text_of,
+)
 from fivespot.core.names import K0SMOTRON_FINALIZER
 from fivespot.core.text import one_line
 
@@ -19,7 +25,7 @@ def read_cluster(document: Mapping[str, Any]) -> ClusterView:
     """Read a CAPI Cluster."""
     metadata = decode_metadata(document.get("metadata"))
     return ClusterView(
-        paused=part(document, "spec").get("paused") is True,
+        paused=mapping_field(document, "spec").get("paused") is True,
         deleting=metadata.deleting,
         generation=metadata.generation,
         deleting_since=metadata.deleting_since,
@@ -28,26 +34,28 @@ def read_cluster(document: Mapping[str, Any]) -> ClusterView:
 
 def read_capi_machine(document: Mapping[str, Any]) -> CapiMachineView:
     """Read a CAPI Machine of either API version."""
-    spec = part(document, "spec")
-    status = part(document, "status")
+    spec = mapping_field(document, "spec")
+    status = mapping_field(document, "status")
     return CapiMachineView(
         metadata=decode_metadata(document.get("metadata")),
         api_version=text_of(document, "apiVersion"),
         phase=text_of(status, "phase"),
-        bootstrap=_reference(part(spec, "bootstrap").get("configRef")),
+        bootstrap=_reference(mapping_field(spec, "bootstrap").get("configRef")),
         infrastructure=_reference(spec.get("infrastructureRef")),
         provider_id=text_of(spec, "providerID"),
-        node_name=text_of(part(status, "nodeRef"), "name"),
+        node_name=text_of(mapping_field(status, "nodeRef"), "name"),
         failure=_failure(status),
         unhealthy=_unhealthy(status),
-        bootstrapped=bool(text_of(part(spec, "bootstrap"), "dataSecretName")),
+        bootstrapped=bool(text_of(mapping_field(spec, "bootstrap"), "dataSecretName")),
         paused_condition=_reports_paused(status),
     )
 
 
 def _reports_paused(status: Mapping[str, Any]) -> bool:
     """Whether the condition Paused is True. In v1beta1, it is in `status.v1beta2.conditions`."""
-    return any(condition_status(source, "Paused") == "True" for source in (status, part(status, "v1beta2")))
+    return any(
+        condition_status(source, "Paused") == "True" for source in (status, mapping_field(status, "v1beta2"))
+    )
 
 
 def _reference(raw: Any) -> ObjectReference | None:
@@ -78,7 +86,7 @@ def _failure(status: Mapping[str, Any]) -> str:
     fields = ("failureReason", "failureMessage")
     if failure := _reason_and_message(status, *fields):
         return failure
-    moved_fields = part(part(status, "deprecated"), "v1beta1")
+    moved_fields = mapping_field(mapping_field(status, "deprecated"), "v1beta1")
     return _reason_and_message(moved_fields, *fields)
 
 
@@ -104,8 +112,8 @@ def _unhealthy(status: Mapping[str, Any]) -> str:
 def read_dependent(document: Mapping[str, Any]) -> DependentView:
     """Read a bootstrap or infrastructure object of any kind."""
     metadata = decode_metadata(document.get("metadata"))
-    spec = part(document, "spec")
-    status = part(document, "status")
+    spec = mapping_field(document, "spec")
+    status = mapping_field(document, "status")
     waits_for_k0smotron = metadata.deleting and K0SMOTRON_FINALIZER in metadata.finalizers
     return DependentView(
         metadata=metadata,
@@ -126,7 +134,7 @@ def read_access(spec: Mapping[str, Any]) -> HostAccess:
     """
     return HostAccess(
         address=text_of(spec, "address"),
-        ssh_key=text_of(part(spec, "sshKeyRef"), "name"),
+        ssh_key=text_of(mapping_field(spec, "sshKeyRef"), "name"),
         pooled=bool(spec.get("pool")),
         addressed=bool(spec.get("address")) or spec.get("provisionJob") is not None,
     )
@@ -138,6 +146,6 @@ def read_pooled_host(documents: Iterable[Mapping[str, Any]], machine: str) -> Kn
     `documents` are a live list of the namespace's PooledRemoteMachines.
     """
     for document in documents:
-        if text_of(part(part(document, "status"), "machineRef"), "name") == machine:
-            return Present(read_access(part(part(document, "spec"), "machine")))
+        if text_of(mapping_field(mapping_field(document, "status"), "machineRef"), "name") == machine:
+            return Present(read_access(mapping_field(mapping_field(document, "spec"), "machine")))
     return Absent(live=True)

@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from typing import Any
 
 
-def part(of: Any, name: str) -> Mapping[str, Any]:
+def mapping_field(of: Any, name: str) -> Mapping[str, Any]:
     """Return a field that is an object; empty if it is absent or has another type."""
     value = of.get(name) if isinstance(of, Mapping) else None
     return value if isinstance(value, Mapping) else {}

@@ -24,7 +24,7 @@ from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.api.validate import problems_of
 from fivespot.core.decision.cluster_api.manifest import host_of, made_of, spec_digest
 from fivespot.core.decision.observation import Intent, MachineView, ProviderView
-from fivespot.core.decision.reading.fields import part
+from fivespot.core.decision.reading.fields import mapping_field
 from fivespot.core.decision.reading.managed_fields import edited_at
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import group_of
@@ -51,9 +51,9 @@ def read_machine(
         InvalidSpec: the metadata or `status.reclaim` is invalid; such an object is left alone.
     """
     metadata = decode_metadata(document.get("metadata"))
-    must_leave = metadata.deleting or part(document, "spec").get("killSwitch") is True
+    must_leave = metadata.deleting or mapping_field(document, "spec").get("killSwitch") is True
     status = _with_allowed_kinds(read_status(document.get("status"), held=not must_leave), kind.allowed)
-    last_edit = edited_at(part(document, "metadata"))
+    last_edit = edited_at(mapping_field(document, "metadata"))
     has_generation = bool(metadata.generation)  # a manifest from a file has none
     if before is not None and _spec_version(before.metadata) == _spec_version(metadata) and has_generation:
         return attrs.evolve(before, metadata=metadata, status=status, edited_at=last_edit)
@@ -184,7 +184,7 @@ def _reference_of_invalid(raw: Any) -> ScheduleReference | None:
 def read_provider(document: Mapping[str, Any]) -> ProviderView:
     """Read a provider of any kind: only its generation and its status."""
     status = document.get("status")
-    generation = part(document, "metadata").get("generation")
+    generation = mapping_field(document, "metadata").get("generation")
     return ProviderView(
         generation=generation if isinstance(generation, int) else 0,
         status=status if isinstance(status, Mapping) else None,

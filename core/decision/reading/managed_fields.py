@@ -9,7 +9,7 @@ from datetime import datetime
 from typing import Any
 
 from fivespot.core import names
-from fivespot.core.decision.reading.fields import entries, part, text_of
+from fivespot.core.decision.reading.fields import entries, mapping_field, text_of
 from fivespot.core.instant import instant_or_none
 
 _REQUEST = (f"f:{names.RECLAIM_REQUESTED}", f"f:{names.RECLAIM_REQUESTED_AT}")
@@ -31,7 +31,7 @@ def edited_at(metadata: Mapping[str, Any]) -> datetime | None:
 
 def has_request(metadata: Mapping[str, Any]) -> bool:
     """Whether an object has the annotation of a reclaim request."""
-    return text_of(part(metadata, "annotations"), names.RECLAIM_REQUESTED) == "true"
+    return text_of(mapping_field(metadata, "annotations"), names.RECLAIM_REQUESTED) == "true"
 
 
 def requested_at(metadata: Mapping[str, Any]) -> datetime | None:
@@ -45,18 +45,23 @@ def requested_at(metadata: Mapping[str, Any]) -> datetime | None:
     return _latest_time([entry for entry in entries(metadata, "managedFields") if _manages_request(entry)])
 
 
-def is_placed(metadata: Mapping[str, Any]) -> bool:
+def bypassed_scheduler(metadata: Mapping[str, Any]) -> bool:
     """Whether the creator of a pod has chosen its Node, and not the scheduler.
 
     Only then does an entry of `managedFields` own `spec.nodeName`: the scheduler's binding adds no entry.
     """
-    specs = (part(part(entry, "fieldsV1"), "f:spec") for entry in entries(metadata, "managedFields"))
+    specs = (
+        mapping_field(mapping_field(entry, "fieldsV1"), "f:spec")
+        for entry in entries(metadata, "managedFields")
+    )
     return any("f:nodeName" in spec for spec in specs)
 
 
 def _manages_request(entry: Mapping[str, Any]) -> bool:
     """Whether an entry of `managedFields` owns the annotation of a reclaim request, or that of its time."""
-    annotations = part(part(part(entry, "fieldsV1"), "f:metadata"), "f:annotations")
+    annotations = mapping_field(
+        mapping_field(mapping_field(entry, "fieldsV1"), "f:metadata"), "f:annotations"
+    )
     return any(key in annotations for key in _REQUEST)
 
 

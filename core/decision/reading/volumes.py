@@ -8,16 +8,16 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from fivespot.core.decision.observation import NodeView, PodView
-from fivespot.core.decision.reading.fields import part
+from fivespot.core.decision.reading.fields import mapping_field
 
 
 def attached_to(node: NodeView, attachments: Iterable[Mapping[str, Any]]) -> list[str]:
     """Return the names of the PersistentVolumes that these VolumeAttachments have attached to a Node."""
     names = []
     for attachment in attachments:
-        spec = part(attachment, "spec")
-        is_attached = part(attachment, "status").get("attached") is True
-        name = part(spec, "source").get("persistentVolumeName")
+        spec = mapping_field(attachment, "spec")
+        is_attached = mapping_field(attachment, "status").get("attached") is True
+        name = mapping_field(spec, "source").get("persistentVolumeName")
         if is_attached and spec.get("nodeName") == node.name and name:
             names.append(str(name))
     return names
@@ -35,8 +35,8 @@ def blocking_volumes(
     to_detach = set[str]()
     only_in_node_status = set(node.volumes_attached)
     for name, volume in attached.items():
-        csi = part(part(volume, "spec"), "csi")
-        claim = part(part(volume, "spec"), "claimRef")
+        csi = mapping_field(mapping_field(volume, "spec"), "csi")
+        claim = mapping_field(mapping_field(volume, "spec"), "claimRef")
         # The Node lists the same volume under its CSI name.
         only_in_node_status.discard(f"kubernetes.io/csi/{csi.get('driver')}^{csi.get('volumeHandle')}")
         if f"{claim.get('namespace')}/{claim.get('name')}" not in claims_that_stay:

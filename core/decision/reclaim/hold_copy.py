@@ -19,7 +19,7 @@ from fivespot.core.api.schema import prop
 from fivespot.core.decision.actions import CopyHold
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.observation import MachineView
-from fivespot.core.decision.owner.ends import ends_of_hold, is_released
+from fivespot.core.decision.owner.ends import ends_of_hold, is_hold_over
 from fivespot.core.decision.reclaim import messages
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.records import reclaim_record
@@ -78,7 +78,7 @@ def restored_hold(context: ReconcileContext) -> Reclaim | None:
     if reclaims.held(context.status.reclaim) or reclaims.in_progress(context.status.reclaim):
         return None
     on_machine = _copy_on(context.machine)
-    text = context.hold_on_host
+    text = context.hold_copy_on_node
     on_node = _parse_copy(text) if text is not None else None
     if on_node is not None:
         # Of the Node's reason, use only what ends the hold by the present spec: an absence, or a keep's end.
@@ -122,7 +122,7 @@ def _hold_from(context: ReconcileContext, copy: _Copy) -> Reclaim | None:
     begun = attrs.evolve(stored or Reclaim(), observed_at=since, reason=reason)
     record = reclaims.hold(begun, since, None, copy.repeats or 0)
     with_hold = attrs.evolve(machine, status=attrs.evolve(context.status, reclaim=record))
-    return None if is_released(with_hold, context.now) else record
+    return None if is_hold_over(with_hold, context.now) else record
 
 
 def has_outdated_copy(context: ReconcileContext) -> bool:
@@ -149,7 +149,7 @@ def copy_hold(context: ReconcileContext) -> tuple[CopyHold, ...]:
         copy = _Copy(
             observed_at=record.observed_at,
             reason=record.reason,
-            repeats=reclaims.repeats_of(record),
+            repeats=reclaims.hold_doublings(record),
             machine=meta.key,
             host=context.machine.host or None,
         )

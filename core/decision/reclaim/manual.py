@@ -53,8 +53,10 @@ def reclaimed(machine: MachineView) -> ReclaimedMachine | None:
         return None
     ends = ends_of_hold(machine, stored.reason)
     kept_until = stored_kept_until(machine)
-    keep_end_suffix = f" ({format_instant(kept_until)})" if kept_until is not None and ends.keeping else ""
-    only_keep_ends_hold = ends.keeping and not (ends.at or ends.next_window)
+    keep_end_suffix = (
+        f" ({format_instant(kept_until)})" if kept_until is not None and ends.when_keep_expires else ""
+    )
+    only_keep_ends_hold = ends.when_keep_expires and not (ends.at or ends.at_next_window)
     return ReclaimedMachine(
         namespace=meta.namespace,
         name=meta.name,
@@ -63,7 +65,7 @@ def reclaimed(machine: MachineView) -> ReclaimedMachine | None:
         since=stored.observed_at,
         until=ends.at,
         running_pods=stored.running_pods or (),
-        next_window=ends.next_window,
+        next_window=ends.at_next_window,
         ends=ends.ends_clause + keep_end_suffix,
         owner_condition_text=ends.owner_condition_text + keep_end_suffix,
         kept_until=None if only_keep_ends_hold else kept_until,

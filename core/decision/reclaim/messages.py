@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from fivespot.core.names import RECLAIM_HOLD
-from fivespot.core.text import listed
+from fivespot.core.text import join_first_names
 
 HOLD_UNREADABLE: Final = f"the annotation {RECLAIM_HOLD} has no reason that can be read"
 
@@ -30,7 +30,7 @@ def reclaim_held(reason: str | None, release: str = "", *, ends: str = "") -> st
 
 def running_until_reset(pods: Sequence[str]) -> str:
     """Name the pods that a reclaim could not stop. They end when the provider cleans up the host."""
-    return f"until the host is reset, these pods may still run: {listed(pods, 10)}"
+    return f"until the host is reset, these pods may still run: {join_first_names(pods, 10)}"
 
 
 def reclaimed_again(minutes: int) -> str:

@@ -18,12 +18,12 @@ from fivespot.core.api.machine_status import (
     ScheduledMachineStatus,
 )
 from fivespot.core.decision.observation import CapiMachineView, MachineView, NodeView
-from fivespot.core.instant import format_instant, later
+from fivespot.core.instant import add_clamped, format_instant
 from fivespot.core.names import RECLAIM_RELEASE, RECLAIM_REQUESTED, RECLAIM_REQUESTED_AT
 from fivespot.core.protocol.request import Request, read_request
 
-_HISTORY: Final = 10
-RAPID: Final = 3
+_MAX_RECLAIMS_IN_HISTORY: Final = 10
+RAPID_RECLAIM_COUNT: Final = 3
 """This many reclaims within the policy's window are reported."""
 _REPEATED_WITHIN: Final = timedelta(hours=1)
 """A reclaim this soon after the end of the last hold is a repeat: the owner's program probably still runs."""
@@ -117,7 +117,7 @@ def received_at(machine: MachineView, node: NodeView, now: datetime) -> datetime
     return since if now - since >= _NOTICED_LATE else None
 
 
-def begin(
+def begin_reclaim(
     request: Request, stored: Reclaim | None, node: NodeView, now: datetime, received: datetime | None = None
 ) -> Reclaim:
     """Return `status.reclaim` for a reclaim that begins now.
@@ -161,7 +161,7 @@ def hold(stored: Reclaim, now: datetime, rejoin_after: timedelta | None, repeats
     return attrs.evolve(
         stored,
         state=ReclaimState.HELD,
-        history=(*stored.history, record)[-_HISTORY:],
+        history=(*stored.history, record)[-_MAX_RECLAIMS_IN_HISTORY:],
         hold_until=_hold_end(record, rejoin_after),
     )
 
@@ -180,7 +180,7 @@ def _hold_end(record: ReclaimRecord, rejoin_after: timedelta | None) -> datetime
         return None
     if repeats := _capped_repeats(record.repeats):
         rejoin_after = max(rejoin_after, _LEAST_BACK_OFF) * 2**repeats
-    return later(record.held_at, min(rejoin_after, timedelta(seconds=LIMIT_SECONDS)))
+    return add_clamped(record.held_at, min(rejoin_after, timedelta(seconds=LIMIT_SECONDS)))
 
 
 def hold_until(machine: MachineView) -> datetime | None:
@@ -192,7 +192,7 @@ def hold_until(machine: MachineView) -> datetime | None:
     return _hold_end(stored.history[-1], timedelta(seconds=after.seconds))
 
 
-def repeats_of(reclaim: Reclaim) -> int | None:
+def hold_doublings(reclaim: Reclaim) -> int | None:
     """Return how often `rejoinAfter` is doubled for the present hold; None if it is not."""
     return reclaim.history[-1].repeats if held(reclaim) and reclaim.history else None
 
@@ -223,7 +223,7 @@ def is_rapid(reclaim: Reclaim, window: timedelta) -> bool:
         for entry in reclaim.history
         if entry.observed_at is not None and reclaim.observed_at - entry.observed_at <= window
     ]
-    return len(recent) + 1 >= RAPID  # the history does not have this reclaim yet
+    return len(recent) + 1 >= RAPID_RECLAIM_COUNT  # the history does not have this reclaim yet
 
 
 def in_progress(reclaim: Reclaim | None) -> bool:

@@ -11,8 +11,8 @@ from fivespot.core.api.machine_record import MachineRecord, Use
 from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus, reason_of
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, value_of
-from fivespot.core.decision.node.agent_readiness import AGENT_PROBLEMS, OWNER_UNSEEN
-from fivespot.core.decision.node.takes_no_pods import PRESSURES
+from fivespot.core.decision.node.agent_readiness import AGENT_PROBLEMS, OWNER_UNSEEN_REASONS
+from fivespot.core.decision.node.takes_no_pods import REASON_BY_PRESSURE_TAINT
 from fivespot.core.decision.record.stretches import SeenNow, stretches_since
 from fivespot.core.decision.record.sums import UseAndReason, is_sound, with_stretches
 from fivespot.core.decision.want.override import Override
@@ -20,12 +20,18 @@ from fivespot.core.decision.want.target import offer_of
 from fivespot.core.decision.want.verdict import is_punctual, overdue_at
 from fivespot.core.names import AGENT_TAINT, MEMORY_TAINT
 
-_OF_OWNER: Final = (Decider.RECLAIM, Decider.OWNER)
+_OWNER_DECIDERS: Final = (Decider.RECLAIM, Decider.OWNER)
 _HIDES_OWNER: Final = frozenset(
-    {reasons.NODE_NOT_READY, reasons.NODE_NOT_FOUND, reasons.NO_CONSENT, *CHILD_OUT_OF_REACH, *OWNER_UNSEEN}
+    {
+        reasons.NODE_NOT_READY,
+        reasons.NODE_NOT_FOUND,
+        reasons.NO_CONSENT,
+        *CHILD_OUT_OF_REACH,
+        *OWNER_UNSEEN_REASONS,
+    }
 )
 """With these faults, the controller cannot learn whether the owner still needs the host."""
-_BLOCKS_PODS: Final = frozenset({*PRESSURES.values(), reasons.NODE_OUT_OF_SERVICE})
+_BLOCKS_PODS: Final = frozenset({*REASON_BY_PRESSURE_TAINT.values(), reasons.NODE_OUT_OF_SERVICE})
 
 
 def next_record(context: ReconcileContext, status: ScheduledMachineStatus) -> MachineRecord:
@@ -67,7 +73,7 @@ def _present_use(context: ReconcileContext, status: ScheduledMachineStatus) -> U
             return UseAndReason(Use.NOT_OFFERED)
     if not offer_of(context.facts).up:
         return UseAndReason(Use.ADMINISTRATOR)
-    if context.target.decider in _OF_OWNER:
+    if context.target.decider in _OWNER_DECIDERS:
         return _use_while_owner_decides(status)
     if status.ready:
         return _use_of_open_node(context, status)
@@ -145,7 +151,7 @@ def _seen_now(context: ReconcileContext, state: UseAndReason) -> SeenNow:
     """
     node = value_of(context.node)
     answered_at = context.verdict.last_transition
-    is_same_loan = context.loan_goes_on and context.loan_began == context.status.last_scheduled_time
+    is_same_loan = context.loan_goes_on and context.loan_began_at == context.status.last_scheduled_time
     return SeenNow(
         state,
         answered_at=answered_at and answered_at.replace(microsecond=0),

@@ -13,11 +13,11 @@ from fivespot.core.api.common import Condition
 from fivespot.core.api.machine_record import MachineRecord, Use
 from fivespot.core.decision.observation import Unseen
 from fivespot.core.decision.record.sums import Stretch, UseAndReason, state_of
-from fivespot.core.decision.want.verdict import OVERDUE
+from fivespot.core.decision.want.verdict import TRANSITION_OVERDUE_AFTER
 
-_NO_GAP: Final = timedelta(seconds=30)
+_MAX_GAP_WITHOUT_OUTAGE: Final = timedelta(seconds=30)
 """A gap up to this long is not an outage: a change of leader takes less, and clocks may differ as much."""
-_MISSED: Final = OVERDUE + timedelta(minutes=1)
+_MAX_STATUS_WRITE_DELAY: Final = TRANSITION_OVERDUE_AFTER + timedelta(minutes=1)
 """A running controller writes status within this time of an announced change, even without a provider."""
 _LENT: Final = UseAndReason(Use.LENT)
 _JOINING: Final = UseAndReason(Use.JOINING)
@@ -89,7 +89,7 @@ def _end_of(outage: Unseen, record: MachineRecord) -> datetime | None:
 
 def _was_lent_throughout(record: MachineRecord, since: datetime, ready_changed_at: datetime | None) -> bool:
     """Whether a Node that is still open after an outage was lent before it, and has stayed Ready."""
-    return state_of(record) == _LENT and not _is_after(ready_changed_at, since + _NO_GAP)
+    return state_of(record) == _LENT and not _is_after(ready_changed_at, since + _MAX_GAP_WITHOUT_OUTAGE)
 
 
 def _until_end_of_outage(record: MachineRecord, outage: Unseen, ended_at: datetime) -> Iterator[Stretch]:
@@ -100,7 +100,7 @@ def _until_end_of_outage(record: MachineRecord, outage: Unseen, ended_at: dateti
     """
     before = state_of(record)
     began_at = _begin_of(outage, record)
-    if not before.is_offered or ended_at - began_at <= _NO_GAP:
+    if not before.is_offered or ended_at - began_at <= _MAX_GAP_WITHOUT_OUTAGE:
         return
     if not _was_lent_throughout(record, began_at, outage.ready_changed_at):
         yield Stretch(began_at, before)
@@ -119,12 +119,12 @@ def _lost_sight_at(
     if outage is not None:
         signs.append(_begin_of(outage, record))
     changes_at = record.offer_changes_at
-    if changes_at is not None and now - changes_at > _MISSED:
+    if changes_at is not None and now - changes_at > _MAX_STATUS_WRITE_DELAY:
         signs.append(max(changes_at, record.counted_until))
     if _has_newer_condition(record, conditions, now):
         signs.append(record.counted_until)
     lost_at = min(signs, default=now)
-    is_long_enough_for_outage = now - lost_at > _NO_GAP
+    is_long_enough_for_outage = now - lost_at > _MAX_GAP_WITHOUT_OUTAGE
     return lost_at if is_long_enough_for_outage else None
 
 
@@ -135,7 +135,9 @@ def _has_newer_condition(record: MachineRecord, conditions: tuple[Condition, ...
     not know the record.
     """
     changes = (each.last_transition_time for each in conditions if each.type in reasons.CONDITION_TYPES)
-    return any(at is not None and at - record.counted_until > _NO_GAP and at <= now for at in changes)
+    return any(
+        at is not None and at - record.counted_until > _MAX_GAP_WITHOUT_OUTAGE and at <= now for at in changes
+    )
 
 
 def _with_controller(record: MachineRecord, now: datetime, present: SeenNow | None) -> Iterator[Stretch]:
@@ -146,7 +148,7 @@ def _with_controller(record: MachineRecord, now: datetime, present: SeenNow | No
     """
     before = state_of(record)
     answered_at = present.answered_at if present is not None else None
-    earliest = max(record.counted_until, now - OVERDUE)
+    earliest = max(record.counted_until, now - TRANSITION_OVERDUE_AFTER)
     if present is None or answered_at is None or not earliest < answered_at < now:
         yield Stretch(now, before)
     elif before.is_offered and present.state.use is Use.NOT_OFFERED:
@@ -180,7 +182,7 @@ def _without_controller(
     has_offer_changed = before.is_offered != after.is_offered
     if changes_at is not None and changes_at <= now:
         yield Stretch(changes_at, first_use)
-        if answered_at is not None and answered_at - changes_at > _NO_GAP:
+        if answered_at is not None and answered_at - changes_at > _MAX_GAP_WITHOUT_OUTAGE:
             yield Stretch(min(answered_at, now), _UNWATCHED)
         elif not has_offer_changed:
             # The announced change is not visible, so the answer may have changed back at any time.

@@ -8,7 +8,7 @@ import attrs
 
 from fivespot.core.api.machine_record import FaultTime, MachineRecord, Period, Use
 
-WINDOWS: Final = 7
+MAX_RECORDED_WINDOWS: Final = 7
 _FIELDS: Final = {
     Use.LENT: "lent",
     Use.JOINING: "joining",
@@ -60,7 +60,7 @@ def is_sound(record: MachineRecord) -> bool:
     instants = (record.counted_until, *(at for each in periods for at in (each.start, each.end)))
     return (
         record.use in _USES
-        and len(record.windows) <= WINDOWS
+        and len(record.windows) <= MAX_RECORDED_WINDOWS
         and all(each.year in _YEARS for each in instants)
         and all(map(_has_sound_sums, periods))
     )
@@ -90,7 +90,7 @@ def with_stretches(record: MachineRecord, stretches: Iterable[Stretch]) -> Machi
     return attrs.evolve(
         record,
         counted_until=start,
-        windows=tuple(windows[-WINDOWS:]),
+        windows=tuple(windows[-MAX_RECORDED_WINDOWS:]),
         months=tuple(each for each in months if each.start >= oldest)[-2:],
     )
 

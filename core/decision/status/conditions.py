@@ -162,7 +162,7 @@ def _scheduled(sources: Sources) -> ConditionState:
     if target.decider is Decider.RECLAIM and sources.plan.state is Existence.GONE:
         return ConditionState("False", reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE, text)
     if target.decider is Decider.OWNER:
-        return ConditionState("False", sources.context.facts.need.reason, text)
+        return ConditionState("False", sources.context.facts.owner_need.reason, text)
     return ConditionState("False", _NOT_SCHEDULED.get(target.decider, reasons.SCHEDULE_INACTIVE), text)
 
 
@@ -205,7 +205,7 @@ def _references_valid(sources: Sources) -> ConditionState:
         return ConditionState("False", reasons.REFERENCES_INVALID, str(context.machine.problems[0]))
     if obs.failure is not None and obs.failure.reason == reasons.REFERENCES_INVALID:
         return ConditionState("False", reasons.REFERENCES_INVALID, obs.failure.message)
-    return sources.findings.references or _SPEC_VALID
+    return sources.findings.references_condition or _SPEC_VALID
 
 
 def _child_reachable(sources: Sources) -> ConditionState | None:
@@ -219,7 +219,7 @@ def _child_reachable(sources: Sources) -> ConditionState | None:
         return ConditionState("Unknown", lost.reason, lost.why)
     if sources.plan.nothing_exists:
         # There is no Node to read. Report missing access now, so that it can be fixed before the next loan.
-        fault = context.no_access if context.may_join and sources.findings.has_cluster else None
+        fault = context.child_access_failure if context.may_join and sources.findings.has_cluster else None
         return ConditionState("Unknown", fault.reason, fault.why) if fault else None
     for part in (context.node, context.obs.pods):
         if isinstance(part, Unknown) and part.reason in CHILD_OUT_OF_REACH:
@@ -258,7 +258,7 @@ def _agent_projected(sources: Sources) -> ConditionState | None:
 
 def _host_unique(sources: Sources) -> ConditionState | None:
     """Return the condition HostUnique as False if another machine or object has the same host; else None."""
-    text = sources.findings.host_shared
+    text = sources.findings.host_shared_text
     return ConditionState("False", reasons.HOST_SHARED, text) if text else None
 
 

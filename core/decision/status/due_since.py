@@ -52,7 +52,7 @@ def urgent_since(context: ReconcileContext) -> datetime | None:
     """
     machine = context.machine
     status = context.status
-    node = context.joined
+    node = context.joined_node
     if status.shutdown is not None and status.shutdown.manner is Manner.NOW:
         return None
     has_unseen_edit = machine.metadata.generation != status.observed_generation
@@ -71,11 +71,12 @@ def _earliest_within_loan(context: ReconcileContext, *times: datetime | None) ->
     """Return the earliest of `times` that lies within the loan that status records; None if none does.
 
     `times` say when the causes of a removal arose. A cause from before this loan must not make the host
-    overdue. Like `context.removal_time`, the result leaves out jumps of the wall clock during the removal.
+    overdue. Like `context.now_on_removal_clock`, the result leaves out jumps of the wall clock during the
+    removal.
     """
     status = context.status
     scheduled = condition(context.status.conditions, reasons.SCHEDULED)
-    if not context.is_recorded or scheduled is None:
+    if not context.is_loan_in_status or scheduled is None:
         return None
     starts = (context.machine.metadata.created_at, status.last_scheduled_time, scheduled.last_transition_time)
     loan_start = max(filter(None, starts), default=context.now).replace(microsecond=0)

@@ -13,12 +13,12 @@ from fivespot.core.api.common import Condition, condition
 from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.api.reasons import ReasonSeverity
 from fivespot.core.decision.lending import decided_by_override, is_lent
-from fivespot.core.decision.phase import RESTING, Phase
+from fivespot.core.decision.phase import PHASES_WITHOUT_OBJECTS, Phase
 from fivespot.core.decision.plan import ConditionState
 from fivespot.core.decision.status import messages
-from fivespot.core.decision.want.verdict import OVERDUE
+from fivespot.core.decision.want.verdict import TRANSITION_OVERDUE_AFTER
 from fivespot.core.deprecated.conditions import reports_owner_not_first
-from fivespot.core.instant import later
+from fivespot.core.instant import add_clamped
 
 _ROUTINE: Final = frozenset(
     name for name, row in reasons.REASONS.items() if row.severity is ReasonSeverity.ROUTINE
@@ -55,7 +55,7 @@ def trouble(reason: str, message: str, of_type: str = "") -> MachineTrouble:
     return MachineTrouble(row.on.get(of_type, row.severity), reason, message, of_type)
 
 
-def judge(status: ScheduledMachineStatus, now: datetime) -> list[MachineTrouble]:
+def find_troubles(status: ScheduledMachineStatus, now: datetime) -> list[MachineTrouble]:
     """Return the troubles in a machine's status: all that needs a person.
 
     This works even if no controller has updated the status for a while.
@@ -79,7 +79,7 @@ def as_wanted(phase: str | None, conditions: Mapping[str, Condition]) -> Conditi
             return ConditionState("False", each.reason, each.message)
     ready = conditions[reasons.READY]
     is_wanted = conditions[reasons.SCHEDULED].status == "True"
-    has_arrived = ready.status == "True" if is_wanted else phase in RESTING
+    has_arrived = ready.status == "True" if is_wanted else phase in PHASES_WITHOUT_OBJECTS
     agent = conditions.get(reasons.AGENT_READY)
     if has_arrived and agent is not None and agent.status != "True":
         # Not True: a GitOps tool would then report success for a commit that adds killIfCommands, although
@@ -155,13 +155,13 @@ def _troubles_in_fields(status: ScheduledMachineStatus, now: datetime) -> Iterat
 def due_back(status: ScheduledMachineStatus) -> datetime | None:
     """Return the time after which the host counts as lent too long, from status alone; None for never.
 
-    That is `status.returnDeadline`. For a lent host without one, it is `OVERDUE` after the expected end of
-    the loan, when a running controller would report the delay too (`return_deadline.py`).
+    That is `status.returnDeadline`. For a lent host without one, it is `TRANSITION_OVERDUE_AFTER` after the
+    expected end of the loan, when a running controller would report the delay too (`return_deadline.py`).
     """
     if status.return_deadline is not None or not is_lent(status):
         return status.return_deadline
     end = _expected_end_of_loan(status)
-    return later(end, OVERDUE) if end is not None else None
+    return add_clamped(end, TRANSITION_OVERDUE_AFTER) if end is not None else None
 
 
 def _expected_end_of_loan(status: ScheduledMachineStatus) -> datetime | None:

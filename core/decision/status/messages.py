@@ -7,7 +7,7 @@ from typing import Final
 from fivespot.core.api.kinds import INSTALL_CRDS
 from fivespot.core.instant import format_instant
 from fivespot.core.names import OVERRIDE
-from fivespot.core.text import listed
+from fivespot.core.text import join_first_names
 
 
 def request_ignored(requested_at: str | None, reason: str) -> str:
@@ -53,7 +53,7 @@ def override_removed(said: str, now: str) -> str:
 def crd_outdated(fields: Sequence[str]) -> str:
     """Warn that the API server has dropped these fields of status, and say how to upgrade the CRDs."""
     return (
-        f"the installed CRD is older than the controller: the API server drops {listed(fields)}. "
+        f"the installed CRD is older than the controller: the API server drops {join_first_names(fields)}. "
         f"A restart of the controller loses these values. Install the CRDs of this version: {INSTALL_CRDS}"
     )
 

@@ -6,18 +6,18 @@ from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.plan import ConditionState, Plan
-from fivespot.core.instant import later
+from fivespot.core.instant import add_clamped
 
 
 def stalls_at(context: ReconcileContext, plan: Plan) -> datetime | None:
     """Return when the plan's wait counts as stalled; None if it does not wait, or is paused on purpose."""
-    if not plan.if_stalled or context.paused_by is not None:
+    if not plan.remedy_if_stalled or context.paused_by is not None:
         return None
     stored = condition(context.status.conditions, reasons.PROGRESSING)
     if stored is not None and stored.status == "False":
         return context.now  # Progressing=False means that the wait has already stalled
     waiting_since = stored.last_transition_time if stored is not None else None
-    return later(waiting_since or context.now.replace(microsecond=0), context.policy.stalled_after)
+    return add_clamped(waiting_since or context.now.replace(microsecond=0), context.policy.stalled_after)
 
 
 def progress_condition(context: ReconcileContext, plan: Plan) -> ConditionState | None:
@@ -30,4 +30,4 @@ def progress_condition(context: ReconcileContext, plan: Plan) -> ConditionState 
         return None
     if context.now < deadline:
         return ConditionState("True", plan.reason, plan.message)
-    return ConditionState("False", reasons.STALLED, f"{plan.message}. {plan.if_stalled}")
+    return ConditionState("False", reasons.STALLED, f"{plan.message}. {plan.remedy_if_stalled}")

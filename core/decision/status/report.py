@@ -25,7 +25,7 @@ from fivespot.core.decision.status.progress import stalls_at
 from fivespot.core.decision.status.return_deadline import return_deadline_of
 from fivespot.core.decision.want import verdict as verdicts
 from fivespot.core.decision.want.target import offer_of
-from fivespot.core.instant import later
+from fivespot.core.instant import add_clamped
 
 _PERMANENT_FAILURES: Final = frozenset({"Forbidden", "Invalid", reasons.REFERENCES_INVALID})
 """Failures that a retry does not fix. The phase becomes Error without a delay."""
@@ -38,7 +38,7 @@ class Report:
 
     status: ScheduledMachineStatus
     events: tuple[Event, ...]
-    wakes: tuple[datetime | None, ...]
+    requeue_times: tuple[datetime | None, ...]
     late_at: datetime | None
 
 
@@ -72,7 +72,7 @@ def report(context: ReconcileContext, plan: Plan, findings: Findings) -> Report:
     ready_condition = ConditionState("True" if ready else "False", plan.reason, message or "")
     sources = Sources(context, plan, findings, ready=ready_condition, late=due_back.condition, agent=agent)
     conditions, condition_events = conditions_of(sources, phase)
-    loan_began = context.loan_began
+    loan_began = context.loan_began_at
     last_join, failed_joins = _join_history(context, loan_began, ready=ready)
     status = ScheduledMachineStatus(
         phase=phase,
@@ -96,7 +96,7 @@ def report(context: ReconcileContext, plan: Plan, findings: Findings) -> Report:
         next_activation=upcoming.activation,
         next_cleanup=upcoming.cleanup,
         next_transition=upcoming.transition,
-        kept_until=context.facts.need.host.kept_until,
+        kept_until=context.facts.owner_need.host.kept_until,
         connection_kept=(context.obs.access_lost is not None) if unreachable(conditions) else None,
         return_deadline=due_back.deadline,
         spot_schedule=context.schedule_status,
@@ -118,7 +118,7 @@ def report(context: ReconcileContext, plan: Plan, findings: Findings) -> Report:
         status=status,
         events=_change_events(context, status, plan, condition_events) if has_changed else (),
         late_at=due_back.late_at,
-        wakes=(
+        requeue_times=(
             due_back.late_at,
             agent.until,
             pressure_at,
@@ -148,7 +148,7 @@ def _overlay_failure(context: ReconcileContext, plan: Plan, failure: Failure) ->
     A step that keeps failing, or that no retry can fix, sets the phase Error now; then the time is None. The
     actions are still retried.
     """
-    error_at = later(failure.since, context.policy.error_after)
+    error_at = add_clamped(failure.since, context.policy.error_after)
     reason = _failure_reason(failure)
     message = messages.step_failed(failure.step, failure.message)
     if failure.reason in _PERMANENT_FAILURES or context.now >= error_at:
@@ -200,7 +200,9 @@ def _join_history(
     if not ready or not failed_joins:
         return stored.last_join, failed_joins
     # The Node is Ready, so the count is reset. An older loan, as of an adopted machine, has joined long ago.
-    has_just_joined = loan_began <= context.now <= later(loan_began, context.policy.provisioning_timeout)
+    has_just_joined = (
+        loan_began <= context.now <= add_clamped(loan_began, context.policy.provisioning_timeout)
+    )
     if has_just_joined:
         return LastJoin(started_at=loan_began, joined_at=context.now), None
     return stored.last_join, None
@@ -244,7 +246,7 @@ def _next_loan(
     `at` is when it would begin without a keep. `changes_at` is the schedule's next change. When the keep
     ends, the host is lent only if the schedule is active, or an override `on` applies.
     """
-    kept_until = context.facts.need.host.kept_until
+    kept_until = context.facts.owner_need.host.kept_until
     if kept_until is None:
         return at
     by_schedule = loan_after_keep(kept_until, at, is_active=context.schedule.active, changes_at=changes_at)
@@ -263,7 +265,7 @@ def _throttled_until(context: ReconcileContext, status: ScheduledMachineStatus) 
     written_at = context.obs.status_written_at
     if written_at is None or written_at > context.now:
         return None
-    next_write_at = later(written_at, context.policy.next_transition_interval)
+    next_write_at = add_clamped(written_at, context.policy.next_transition_interval)
     if context.now >= next_write_at:
         return None
     as_stored = {name: getattr(stored, name) for name in _NEXT_FIELDS}

@@ -14,8 +14,8 @@ from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.plan import ConditionState
 from fivespot.core.decision.status import messages
 from fivespot.core.decision.status.due_since import unwanted_since, urgent_since
-from fivespot.core.decision.want.verdict import OVERDUE, announced_end
-from fivespot.core.instant import later
+from fivespot.core.decision.want.verdict import TRANSITION_OVERDUE_AFTER, announced_end
+from fivespot.core.instant import add_clamped
 
 _TIME_FOR_RESET: Final = timedelta(minutes=5)
 """The time that a host gets after its drain, for example for its reset."""
@@ -57,7 +57,7 @@ def _by_announcement(context: ReconcileContext) -> Return:
     end = announced_end(context.verdict, context.status)
     if end is None or context.target.decider is Decider.OVERRIDE or not context.has_host:
         return _NOT_DUE
-    deadline = later(end, OVERDUE)
+    deadline = add_clamped(end, TRANSITION_OVERDUE_AFTER)
     if context.now < deadline:
         # Keep this deadline out of status. A stored deadline never moves later, so a removal that begins
         # punctually would not get its full time.
@@ -79,20 +79,20 @@ def _by_removal(context: ReconcileContext, why: str) -> Return:
     )
     # For each cause of the removal: since when it applies, and the time that it allows.
     causes = (
-        (context.removal_time, _TIME_FOR_RESET if is_urgent else graceful_time),
+        (context.now_on_removal_clock, _TIME_FOR_RESET if is_urgent else graceful_time),
         (unwanted_since(context), graceful_time),
         (urgent_since(context) if is_urgent else None, _TIME_FOR_RESET),
     )
     deadlines = [
-        later(since, allowed).replace(microsecond=0) for since, allowed in causes if since is not None
+        add_clamped(since, allowed).replace(microsecond=0) for since, allowed in causes if since is not None
     ]
     previous_deadlines = filter(None, (context.status.return_deadline, context.obs.return_deadline))
     deadline = min([*deadlines, *previous_deadlines])
-    deadline_by_wall_clock = later(deadline, context.obs.clock_set_by)
+    deadline_by_wall_clock = add_clamped(deadline, context.obs.clock_set_by)
     return Return(
         deadline=deadline,
         late_at=deadline_by_wall_clock,
-        condition=_late_condition(deadline, why) if context.removal_time >= deadline else None,
+        condition=_late_condition(deadline, why) if context.now_on_removal_clock >= deadline else None,
     )
 
 

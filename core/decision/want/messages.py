@@ -2,7 +2,7 @@
 
 from typing import Final
 
-from fivespot.core.text import counted
+from fivespot.core.text import count_with_noun
 
 # What decides whether the machine is wanted
 
@@ -76,7 +76,7 @@ def provider_unsteady(provider: str | None, minutes: int) -> str:
     """Say that the provider's answer flaps, and for how many minutes it must be stable before a join."""
     return (
         f"{provider} changes its answer too often; "
-        f"the machine does not join until the answer is the same for {counted(minutes, 'minute')}"
+        f"the machine does not join until the answer is the same for {count_with_noun(minutes, 'minute')}"
     )
 
 

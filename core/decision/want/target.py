@@ -13,14 +13,20 @@ from fivespot.core.api.machine_status import Decider, Manner, SpotScheduleStatus
 from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.lending import decided_by_override, is_lent, must_leave_now
 from fivespot.core.decision.observation import Observation
-from fivespot.core.decision.owner.ends import is_released
-from fivespot.core.decision.owner.host import SILENT, HostReport
+from fivespot.core.decision.owner.ends import is_hold_over
+from fivespot.core.decision.owner.host import EMPTY_HOST_REPORT, HostReport
 from fivespot.core.decision.owner.need import OwnerNeed, need_of
 from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.reclaim import request as reclaim
 from fivespot.core.decision.want import messages
 from fivespot.core.decision.want.override import Override, override_of
-from fivespot.core.decision.want.verdict import Effective, Verdict, effective, spot_schedule, verdict_of
+from fivespot.core.decision.want.verdict import (
+    Effective,
+    Verdict,
+    effective_answer,
+    spot_schedule,
+    verdict_of,
+)
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.protocol.request import Request
 from fivespot.core.values import short_repr
@@ -33,7 +39,7 @@ class Facts:
     Attributes:
         requested: a request that starts a reclaim now.
         override: the annotation's override, even if it has ended. An InvalidSpec says why it is ignored.
-        need: why the owner has the host.
+        owner_need: why the owner has the host.
     """
 
     obs: Observation
@@ -41,7 +47,7 @@ class Facts:
     requested: Request | None
     override: Override | InvalidSpec | None
     now: datetime
-    need: OwnerNeed
+    owner_need: OwnerNeed
 
 
 @attrs.frozen
@@ -101,7 +107,7 @@ def with_kill_switch_of_host(obs: Observation, now: datetime) -> Observation:
     machine = obs.machine
     if not obs.host_killed_by:
         return obs
-    is_held = reclaim.held(machine.status.reclaim) and not is_released(machine, now)
+    is_held = reclaim.held(machine.status.reclaim) and not is_hold_over(machine, now)
     is_kept_out = is_held or not machine.intent.enabled
     if machine.intent.kill_switch or (is_kept_out and not is_lent(machine.status)):
         return attrs.evolve(obs, host_killed_by="")  # it has a reason of its own
@@ -117,7 +123,7 @@ def facts_of(
     *,
     begun: bool,
     lent: bool,
-    host: HostReport = SILENT,
+    host: HostReport = EMPTY_HOST_REPORT,
 ) -> tuple[Verdict, SpotScheduleStatus, Facts]:
     """Return the provider's verdict, the new `status.spotSchedule`, and the Facts that decide the target.
 
@@ -139,10 +145,12 @@ def facts_of(
         window=policy.unsteady_window,
     )
     stays_lent = lent and status.shutdown is None and not decided_by_override(status)
-    schedule = effective(verdict, schedule_status, machine_exists=stays_lent)
+    schedule = effective_answer(verdict, schedule_status, machine_exists=stays_lent)
     override = override_of(obs.machine.metadata.annotations)
     need = need_of(obs.machine, host, requested, now)
-    facts = Facts(obs=obs, schedule=schedule, requested=requested, override=override, now=now, need=need)
+    facts = Facts(
+        obs=obs, schedule=schedule, requested=requested, override=override, now=now, owner_need=need
+    )
     return verdict, schedule_status, facts
 
 
@@ -155,7 +163,7 @@ def _kill_switch_text(facts: Facts) -> str:
 
 def _reclaim_text(facts: Facts) -> str:
     """Describe the machine's reclaim or hold, or say that it has none, for status and `5spot explain`."""
-    return facts.need.reclaim.message if facts.need.reclaim else messages.NO_RECLAIM
+    return facts.owner_need.reclaim.message if facts.owner_need.reclaim else messages.NO_RECLAIM
 
 
 def _cluster_deleting(facts: Facts) -> bool:
@@ -201,7 +209,7 @@ _CHAIN: Final = (
         lambda facts: facts.obs.machine.intent.kill_switch,
         _kill_switch_text,
     ),
-    _Link(Decider.RECLAIM, lambda facts: facts.need.reclaim is not None, _reclaim_text),
+    _Link(Decider.RECLAIM, lambda facts: facts.owner_need.reclaim is not None, _reclaim_text),
     _Link(
         Decider.DISABLED,
         lambda facts: not facts.obs.machine.intent.enabled,
@@ -210,8 +218,8 @@ _CHAIN: Final = (
     _Link(Decider.CLUSTER_DELETING, _cluster_deleting, _cluster_text),
     _Link(
         Decider.OWNER,
-        lambda facts: bool(facts.need.after_release) and offer_of(facts).up,
-        lambda facts: facts.need.after_release,
+        lambda facts: bool(facts.owner_need.causes_after_release_text) and offer_of(facts).up,
+        lambda facts: facts.owner_need.causes_after_release_text,
     ),
     _Link(
         Decider.OVERRIDE, lambda facts: _current_override(facts) is not None, _override_text, _override_is_on
@@ -286,9 +294,9 @@ def _build_target(facts: Facts, decider: Decider, why: str, *, up: bool) -> Targ
 
 def _kept_until(facts: Facts, decider: Decider) -> datetime | None:
     """Return the end of the owner's keep if the keep, or the hold that it caused, decides the target."""
-    hold = facts.need.reclaim
+    hold = facts.owner_need.reclaim
     if decider is Decider.OWNER:
-        return facts.need.host.kept_until
-    if decider is Decider.RECLAIM and hold is not None and hold.ends.keeping:
-        return facts.need.host.kept_until
+        return facts.owner_need.host.kept_until
+    if decider is Decider.RECLAIM and hold is not None and hold.ending_events.when_keep_expires:
+        return facts.owner_need.host.kept_until
     return None

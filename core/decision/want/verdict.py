@@ -21,20 +21,20 @@ from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus, Sp
 from fivespot.core.decision.knowledge import Absent, Known, Present
 from fivespot.core.decision.observation import ProviderView
 from fivespot.core.decision.want import messages
-from fivespot.core.instant import instant_or_none, later
+from fivespot.core.instant import add_clamped, instant_or_none
 from fivespot.core.values import short_repr
 
 STALE_GRACE: Final = timedelta(seconds=30)
 """Each edit of a provider makes its answer stale for a moment. Status reports only a longer time."""
-OVERDUE: Final = timedelta(minutes=5)
+TRANSITION_OVERDUE_AFTER: Final = timedelta(minutes=5)
 """If an announced transition is late by this much, the provider's controller may not be running."""
 
-_TOO_MANY: Final = 3
+_UNSTEADY_CHANGE_COUNT: Final = 3
 """This many unannounced changes within the window make an answer unsteady."""
 _CLOCK_SKEW: Final = timedelta(minutes=1)
 """An announced change may come too early by this much, because the provider's clock is ahead of ours."""
 
-_DETAIL: Final = 1024
+_MAX_QUOTED_CHARACTERS: Final = 1024
 """Longest quotation of a provider's condition, in characters."""
 
 
@@ -132,7 +132,7 @@ def _why_not_ready(status: Mapping[str, Any]) -> str | None:
     for entry in conditions:
         if isinstance(entry, Mapping) and entry.get("type") == "Ready" and entry.get("status") != "True":
             detail = " ".join(str(entry[key]) for key in ("reason", "message") if entry.get(key))
-            return in_brief(detail, _DETAIL)
+            return in_brief(detail, _MAX_QUOTED_CHARACTERS)
     return None
 
 
@@ -146,7 +146,7 @@ def overdue_at(verdict: Verdict) -> datetime | None:
         return None
     if verdict.last_transition is not None and verdict.last_transition >= announced_at:
         return None
-    return later(announced_at, OVERDUE)
+    return add_clamped(announced_at, TRANSITION_OVERDUE_AFTER)
 
 
 def announced_start(verdict: Verdict, status: ScheduledMachineStatus) -> datetime | None:
@@ -185,7 +185,7 @@ def stale_until(verdict: Verdict, now: datetime) -> datetime | None:
     """
     if verdict.reason != reasons.PROVIDER_STALE:
         return None
-    until = later(verdict.stale_since or now, STALE_GRACE)
+    until = add_clamped(verdict.stale_since or now, STALE_GRACE)
     return until if now < until else None
 
 
@@ -298,12 +298,12 @@ def _unannounced_changes(
         return earlier_changes
     if was_edited or _is_announced_change(stored, now, due):
         return ()
-    return (*earlier_changes, now)[-_TOO_MANY:]
+    return (*earlier_changes, now)[-_UNSTEADY_CHANGE_COUNT:]
 
 
 def _is_announced_change(stored: SpotScheduleStatus, now: datetime, announced_at: datetime | None) -> bool:
     """Whether a change of the answer at `now` is the one that the provider has announced."""
-    if announced_at is None or later(now, _CLOCK_SKEW) < announced_at:
+    if announced_at is None or add_clamped(now, _CLOCK_SKEW) < announced_at:
         return False
     # A provider may leave its `nextTransitionTime` in the past. It announced one change, not all that follow.
     last_change = stored.changed_at[-1] if stored.changed_at else stored.last_transition_time
@@ -324,7 +324,11 @@ def _is_unsteady(
         # With `abs`, the flapping also ends if the clock was set back, so that the change is far ahead.
         return abs(now - changes[-1]) < window
     has_just_changed = changes != stored.changed_at
-    return has_just_changed and len(changes) == _TOO_MANY and changes[-1] <= later(changes[0], window)
+    return (
+        has_just_changed
+        and len(changes) == _UNSTEADY_CHANGE_COUNT
+        and changes[-1] <= add_clamped(changes[0], window)
+    )
 
 
 def _unsteady_status(
@@ -359,7 +363,7 @@ def steady_at(schedule_status: SpotScheduleStatus, window: timedelta) -> datetim
     """
     if schedule_status.ignored_answer is None or not schedule_status.changed_at:
         return None
-    return later(schedule_status.changed_at[-1], window)
+    return add_clamped(schedule_status.changed_at[-1], window)
 
 
 @attrs.define(kw_only=True)
@@ -377,7 +381,9 @@ class Effective:
     text: str
 
 
-def effective(verdict: Verdict, schedule_status: SpotScheduleStatus, *, machine_exists: bool) -> Effective:
+def effective_answer(
+    verdict: Verdict, schedule_status: SpotScheduleStatus, *, machine_exists: bool
+) -> Effective:
     """Return the provider's answer, else the one held in `schedule_status`, the new `status.spotSchedule`.
 
     Without either, keep the machine if it exists. A fleet that is restored from a backup has no status, and

@@ -5,7 +5,7 @@ from datetime import date, timedelta
 from typing import Final
 from zoneinfo import ZoneInfo
 
-from fivespot.core.schedule.calendar_end import NOTICE
+from fivespot.core.schedule.calendar_end import WARN_BEFORE_END
 from fivespot.core.text import warning
 from fivespot.core.tools.calendar.events import CalendarEvent, EventCalendar
 from fivespot.core.tools.calendar.intervals import interval_of_days
@@ -25,17 +25,17 @@ def last_event_remark(calendar: EventCalendar, *, is_schedule: bool) -> str:
     """Return a remark that names the day on which the last event ends.
 
     It is empty if there is no event, or the last one ends after the calendar's days. `is_schedule` says that
-    the output is a whole schedule. Users are alerted only `NOTICE` before a schedule ends. So the remark is a
-    warning if the events run out earlier than that.
+    the output is a whole schedule. Users are alerted only `WARN_BEFORE_END` before a schedule ends. So the
+    remark is a warning if the events run out earlier than that.
     """
     if not calendar.events:
         return ""
     _, last = days_of_events(calendar.events, calendar.zone)
     if last > calendar.last:
         return ""
-    if calendar.last - last <= NOTICE or not is_schedule:
+    if calendar.last - last <= WARN_BEFORE_END or not is_schedule:
         return f"Note: on these days, the last event ends on {last}."
-    state = "closed" if calendar.active else "open"
+    state = "closed" if calendar.is_open_during_events else "open"
     return warning(
         f"the last event ends on {last}, but the schedule claims to know the days until {calendar.last}, "
         f"and is {state} on them; if the file has only one term, leave out --years, or write --years "
@@ -66,7 +66,7 @@ def coverage_warnings(calendar: EventCalendar) -> Iterator[str]:
     if not calendar.events:
         return
     if empty := [str(year) for year in whole_years if not _has_events(calendar, year)]:
-        state = "closed" if calendar.active else "open"
+        state = "closed" if calendar.is_open_during_events else "open"
         yield (
             f"no event begins in {', '.join(empty)}, so the file may not cover that time, and days without "
             f"an event stay {state}; export a longer calendar, or shorten --years"
@@ -74,7 +74,7 @@ def coverage_warnings(calendar: EventCalendar) -> Iterator[str]:
 
 
 def _cut_event_warnings(calendar: EventCalendar) -> Iterator[str]:
-    begins, ends = calendar.known()
+    begins, ends = calendar.covered_interval()
     if cut := [event for event in calendar.events if event.start < begins < event.end]:
         first, _ = days_of_events(cut, calendar.zone)
         yield _cut_warning(calendar, cut, f"before {calendar.first}", f"from {first}", calendar.first - _DAY)

@@ -12,7 +12,15 @@ from fivespot.core.api.schedules import MAX_NAME_LENGTH
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.schedule import TIME_BASED
 from fivespot.core.text import one_line
-from fivespot.core.tools.calendar.hours import DAY_MINUTES, Hours, Shape, change, minute_of, overrides, window
+from fivespot.core.tools.calendar.hours import (
+    DAY_MINUTES,
+    Hours,
+    Shape,
+    minute_of,
+    override_for_windows,
+    overrides,
+    window,
+)
 from fivespot.core.tools.calendar.intervals import (
     Interval,
     clipped,
@@ -52,27 +60,28 @@ class EventCalendar:
         zone: the time zone of the schedule.
         first: the first day.
         last: the last day, included.
-        active: whether the schedule is open during the events and closed otherwise; else the reverse.
+        is_open_during_events: whether the schedule is open during the events and closed otherwise; else the
+            reverse.
     """
 
     events: tuple[CalendarEvent, ...]
     zone: ZoneInfo
     first: date
     last: date
-    active: bool
+    is_open_during_events: bool
 
-    def known(self) -> Interval:
+    def covered_interval(self) -> Interval:
         """Return the interval that the calendar covers: from the start of `first` to the end of `last`."""
         return interval_of_days(self.first, self.last, self.zone)
 
-    def open(self) -> list[Interval]:
-        """Return when a schedule that depends on the events alone is open, within `known()`."""
-        return self.open_between(self.events, *self.known())
+    def open_intervals(self) -> list[Interval]:
+        """Return when a schedule that depends on the events alone is open, within `covered_interval()`."""
+        return self.open_between(self.events, *self.covered_interval())
 
     def open_between(self, events: Iterable[CalendarEvent], start: datetime, end: datetime) -> list[Interval]:
         """Return the intervals from `start` to `end` in which the schedule is open, given these events."""
         during_events = clipped(merged((event.start, event.end) for event in events), start, end)
-        return during_events if self.active else gaps(during_events, start, end)
+        return during_events if self.is_open_during_events else gaps(during_events, start, end)
 
 
 def spec_of_events(calendar: EventCalendar, *, alone: bool = True) -> dict[str, Any]:
@@ -86,15 +95,15 @@ def spec_of_events(calendar: EventCalendar, *, alone: bool = True) -> dict[str, 
     Raises:
         InvalidSpec: no override can express this. The field is the day, and the value names the events.
     """
-    usual: Shape = () if calendar.active else (_ALL_DAY,)
+    usual: Shape = () if calendar.is_open_during_events else (_ALL_DAY,)
     by_day = _events_by_day(calendar)
     changes: dict[date, dict[str, Any]] = {}
     for day, events in sorted(by_day.items()):
         shape = _open_windows(day, events, calendar)
         if shape == usual:
             continue
-        entry = change(shape, usual)
-        if not alone and not calendar.active and entry.get("windows"):
+        entry = override_for_windows(shape, usual)
+        if not alone and not calendar.is_open_during_events and entry.get("windows"):
             remedy = (
                 "an override closes a day's morning, its evening or all of it; make it one of these, "
                 "write the day's windows by hand, or take a schedule of the events alone (--name)"
@@ -116,7 +125,7 @@ def _require_exact(
     spec: Mapping[str, Any], calendar: EventCalendar, by_day: Mapping[date, list[CalendarEvent]]
 ) -> None:
     """Raise InvalidSpec unless the schedule of `spec` is open exactly when the calendar is."""
-    if mismatches := differences(TIME_BASED, spec, calendar.open(), calendar.known()):
+    if mismatches := differences(TIME_BASED, spec, calendar.open_intervals(), calendar.covered_interval()):
         day = mismatches[0].start.astimezone(calendar.zone).date()
         remedy = "the clock reads these minutes twice, so no window can say which; move the event by an hour"
         events = _describe_events(by_day[day], calendar.zone) or "an event"
@@ -143,7 +152,7 @@ def _events_by_day(calendar: EventCalendar) -> Mapping[date, list[CalendarEvent]
     """Return the events that touch each day, clipped to the days of the calendar."""
     by_day = defaultdict(list)
     for event in sorted(calendar.events):
-        for start, end in clipped([(event.start, event.end)], *calendar.known()):
+        for start, end in clipped([(event.start, event.end)], *calendar.covered_interval()):
             last = (end - _MOMENT).astimezone(calendar.zone).date()
             for day in days(start.astimezone(calendar.zone).date(), last):
                 by_day[day].append(attrs.evolve(event, start=start, end=end))

@@ -31,14 +31,15 @@ def minute_of(day: date, local: datetime, shown: str) -> int:
     """Return the minute of its day that a local time names.
 
     Raises:
-        InvalidSpec: the time has seconds. The error names `day` as the field and `shown` as the value.
+        InvalidSpec: the time has seconds. The error names `day` as the field and `shown` as
+            the value.
     """
     if local.second or local.microsecond:
         raise InvalidSpec(day.isoformat(), shown, "windows have whole minutes")
     return local.hour * 60 + local.minute
 
 
-def change(shape: Shape, usual: Shape) -> dict[str, Any]:
+def override_for_windows(shape: Shape, usual: Shape) -> dict[str, Any]:
     """Return the override that turns a day with the usual windows into one with the windows of `shape`.
 
     Both arguments list a day's open windows, in minutes after midnight. If a later `open` or an earlier

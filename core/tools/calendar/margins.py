@@ -9,7 +9,7 @@ from fivespot.core.errors import InvalidSpec
 from fivespot.core.tools.calendar.intervals import Interval, clipped, days, gaps, interval_of_days, merged
 from fivespot.core.tools.calendar.sessions import SessionCalendar
 
-REACH: Final = timedelta(days=2)
+MAX_SESSION_REACH: Final = timedelta(days=2)
 """How far from its day a session with its margins can reach."""
 _DAY: Final = timedelta(days=1)
 _WEEK: Final = timedelta(weeks=1)
@@ -61,7 +61,9 @@ def around_sessions(calendar: SessionCalendar, margins: Margins, *, active: bool
     open_by_day = {}
     for day in days(calendar.first, calendar.last):
         nearby_sessions = (
-            session for other in days(day - REACH, day + REACH) for session in sessions.get(other, ())
+            session
+            for other in days(day - MAX_SESSION_REACH, day + MAX_SESSION_REACH)
+            for session in sessions.get(other, ())
         )
         whole_day = interval_of_days(day, day, zone)
         with_margins = clipped(merged(map(margins.around, nearby_sessions)), *whole_day)

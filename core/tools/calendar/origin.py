@@ -10,11 +10,17 @@ import attrs
 
 from fivespot.core.api.kinds import SCHEDULE_KINDS
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.names import CALENDAR, CALENDAR_DAYS, CALENDAR_DURING, CALENDAR_MARGINS, CALENDAR_SOURCE
+from fivespot.core.names import (
+    CALENDAR_ANNOTATION,
+    CALENDAR_DAYS,
+    CALENDAR_DURING,
+    CALENDAR_MARGINS,
+    CALENDAR_SOURCE,
+)
 from fivespot.core.tools.calendar.margins import Margins
 from fivespot.core.tools.fleet import Provider
 
-DURING: Final = ("closed", "open")
+DURING_CHOICES: Final = ("closed", "open")
 """The values of `--during`: the state of a schedule while an event or a session lasts."""
 FIRST_YEAR: Final = 1970
 LAST_YEAR: Final = 2199
@@ -68,8 +74,8 @@ class CalendarOrigin:
         days = self._days()
         margins = self._margins()
         during = self.annotations.get(CALENDAR_DURING, "open")
-        if during not in DURING:
-            raise self._invalid(CALENDAR_DURING, f"write one of {', '.join(DURING)}")
+        if during not in DURING_CHOICES:
+            raise self._invalid(CALENDAR_DURING, f"write one of {', '.join(DURING_CHOICES)}")
         return days, during, margins
 
     def _days(self) -> Days:
@@ -97,5 +103,5 @@ class CalendarOrigin:
 def origin_of(provider: Provider) -> CalendarOrigin | None:
     """Return what `5spot calendar` made a schedule from, by its annotations; None for any other provider."""
     annotations = (provider.body.get("metadata") or {}).get("annotations") or {}
-    generated = provider.kind in SCHEDULE_KINDS and CALENDAR in annotations
-    return CalendarOrigin(provider, annotations[CALENDAR], annotations) if generated else None
+    generated = provider.kind in SCHEDULE_KINDS and CALENDAR_ANNOTATION in annotations
+    return CalendarOrigin(provider, annotations[CALENDAR_ANNOTATION], annotations) if generated else None

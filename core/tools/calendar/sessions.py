@@ -11,7 +11,15 @@ import attrs
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.schedule import CAPITAL_MARKETS
 from fivespot.core.schedule.grammar import DAY_NAMES
-from fivespot.core.tools.calendar.hours import DAY_MINUTES, Hours, Shape, change, minute_of, overrides, window
+from fivespot.core.tools.calendar.hours import (
+    DAY_MINUTES,
+    Hours,
+    Shape,
+    minute_of,
+    override_for_windows,
+    overrides,
+    window,
+)
 from fivespot.core.tools.calendar.intervals import (
     Interval,
     clipped,
@@ -40,7 +48,7 @@ class SessionCalendar:
     last: date
     sessions: Mapping[date, tuple[Interval, ...]]
 
-    def known(self) -> Interval:
+    def covered_interval(self) -> Interval:
         """Return the interval for which `sessions` is known to be complete.
 
         It ends early if sessions begin on the evening before their day: the unknown session after the last
@@ -54,10 +62,10 @@ class SessionCalendar:
         )
         return start, end - max(timedelta(), *times_before_midnight)
 
-    def open(self) -> list[Interval]:
-        """Return when the exchange is open, within `known()`."""
+    def open_intervals(self) -> list[Interval]:
+        """Return when the exchange is open, within `covered_interval()`."""
         all_sessions = (interval for intervals in self.sessions.values() for interval in intervals)
-        return clipped(merged(all_sessions), *self.known())
+        return clipped(merged(all_sessions), *self.covered_interval())
 
 
 def spec_of_sessions(calendar: SessionCalendar) -> dict[str, Any]:
@@ -80,10 +88,14 @@ def spec_of_sessions(calendar: SessionCalendar) -> dict[str, Any]:
     if holidays := [day.isoformat() for day, shape in unusual_days.items() if not shape]:
         spec["holidays"] = holidays
     if changed := overrides(
-        (day, change(shape, week[day.weekday()])) for day, shape in unusual_days.items() if shape
+        (day, override_for_windows(shape, week[day.weekday()]))
+        for day, shape in unusual_days.items()
+        if shape
     ):
         spec["overrides"] = changed
-    if mismatches := differences(CAPITAL_MARKETS, spec, calendar.open(), calendar.known()):
+    if mismatches := differences(
+        CAPITAL_MARKETS, spec, calendar.open_intervals(), calendar.covered_interval()
+    ):
         shown = ", ".join(map(str, mismatches[:_SHOWN]))
         raise InvalidSpec("windows", shown, "the grammar cannot say these days as they are; take other years")
     return spec

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, Final, NamedTuple
 
 from fivespot.core.names import RECLAIM_HOLD
-from fivespot.core.text import listed
+from fivespot.core.text import join_first_names
 from fivespot.core.tools.doctor.checks import CheckResult, ok, warning
 
 SUBJECT: Final = "admission policies"
@@ -19,19 +19,19 @@ class ShippedPolicy(NamedTuple):
     name: str
     file: str
     risk: str
-    guards: str = ""
+    newest_guarded_key: str = ""
     """A key that only the current policy guards. An installed policy without it is outdated."""
 
 
 _CONTROLLER: Final = "deploy/controller/admission.yaml"
-IN_MANAGEMENT: Final = (
+MANAGEMENT_CLUSTER_POLICIES: Final = (
     ShippedPolicy("5spot-schedule-group", _CONTROLLER, "only the CRD limits the API group of a schedule"),
     ShippedPolicy(
         "5spot-embedded-objects", _CONTROLLER, "a user can create objects with the controller's permissions"
     ),
     ShippedPolicy("5spot-drain-first", _CONTROLLER, "a foreground deletion stops a host without a drain"),
 )
-IN_CHILD: Final = (
+CHILD_CLUSTER_POLICIES: Final = (
     ShippedPolicy(
         "5spot-reclaim-annotations",
         "deploy/node-agent/admission.yaml",
@@ -41,7 +41,7 @@ IN_CHILD: Final = (
 )
 
 
-def enforcement(
+def check_enforcement(
     shipped: Iterable[ShippedPolicy],
     policies: Sequence[Mapping[str, Any]],
     bindings: Sequence[Mapping[str, Any]],
@@ -58,12 +58,13 @@ def enforcement(
             warning(subject, gap, fix) for gap in _why_not_enforced(policy.name, installed, bindings)
         ]
         specs = [str(each.get("spec")) for each in policies if policy.name in each["metadata"]["name"]]
-        if specs and not any(policy.guards in spec for spec in specs):
+        if specs and not any(policy.newest_guarded_key in spec for spec in specs):
             message = (
-                f"ValidatingAdmissionPolicy {policy.name} is outdated: it does not guard {policy.guards}"
+                f"ValidatingAdmissionPolicy {policy.name} is outdated: "
+                f"it does not guard {policy.newest_guarded_key}"
             )
             warnings.append(warning(subject, message, f"apply {policy.file} of this release"))
-    return warnings or [ok(subject, f"enforced: {listed(names)}")]
+    return warnings or [ok(subject, f"enforced: {join_first_names(names)}")]
 
 
 def partly_installed(

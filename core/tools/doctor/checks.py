@@ -16,12 +16,12 @@ from fivespot.core.decision.knowledge import Known, Unknown, value_of
 from fivespot.core.decision.observation import CapiMachineView, ClusterView, MachineView, ProviderView
 from fivespot.core.decision.want.verdict import overdue_at, verdict_of
 from fivespot.core.names import CAPI_GROUP
-from fivespot.core.text import counted, listed
+from fivespot.core.text import count_with_noun, join_first_names
 from fivespot.core.tools.remarks import grouped
 
 _MAX_LISTED: Final = 10
 """How many results with the same fix are listed; a fleet has thousands of objects."""
-_ACTS_WITHIN: Final = timedelta(minutes=2)
+_MAX_WAIT_FOR_CAPI_PHASE: Final = timedelta(minutes=2)
 """Cluster API sets the phase of a new Machine within seconds."""
 _CLOCK_SKEW: Final = timedelta(seconds=30)
 
@@ -87,7 +87,7 @@ def shortened(findings: Iterable[CheckResult]) -> Iterator[CheckResult]:
             continue
         yield from results[:_MAX_LISTED]
         if omitted := results[_MAX_LISTED:]:
-            subjects = listed({result.subject for result in omitted})
+            subjects = join_first_names({result.subject for result in omitted})
             machines = tuple(key for result in omitted for key in result.machines)
             yield CheckResult(level, subjects, f"and {len(omitted)} more like this", fix, machines)
 
@@ -112,7 +112,9 @@ def kind_installed(kind: Kind, installed: Mapping[str, Any] | None) -> CheckResu
         wanted = _schema_of_version(crd(kind), kind.version)
         found = _schema_of_version(installed, kind.version)
         if lacking := list(_missing_fields(wanted, found, "")):
-            effect = f"it lacks {listed(lacking, _MAX_LISTED)}, which the server drops from every object"
+            effect = (
+                f"it lacks {join_first_names(lacking, _MAX_LISTED)}, which the server drops from every object"
+            )
             message = f"the installed CRD is of another version: {effect}"
             return failed(kind.name, message, f"install the CRDs of this version: {INSTALL_CRDS}")
         if kind.allowed is not None and (other := _api_groups_warning(kind, kind.allowed, wanted, found)):
@@ -210,7 +212,7 @@ def specs(machines: Iterable[MachineView]) -> list[CheckResult]:
     return [failed("specs", f"{it.metadata.key}: {it.problems[0]}", fix) for it in machines if it.problems]
 
 
-def clusters(
+def check_clusters(
     machines: Iterable[MachineView], found: Mapping[tuple[str, str], Known[ClusterView]]
 ) -> list[CheckResult]:
     """Check that each Cluster which a machine names exists, and is neither paused nor being deleted.
@@ -241,16 +243,16 @@ def _cluster_problem(subject: str, count: int, known: Known[ClusterView] | None)
     """
     cluster = value_of(known)
     if known is None:
-        text = f"does not exist, but {counted(count, 'machine refers', 'machines refer')} to it"
+        text = f"does not exist, but {count_with_noun(count, 'machine refers', 'machines refer')} to it"
         fix = "create it, or correct spec.clusterName; until then, no machine is created"
         return failed(subject, text, fix)
     if isinstance(known, Unknown):
         return warning(subject, known.why, "correct it")
     if cluster is not None and cluster.deleting:
-        text = f"is being deleted, together with {counted(count, 'machine')}"
+        text = f"is being deleted, together with {count_with_noun(count, 'machine')}"
         return warning(subject, text, "none, if this is intended")
     if cluster is not None and cluster.paused:
-        text = f"is paused, which also pauses {counted(count, 'machine')}"
+        text = f"is paused, which also pauses {count_with_noun(count, 'machine')}"
         return warning(subject, text, "set spec.paused to false to continue")
     return None
 
@@ -266,17 +268,17 @@ def cluster_api_missing(why: str, *, needed: bool) -> CheckResult:
     return warning("Cluster API", why, f"none, if every machine will have spec.node; else {fix}")
 
 
-def cluster_api_acts(machines: Sequence[CapiMachineView], now: datetime) -> CheckResult:
+def check_cluster_api_runs(machines: Sequence[CapiMachineView], now: datetime) -> CheckResult:
     """Check whether the manager of Cluster API runs. It sets a phase on every Machine."""
     unhandled = [
         view.metadata.key
         for view in machines
         if not view.phase
         and view.metadata.created_at is not None
-        and now - view.metadata.created_at > _ACTS_WITHIN
+        and now - view.metadata.created_at > _MAX_WAIT_FOR_CAPI_PHASE
     ]
     if unhandled:
-        machines_have = counted(len(unhandled), "Machine has", "Machines have")
+        machines_have = count_with_noun(len(unhandled), "Machine has", "Machines have")
         fix = "is its manager running? kubectl get deployments -A -l cluster.x-k8s.io/provider"
         return failed(
             "Cluster API", f"{machines_have} had no phase for minutes, for example {unhandled[0]}", fix
@@ -284,10 +286,10 @@ def cluster_api_acts(machines: Sequence[CapiMachineView], now: datetime) -> Chec
     handled = sum(bool(view.phase) for view in machines)
     if not handled:
         return ok("Cluster API", "not checked: no Machine of 5-Spot has a phase yet")
-    return ok("Cluster API", f"it has set the phase of {counted(handled, 'Machine')} of 5-Spot")
+    return ok("Cluster API", f"it has set the phase of {count_with_noun(handled, 'Machine')} of 5-Spot")
 
 
-def contract(definition: Mapping[str, Any]) -> CheckResult | None:
+def check_contract_label(definition: Mapping[str, Any]) -> CheckResult | None:
     """Return a failure if a Cluster API provider's CRD lacks the contract label; else None.
 
     Cluster API uses that label to find the version of the kind that it reads.

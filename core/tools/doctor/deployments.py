@@ -6,10 +6,10 @@ from typing import Any, Final
 import attrs
 
 from fivespot.core.bodies import labels_of, name_of
-from fivespot.core.names import CONSENT
-from fivespot.core.text import listed
+from fivespot.core.names import CONSENT_LABEL
+from fivespot.core.text import join_first_names
 from fivespot.core.tools.doctor.checks import CheckResult, failed, ok, warning
-from fivespot.core.tools.doctor.scheduling import Object, barriers, selects, tolerates
+from fivespot.core.tools.doctor.scheduling import Object, blocking_taints, selects, tolerates
 
 _CONTROLLER: Final = "5spot-controller"
 APPS: Final = (_CONTROLLER, "5spot-provider")
@@ -59,7 +59,7 @@ def controller_account(found: Sequence[Deployment]) -> str | None:
     return next((each.account for each in found if each.app == _CONTROLLER), None)
 
 
-def ours(found: Sequence[Deployment]) -> list[Deployment]:
+def our_deployments(found: Sequence[Deployment]) -> list[Deployment]:
     """Return the Deployments of 5-Spot; none if it runs in a terminal, or as a service of a host."""
     return [each for each in found if each.app in APPS]
 
@@ -69,7 +69,7 @@ def replicas(found: Sequence[Deployment], namespace: str, *, has_leader: bool) -
 
     If there is a leader, a missing Deployment is no failure: 5-Spot may run outside the cluster.
     """
-    if not ours(found):
+    if not our_deployments(found):
         if not has_leader:
             text = f"none is seen to lead, and none is installed in namespace {namespace}"
             fix = (
@@ -88,14 +88,14 @@ def replicas(found: Sequence[Deployment], namespace: str, *, has_leader: bool) -
             yield report(f"Deployment {namespace}/{app}", "does not exist", fix)
 
 
-def placement(
+def check_placement(
     found: Sequence[Deployment], nodes: Sequence[Object], lent: Collection[str], namespace: str
 ) -> Iterator[CheckResult]:
     """Yield a warning for each Deployment of 5-Spot whose next pod could not be scheduled on any Node.
 
     The Nodes named in `lent` count as lent, even if they do not have the consent label yet.
     """
-    for deployment in ours(found):
+    for deployment in our_deployments(found):
         nodes_by_refusal: dict[str, list[str]] = {}
         for node in nodes:
             refusal = _why_unschedulable(deployment.pod, node, lent)
@@ -103,7 +103,7 @@ def placement(
         fits_a_node = "" in nodes_by_refusal
         if nodes_by_refusal and not fits_a_node:
             why = "; ".join(
-                f"{listed(names)}: {refusal}" for refusal, names in sorted(nodes_by_refusal.items())
+                f"{join_first_names(names)}: {refusal}" for refusal, names in sorted(nodes_by_refusal.items())
             )
             fix = (
                 "keep one Node that is not lent, and let the pods select it and tolerate its taints; "
@@ -117,12 +117,12 @@ def _why_unschedulable(pod: Object, node: Object, lent: Collection[str]) -> str:
 
     The Nodes in `lent`, and those with the consent label, are excluded: 5-Spot would end its own pod there.
     """
-    if CONSENT in labels_of(node) or name_of(node) in lent:
+    if CONSENT_LABEL in labels_of(node) or name_of(node) in lent:
         return "for lending"
     if not selects(pod, node):
         return "not selected"
-    if taints := [taint.key for taint in barriers(node) if not tolerates(pod, taint)]:
-        return f"tainted with {listed(taints)}"
+    if taints := [taint.key for taint in blocking_taints(node) if not tolerates(pod, taint)]:
+        return f"tainted with {join_first_names(taints)}"
     return "cordoned" if node.get("spec", {}).get("unschedulable") else ""
 
 

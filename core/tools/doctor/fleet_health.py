@@ -17,24 +17,27 @@ from fivespot.core.decision.owner.host import stored_kept_until
 from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.decision.reclaim.manual import ReclaimedMachine, reclaimed, release_command
 from fivespot.core.decision.status import messages
-from fivespot.core.decision.status.judge import MachineTrouble, judge, trouble
+from fivespot.core.decision.status.judge import MachineTrouble, find_troubles, trouble
 from fivespot.core.decision.status.return_deadline import return_deadline_of
-from fivespot.core.decision.want.verdict import OVERDUE
+from fivespot.core.decision.want.verdict import TRANSITION_OVERDUE_AFTER
 from fivespot.core.decision.ways import Way, way_of
-from fivespot.core.instant import format_instant, later
+from fivespot.core.instant import add_clamped, format_instant
 from fivespot.core.reconcile.hosts import killed_by
 from fivespot.core.tools.doctor.checks import CheckLevel, CheckResult, Providers, failed, level_of, warning
-from fivespot.core.tools.doctor.groups import findings_of, for_each, sentence
+from fivespot.core.tools.doctor.groups import commands_per_namespace, limited_statements, sentence
 from fivespot.core.tools.fleet import Machine
 from fivespot.core.tools.linting.embedded import Pitfall, pitfalls
 from fivespot.core.tools.linting.startup_taint import startup_taint_pitfalls
 from fivespot.core.tools.remarks import MachineMessage, Statement, remark_on, statements
 
 HELD: Final = reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE
-OUTDATED: Final = "status"
-_SUBJECTS: Final = {reasons.STATUS_OUTDATED: OUTDATED, reasons.OWNER_NOT_FIRST: "spec.reclaim.ownerFirst"}
+OUTDATED_STATUS_SUBJECT: Final = "status"
+_SUBJECTS: Final = {
+    reasons.STATUS_OUTDATED: OUTDATED_STATUS_SUBJECT,
+    reasons.OWNER_NOT_FIRST: "spec.reclaim.ownerFirst",
+}
 """For two reasons, the subject that earlier releases printed. The conditions have no details on them."""
-_OF_OWNER: Final = (Decider.OWNER.value, Decider.RECLAIM.value)
+_OWNER_DECIDERS: Final = (Decider.OWNER.value, Decider.RECLAIM.value)
 _NOT_READ: Final = Unknown(reasons.PROVIDER_UNREADABLE)
 
 
@@ -70,8 +73,8 @@ def _results_on(topic: _Topic, remarks: list[MachineMessage]) -> Iterator[CheckR
     """Yield the check results for one problem. `remarks` has the message of each machine that has it."""
     about = topic.reason_or_field
     is_about_spec_field = bool(topic.remedy)
-    # Both group similar messages. `findings_of` also limits the number of groups, and needs a reason.
-    summarise = statements if is_about_spec_field else findings_of
+    # Both group similar messages. `limited_statements` also limits the number of groups, and needs a reason.
+    summarise = statements if is_about_spec_field else limited_statements
     for statement in summarise(remarks, about):
         # Quote no example for a hold: it would add only the command that releases that one machine.
         message = sentence(statement, example=about != HELD)
@@ -110,7 +113,7 @@ def _troubles(fleet_machine: Machine, providers: Providers, now: datetime) -> It
     machine = fleet_machine.view
     # Two conditions may have the same reason. The first one is the cause.
     first_by_reason: dict[str, MachineTrouble] = {}
-    for each in judge(machine.status, now):
+    for each in find_troubles(machine.status, now):
         first_by_reason.setdefault(each.reason, each)
     troubles = first_by_reason.values()
     context = _reconcile_context(fleet_machine, providers, now)
@@ -170,8 +173,8 @@ def _unhandled_change(context: ReconcileContext) -> str:
     """
     target = context.target
     answered_at = context.verdict.last_transition
-    kept_until = stored_kept_until(context.machine) if context.status.decided_by in _OF_OWNER else None
-    if kept_until is not None and later(kept_until, OVERDUE) <= context.now:
+    kept_until = stored_kept_until(context.machine) if context.status.decided_by in _OWNER_DECIDERS else None
+    if kept_until is not None and add_clamped(kept_until, TRANSITION_OVERDUE_AFTER) <= context.now:
         return f"the owner's request has ended at {format_instant(kept_until)}"
     scheduled = condition(context.status.conditions, reasons.SCHEDULED)
     was_wanted = is_lent(context.status) if scheduled is None else scheduled.status == "True"
@@ -182,7 +185,7 @@ def _unhandled_change(context: ReconcileContext) -> str:
     if (
         target.decider is Decider.PROVIDER
         and answered_at is not None
-        and context.now < later(answered_at, OVERDUE)
+        and context.now < add_clamped(answered_at, TRANSITION_OVERDUE_AFTER)
     ):
         return ""
     return target.why
@@ -194,13 +197,15 @@ def _remedy_with_command(reason: str, statement: Statement) -> str:
     That command is left out if the conditions have no details, and for several machines with a hold.
     """
     machines = statement.machines
-    fix = for_each(machines, release_command) if reason == HELD else reasons.row_of(reason).remedy
+    fix = (
+        commands_per_namespace(machines, release_command) if reason == HELD else reasons.row_of(reason).remedy
+    )
     conditions_lack_details = reason in _SUBJECTS
     if conditions_lack_details or (reason == HELD and len(machines) > 1):
         return fix
     whose = "its" if len(machines) == 1 else "their"
     where = f"see {whose} conditions and Events" if statement.is_quote else "for the message of each machine"
-    return f"{fix}; {where}: {for_each(machines, _describe_command)}"
+    return f"{fix}; {where}: {commands_per_namespace(machines, _describe_command)}"
 
 
 def _describe_command(namespace: str, *names: str) -> str:

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Sequence
 from typing import Final
 
-from fivespot.core.text import counted, listed
+from fivespot.core.text import count_with_noun, join_first_names
 from fivespot.core.tools.remarks import MachineMessage, Statement, grouped, meaning_of, statements
 
 _MAX_RESULTS: Final = 10
@@ -12,7 +12,7 @@ _MAX_NAMES: Final = 20
 """The most machines that a suggested command names."""
 
 
-def findings_of(remarks: Sequence[MachineMessage], reason: str) -> list[Statement]:
+def limited_statements(remarks: Sequence[MachineMessage], reason: str) -> list[Statement]:
     """Group the machines' messages about one reason into at most `_MAX_RESULTS` statements.
 
     If there would be more, the smallest groups share one statement that has only the general meaning of the
@@ -35,15 +35,18 @@ def sentence(statement: Statement, *, glue: str = ": ", example: bool = True) ->
     """
     first, *others = statement.remarks
     if statement.is_quote:
-        also = f" (also {listed([each.machine for each in others])})" if others else ""
+        also = f" (also {join_first_names([each.machine for each in others])})" if others else ""
         return f"{first.machine}{glue}{first.message}{also}"
-    text = f"{counted(len(statement.remarks), 'machine')} ({listed(statement.machines)}): {statement.text}"
+    text = (
+        f"{count_with_noun(len(statement.remarks), 'machine')} ({join_first_names(statement.machines)}): "
+        f"{statement.text}"
+    )
     if any(each.summary != statement.text for each in statement.remarks):
         return f"{text}; their causes differ"
     return f"{text}. For example, {first.machine}{glue}{first.message}" if example else text
 
 
-def for_each(machines: Sequence[str], command: Callable[..., str]) -> str:
+def commands_per_namespace(machines: Sequence[str], command: Callable[..., str]) -> str:
     """Return the text of the commands that cover all these machines, one command for each namespace.
 
     `command` is called with a namespace, then the names in it. For more than `_MAX_NAMES` machines, the

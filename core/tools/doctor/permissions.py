@@ -29,7 +29,7 @@ class Right:
         resource: the plural name, with a sub-resource after a slash, or EVERY_KIND.
         namespace: the namespace in which the permission is needed; None for all namespaces.
         name: the name of the only object that the permission covers; empty for all objects.
-        loss: what happens without an optional permission; empty for a required one.
+        effect_if_denied: what happens without an optional permission; empty for a required one.
     """
 
     group: str
@@ -37,7 +37,7 @@ class Right:
     verb: str
     namespace: str | None = None
     name: str = ""
-    loss: str = attrs.field(default="", eq=False, repr=False)
+    effect_if_denied: str = attrs.field(default="", eq=False, repr=False)
 
     @property
     def label(self) -> str:
@@ -48,7 +48,7 @@ class Right:
 
 def _rights(group: str, resource: str, *verbs: str, loss: str = "") -> tuple[Right, ...]:
     """Return a permission for each verb. `loss` makes them optional, and says what happens without them."""
-    return tuple(Right(group, resource, verb, loss=loss) for verb in verbs)
+    return tuple(Right(group, resource, verb, effect_if_denied=loss) for verb in verbs)
 
 
 def controller(
@@ -88,9 +88,9 @@ def controller(
     )
 
 
-KUBECONFIGS: Final = _rights("", "secrets", "list", "watch")
+KUBECONFIG_SECRET_RIGHTS: Final = _rights("", "secrets", "list", "watch")
 """Rights on the Secrets with kubeconfigs of child clusters. `kubeconfig_roles` grants them by name."""
-IN_CHILD: Final = (
+CHILD_CLUSTER_RIGHTS: Final = (
     *_rights("", "nodes", *_READ, "patch", "delete"),
     *_rights("", "pods", "list", "watch", "delete"),
     *_rights("", "pods/eviction", "create"),
@@ -101,19 +101,23 @@ IN_CHILD: Final = (
     *_rights("apps", "daemonsets", "get", loss="a pod can stay by naming a DaemonSet that does not exist"),
 )
 """Rights in every child cluster, for the user of its kubeconfig."""
-FOR_PLAIN_NODES: Final = tuple(right for right in IN_CHILD if right != Right("", "nodes", "delete"))
+PLAIN_NODE_RIGHTS: Final = tuple(
+    right for right in CHILD_CLUSTER_RIGHTS if right != Right("", "nodes", "delete")
+)
 """Rights in a cluster whose machines all have `spec.node`, such as the controller's own."""
-AGENT_IN_CHILD: Final = tuple(
+RIGHTS_TO_CONFIGURE_AGENTS: Final = tuple(
     Right("", "configmaps", verb, SYSTEM_NAMESPACE) for verb in ("list", "watch", "create", "patch", "delete")
 )
 """Further rights in a child cluster where a machine has a node agent."""
 
 
-def on_nodes(machines: Sequence[MachineView]) -> tuple[Right, ...]:
+def node_cluster_rights(machines: Sequence[MachineView]) -> tuple[Right, ...]:
     """Return the RBAC permissions that the controller needs in the cluster with these machines' Nodes."""
-    rights = FOR_PLAIN_NODES if all(machine.intent.node_name for machine in machines) else IN_CHILD
+    rights = (
+        PLAIN_NODE_RIGHTS if all(machine.intent.node_name for machine in machines) else CHILD_CLUSTER_RIGHTS
+    )
     has_agent = any(machine.spec and machine.spec.has_agent for machine in machines)
-    return rights + AGENT_IN_CHILD if has_agent else rights
+    return rights + RIGHTS_TO_CONFIGURE_AGENTS if has_agent else rights
 
 
 def kubeconfig_roles(secrets: Iterable[tuple[str, str]], subject: Mapping[str, str]) -> list[dict[str, Any]]:
@@ -129,7 +133,7 @@ def kubeconfig_roles(secrets: Iterable[tuple[str, str]], subject: Mapping[str, s
     manifests: list[dict[str, Any]] = []
     for namespace, secret_names in names_by_namespace.items():
         metadata = {"name": _KUBECONFIG_ROLE, "namespace": namespace}
-        verbs = [right.verb for right in KUBECONFIGS]
+        verbs = [right.verb for right in KUBECONFIG_SECRET_RIGHTS]
         rule = {"apiGroups": [""], "resources": ["secrets"], "resourceNames": secret_names, "verbs": verbs}
         role_ref = {"apiGroup": _RBAC, "kind": "Role", "name": _KUBECONFIG_ROLE}
         manifests += [
@@ -145,7 +149,7 @@ def kubeconfig_roles(secrets: Iterable[tuple[str, str]], subject: Mapping[str, s
     return manifests
 
 
-def in_use(
+def narrow_wildcard_rights(
     rights: Iterable[Right], kinds: Iterable[tuple[str, str]], secrets: Iterable[tuple[str, str]]
 ) -> list[Right]:
     """Narrow wildcard permissions to the kinds and Secrets in use, since a site may have granted no others.
@@ -187,7 +191,7 @@ def denials(denied: Iterable[Right]) -> tuple[tuple[str, str], ...]:
 def _denied_resource_text(right: Right) -> str:
     """Return the resource of a denied permission for a message, with what is lost if it is optional."""
     where = f" in namespace {right.namespace}" if right.namespace else ""
-    loss = f", so {right.loss}" if right.loss else ""
+    loss = f", so {right.effect_if_denied}" if right.effect_if_denied else ""
     name = f" {right.name}" if right.name else ""
     return f"{right.label}{name}{where}{loss}"
 

@@ -17,16 +17,16 @@ from fivespot.core.names import (
     AGENT_PROGRAM,
     AGENT_TAINT,
     CLOSED_TAINT,
-    CONSENT,
+    CONSENT_LABEL,
     LEAVING_TAINT,
-    LENT,
+    LENT_LABEL_AND_TAINT,
     MEMORY_TAINT,
 )
-from fivespot.core.text import counted, listed
+from fivespot.core.text import count_with_noun, join_first_names
 from fivespot.core.tools.doctor.add_ons import Rebooter, rebooter, serves_pods
 from fivespot.core.tools.doctor.checks import CheckResult, ok, warning
 from fivespot.core.tools.doctor.deployments import APPS
-from fivespot.core.tools.doctor.scheduling import Barrier, Object, barriers, selects, tolerates
+from fivespot.core.tools.doctor.scheduling import Barrier, Object, blocking_taints, selects, tolerates
 
 _TEMPORARY_TAINTS: Final = frozenset({CLOSED_TAINT, LEAVING_TAINT, AGENT_TAINT, MEMORY_TAINT})
 """The keys of our taints that come and go. The others stay all day."""
@@ -37,11 +37,11 @@ class _LentNode(NamedTuple):
     """A lent Node, the taints that it has or will get from 5-Spot, and those of others."""
 
     node: Object
-    ours: set[Barrier]
-    foreign: set[Barrier]
+    our_taints: set[Barrier]
+    foreign_taints: set[Barrier]
 
 
-def daemon_sets(
+def check_daemon_sets(
     found: Iterable[Object], nodes: Sequence[Object], subject: str, machines: Iterable[MachineView] = ()
 ) -> list[CheckResult]:
     """Warn of DaemonSets that our taints keep off lent Nodes, that reboot them, or whose rollout can stall.
@@ -56,7 +56,7 @@ def daemon_sets(
     for daemon_set in found:
         name = name_of(daemon_set)
         untolerated_by_node = {
-            name_of(lent.node): _untolerated(daemon_set, lent.ours)
+            name_of(lent.node): _untolerated(daemon_set, lent.our_taints)
             for lent in lent_nodes
             if _belongs_on(daemon_set, lent)
         }
@@ -80,7 +80,9 @@ def daemon_sets(
     findings += _rollout_warnings(subject, on_lent_nodes)
     if findings or not nodes:
         return findings
-    text = f"{len(on_lent_nodes)} on {counted(len(nodes), 'Node')} of spec.node, and none needs a change"
+    text = (
+        f"{len(on_lent_nodes)} on {count_with_noun(len(nodes), 'Node')} of spec.node, and none needs a change"
+    )
     return [ok(subject, text)]
 
 
@@ -90,7 +92,10 @@ def _rollout_warnings(subject: str, on_lent_nodes: Iterable[Object]) -> list[Che
     names = [name_of(each) for each in on_lent_nodes if _rolls_one_by_one(each) and not is_agent(each)]
     if not names:
         return []
-    text = f"one lent Node that sleeps stops the rollout of these on all Nodes: {listed(names, _MAX_NAMES)}"
+    text = (
+        "one lent Node that sleeps stops the rollout of these on all Nodes: "
+        f"{join_first_names(names, _MAX_NAMES)}"
+    )
     fix = "set updateStrategy.rollingUpdate.maxUnavailable above the number of Nodes that may sleep"
     return [warning(subject, text, fix)]
 
@@ -100,14 +105,16 @@ def is_agent(daemon_set: Object) -> bool:
     return AGENT_LABEL in _pod_spec(daemon_set).get("nodeSelector", {})
 
 
-def own_pods(pods: Iterable[Object], nodes: Iterable[Object], *, movable: bool = True) -> list[CheckResult]:
+def check_own_pod_placement(
+    pods: Iterable[Object], nodes: Iterable[Object], *, movable: bool = True
+) -> list[CheckResult]:
     """Return a warning for each pod of the controller or the providers on a Node that consents to be lent.
 
     A node affinity does not move a pod that runs there already. `movable` says that another Node would take
     the pods; otherwise deleting them would stop 5-Spot.
     """
     first = "" if movable else "first let another Node take it; then: "
-    consenting = {node["metadata"]["name"] for node in nodes if CONSENT in labels_of(node)}
+    consenting = {node["metadata"]["name"] for node in nodes if CONSENT_LABEL in labels_of(node)}
     return [
         warning(
             f"Pod {name_of(pod)}",
@@ -119,7 +126,7 @@ def own_pods(pods: Iterable[Object], nodes: Iterable[Object], *, movable: bool =
     ]
 
 
-def agents(machines: Iterable[MachineView]) -> list[CheckResult]:
+def check_unconfirmed_agents(machines: Iterable[MachineView]) -> list[CheckResult]:
     """Report the plain Nodes whose node agent is not confirmed, although no condition shows a fault.
 
     These are closed Nodes, and Nodes in the first minutes of a loan.
@@ -132,10 +139,13 @@ def agents(machines: Iterable[MachineView]) -> list[CheckResult]:
     unconfirmed = {"", reasons.AGENT_STARTING}
     if names := [name for name, reason in reason_by_closed_node.items() if reason in unconfirmed]:
         asked = ", or while awayFor asks it" if any(each.intent.away_for for each in with_agent) else ""
-        text = f"not checked on {listed(names)}: it reports only while lent{asked}"
+        text = f"not checked on {join_first_names(names)}: it reports only while lent{asked}"
         results.append(ok("node agent", f"{text}; on the host, run: 5spot-agent check"))
     if names := [each.intent.node_name for each in with_agent if _awaits_agent(each)]:
-        text = f"has not confirmed the spec on {listed(names)} yet, so the owner may not get the host back"
+        text = (
+            f"has not confirmed the spec on {join_first_names(names)} yet, "
+            "so the owner may not get the host back"
+        )
         fix = f"none, if it is just starting; else install it, or run on the host: sudo {AGENT_PROGRAM} check"
         results.append(warning("node agent", text, fix))
     return results
@@ -166,8 +176,8 @@ def _with_taints_split(node: Object, spec: ScheduledMachineSpec | None) -> _Lent
         if spec.reclaim is not None and spec.reclaim.require_agent:
             ours.add(Barrier(AGENT_TAINT))
     recorded = applied_taints(node["metadata"].get("annotations") or {})
-    our_keys = {LENT, *_TEMPORARY_TAINTS, *(each.key for each in recorded)}
-    present = set(barriers(node))
+    our_keys = {LENT_LABEL_AND_TAINT, *_TEMPORARY_TAINTS, *(each.key for each in recorded)}
+    present = set(blocking_taints(node))
     ours |= {each for each in present if each.key in our_keys}
     return _LentNode(node, ours, present - ours)
 
@@ -176,7 +186,7 @@ def _reboot_warning(subject: str, name: str, add_on: Rebooter, nodes: Sequence[s
     """Warn that the DaemonSet `name` of an add-on, such as kured, may reboot these lent Nodes."""
     text = (
         f"{name} reboots a host {add_on.when}, which ends its owner's open programs; "
-        f"it can run on {listed(nodes, _MAX_NAMES)}"
+        f"it can run on {join_first_names(nodes, _MAX_NAMES)}"
     )
     return warning(subject, text, add_on.remedy.format(nodes=" ".join(nodes)))
 
@@ -190,7 +200,9 @@ def _kept_off_warning(
     otherwise it is to keep them off lent Nodes.
     """
     if lasting := keys - _TEMPORARY_TAINTS:
-        effect = f"select a lent Node, but get no new pod there, because of the taint {listed(lasting)}"
+        effect = (
+            f"select a lent Node, but get no new pod there, because of the taint {join_first_names(lasting)}"
+        )
     elif CLOSED_TAINT in keys:
         effect = "get no new pod on a closed Node, and count as misscheduled"
     else:
@@ -203,7 +215,7 @@ def _kept_off_warning(
             "keep them off these Nodes with a node affinity. Only if the pods of a host need one, "
             f"and it never reboots a host, {add}"
         )
-    return warning(subject, f"these {effect}: {listed(names, _MAX_NAMES)}", fix)
+    return warning(subject, f"these {effect}: {join_first_names(names, _MAX_NAMES)}", fix)
 
 
 def _pod_spec(daemon_set: Object) -> Object:
@@ -222,7 +234,7 @@ def _belongs_on(daemon_set: Object, lent_node: _LentNode) -> bool:
     If the DaemonSet has misscheduled pods, the taints of other programs are ignored too: its pod may have
     started on this Node before those taints were set.
     """
-    admitted = _is_misscheduled(daemon_set) or not _untolerated(daemon_set, lent_node.foreign)
+    admitted = _is_misscheduled(daemon_set) or not _untolerated(daemon_set, lent_node.foreign_taints)
     return admitted and selects(_pod_spec(daemon_set), lent_node.node)
 
 

@@ -10,7 +10,7 @@ from fivespot.core.bodies import labels_of, name_of
 
 Object = Mapping[str, Any]
 
-_OF_CONDITIONS: Final = "node.kubernetes.io/"
+_CONDITION_TAINT_PREFIX: Final = "node.kubernetes.io/"
 """Kubernetes sets and removes these taints with the state of a Node."""
 
 
@@ -22,12 +22,12 @@ class Barrier(NamedTuple):
     effect: str = "NoSchedule"
 
 
-def barriers(node: Object) -> list[Barrier]:
+def blocking_taints(node: Object) -> list[Barrier]:
     """Return the taints that keep new pods off a Node, except those that Kubernetes sets for its state."""
     return [
         Barrier(taint["key"], taint.get("value", ""), taint["effect"])
         for taint in node.get("spec", {}).get("taints", ())
-        if taint["effect"] != "PreferNoSchedule" and not taint["key"].startswith(_OF_CONDITIONS)
+        if taint["effect"] != "PreferNoSchedule" and not taint["key"].startswith(_CONDITION_TAINT_PREFIX)
     ]
 
 

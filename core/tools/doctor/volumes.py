@@ -6,7 +6,7 @@ from typing import Final
 import attrs
 
 from fivespot.core.bodies import labels_of, name_of
-from fivespot.core.text import listed
+from fivespot.core.text import join_first_names
 from fivespot.core.tools.doctor.checks import CheckResult, shortened, warning
 from fivespot.core.tools.doctor.scheduling import Object, matches
 
@@ -55,7 +55,9 @@ def tied_volumes(
     return tied
 
 
-def stranded(tied: Iterable[TiedVolume], claims: Iterable[Object], subject: str) -> list[CheckResult]:
+def tied_volume_warnings(
+    tied: Iterable[TiedVolume], claims: Iterable[Object], subject: str
+) -> list[CheckResult]:
     """Warn of each volume that only lent Nodes can mount: its pods run nowhere while these are closed.
 
     `claims` are PersistentVolumeClaims. A volume whose claim ends with its pod, as that of an ephemeral
@@ -76,7 +78,7 @@ def _message(volume: TiedVolume) -> str:
     claim = f"of the claim {volume.claim}" if volume.claim else "without a claim"
     where = "that Node is" if len(volume.nodes) == 1 else "these Nodes are"
     return (
-        f"PersistentVolume {volume.name} {claim} is tied to {listed(volume.nodes)}: "
+        f"PersistentVolume {volume.name} {claim} is tied to {join_first_names(volume.nodes)}: "
         f"a pod that mounts it runs nowhere while {where} closed"
     )
 

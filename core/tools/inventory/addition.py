@@ -12,22 +12,22 @@ from typing import Final
 from fivespot.core.bodies import name_of, value_at
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.errors import FivespotError
-from fivespot.core.names import CLAIMED_BY, CONSENT, MACHINE_KIND
-from fivespot.core.text import listed, warning
+from fivespot.core.names import CLAIMED_BY_ANNOTATION, CONSENT_LABEL, MACHINE_KIND
+from fivespot.core.text import join_first_names, warning
 from fivespot.core.tools.inventory.existing import (
-    NAMED,
-    RENAME,
+    MAX_NAMES_PER_NOTE,
+    RENAME_SCHEDULE_REMEDY,
     Existing,
     Key,
     Manifest,
     Output,
-    described,
     differing_fields,
     edit_command,
     full_spec,
     host_of,
     key_of,
     label_of,
+    provider_spec_text,
     references_of,
 )
 from fivespot.core.tools.inventory.stock_schedule import namesake_warnings
@@ -39,7 +39,7 @@ _INCOMPLETE: Final = warning(
 )
 
 
-def addition(wanted: Output, nodes: Sequence[NodeView], existing: Existing) -> Output:
+def output_of_new_objects(wanted: Output, nodes: Sequence[NodeView], existing: Existing) -> Output:
     """Return the wanted manifests without those that would change a stored object, with notes on them.
 
     `nodes` has the Node of each wanted machine, in the same order. `5spot init --nodes` prints the result, so
@@ -67,8 +67,11 @@ def addition(wanted: Output, nodes: Sequence[NodeView], existing: Existing) -> O
     if notes:
         notes.append(_INCOMPLETE)
     if unchanged:
-        notes.append(f"the cluster has these machines exactly so already: {listed(unchanged, NAMED)}")
-    if existing.elsewhere is None and any(CONSENT not in node.labels for node in nodes):
+        notes.append(
+            "the cluster has these machines exactly so already: "
+            f"{join_first_names(unchanged, MAX_NAMES_PER_NOTE)}"
+        )
+    if existing.elsewhere is None and any(CONSENT_LABEL not in node.labels for node in nodes):
         notes.append(
             warning(
                 "it is unknown whether another namespace lends these hosts: you may not list its machines"
@@ -86,9 +89,9 @@ def addition(wanted: Output, nodes: Sequence[NodeView], existing: Existing) -> O
 
 def _left_out_warnings(provider_reasons: Mapping[Key, str], machine_reasons: Mapping[str, str]) -> list[str]:
     """Return the reason for each provider and the first machines; the other machines are only named."""
-    reasons = [*provider_reasons.values(), *list(machine_reasons.values())[:NAMED]]
+    reasons = [*provider_reasons.values(), *list(machine_reasons.values())[:MAX_NAMES_PER_NOTE]]
     notes: list[str] = [warning(f"left out: {why}") for why in reasons]
-    if more := list(machine_reasons)[NAMED:]:
+    if more := list(machine_reasons)[MAX_NAMES_PER_NOTE:]:
         notes.append(warning(f"left out for such reasons, too: {', '.join(more)}"))
     return notes
 
@@ -122,8 +125,9 @@ def _machines_to_add(
 def _follows_stored_warning(provider: Manifest) -> str:
     """Warn that the new machines follow this stored schedule, not the one that was asked for."""
     return warning(
-        f"the printed machines follow the cluster's {label_of(provider)} instead: {described(provider)}; "
-        f"for other hours, {RENAME}"
+        f"the printed machines follow the cluster's {label_of(provider)} instead: "
+        f"{provider_spec_text(provider)}; "
+        f"for other hours, {RENAME_SCHEDULE_REMEDY}"
     )
 
 
@@ -187,7 +191,7 @@ def _why_not_applicable(manifest: Manifest, stored: Manifest) -> str:
         )
     zone = f" ({old['timezone']})" if old.get("timezone") else ""
     remedy = f"to change it: {edit_command(stored)}"
-    return f"{label_of(stored)}{zone} exists, and differs in {listed(fields, 5)}; {remedy}"
+    return f"{label_of(stored)}{zone} exists, and differs in {join_first_names(fields, 5)}; {remedy}"
 
 
 def _why_node_is_taken(
@@ -199,12 +203,12 @@ def _why_node_is_taken(
     then counts as taken.
     """
     namespace = machine["metadata"]["namespace"]
-    consent = node.labels.get(CONSENT)
+    consent = node.labels.get(CONSENT_LABEL)
     for other in machines_of_node:
         meta = other["metadata"]
         # With a kubeconfig, the name may mean a Node of another cluster.
         is_same_cluster = _kubeconfig_secret(other) == _kubeconfig_secret(machine)
-        is_same_node = is_same_cluster or node.annotations.get(CLAIMED_BY) == name_of(other)
+        is_same_node = is_same_cluster or node.annotations.get(CLAIMED_BY_ANNOTATION) == name_of(other)
         # If the Node consents to our namespace, a machine of another namespace cannot lend it.
         can_ignore_other = consent == namespace and meta["namespace"] != namespace
         if is_same_node and not can_ignore_other:

@@ -9,7 +9,7 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import Final
 
 from fivespot.core.errors import FivespotError, InvalidSpec
-from fivespot.core.text import listed, warning
+from fivespot.core.text import join_first_names, warning
 from fivespot.core.tools.labels import parse_selector
 
 _WORD: Final = re.compile(r"(?:node/)?([A-Za-z0-9](?:[A-Za-z0-9._-]*[A-Za-z0-9])?)")
@@ -22,7 +22,9 @@ def names_in(text: str) -> list[str]:
     return [word[1] for word in words if word] if all(words) else []
 
 
-def chosen(texts: Sequence[str], labels: Mapping[str, Mapping[str, str]]) -> tuple[set[str], list[str]]:
+def select_node_names(
+    texts: Sequence[str], labels: Mapping[str, Mapping[str, str]]
+) -> tuple[set[str], list[str]]:
     """Return the names of the Nodes that the values of `--nodes` select, and notes.
 
     `labels` has the labels of each Node, by its name. All given names are selected, but of several label
@@ -88,4 +90,6 @@ def similar_node(name: str, nodes: Collection[str]) -> str:
     short = name.lower().partition(".")[0]
     similar = [node for node in nodes if node.partition(".")[0] == short]
     similar = similar or difflib.get_close_matches(name.lower(), nodes, n=1)
-    return f"did you mean {similar[0]}?" if similar else f"there are {listed(nodes, 10) or 'no Nodes'}"
+    return (
+        f"did you mean {similar[0]}?" if similar else f"there are {join_first_names(nodes, 10) or 'no Nodes'}"
+    )

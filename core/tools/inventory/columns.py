@@ -9,11 +9,11 @@ import attrs
 
 from fivespot.core.agent.config.patterns import ARGV_PREFIX
 from fivespot.core.api.common import OBJECT_NAME
-from fivespot.core.errors import shown
+from fivespot.core.errors import short_repr_for_message
 from fivespot.core.tools.inventory.spelling import as_name
 from fivespot.core.tools.linting.addresses import REMEDY, unusable_kind
 
-HOST: Final = "spec.infrastructureSpec.spec"
+HOST_SPEC_PATH: Final = "spec.infrastructureSpec.spec"
 REQUIRED: Final = ("name", "address")
 NODE_HEADINGS: Final = ("node", "node_name", "nodename")
 _EXPORTED_NAMES: Final = ("asset_name", "cn", "hostname", "host_name")
@@ -120,7 +120,7 @@ def program_entries(text: str) -> list[str]:
         is_free_text = ARGV_PREFIX in entry and entry[0].isalpha()
         if not is_free_text and any(entry.count(left) != entry.count(right) for left, right in _BRACKETS):
             raise ValueError(
-                f"the entry {shown(entry)} has half a pair of brackets; "
+                f"the entry {short_repr_for_message(entry)} has half a pair of brackets; "
                 "write only the programs, such as java; blender"
             )
     return entries
@@ -150,14 +150,14 @@ class SheetColumn:
 
 COLUMNS: Final = {
     "name": SheetColumn("metadata.name", _read_name),
-    "address": SheetColumn(f"{HOST}.address", _read_address),
+    "address": SheetColumn(f"{HOST_SPEC_PATH}.address", _read_address),
     "namespace": SheetColumn("metadata.namespace", as_name),
     "labels": SheetColumn("metadata.labels", label_pairs),
     "programs": SheetColumn("spec.killIfCommands", program_entries),
     "priority": SheetColumn("spec.priority", _read_number),
-    "port": SheetColumn(f"{HOST}.port", _read_port),
-    "ssh_user": SheetColumn(f"{HOST}.user", str),
-    "ssh_secret": SheetColumn(f"{HOST}.sshKeyRef.name", _read_secret_name),
+    "port": SheetColumn(f"{HOST_SPEC_PATH}.port", _read_port),
+    "ssh_user": SheetColumn(f"{HOST_SPEC_PATH}.user", str),
+    "ssh_secret": SheetColumn(f"{HOST_SPEC_PATH}.sshKeyRef.name", _read_secret_name),
 }
 
 
@@ -180,6 +180,6 @@ CLUSTER_API_SHEET: Final = SheetKind(
 )
 PLAIN_NODE_SHEET: Final = SheetKind(
     {"name": (*NODE_HEADINGS, "name", *_EXPORTED_NAMES)},
-    {name: column for name, column in COLUMNS.items() if not column.field.startswith(HOST)}
+    {name: column for name, column in COLUMNS.items() if not column.field.startswith(HOST_SPEC_PATH)}
     | {"name": SheetColumn("metadata.name", _read_node_name)},
 )

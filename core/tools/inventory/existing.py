@@ -16,16 +16,18 @@ from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import MACHINE_KIND
 from fivespot.core.provider.composite import read_composite
 from fivespot.core.text import one_line
-from fivespot.core.tools.inventory.columns import HOST
+from fivespot.core.tools.inventory.columns import HOST_SPEC_PATH
 from fivespot.core.tools.switches import SWITCHES
 from fivespot.core.tools.views.apply_patch import apply_patch, last_applied
 
 Manifest: TypeAlias = Mapping[str, Any]
 Key: TypeAlias = tuple[str, str]
 """Kind and name."""
-NAMED: Final = 20
+MAX_NAMES_PER_NOTE: Final = 20
 """The number of objects that one note names."""
-RENAME: Final = "give your schedule another name, with --schedule NAME or in the file of --like"
+RENAME_SCHEDULE_REMEDY: Final = (
+    "give your schedule another name, with --schedule NAME or in the file of --like"
+)
 
 
 @attrs.frozen(kw_only=True)
@@ -92,7 +94,7 @@ def replaced_fields(manifest: Manifest, stored: Manifest) -> list[str]:
     return differing_fields({**manifest, "spec": spec}, stored)
 
 
-def described(provider: Manifest) -> str:
+def provider_spec_text(provider: Manifest) -> str:
     """Return a provider's spec on one line, without `overrides` and `enabled`.
 
     For a schedule by the clock, this leaves its time zone and its usual hours.
@@ -104,7 +106,7 @@ def described(provider: Manifest) -> str:
 
 def host_of(machine: Manifest) -> str:
     """Return the address and port of a Cluster API machine's host, else its `spec.node.name`, else ""."""
-    fields = value_at(machine, *HOST.split("."))
+    fields = value_at(machine, *HOST_SPEC_PATH.split("."))
     return host_in(fields) if isinstance(fields, Mapping) else value_at(machine, "spec", "node", "name") or ""
 
 

@@ -6,7 +6,7 @@ import shlex
 from collections.abc import Sequence
 from typing import Final
 
-from fivespot.core.text import listed, warning
+from fivespot.core.text import join_first_names, warning
 from fivespot.core.tools.inventory.columns import COLUMNS, REQUIRED
 from fivespot.core.tools.inventory.sheet import Sheet, filled_columns
 
@@ -49,17 +49,19 @@ def column_notes(sheet: Sheet, labels: Sequence[str]) -> list[str]:
     # A name that is not in COLUMNS becomes a label. The note says so, because the name may be misspelt.
     notes = [
         f"{'' if column in COLUMNS else 'the label '}{column} is read from the column {heading}"
-        for column, heading in sheet.sources.items()
+        for column, heading in sheet.heading_by_column.items()
     ]
     filled = filled_columns(sheet.rows)
     others = []
-    for name in sorted(filled.difference(sheet.kind.columns, labels, sheet.sources.values())):
+    for name in sorted(filled.difference(sheet.kind.columns, labels, sheet.heading_by_column.values())):
         if remedy := _remedy(name, sheet):
             notes.append(warning(f"the column {name} is ignored; {remedy}"))
         else:
             others.append(name)
     if others:
-        notes.append(f"ignored columns: {listed(others, len(others))}; --label COLUMN makes one a label")
+        notes.append(
+            f"ignored columns: {join_first_names(others, len(others))}; --label COLUMN makes one a label"
+        )
     return notes
 
 
@@ -80,7 +82,10 @@ def _remedy(heading: str, sheet: Sheet) -> str:
         return ""
     is_second_of_its_name = " (column " in heading
     if column in filled_columns(sheet.rows) or is_second_of_its_name:
-        return f"if it means {column}, move its values into the column {sheet.sources.get(column, column)}"
+        return (
+            f"if it means {column}, "
+            f"move its values into the column {sheet.heading_by_column.get(column, column)}"
+        )
     return f"if it means {column}, add --column {shlex.quote(f'{column}={heading}')}"
 
 

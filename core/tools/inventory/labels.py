@@ -8,13 +8,13 @@ from typing import Final
 import attrs
 
 from fivespot.core.bodies import value_at
-from fivespot.core.text import listed, warning
+from fivespot.core.text import join_first_names, warning
 from fivespot.core.tools.inventory.columns import COLUMNS, label_pairs
 from fivespot.core.tools.inventory.pattern import FleetPattern, without
 from fivespot.core.tools.inventory.sheet import SheetRow, column_name, filled_columns
 from fivespot.core.tools.inventory.spelling import as_label, is_placeholder, label_key
 
-_PLACES: Final = (
+_METADATA_PATHS: Final = (
     "metadata.labels",
     "spec.machineTemplate.labels",
     "spec.machineTemplate.annotations",
@@ -84,7 +84,7 @@ def without_host_metadata(
     machine = pattern.machine
     pairs_to_report = set()
     removed_pairs = set()
-    for place in _PLACES:
+    for place in _METADATA_PATHS:
         place_path = place.split(".")
         for key, value in (value_at(pattern.machine, *place_path) or {}).items():
             path = (*place_path, key)
@@ -97,18 +97,19 @@ def without_host_metadata(
             elif key not in replaced_keys:  # a label that gets each host's own value needs no note
                 pairs_to_report.add(f"{key}={value}")
     remedy = "; set labels with --label or the column labels" if rows else ""
-    notes = [f"not copied: {listed(pairs_to_report, 20)}{remedy}"] if pairs_to_report else []
+    notes = [f"not copied: {join_first_names(pairs_to_report, 20)}{remedy}"] if pairs_to_report else []
     spec = str(machine["spec"])
     if still_in_spec := [
         pair for pair in removed_pairs if re.search(rf"\b{re.escape(pair)}(?![\w.-])", spec)
     ]:
         notes.append(
             warning(
-                f"the pattern's spec contains {listed(still_in_spec)}, and so do the copies; remove it there"
+                f"the pattern's spec contains {join_first_names(still_in_spec)}, and so do the copies; "
+                "remove it there"
             )
         )
     if kept := [f"{key}={value}" for key, value in machine["metadata"].get("labels", {}).items()]:
-        notes.append(f"every machine gets the pattern's labels {listed(kept, 20)}")
+        notes.append(f"every machine gets the pattern's labels {join_first_names(kept, 20)}")
     return attrs.evolve(pattern, machine=machine), notes
 
 

@@ -6,10 +6,10 @@ from typing import Any
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plain_node.consent import why_never_lent
-from fivespot.core.errors import shown
+from fivespot.core.errors import short_repr_for_message
 from fivespot.core.tools.fleet import Document, Fleet, Origin, Problem
 from fivespot.core.tools.inventory.choice import similar_node
-from fivespot.core.tools.inventory.columns import COLUMNS, HOST, SheetKind
+from fivespot.core.tools.inventory.columns import COLUMNS, HOST_SPEC_PATH, SheetKind
 from fivespot.core.tools.inventory.existing import host_of
 from fivespot.core.tools.inventory.labels import is_label, label_cells, labels_of
 from fivespot.core.tools.inventory.nodes import for_node
@@ -70,7 +70,7 @@ def _parse_row(row: SheetRow, kind: SheetKind) -> tuple[dict[str, Any], list[tup
         for name in kind.required
         if name not in row.cells
     ]
-    if row.surplus:
+    if row.surplus_cells:
         refused.append(("", "the row has more cells than the header; put quotes around a cell with a list"))
     for name, column in kind.columns.items():
         if name not in row.cells:
@@ -96,7 +96,7 @@ def _machine_of_row(pattern: FleetPattern, values: Mapping[str, Any]) -> Mapping
         return for_node(body, values["name"])
     # Without sudo, only root can install the Node.
     if values.get("ssh_user", "root") != "root":
-        return with_value(body, f"{HOST}.useSudo", value=True)
+        return with_value(body, f"{HOST_SPEC_PATH}.useSudo", value=True)
     return body
 
 
@@ -140,7 +140,8 @@ def _collision_problems(
             first, line = first_cells.setdefault((key, value), (text, row.line))
             if first != text:
                 remedy = (
-                    f"it becomes {value}, like {shown(first)} in line {line}; write both alike, or rename one"
+                    f"it becomes {value}, like {short_repr_for_message(first)} in line {line}; "
+                    "write both alike, or rename one"
                 )
                 yield Problem(file=file, line=row.line, object="", field=key, value=text, remedy=remedy)
 

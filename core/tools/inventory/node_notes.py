@@ -12,11 +12,11 @@ from fivespot.core.decision.observation import NodeView, PodView
 from fivespot.core.decision.plain_node import messages
 from fivespot.core.decision.plain_node.consent import refusal
 from fivespot.core.decision.plain_node.steps import is_closed
-from fivespot.core.names import CLOSED_TAINT, CONSENT
-from fivespot.core.text import counted, listed, warning
+from fivespot.core.names import CLOSED_TAINT, CONSENT_LABEL
+from fivespot.core.text import count_with_noun, join_first_names, warning
 from fivespot.core.tools.inventory.nodes import machine_name
 
-_PODS: Final = 10
+_MAX_PODS_NAMED: Final = 10
 _LIST_PODS: Final = "kubectl get pods -A --field-selector spec.nodeName="
 _CONSENT_FOLLOWS: Final = "5-Spot touches a Node only after this consent:"
 
@@ -37,7 +37,10 @@ def system_notes(nodes: Iterable[Mapping[str, Any]]) -> list[str]:
         elif "microsoft" in kernel or "wsl" in kernel:  # such as 5.4.72-microsoft-standard-WSL2
             wsl.append(name)
     return [
-        warning(f"{why}, so no program or unlock of the owner gives these Nodes back: {listed(names, 20)}")
+        warning(
+            f"{why}, so no program or unlock of the owner gives these Nodes back: "
+            f"{join_first_names(names, 20)}"
+        )
         for names, why in (
             (windows, "the node agent does not run on Windows"),
             (wsl, "in WSL, the node agent cannot see the programs of Windows"),
@@ -65,11 +68,12 @@ def drain_notes(
         else:
             empty_nodes.append(node)
     if empty_nodes:
-        notes.append(f"no pod is to be evicted now from {listed(empty_nodes, 20)}")
+        notes.append(f"no pod is to be evicted now from {join_first_names(empty_nodes, 20)}")
     if unread_count := sum(not is_closed(node) for node in nodes) - len(pods):
         notes.append(
             warning(
-                f"5-Spot will evict any pods of {counted(unread_count, 'more Node')}; see `{_LIST_PODS}NAME`"
+                f"5-Spot will evict any pods of {count_with_noun(unread_count, 'more Node')}; "
+                f"see `{_LIST_PODS}NAME`"
             )
         )
     when = "as soon as the Node consents, and later outside its hours" if at_once else "outside its hours"
@@ -84,10 +88,10 @@ def _eviction_text(node: str, pods: Sequence[PodView] | None) -> str:
     evicted = {pod.key: pod for pod in pods if has_to_go(pod) and not pod.skips_drain}
     if not evicted:
         return ""
-    text = f"5-Spot will evict these pods from {node}: {listed(evicted, _PODS)}"
+    text = f"5-Spot will evict these pods from {node}: {join_first_names(evicted, _MAX_PODS_NAMED)}"
     if without_controller := [name for name, pod in evicted.items() if not pod.owner]:
-        text += f"; no controller replaces {listed(without_controller, _PODS)}"
-    if len(evicted) > _PODS:
+        text += f"; no controller replaces {join_first_names(without_controller, _MAX_PODS_NAMED)}"
+    if len(evicted) > _MAX_PODS_NAMED:
         text += see_pods
     return text
 
@@ -100,23 +104,30 @@ def consent_notes(
     The last note is the command that sets the consent label, unless all Nodes have it. `with_machine` names
     the Nodes that have a machine already; if they have consented, they need nothing.
     """
-    nodes = [node for node in nodes if node.name not in with_machine or node.labels.get(CONSENT) != namespace]
+    nodes = [
+        node for node in nodes if node.name not in with_machine or node.labels.get(CONSENT_LABEL) != namespace
+    ]
     if not nodes:
         return []
     flag = f"--register-with-taints={CLOSED_TAINT}:NoSchedule"
     notes = [f"start each kubelet with {flag}, or a Node that registers anew is open"]
     for node in nodes:
-        consenting = attrs.evolve(node, labels={**node.labels, CONSENT: namespace})
+        consenting = attrs.evolve(node, labels={**node.labels, CONSENT_LABEL: namespace})
         if refused := refusal(Metadata(name=machine_name(node.name), namespace=namespace), consenting):
             notes.append(warning(refused.message))
-    consents = {node.name: node.labels.get(CONSENT) for node in nodes}
+    consents = {node.name: node.labels.get(CONSENT_LABEL) for node in nodes}
     if given := [name for name, consent in consents.items() if consent == namespace]:
         notes.append(
-            warning(f"these Nodes have consented, so the apply may drain them at once: {listed(given, 20)}")
+            warning(
+                "these Nodes have consented, so the apply may drain them at once: "
+                f"{join_first_names(given, 20)}"
+            )
         )
     if taken := [f"{name} ({other})" for name, other in consents.items() if other and other != namespace]:
         notes.append(
-            warning(f"the consent below takes these Nodes from another namespace: {listed(taken, 20)}")
+            warning(
+                f"the consent below takes these Nodes from another namespace: {join_first_names(taken, 20)}"
+            )
         )
     if missing := [name for name, consent in consents.items() if consent != namespace]:
         notes.append(_CONSENT_FOLLOWS)

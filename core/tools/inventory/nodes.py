@@ -8,22 +8,22 @@ from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plain_node.consent import why_never_lent
 from fivespot.core.errors import FivespotError
-from fivespot.core.text import listed, warning
+from fivespot.core.text import join_first_names, warning
 from fivespot.core.tools.fleet import Document, Fleet, Origin
-from fivespot.core.tools.inventory.existing import NAMED, Manifest, Output, host_of
+from fivespot.core.tools.inventory.existing import MAX_NAMES_PER_NOTE, Manifest, Output, host_of
 from fivespot.core.tools.inventory.pattern import FleetPattern, with_value
 from fivespot.core.tools.linting.findings import Finding, Level, lint
 
-_LONGEST: Final = 63
+_MAX_MACHINE_NAME_LENGTH: Final = 63
 """The CRD refuses longer machine names."""
 
 
 def machine_name(node: str) -> str:
     """Return the name of a Node's machine. A shortened one ends with a digest, so that it stays unique."""
-    if len(node) <= _LONGEST:
+    if len(node) <= _MAX_MACHINE_NAME_LENGTH:
         return node
     digest = hashlib.sha256(node.encode()).hexdigest()[:8]
-    return f"{node[: _LONGEST - len(digest) - 1].rstrip('.-')}-{digest}"
+    return f"{node[: _MAX_MACHINE_NAME_LENGTH - len(digest) - 1].rstrip('.-')}-{digest}"
 
 
 def lendable(nodes: Sequence[NodeView]) -> tuple[list[NodeView], list[str]]:
@@ -73,14 +73,18 @@ def with_node_labels(
         lacking = [name for name, its_labels in labels_by_host.items() if key not in its_labels]
         if len(lacking) == len(labels_by_host):
             known = (
-                listed({other for its_labels in labels_by_host.values() for other in its_labels}, NAMED)
+                join_first_names(
+                    {other for its_labels in labels_by_host.values() for other in its_labels},
+                    MAX_NAMES_PER_NOTE,
+                )
                 or "none"
             )
             raise FivespotError(f"--label {key}: no column and no Node has this name; the Nodes have {known}")
         if lacking:
             notes.append(
                 warning(
-                    f"these Nodes lack the label {key}, so -l misses their machines: {listed(lacking, NAMED)}"
+                    f"these Nodes lack the label {key}, so -l misses their machines: "
+                    f"{join_first_names(lacking, MAX_NAMES_PER_NOTE)}"
                 )
             )
     labelled = []

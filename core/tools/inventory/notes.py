@@ -8,15 +8,15 @@ from typing import Any, Final
 
 from fivespot.core.agent.config.mistakes import may_be_list
 from fivespot.core.bodies import value_at
-from fivespot.core.errors import shown
-from fivespot.core.text import WarningText, counted, warning
+from fivespot.core.errors import short_repr_for_message
+from fivespot.core.text import WarningText, count_with_noun, warning
 from fivespot.core.tools.inventory.columns import COLUMNS, REQUIRED, program_entries
 from fivespot.core.tools.inventory.labels import is_label, label_cells
 from fivespot.core.tools.inventory.reclaim import agent_note
 from fivespot.core.tools.inventory.sheet import LeftOut, Sheet, SheetRow
 from fivespot.core.tools.inventory.spelling import as_label, as_name, is_placeholder, label_key
 
-_EXAMPLES: Final = 10
+_MAX_EXAMPLES: Final = 10
 _DOUBTFUL_HOST: Final = re.compile("[a-z]+|[0-9a-f]{12}|[0-9a-f]{6}-[0-9a-f]{6}", re.IGNORECASE)
 """A word, since no list of placeholders is complete; or what may be a MAC address."""
 _ANSWERS: Final = ("yes", "no", "true", "false", "all", "any", "same", "ditto", "default", "etc", "etc.")
@@ -72,7 +72,10 @@ def replacement_notes(
             lines = [line for line, value in values.items() if value != given]
         if lines:
             notes.append(
-                warning(f"the column {name} replaces {shown(given)} of {option} in {_line_ranges(lines)}")
+                warning(
+                    f"the column {name} replaces {short_repr_for_message(given)} of {option} in "
+                    f"{_line_ranges(lines)}"
+                )
             )
     return notes
 
@@ -105,9 +108,9 @@ def cell_notes(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> list[s
 
 def _with_cases(topic: str, cases: Sequence[str]) -> str:
     """Return a note with the topic and its first cases. If the topic is a warning, so is the note."""
-    note = f"{topic}: {', '.join(cases[:_EXAMPLES])}"
-    if len(cases) > _EXAMPLES:
-        note += f" and {counted(len(cases) - _EXAMPLES, 'other')}"
+    note = f"{topic}: {', '.join(cases[:_MAX_EXAMPLES])}"
+    if len(cases) > _MAX_EXAMPLES:
+        note += f" and {count_with_noun(len(cases) - _MAX_EXAMPLES, 'other')}"
     return WarningText(note) if isinstance(topic, WarningText) else note
 
 
@@ -122,7 +125,7 @@ def _renamed_cases(rows: Sequence[SheetRow]) -> Iterator[tuple[str, str]]:
             if name != cell:
                 # Changes of case are many, and must not hide the others.
                 topic = "in lower case" if name == cell.lower() else "renamed"
-                yield f"{column} {topic}", f"{shown(cell)} to {name}"
+                yield f"{column} {topic}", f"{short_repr_for_message(cell)} to {name}"
 
 
 def _label_cases(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iterator[tuple[str, str]]:
@@ -133,7 +136,7 @@ def _label_cases(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iter
     """
     for name in label_columns:
         if label_key(name) != name:
-            yield "label keys renamed", f"{shown(name)} to {label_key(name)}"
+            yield "label keys renamed", f"{short_repr_for_message(name)} to {label_key(name)}"
     spellings: dict[tuple[str, str], str] = {}
     for row in rows:
         pairs = label_cells(row, label_columns)
@@ -143,7 +146,7 @@ def _label_cases(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iter
             if key not in dict(pairs):
                 yield f"no label {key}, so -l misses these machines; empty cells", f"line {row.line}"
         for key, text in pairs:
-            case = f"{shown(text)} in line {row.line}"
+            case = f"{short_repr_for_message(text)} in line {row.line}"
             value = as_label(text)
             if not is_label(text):
                 yield f"placeholders that set no label {key}", case
@@ -153,7 +156,7 @@ def _label_cases(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iter
                 yield f"label {key} looks like a placeholder", case
             else:
                 if value != text:
-                    yield f"label {key} renamed", f"{shown(text)} to {value}"
+                    yield f"label {key} renamed", f"{short_repr_for_message(text)} to {value}"
                 if (first := spellings.setdefault((key, value.lower()), value)) != value:
                     yield f"values of {key} that -l tells apart", f"{first} and {value}"
 
@@ -164,16 +167,19 @@ def _doubtful_cases(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> I
         for key, text in label_cells(row, label_columns):
             if re.fullmatch("[0-9]+[.,]0+", text):
                 topic = f"label {key} keeps its decimal places, so -l with a whole number misses it"
-                yield topic, f"{shown(text)} in line {row.line}"
+                yield topic, f"{short_repr_for_message(text)} in line {row.line}"
         cell = row.cells.get("ssh_user", "root")
         if not _USUAL_USER.fullmatch(cell):
             yield (
                 warning("user names that are unusual on Linux; check them"),
-                f"{shown(cell)} in line {row.line}",
+                f"{short_repr_for_message(cell)} in line {row.line}",
             )
         cell = row.cells.get("address", "")
         if _DOUBTFUL_HOST.fullmatch(cell) and cell.lower() != row.cells["name"].lower():
-            yield warning("addresses read as host names; check them"), f"{shown(cell)} in line {row.line}"
+            yield (
+                warning("addresses read as host names; check them"),
+                f"{short_repr_for_message(cell)} in line {row.line}",
+            )
 
 
 def _program_cases(rows: Sequence[SheetRow]) -> Iterator[tuple[str, str]]:
@@ -185,6 +191,12 @@ def _program_cases(rows: Sequence[SheetRow]) -> Iterator[tuple[str, str]]:
     for row in rows:
         for entry in program_entries(row.cells.get("programs", "")):
             if is_placeholder(entry) or entry.lower() in _ANSWERS:
-                yield warning("read as names of programs; check them"), f"{shown(entry)} in line {row.line}"
+                yield (
+                    warning("read as names of programs; check them"),
+                    f"{short_repr_for_message(entry)} in line {row.line}",
+                )
             elif may_be_list(entry):
-                yield warning("each read as one program; if it is a list, put commas in it"), shown(entry)
+                yield (
+                    warning("each read as one program; if it is a list, put commas in it"),
+                    short_repr_for_message(entry),
+                )

@@ -9,15 +9,17 @@ import attrs
 from fivespot.core.api.kinds import COMPOSITE, SCHEDULED_MACHINE, TIME_BASED
 from fivespot.core.bodies import value_at
 from fivespot.core.errors import FivespotError
-from fivespot.core.names import CALENDAR, LAST_APPLIED, OVERRIDE_OF
+from fivespot.core.names import CALENDAR_ANNOTATION, LAST_APPLIED, OVERRIDE_OF
 from fivespot.core.provider.composite import read_composite
 from fivespot.core.tools.fleet import DEFAULT_NAMESPACE, Fleet
-from fivespot.core.tools.inventory.columns import COLUMNS, HOST
+from fivespot.core.tools.inventory.columns import COLUMNS, HOST_SPEC_PATH
 from fivespot.core.tools.inventory.existing import full_spec
 from fivespot.core.tools.switches import SWITCHES
 
 _SCHEDULE: Final = "out-of-hours"
-_STATE: Final = {f"spec.{key}": usual for key, usual in SWITCHES.items()} | {f"{HOST}.providerID": ""}
+_HOST_STATE_DEFAULTS: Final = {f"spec.{key}": usual for key, usual in SWITCHES.items()} | {
+    f"{HOST_SPEC_PATH}.providerID": ""
+}
 """The fields that hold the present state of one host, with their defaults."""
 
 
@@ -46,11 +48,11 @@ class FleetPattern:
     def identity(self) -> tuple[str, str]:
         """The name of the machine, and its address or the name of its Node."""
         host = value_at(self.machine, "spec", "node", "name")
-        host = host or value_at(self.machine, *HOST.split("."), "address")
+        host = host or value_at(self.machine, *HOST_SPEC_PATH.split("."), "address")
         return self.machine["metadata"]["name"], str(host)
 
     @property
-    def repeated(self) -> list[str]:
+    def repeated_identity_values(self) -> list[str]:
         """The machine's name and its address, each only if it also occurs in another field of the spec.
 
         `5spot init` copies those fields unchanged, so the machines of all hosts would name this one host.
@@ -63,7 +65,7 @@ class FleetPattern:
         ]
 
     @property
-    def unshared(self) -> list[str]:
+    def differing_spec_fields(self) -> list[str]:
         """The fields of the spec, except those that name the host, in which the file's machines differ."""
         own, *others = map(_settings_by_path, (self.machine, *self.others))
         return sorted({path for one in others for path in own | one if own.get(path) != one.get(path)})
@@ -75,9 +77,11 @@ def _settings_by_path(machine: Mapping[str, Any]) -> dict[str, Any]:
     `5spot init` compares these to find the settings in which the machines of a template file differ.
     """
     spec = full_spec(machine)
-    host = value_at(machine, *HOST.split(".")) or {}
+    host = value_at(machine, *HOST_SPEC_PATH.split(".")) or {}
     spec_settings = {f"spec.{key}": spec[key] for key in spec if key not in ("infrastructureSpec", "node")}
-    host_settings = {f"{HOST}.{key}": host[key] for key in host if key not in ("address", "providerID")}
+    host_settings = {
+        f"{HOST_SPEC_PATH}.{key}": host[key] for key in host if key not in ("address", "providerID")
+    }
     return spec_settings | host_settings
 
 
@@ -206,7 +210,7 @@ def without_state(pattern: FleetPattern) -> tuple[FleetPattern, list[str]]:
     """
     machine = pattern.machine
     unusual = []
-    for path, usual in _STATE.items():
+    for path, usual in _HOST_STATE_DEFAULTS.items():
         if (value := value_at(machine, *path.split("."))) is None:
             continue
         machine = without(machine, *path.split("."))
@@ -242,7 +246,9 @@ def _portable_manifest(body: Mapping[str, Any]) -> dict[str, Any]:
         key: body["metadata"][key] for key in ("name", "namespace", "labels") if body["metadata"].get(key)
     }
     annotations = (body["metadata"].get("annotations") or {}).items()
-    if calendar_annotations := {key: value for key, value in annotations if key.startswith(CALENDAR)}:
+    if calendar_annotations := {
+        key: value for key, value in annotations if key.startswith(CALENDAR_ANNOTATION)
+    }:
         metadata["annotations"] = calendar_annotations
     return {
         "apiVersion": body["apiVersion"],

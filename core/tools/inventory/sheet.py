@@ -13,7 +13,7 @@ import attrs
 
 from fivespot.core.encodings import office_text
 from fivespot.core.errors import FivespotError
-from fivespot.core.text import listed, one_line
+from fivespot.core.text import join_first_names, one_line
 from fivespot.core.tools.fleet import located
 from fivespot.core.tools.inventory.columns import CLUSTER_API_SHEET, COLUMNS, SPELLINGS, SheetKind
 
@@ -58,12 +58,12 @@ class SheetRow:
     Attributes:
         line: the number of the row's first line in the file, from 1.
         cells: the cells that have a value, by the `column_name` of their column.
-        surplus: values to the right of the header's last cell.
+        surplus_cells: values to the right of the header's last cell.
     """
 
     line: int
     cells: Mapping[str, str]
-    surplus: tuple[str, ...] = ()
+    surplus_cells: tuple[str, ...] = ()
 
 
 @attrs.frozen
@@ -71,12 +71,12 @@ class Sheet:
     """A sheet. Each line with text is the header, begins a row, or is left out.
 
     Attributes:
-        sources: the heading of each column that was found under another name.
+        heading_by_column: the heading of each column that was found under another name.
         left_out: the numbers of the lines that are left out, in order, by the reason.
     """
 
     rows: list[SheetRow]
-    sources: Mapping[str, str]
+    heading_by_column: Mapping[str, str]
     left_out: Mapping[LeftOut, Sequence[int]]
     kind: SheetKind
 
@@ -196,7 +196,7 @@ def _other_spellings(
 
 def _sheet_row(record: _Record, indexes: Mapping[str, int], width: int) -> SheetRow:
     cells = {name: _decoded(cell) for name, index in indexes.items() if (cell := record.cell(index))}
-    return SheetRow(line=record.line, cells=cells, surplus=tuple(filter(None, record.cells[width:])))
+    return SheetRow(line=record.line, cells=cells, surplus_cells=tuple(filter(None, record.cells[width:])))
 
 
 def _column_indexes(header: Sequence[str], sources: Mapping[str, str]) -> dict[str, int]:
@@ -381,7 +381,7 @@ def _no_header_message(
 ) -> str:
     """Return the error for a sheet whose closest line to a header has `cells`, and lacks `missing`."""
     wanted = " and ".join(mapped.get(column, column) for column in dict.fromkeys([*kind.required, *missing]))
-    found = f"; found {listed([one_line(cell, 40) for cell in cells], 40)}" if cells else ""
+    found = f"; found {join_first_names([one_line(cell, 40) for cell in cells], 40)}" if cells else ""
     return (
         f"no row has the headings {wanted}{found}; name the right one with --column {missing[0]}=HEADING, "
         f"or begin the sheet with the line {','.join(kind.required)}"

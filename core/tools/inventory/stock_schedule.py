@@ -12,11 +12,11 @@ from fivespot.core.text import warning
 from fivespot.core.tools.inventory.existing import (
     Manifest,
     Output,
-    described,
     differing_fields,
     edit_command,
     key_of,
     label_of,
+    provider_spec_text,
     references_of,
 )
 from fivespot.core.tools.inventory.pattern import with_value
@@ -69,7 +69,7 @@ def with_stored_schedule(
     ignores_zone = stock.has_zone and zones.canonical(_zone(namesake)) != zones.canonical(_zone(schedule))
     if ignores_zone and not is_expected:
         return _with_zone_in_name(wanted, stock, stored, _zone(namesake))
-    hours = described(namesake)
+    hours = provider_spec_text(namesake)
     note = f"the machines follow the cluster's {label_of(namesake)}, which is not changed: {hours}"
     if ignores_zone:
         note = warning(f"--timezone is ignored: {note}; to change it: {edit_command(namesake)}")
@@ -136,7 +136,7 @@ def _machines_following(wanted: Output, reference: Manifest) -> list[Manifest]:
 
 
 def _zone(schedule: Manifest) -> str:
-    return value_at(schedule, "spec", "timezone") or zones.DEFAULT
+    return value_at(schedule, "spec", "timezone") or zones.DEFAULT_ZONE
 
 
 def _unchanging_manifest(stored: Manifest) -> Manifest:

@@ -6,28 +6,28 @@ from typing import Any, Final
 
 from fivespot.core.bodies import value_at
 from fivespot.core.errors import FivespotError
-from fivespot.core.names import LENT, LENT_VALUE
+from fivespot.core.names import LENT_LABEL_AND_TAINT, LENT_VALUE
 from fivespot.core.text import warning
 from fivespot.core.tools.inventory.pattern import list_at, with_value
 from fivespot.core.tools.linting.startup_taint import KUBELET_TAINTS, has_taint
 
-TAINT: Final = f"{LENT}={LENT_VALUE}:NoSchedule"
-_TAINT_OBJECT: Final = {"key": LENT, "value": LENT_VALUE, "effect": "NoSchedule"}
+TAINT: Final = f"{LENT_LABEL_AND_TAINT}={LENT_VALUE}:NoSchedule"
+_TAINT_OBJECT: Final = {"key": LENT_LABEL_AND_TAINT, "value": LENT_VALUE, "effect": "NoSchedule"}
 _BOOTSTRAP: Final = "spec.bootstrapSpec.spec"
 _KUBELET_FLAG: Final = "register-with-taints"
 
 
 def is_tainted(machine: Mapping[str, Any]) -> bool:
     """Return whether `nodeTaints` of a valid manifest has the taint that marks a Node as lent."""
-    return has_taint(machine["spec"].get("nodeTaints"), LENT, LENT_VALUE)
+    return has_taint(machine["spec"].get("nodeTaints"), LENT_LABEL_AND_TAINT, LENT_VALUE)
 
 
-def is_registered(machine: Mapping[str, Any]) -> bool:
+def registers_with_lent_taint(machine: Mapping[str, Any]) -> bool:
     """Return whether the bootstrap spec makes the kubelet register with the taint that marks a lent Node.
 
     Otherwise a pod may be scheduled before the controller sets that taint.
     """
-    return has_taint(machine["spec"].get("bootstrapSpec"), LENT, LENT_VALUE)
+    return has_taint(machine["spec"].get("bootstrapSpec"), LENT_LABEL_AND_TAINT, LENT_VALUE)
 
 
 def with_taint(machine: Mapping[str, Any]) -> Mapping[str, Any]:
@@ -41,9 +41,12 @@ def with_taint(machine: Mapping[str, Any]) -> Mapping[str, Any]:
     """
     spec = machine["spec"]
     for field in ("nodeTaints", "bootstrapSpec"):
-        if has_taint(spec.get(field), LENT) and not has_taint(spec.get(field), LENT, LENT_VALUE):
+        if has_taint(spec.get(field), LENT_LABEL_AND_TAINT) and not has_taint(
+            spec.get(field), LENT_LABEL_AND_TAINT, LENT_VALUE
+        ):
             raise FivespotError(
-                f"{machine['metadata']['name']}: spec.{field} has the taint {LENT} with another value; "
+                f"{machine['metadata']['name']}: "
+                f"spec.{field} has the taint {LENT_LABEL_AND_TAINT} with another value; "
                 f"change it to {TAINT}, or remove --taint"
             )
     if not is_tainted(machine):
@@ -51,7 +54,7 @@ def with_taint(machine: Mapping[str, Any]) -> Mapping[str, Any]:
             machine, "spec.nodeTaints", [*(spec.get("nodeTaints") or []), dict(_TAINT_OBJECT)]
         )
     kind = value_at(spec, "bootstrapSpec", "kind")
-    if kind not in KUBELET_TAINTS or is_registered(machine):
+    if kind not in KUBELET_TAINTS or registers_with_lent_taint(machine):
         return machine
     path = f"{_BOOTSTRAP}.{KUBELET_TAINTS[kind]}"
     if (present := list_at(machine, path)) is None:
@@ -65,15 +68,15 @@ def with_taint(machine: Mapping[str, Any]) -> Mapping[str, Any]:
 
 def taint_notes(machine: Mapping[str, Any]) -> list[str]:
     """Return the notes of `5spot init` on which pods may run on the hosts, with or without `--taint`."""
-    if not is_tainted(machine) and not is_registered(machine):
+    if not is_tainted(machine) and not registers_with_lent_taint(machine):
         return ["any pod may run on these hosts; add --taint to admit only pods that ask for lent hosts"]
     notes = [
         f"pods must tolerate {TAINT}; see docs/borrowers.md, or add this to their spec:",
-        f"  tolerations: [{{key: {LENT}, operator: Exists}}]",
+        f"  tolerations: [{{key: {LENT_LABEL_AND_TAINT}, operator: Exists}}]",
         "CoreDNS does not tolerate the taint, so keep one worker without taints in the cluster",
     ]
     # A plain Node gets its taints before it opens.
-    if not is_registered(machine) and not machine["spec"].get("node"):
+    if not registers_with_lent_taint(machine) and not machine["spec"].get("node"):
         kind = machine["spec"]["bootstrapSpec"]["kind"]
         notes.append(
             warning(

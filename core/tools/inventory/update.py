@@ -7,10 +7,10 @@ import attrs
 
 from fivespot.core.bodies import name_of
 from fivespot.core.names import MACHINE_KIND
-from fivespot.core.text import listed, warning
+from fivespot.core.text import join_first_names, warning
 from fivespot.core.tools.inventory.existing import (
-    NAMED,
-    RENAME,
+    MAX_NAMES_PER_NOTE,
+    RENAME_SCHEDULE_REMEDY,
     Existing,
     Key,
     Manifest,
@@ -32,7 +32,7 @@ from fivespot.core.tools.remarks import grouped
 _PREVIEW: Final = "to preview an apply, write the output to a file, and run `5spot diff FILE`"
 
 
-def update(
+def output_with_apply_notes(
     manifests: Sequence[Manifest],
     existing: Mapping[str | None, Existing],
     default: str,
@@ -73,7 +73,8 @@ def update(
 def _as_printed(bodies: Sequence[Manifest], namespace: str | None) -> Sequence[Manifest]:
     """Return the manifests as `init` prints them: without `metadata.namespace` if `namespace` is None.
 
-    `update` fills in the default namespace only to compare the manifests with the cluster's objects.
+    `output_with_apply_notes` fills in the default namespace only to compare the manifests with the cluster's
+    objects.
     """
     if namespace:
         return bodies
@@ -111,7 +112,7 @@ def _apply_warnings(wanted: Output, existing: Existing) -> Iterator[str]:
     printed = {key_of(manifest): manifest for manifest in (*wanted.providers, *wanted.machines)}
     stored = {key_of(manifest): manifest for manifest in existing.here}
     overwritten = [key for key in printed if key in stored]
-    edits = {key: listed(replaced_fields(printed[key], stored[key]), 5) for key in overwritten}
+    edits = {key: join_first_names(replaced_fields(printed[key], stored[key]), 5) for key in overwritten}
     for fields, keys in grouped(overwritten, edits.__getitem__).items():
         if fields:
             yield f"an apply replaces {fields} of {_names_by_kind([stored[key] for key in keys])}"
@@ -125,7 +126,7 @@ def _apply_warnings(wanted: Output, existing: Existing) -> Iterator[str]:
         followers = [manifest for manifest in untouched if key in references_of(manifest)]
         if followers and (key not in stored or edits[key]):
             names = _names_by_kind(followers)
-            yield f"the new {' '.join(key)} also decides for {names}; to avoid that, {RENAME}"
+            yield f"the new {' '.join(key)} also decides for {names}; to avoid that, {RENAME_SCHEDULE_REMEDY}"
     hosts = set(map(host_of, wanted.machines))
     if rivals := [
         manifest for manifest in (*untouched, *(existing.elsewhere or ())) if host_of(manifest) in hosts
@@ -150,7 +151,10 @@ def _schedule_change_warnings(printed: Mapping[Key, Manifest], machines: Sequenc
 def _names_by_kind(objects: Sequence[Manifest]) -> str:
     """Name objects by kind, as in `ScheduledMachine a/desk-1, a/desk-2`."""
     by_kind = grouped(objects, lambda manifest: manifest["kind"])
-    return " and ".join(f"{kind} {listed([*map(name_of, same)], NAMED)}" for kind, same in by_kind.items())
+    return " and ".join(
+        f"{kind} {join_first_names([*map(name_of, same)], MAX_NAMES_PER_NOTE)}"
+        for kind, same in by_kind.items()
+    )
 
 
 def _identity(body: Manifest) -> tuple[str | None, Key]:

@@ -7,7 +7,7 @@ from typing import Final
 
 from fivespot.core.instant import format_instant
 from fivespot.core.provider.composite import Composite
-from fivespot.core.schedule.gaps import SHORT_GAP, gap_effect
+from fivespot.core.schedule.gaps import SHORT_GAP_SECONDS, gap_effect_text
 from fivespot.core.tools.fleet import Fleet, Provider
 from fivespot.core.tools.simulation.periods import periods
 from fivespot.core.tools.simulation.schedules import Providers
@@ -42,7 +42,7 @@ def _first_gap(providers: Providers, provider: Provider, at: datetime) -> str | 
     """
     for period in takewhile(lambda it: it.start - at <= _AHEAD, periods(providers, provider.key, at)):
         seconds = period.length.total_seconds()
-        if period.start > at and not period.active and seconds <= SHORT_GAP:
+        if period.start > at and not period.active and seconds <= SHORT_GAP_SECONDS:
             remedy = 'let the windows of its members touch, as with end: "24:00" and start: "00:00"'
-            return f"from {format_instant(period.start)} it is {gap_effect(seconds)}; {remedy}"
+            return f"from {format_instant(period.start)} it is {gap_effect_text(seconds)}; {remedy}"
     return None

@@ -18,13 +18,13 @@ from fivespot.core.api.kinds import (
     SCHEDULED_MACHINE,
 )
 from fivespot.core.api.providers import OnEmpty
-from fivespot.core.arguments import require
+from fivespot.core.arguments import require_type
 from fivespot.core.decision.want.override import FIELD, override_of
-from fivespot.core.errors import InvalidSpec, shown
+from fivespot.core.errors import InvalidSpec, short_repr_for_message
 from fivespot.core.instant import require_aware
-from fivespot.core.provider.kinds import BY_KIND
+from fivespot.core.provider.kinds import PROVIDER_KIND_BY_NAME
 from fivespot.core.schedule import lint_schedule
-from fivespot.core.schedule.calendar_end import calendar_end, missing_holidays
+from fivespot.core.schedule.calendar_end import calendar_end, missing_holidays_advice
 from fivespot.core.tools.fleet import Fleet, Machine, Problem, Provider, located, require_fleet
 from fivespot.core.tools.linting.composites import composite_pitfalls
 from fivespot.core.tools.linting.embedded import pitfalls
@@ -95,14 +95,14 @@ class Finding:
 
         It is true if the finding's own namespace is unknown, as for a broken document.
         """
-        require("namespace", namespace, str | None, "a name or None")
+        require_type("namespace", namespace, str | None, "a name or None")
         # `object` is `Kind namespace/name`, and has no slash if the namespace is unknown.
         return namespace is None or "/" not in self.object or f" {namespace}/" in self.object
 
     def __str__(self) -> str:
         # The value of an unreadable file is its path, which the line already begins with.
         omits_value = self.value is None or self.value == self.file
-        text = self.text if omits_value else f"{shown(self.value)}: {self.text}"
+        text = self.text if omits_value else f"{short_repr_for_message(self.value)}: {self.text}"
         return located(self.file, self.line, self.level.value, self.object, self.field, text)
 
 
@@ -180,7 +180,7 @@ def _lint_schedules(fleet: Fleet, at: datetime | None) -> Iterator[Finding]:
                 yield ending
             for advice in lint_schedule(provider.kind, provider.body["spec"], at=at):
                 field = f"spec.{advice.field}" if advice.field else "spec"
-                level = Level.NOTE if advice.usual else Level.WARNING
+                level = Level.NOTE if advice.is_often_harmless else Level.WARNING
                 is_field_reported = ending is not None and field == ending.field
                 if not is_field_reported:
                     yield _finding(provider, field, advice.value, advice.text, level)
@@ -200,7 +200,7 @@ def _calendar_end_finding(provider: Provider, at: datetime) -> Finding | None:
         level = Level.WARNING
         text = end.warning(at)
     elif provider.kind == CAPITAL_MARKETS.name:
-        text = missing_holidays(provider.body["spec"].get("holidays") or (), at)
+        text = missing_holidays_advice(provider.body["spec"].get("holidays") or (), at)
     return _finding(provider, field, None, text, level) if text else None
 
 
@@ -384,7 +384,7 @@ def _lint_providers(fleet: Fleet) -> Iterator[Finding]:
             if not all_references_known:
                 text += ", unless one with an error does"
             yield _finding(provider, "metadata.name", provider.name, text)
-        elif provider.kind not in BY_KIND:
+        elif provider.kind not in PROVIDER_KIND_BY_NAME:
             active = answer_in(provider.body.get("status"))
             status_text = (
                 f"status.active: {str(active).lower()}"

@@ -8,8 +8,8 @@ from fivespot.core.api.kinds import PROMETHEUS
 from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.provider.answer import Members
 from fivespot.core.provider.composite import Composite
-from fivespot.core.provider.kinds import BY_KIND
-from fivespot.core.provider.nesting import refusal_of
+from fivespot.core.provider.kinds import PROVIDER_KIND_BY_NAME
+from fivespot.core.provider.nesting import answer_if_badly_nested
 from fivespot.core.provider.timed import Timed
 from fivespot.core.tools.fleet import Fleet, Machine
 from fivespot.core.tools.simulation.schedules import Providers
@@ -48,13 +48,13 @@ def _advice(root: ScheduleReference, members: Members, at: datetime | None) -> s
     @functools.cache
     def below(reference: ScheduleReference) -> frozenset[ScheduleReference]:
         """Return the provider together with all its direct and indirect members."""
-        logic = members.logic(reference)
+        logic = members.logic_of(reference)
         return frozenset({reference}).union(*map(below, logic.references if logic else ()))
 
     @functools.cache
     def announces_end(reference: ScheduleReference, *, active: bool) -> bool:
         """Return whether a time-based schedule ends each period in which this provider answers `active`."""
-        logic = members.logic(reference)
+        logic = members.logic_of(reference)
         if not isinstance(logic, Composite):
             return isinstance(logic, Timed) and (at is None or logic.schedule.next_transition(at) is not None)
         member_answer = not active if logic.operator == "not" else active
@@ -64,11 +64,11 @@ def _advice(root: ScheduleReference, members: Members, at: datetime | None) -> s
         return any(ends) if one_is_enough else all(ends)
 
     # timing.py has the warning for a query alone.
-    if root.kind == PROMETHEUS.name or refusal_of([root], members):
+    if root.kind == PROMETHEUS.name or answer_if_badly_nested([root], members):
         return None
     query = min((it.label for it in below(root) if it.kind == PROMETHEUS.name), default=None)
     if query is None:
-        foreign = min((it.label for it in below(root) if it.kind not in BY_KIND), default=None)
+        foreign = min((it.label for it in below(root) if it.kind not in PROVIDER_KIND_BY_NAME), default=None)
         text = f"hours-left is known only while {foreign} publishes nextTransitionTime or activeAtLeastUntil"
         return text if foreign else None
     if announces_end(root, active=True):

@@ -2,22 +2,22 @@
 
 from collections.abc import Iterator, Sequence
 
-from fivespot.core.errors import shown
-from fivespot.core.text import counted
+from fivespot.core.errors import short_repr_for_message
+from fivespot.core.text import count_with_noun
 from fivespot.core.tools.fleet import located
 from fivespot.core.tools.linting.findings import Finding, Level
-from fivespot.core.tools.remarks import FEW, grouped
+from fivespot.core.tools.remarks import MAX_LISTED_SINGLY, grouped
 
 
 def as_lines(findings: Sequence[Finding], *, piped: bool) -> Iterator[str]:
-    """Yield a line for each finding. For more than `FEW` equal ones, yield the first, and count the others.
+    """Yield a line for each finding. Of more than `MAX_LISTED_SINGLY` equal ones, yield one and a count.
 
     In a pipe, each error and warning keeps its line: editors and scripts read these.
     """
     groups = grouped(findings, _repeat_key)
     for finding in findings:
         same = groups[_repeat_key(finding)]
-        if len(same) <= FEW or (piped and finding.level is not Level.NOTE):
+        if len(same) <= MAX_LISTED_SINGLY or (piped and finding.level is not Level.NOTE):
             yield str(finding)
         elif finding is same[0]:
             yield str(finding)
@@ -31,9 +31,13 @@ def _repeat_key(finding: Finding) -> tuple[Level, str, str]:
 
 def _repeats_line(first: Finding, others: Sequence[Finding]) -> str:
     """Return the line that stands for the repeats of a printed finding: their number, and some examples."""
-    values_differ = any(shown(each.value) != shown(first.value) for each in others)
-    count = f"the same {counted(len(others), 'more time')}"
+    values_differ = any(
+        short_repr_for_message(each.value) != short_repr_for_message(first.value) for each in others
+    )
+    count = f"the same {count_with_noun(len(others), 'more time')}"
     if values_differ:
         count += ", each with its own value"
-    examples = ", ".join(f"{it.object} ({located(it.file, it.line)})" for it in others[: FEW - 1])
+    examples = ", ".join(
+        f"{it.object} ({located(it.file, it.line)})" for it in others[: MAX_LISTED_SINGLY - 1]
+    )
     return f"{count}, such as {examples}; -o json lists all"

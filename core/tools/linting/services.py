@@ -17,7 +17,7 @@ def service_advice(entry: str) -> str:
     pattern = read_entry(entry)
     text = pattern.text.lower() if pattern.ignore_case else pattern.text
     for names, services in _SERVICES.items():
-        if not pattern.exception and re.fullmatch(names, text):
+        if not pattern.is_exception and re.fullmatch(names, text):
             return (
                 f"this also matches {services} which run all day on many hosts, and such a host is always "
                 "taken back; name the owner's script or program, and try it with "

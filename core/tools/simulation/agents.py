@@ -5,17 +5,23 @@ from typing import Final
 
 import attrs
 
-from fivespot.core.agent.config.digest import confirmation
+from fivespot.core.agent.config.digest import expected_heartbeat
 from fivespot.core.agent.config.file import parse
 from fivespot.core.agent.owner.load import BUSY
-from fivespot.core.agent.owner.presence import answer, needed_absence
+from fivespot.core.agent.owner.presence import needed_absence, presence_heartbeat
 from fivespot.core.decision.observation import AgentConfigView, NodeView
 from fivespot.core.decision.plain_node.steps import is_closed
-from fivespot.core.instant import later
-from fivespot.core.names import AGENT_HEARTBEAT, AWAKE_UNTIL, RECLAIM_REQUESTED, WAKE_AT, WANTED_UNTIL
+from fivespot.core.instant import add_clamped
+from fivespot.core.names import (
+    AGENT_HEARTBEAT,
+    AWAKE_UNTIL_ANNOTATION,
+    RECLAIM_REQUESTED,
+    WAKE_AT_ANNOTATION,
+    WANTED_UNTIL_ANNOTATION,
+)
 from fivespot.core.protocol import keys
 from fivespot.core.protocol.features import KEEP_AWAKE, LOAD, UNLOCK, WAKE_UP
-from fivespot.core.protocol.heartbeat import Heartbeat, of_feature
+from fivespot.core.protocol.heartbeat import Heartbeat, heartbeat_for_feature
 from fivespot.core.protocol.pods import ClosedPods
 from fivespot.core.protocol.request import reason_of_program, reason_of_trigger, request_annotations
 
@@ -25,11 +31,11 @@ class SimulatedOwner:
     """The person at a host, who unlocks its desktop and runs a listed program.
 
     Attributes:
-        presences: the ids of the owner's scripted visits that have not ended. They may overlap.
+        ongoing_visit_ids: the ids of the owner's scripted visits that have not ended. They may overlap.
         arrived_at, left_at: the last start and the last end of a presence; None for long ago.
     """
 
-    presences: frozenset[int] = frozenset()
+    ongoing_visit_ids: frozenset[int] = frozenset()
     arrived_at: datetime | None = None
     left_at: datetime | None = None
 
@@ -38,25 +44,25 @@ class SimulatedOwner:
 
         `presence` is the id of the visit, since visits may overlap.
         """
-        if present == (presence in self.presences):
+        if present == (presence in self.ongoing_visit_ids):
             return self
         if present:
-            return attrs.evolve(self, presences=self.presences | {presence}, arrived_at=now)
-        return attrs.evolve(self, presences=self.presences - {presence}, left_at=now)
+            return attrs.evolve(self, ongoing_visit_ids=self.ongoing_visit_ids | {presence}, arrived_at=now)
+        return attrs.evolve(self, ongoing_visit_ids=self.ongoing_visit_ids - {presence}, left_at=now)
 
     def away_at(self, node: NodeView | None, now: datetime) -> datetime | None:
         """Return when the owner will have been away for the Node's `awayFor`; None unless that is ahead."""
-        if self.presences or self.left_at is None or node is None:
+        if self.ongoing_visit_ids or self.left_at is None or node is None:
             return None
-        away_for = keys.AWAY_FOR.on(node)
+        away_for = keys.AWAY_FOR.value_on(node)
         if not away_for:
             return None
-        away_long_enough_at = later(self.left_at, timedelta(seconds=needed_absence(away_for.seconds)))
+        away_long_enough_at = add_clamped(self.left_at, timedelta(seconds=needed_absence(away_for.seconds)))
         return away_long_enough_at if away_long_enough_at > now else None
 
     def is_away(self, node: NodeView | None, now: datetime) -> bool:
         """Whether the owner has been away for the Node's `awayFor`."""
-        return not self.presences and self.away_at(node, now) is None
+        return not self.ongoing_visit_ids and self.away_at(node, now) is None
 
 
 ALWAYS_AWAY: Final = SimulatedOwner()
@@ -77,7 +83,7 @@ def agent_writes(
     if reason := _request_reason(config, node, owner, now):
         return request_annotations(reason, now)
     beat = _heartbeat(config, node, away=owner.is_away(node, now))
-    return {AGENT_HEARTBEAT: beat.text(now)} if beat and beat != keys.HEARTBEAT.on(node) else {}
+    return {AGENT_HEARTBEAT: beat.text(now)} if beat and beat != keys.HEARTBEAT.value_on(node) else {}
 
 
 def _request_reason(config: AgentConfigView, node: NodeView, owner: SimulatedOwner, now: datetime) -> str:
@@ -86,8 +92,8 @@ def _request_reason(config: AgentConfigView, node: NodeView, owner: SimulatedOwn
     The simulated owner takes the host back by being present. The reason names the trigger that the agent's
     `config` watches for. A closed Node needs no request, unless it has pods that can be stopped.
     """
-    nothing_to_reclaim = is_closed(node) and keys.HAS_PODS.on(node) is not ClosedPods.STOPPABLE
-    if not owner.presences or nothing_to_reclaim or RECLAIM_REQUESTED in node.annotations:
+    nothing_to_reclaim = is_closed(node) and keys.HAS_PODS.value_on(node) is not ClosedPods.STOPPABLE
+    if not owner.ongoing_visit_ids or nothing_to_reclaim or RECLAIM_REQUESTED in node.annotations:
         return ""
     watched = parse(config.text.encode())
     if watched.patterns:
@@ -95,7 +101,7 @@ def _request_reason(config: AgentConfigView, node: NodeView, owner: SimulatedOwn
     if watched.triggers == (LOAD,):
         return BUSY
     # During a loan without `awayFor`, an agent reports an unlock only when it happens.
-    notices_unlock = owner.arrived_at == now or is_closed(node) or keys.AWAY_FOR.on(node) is not None
+    notices_unlock = owner.arrived_at == now or is_closed(node) or keys.AWAY_FOR.value_on(node) is not None
     return reason_of_trigger(UNLOCK, "unlock") if notices_unlock else ""
 
 
@@ -104,15 +110,15 @@ def _heartbeat(config: AgentConfigView, node: NodeView, *, away: bool) -> Heartb
 
     `away` says that the owner has been away for `spec.reclaim.awayFor`.
     """
-    asked = WANTED_UNTIL in node.annotations  # the controller asks whether the owner is away
+    asked = WANTED_UNTIL_ANNOTATION in node.annotations  # the controller asks whether the owner is away
     if is_closed(node) and not asked:
         return None
     # A simulated agent is healthy: it confirms its configuration, and each feature that the Node asks for.
-    beat = confirmation(config.text) | Heartbeat(owner_first=bool(config.owner_first))
+    beat = expected_heartbeat(config.text) | Heartbeat(owner_first=bool(config.owner_first))
     if asked:
-        beat = beat | answer(away=away)
-    if WAKE_AT in node.annotations:
-        beat = beat | of_feature(WAKE_UP)
-    if AWAKE_UNTIL in node.labels:
-        beat = beat | of_feature(KEEP_AWAKE)
+        beat = beat | presence_heartbeat(away=away)
+    if WAKE_AT_ANNOTATION in node.annotations:
+        beat = beat | heartbeat_for_feature(WAKE_UP)
+    if AWAKE_UNTIL_ANNOTATION in node.labels:
+        beat = beat | heartbeat_for_feature(KEEP_AWAKE)
     return beat

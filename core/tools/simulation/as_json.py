@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from typing import Any
 
-from fivespot.core.errors import plain
+from fivespot.core.errors import as_json_scalar
 from fivespot.core.instant import format_instant
 from fivespot.core.tools.simulation.results import MachineStory, Run
 
@@ -37,7 +37,7 @@ def as_json(run: Run) -> Mapping[str, Any]:
                 "line": problem.line,
                 "object": problem.object,
                 "field": problem.field,
-                "value": plain(problem.value),
+                "value": as_json_scalar(problem.value),
                 "remedy": problem.remedy,
             }
             for problem in run.problems

@@ -6,7 +6,7 @@ from datetime import datetime, timedelta
 import attrs
 
 from fivespot.core.decision.phase import Phase
-from fivespot.core.instant import format_instant, later
+from fivespot.core.instant import add_clamped, format_instant
 from fivespot.core.tools.simulation.results import MachineStory, Run
 
 
@@ -60,8 +60,8 @@ def _first_deviation(
     Times before `settled`, or within `tolerance` of a simulated phase's start or end, are not compared.
     """
     for interval in story.intervals:
-        since = max(later(interval.start, tolerance), settled)
-        until = later(interval.end, -tolerance)
+        since = max(add_clamped(interval.start, tolerance), settled)
+        until = add_clamped(interval.end, -tolerance)
         if since >= until:
             continue
         for at, phase in _phases_between(seen, since, until):

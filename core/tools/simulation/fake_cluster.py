@@ -15,7 +15,7 @@ from fivespot.core.api.common import OwnerReference
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.cluster_api.manifest import creations
 from fivespot.core.decision.knowledge import Absent, Known, Present
-from fivespot.core.decision.node.labels import NO_HOURS
+from fivespot.core.decision.node.labels import HOUR_LABELS_REMOVAL
 from fivespot.core.decision.node.taints import taints_annotation
 from fivespot.core.decision.observation import (
     AgentConfigView,
@@ -32,13 +32,13 @@ from fivespot.core.decision.reading import read_capi_machine, read_dependent
 from fivespot.core.instant import format_instant
 from fivespot.core.names import (
     APPLIED_TAINTS,
-    AWAKE_UNTIL,
+    AWAKE_UNTIL_ANNOTATION,
     CAPI_MACHINE_KIND,
     CORDONED_BY,
     FINALIZER,
     HOST_IN_USE,
     NODE_CLUSTER_NAMESPACE,
-    NODE_MACHINE,
+    NODE_MACHINE_ANNOTATION,
     RECLAIM_HOLD,
 )
 from fivespot.core.tools.simulation.agents import ALWAYS_AWAY, SimulatedOwner, agent_writes
@@ -191,7 +191,7 @@ class FakeCluster:
         match action:
             case act.Cordon():
                 annotated = {**annotations, CORDONED_BY: action.mark}
-                labels = _merged(self.node.labels, NO_HOURS)
+                labels = _merged(self.node.labels, HOUR_LABELS_REMOVAL)
                 self.node = attrs.evolve(self.node, unschedulable=True, annotations=annotated, labels=labels)
             case act.Uncordon():
                 unmarked = _merged(annotations, {CORDONED_BY: None})
@@ -221,7 +221,9 @@ class FakeCluster:
                     self.node = None
                     self.pods = ()
             case act.ClearReclaimRequest():
-                self.node = attrs.evolve(self.node, annotations=_merged(annotations, act.NO_REQUEST))
+                self.node = attrs.evolve(
+                    self.node, annotations=_merged(annotations, act.REQUEST_REMOVAL_PATCH)
+                )
             case _:
                 pass
 
@@ -266,7 +268,7 @@ class FakeCluster:
             provider_id=provider_id,
             system_uuid=f"system-{name}",
             annotations={
-                NODE_MACHINE: name,
+                NODE_MACHINE_ANNOTATION: name,
                 NODE_CLUSTER_NAMESPACE: self.machine.metadata.namespace,
             },
         )
@@ -309,7 +311,7 @@ def cluster_from_status(machine: MachineView, cluster: ClusterView | None, now: 
 def _concerns_agent(action: act.Action) -> bool:
     """Whether the action changes something that the simulated node agent reacts to."""
     if isinstance(action, act.SetLabels):
-        return AWAKE_UNTIL in action.labels
+        return AWAKE_UNTIL_ANNOTATION in action.labels
     return isinstance(action, act.ChangeNode | act.WriteAgentConfig)
 
 

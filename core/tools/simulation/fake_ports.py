@@ -11,7 +11,7 @@ from fivespot.core.decision.cluster_api.spec_check import result_of
 from fivespot.core.decision.knowledge import Absent, Known, Present
 from fivespot.core.decision.observation import MachineView, Observation, ProviderView
 from fivespot.core.decision.policy import Policy
-from fivespot.core.instant import later
+from fivespot.core.instant import add_clamped
 from fivespot.core.reconcile.caps import SlotTable
 from fivespot.core.reconcile.hosts import Hosts
 from fivespot.core.reconcile.memory import Memory
@@ -22,7 +22,7 @@ from fivespot.core.tools.simulation.fake_cluster import FakeCluster
 T = TypeVar("T")
 
 
-def complete(step: Coroutine[Any, Any, T]) -> T:
+def run_without_event_loop(step: Coroutine[Any, Any, T]) -> T:
     """Run a coroutine of the reconciler without an event loop, and return its result.
 
     The simulation's in-memory ports never wait, so one step finishes it. Raise RuntimeError if the coroutine
@@ -43,7 +43,7 @@ class FakePorts:
     Attributes:
         origin: the instant at which the monotonic clock reads 0. Within 100 years of it, the readings are
             exact to a microsecond.
-        stored: each decision whose status was written.
+        stored_decisions: each decision whose status was written.
         performed: each action that has changed something.
     """
 
@@ -52,7 +52,7 @@ class FakePorts:
     at: datetime
     hosts: Hosts
     origin: datetime = datetime(2000, 1, 1, tzinfo=UTC)
-    stored: list[Decision] = attrs.field(factory=list)
+    stored_decisions: list[Decision] = attrs.field(factory=list)
     performed: list[Action] = attrs.field(factory=list)
 
     def reconciler(self, policy: Policy) -> Reconciler:
@@ -75,7 +75,7 @@ class FakePorts:
 
     def instant(self, when: datetime | float) -> datetime:
         """Convert a requeue time of a `Result`, which may be a monotonic reading, to an instant."""
-        return when if isinstance(when, datetime) else later(self.origin, timedelta(seconds=when))
+        return when if isinstance(when, datetime) else add_clamped(self.origin, timedelta(seconds=when))
 
     def follow(self, machine: MachineView, memory: Memory) -> bool:
         """Return False, for "no watch is still syncing": the in-memory cluster needs no watches."""
@@ -83,7 +83,7 @@ class FakePorts:
 
     def observe(self, machine: MachineView, memory: Memory) -> Observation:
         """Return the machine's simulated objects, and which other machine has its host."""
-        return self.fake.observe(self.provider, self.hosts.other(machine.metadata.key))
+        return self.fake.observe(self.provider, self.hosts.other_with_same_host(machine.metadata.key))
 
     async def confirm(self, obs: Observation, parts: Sequence[Part]) -> Observation:
         """Return the observation with these parts marked as read live, which the reconciler asks for."""
@@ -113,7 +113,7 @@ class FakePorts:
             self.performed.append(action)
         return None
 
-    def next_report(self, view: MachineView, now: float) -> float:
+    def earliest_status_write_at(self, view: MachineView, now: float) -> float:
         """Return the earliest time for a status write: `now`, since no other program overwrites it here."""
         return now
 
@@ -124,6 +124,6 @@ class FakePorts:
         """
         if not self.fake.gone:
             self.fake.machine = attrs.evolve(self.fake.machine, status=decision.status)
-            self.stored.append(decision)
+            self.stored_decisions.append(decision)
             memory.status_written_at = self.at
         return not self.fake.gone

@@ -22,13 +22,13 @@ from fivespot.core.tools.remarks import grouped
 from fivespot.core.tools.simulation.plain_nodes import lasting_conditions
 from fivespot.core.tools.simulation.script.effects import edited_hosts
 from fivespot.core.tools.simulation.script.events import ScriptEvent, Verb
-from fivespot.core.tools.simulation.shortcuts import GROUPED, may_decide
+from fivespot.core.tools.simulation.shortcuts import FIELDS_THAT_ALLOW_GROUPING, may_affect_decisions
 
 M = TypeVar("M")
 T = TypeVar("T")
 
-MESSAGE: Final = "{MESSAGE#}"
-_NODE: Final = "{NODE#}"
+MESSAGE_PLACEHOLDER: Final = "{MESSAGE#}"
+_NODE_PLACEHOLDER: Final = "{NODE#}"
 _SAFE_WORD: Final = re.compile(r"[\w.:-]*", re.ASCII)
 """A word that can replace a placeholder in a table, in JSON and in YAML, without quotes or escapes."""
 _FOR_CLUSTER_API: Final = ("bootstrap_spec", "infrastructure_spec", "machine_template")
@@ -37,7 +37,7 @@ _DECIDING_FIELDS: Final = attrgetter(
     *(name for name in attrs.fields_dict(ScheduledMachineSpec) if name not in (*_FOR_CLUSTER_API, "node")),
     *(f"{embedded}.{field}" for embedded in _FOR_CLUSTER_API[:2] for field in ("api_version", "kind")),
 )
-_OF_THE_PAST: Final = (
+_STATUS_FIELDS_OF_THE_PAST: Final = (
     "last_node", "last_join", "last_scheduled_time", "failed_joins", "provider_id", "spec_check",
     "observed_generation", "return_deadline", "record",
 )  # fmt: skip
@@ -64,13 +64,13 @@ class Member:
     """A machine of a group.
 
     Attributes:
-        words: the machine's own value for each placeholder, except MESSAGE.
+        placeholder_values: the machine's own value for each placeholder, except MESSAGE.
         message: its stored message, with placeholders.
         reason: the reason of its stored condition Ready. The representative may lack that condition.
     """
 
     machine: Machine
-    words: Mapping[str, str] = attrs.field(factory=dict)
+    placeholder_values: Mapping[str, str] = attrs.field(factory=dict)
     message: str = ""
     reason: str = ""
 
@@ -98,7 +98,7 @@ def is_one_reclaim(events: Sequence[ScriptEvent]) -> bool:
     return len(events) == 1 and events[0].verb is Verb.RECLAIM
 
 
-def filled(text: str, words: Mapping[str, str]) -> str:
+def fill_placeholders(text: str, words: Mapping[str, str]) -> str:
     """Replace the placeholders in a text about a representative with a member's values, `words`.
 
     Of machines that behave alike, only one is simulated. Its messages have placeholders such as `{NODE#}` for
@@ -242,8 +242,8 @@ def _with_placeholders(machine: Machine, name: str, host: str) -> Machine:
     anonymous = attrs.evolve(
         view,
         metadata=attrs.evolve(view.metadata, name=name, uid=f"uid-{name}"),
-        intent=attrs.evolve(view.intent, node_name=_NODE if view.intent.node_name else ""),
-        status=attrs.evolve(_anonymous_status(view, name), message=MESSAGE),
+        intent=attrs.evolve(view.intent, node_name=_NODE_PLACEHOLDER if view.intent.node_name else ""),
+        status=attrs.evolve(_anonymous_status(view, name), message=MESSAGE_PLACEHOLDER),
         host=host if view.host else "",
     )
     return attrs.evolve(machine, view=anonymous)
@@ -259,10 +259,10 @@ def _as_member(machine: Machine, words: Mapping[str, str]) -> Member:
     status = machine.view.status
     node = machine.view.intent.node_name or (status.node_ref.name if status.node_ref is not None else "")
     if node and _SAFE_WORD.fullmatch(node):
-        words = {_NODE: node, **words}
+        words = {_NODE_PLACEHOLDER: node, **words}
     placeholders = {word: placeholder for placeholder, word in words.items() if word}
     message = " ".join([placeholders.get(word, word) for word in (status.message or "").split(" ")])
-    return Member(machine=machine, words=words, message=message, reason=reason_of(status))
+    return Member(machine=machine, placeholder_values=words, message=message, reason=reason_of(status))
 
 
 def _needs_own_simulation(view: MachineView, events: Sequence[ScriptEvent]) -> bool:
@@ -274,8 +274,8 @@ def _needs_own_simulation(view: MachineView, events: Sequence[ScriptEvent]) -> b
     status = view.status
     return bool(
         view.spec is None
-        or not GROUPED.covers(view.spec)
-        or not all(GROUPED.covers_edit(it.spec) for it in events)
+        or not FIELDS_THAT_ALLOW_GROUPING.covers(view.spec)
+        or not all(FIELDS_THAT_ALLOW_GROUPING.covers_edit(it.spec) for it in events)
         or view.metadata.deleting
         or (status.reclaim and status.reclaim.state)
         or (status.provisioning and status.provisioning.not_before)
@@ -292,7 +292,9 @@ def _fingerprint(machine: Machine, events: Sequence[ScriptEvent]) -> Hashable:
     """
     view = machine.view
     meta = machine.view.metadata
-    annotations = frozenset((key, value) for key, value in meta.annotations.items() if may_decide(key))
+    annotations = frozenset(
+        (key, value) for key, value in meta.annotations.items() if may_affect_decisions(key)
+    )
     # `status.reclaim` matters only with scripted events: past reclaims lengthen the hold after a new one.
     script = (view.status.reclaim, *[(_OF_EVENT(it), repr(it.spec)) for it in events])
     return (
@@ -309,7 +311,7 @@ def _anonymous_status(view: MachineView, name: str, **changes: Any) -> Scheduled
     status = view.status
     if status.phase is None:
         return status
-    changes |= dict.fromkeys(_OF_THE_PAST)
+    changes |= dict.fromkeys(_STATUS_FIELDS_OF_THE_PAST)
     for field in _REFERENCES:
         if reference := getattr(status, field):
             changes[field] = attrs.evolve(reference, name=name, uid=field)

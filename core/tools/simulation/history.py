@@ -122,21 +122,21 @@ Steps: TypeAlias = list[tuple[datetime, Transition]]
 class Shift:
     """Moves a simulated reclaim from the instant `at` to `to`.
 
-    The steps of the history whose indexes are in `moved` move by the same time.
+    The steps of the history whose indexes are in `moved_step_indexes` move by the same time.
     """
 
     at: datetime
     to: datetime
-    moved: frozenset[int]
+    moved_step_indexes: frozenset[int]
 
-    def of(self, steps: Steps) -> Steps:
+    def apply_to(self, steps: Steps) -> Steps:
         """Return a machine's phase changes as if its reclaim had happened at `self.to` instead of `self.at`.
 
         This saves a simulation for each time of a reclaim. The message of a hold is built again, because its
         release command contains that time.
         """
         shifted = list(steps)
-        for index in self.moved:
+        for index in self.moved_step_indexes:
             at, step = steps[index]
             if step.hold is not None and step.hold.observed_at == self.at:
                 hold = step.hold._replace(observed_at=self.to)
@@ -168,10 +168,10 @@ class _CachedReaction:
 class History:
     """The episodes of one machine. The last one ends when the provider gives another answer."""
 
-    begun: datetime
-    turn: Turn
+    episode_began_at: datetime
+    last_answer_change: Turn
     notices: list[GivenNotice] = attrs.field(factory=list, kw_only=True)
-    moves: list[tuple[datetime, tuple[str, str, str]]] = attrs.field(factory=list, kw_only=True)
+    provider_switches: list[tuple[datetime, tuple[str, str, str]]] = attrs.field(factory=list, kw_only=True)
     """Each time that a script gave the machine another provider, and that provider."""
     totals: dict[tuple[datetime, Shift | None], tuple[float, int]] = attrs.field(
         factory=dict, kw_only=True, eq=False
@@ -185,17 +185,17 @@ class History:
     def copy(self) -> "History":
         """Return an independent copy for a checkpoint, without the cached totals and reactions to answers."""
         return History(
-            self.begun,
-            self.turn,
+            self.episode_began_at,
+            self.last_answer_change,
             steps=[*self._steps],
             episodes=[*self._episodes],
             notices=[*self.notices],
-            moves=[*self.moves],
+            provider_switches=[*self.provider_switches],
         )
 
     def add(self, at: datetime, change: Transition) -> None:
         """Record a change of phase."""
-        self._steps.append((at - self.begun, change))
+        self._steps.append((at - self.episode_began_at, change))
 
     def merge_last(self) -> None:
         """Merge the last two changes into one if they have the same instant. The later cause is kept.
@@ -239,12 +239,12 @@ class History:
             next_answer_at: when the provider gives its next answer; None if unknown.
         """
         self._end_episode(fake, settled=settled)
-        self.begun = now
-        _, previous_answer = self.turn
-        self.turn = (previous_answer, active)
+        self.episode_began_at = now
+        _, previous_answer = self.last_answer_change
+        self.last_answer_change = (previous_answer, active)
         self._steps = []
         self._copied_reaction = None
-        reaction = self._reactions.get(self.turn)
+        reaction = self._reactions.get(self.last_answer_change)
         if reaction is None or not reaction.repeated or not settled or next_answer_at is None:
             return None
         if reaction.episode:
@@ -263,22 +263,22 @@ class History:
         unless the machine is `settled`, which means that only the next answer can change it.
         """
         episode = tuple(self._steps)
-        reaction = self._copied_reaction or self._reactions.get(self.turn)
+        reaction = self._copied_reaction or self._reactions.get(self.last_answer_change)
         if reaction is not None and reaction.episode == episode:
             episode = reaction.episode  # equal episodes are stored once
-        self._episodes.append((self.begun, episode))
+        self._episodes.append((self.episode_began_at, episode))
         if self._copied_reaction is not None:
             return
         if not settled:
-            self._reactions.pop(self.turn, None)
+            self._reactions.pop(self.last_answer_change, None)
         elif reaction is not None and reaction.episode is episode:  # the same reaction as last time
             reaction.fake = fake
             reaction.repeated = True
         else:
-            self._reactions[self.turn] = _CachedReaction(episode, fake)
+            self._reactions[self.last_answer_change] = _CachedReaction(episode, fake)
 
     def steps(self, end: datetime) -> Steps:
         """Return every change of phase before `end`."""
-        episodes = (*self._episodes, (self.begun, self._steps))
+        episodes = (*self._episodes, (self.episode_began_at, self._steps))
         timed = [(begun + delay, step) for begun, episode in episodes for delay, step in episode]
         return [(at, step) for at, step in timed if at < end]

@@ -4,9 +4,9 @@ from collections.abc import Iterator
 from datetime import datetime
 
 from fivespot.core.api.kinds import SCHEDULE_KINDS
-from fivespot.core.instant import seconds
+from fivespot.core.instant import to_unix_seconds
 from fivespot.core.schedule.dates import Days
-from fivespot.core.schedule.line import DAY
+from fivespot.core.schedule.line import DAY_SECONDS
 from fivespot.core.schedule.offsets import offsets
 from fivespot.core.schedule.reopened import reopened_holidays
 from fivespot.core.schedule.spec import read_spec
@@ -26,5 +26,5 @@ def holiday_warnings(fleet: Fleet, start: datetime, end: datetime) -> Iterator[s
 
 def _local_day(at: datetime, zone: str) -> int:
     """Return the date of an instant in a time zone, as days since 1970-01-01."""
-    _, _, offset = offsets(zone).at(seconds(at))
-    return (seconds(at) + offset) // DAY
+    _, _, offset = offsets(zone).at(to_unix_seconds(at))
+    return (to_unix_seconds(at) + offset) // DAY_SECONDS

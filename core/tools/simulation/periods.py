@@ -10,7 +10,7 @@ from fivespot.core.decision.owner.next_window import LEAST_GAP
 from fivespot.core.provider.forecast import Forecast
 from fivespot.core.tools.simulation.schedules import ProviderKey, Providers
 
-_MOST: Final = 500
+_MAX_PERIODS: Final = 500
 """The most periods that are examined. A weekly schedule repeats itself long before."""
 
 
@@ -31,7 +31,7 @@ class AnswerPeriod:
 def periods(providers: Providers, key: ProviderKey, at: datetime) -> Iterator[AnswerPeriod]:
     """Yield a provider's windows and the gaps between them, beginning with the one that contains `at`.
 
-    There are at most `_MOST`, and none if the provider's answers cannot be computed.
+    There are at most `_MAX_PERIODS`, and none if the provider's answers cannot be computed.
     """
     logic = providers[key].logic
     _kind, namespace, _name = key
@@ -41,9 +41,9 @@ def periods(providers: Providers, key: ProviderKey, at: datetime) -> Iterator[An
         return
     active = prediction.active
     # `change` returns when the answer became `active` in a search of the past, and else when it ends.
-    start = Forecast(members, at, searches_past=True).change(logic, active) or at
-    for _ in range(_MOST):
-        end = Forecast(members, max(start, at)).change(logic, active)
+    start = Forecast(members, at, searches_past=True).find_change_time(logic, active) or at
+    for _ in range(_MAX_PERIODS):
+        end = Forecast(members, max(start, at)).find_change_time(logic, active)
         yield AnswerPeriod(active=active, start=start, end=end)
         if end is None:
             return

@@ -9,7 +9,7 @@ from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus, re
 from fivespot.core.decision.actions import Decision
 from fivespot.core.decision.phase import Phase, may_follow
 from fivespot.core.errors import FivespotError
-from fivespot.core.names import KEPT_UNTIL, LEAVES_AT
+from fivespot.core.names import KEPT_UNTIL_ANNOTATION, LEAVES_AT
 from fivespot.core.reconcile.memory import Memory
 from fivespot.core.tools.simulation.fake_cluster import FakeCluster
 from fivespot.core.tools.simulation.history import GivenNotice, History, Transition, cause_of, hold_of
@@ -27,9 +27,9 @@ class Place:
     Attributes:
         pending_capi_events: the number of queued steps of Cluster API for it.
         shares_host: whether its phases depend on another machine's.
-        may_copy: whether its windows may be copied instead of simulated; the cached result of
+        may_copy_reactions: whether its windows may be copied instead of simulated; the cached result of
             `may_copy_windows`.
-        same_node: the keys of the machines that name its Node in `spec.node`.
+        keys_sharing_node: the keys of the machines that name its Node in `spec.node`.
         ignored: for each event of the script so far, why it had no effect; empty if it had one.
         checkpoint_at: the instant of the checkpoint from which it resumes; None if it runs from the start.
     """
@@ -38,11 +38,11 @@ class Place:
     fake: FakeCluster
     provider: ProviderKey | None
     history: History
-    wake: datetime | None = None
+    requeue_at: datetime | None = None
     pending_capi_events: int = 0
     shares_host: bool = False
-    may_copy: bool = False
-    same_node: tuple[str, ...] = ()
+    may_copy_reactions: bool = False
+    keys_sharing_node: tuple[str, ...] = ()
     ignored: list[str] = attrs.field(factory=list)
     memory: Memory = attrs.field(factory=Memory)
     checkpoint_at: datetime | None = None
@@ -78,9 +78,11 @@ class Place:
             self.history.notices.append(GivenNotice(at=now, leaves_at=leaves_at))
         if decision.status.phase != before.phase:
             cause, summary = cause_of(decision.status)
-            self.note(now, before.phase, decision.status.phase, cause, decision.status.decided_by, summary)
+            self.record_phase_change(
+                now, before.phase, decision.status.phase, cause, decision.status.decided_by, summary
+            )
 
-    def note(
+    def record_phase_change(
         self,
         now: datetime,
         before: str | None,
@@ -108,7 +110,7 @@ class Place:
         self.history.add(now, Transition(old, new, cause, decided_by or "", verdict, summary, reason, hold))
         self._owner_wait_cause = cause if decided_by == Decider.OWNER.value else ""
 
-    def note_waiting(self, now: datetime) -> None:
+    def record_owner_wait(self, now: datetime) -> None:
         """Add an entry to the history if the machine has begun or stopped to wait for its owner.
 
         The phase does not change then, but reports show that wait separately. Call this when a reconcile has
@@ -121,7 +123,7 @@ class Place:
             return
         cause, summary = cause_of(status)
         if cause != self._owner_wait_cause:
-            self.note(now, status.phase, status.phase, cause, status.decided_by, summary)
+            self.record_phase_change(now, status.phase, status.phase, cause, status.decided_by, summary)
             self.history.merge_last()
 
     def copy_earlier_reaction(self, now: datetime, provider: SimulatedProvider, *, scripted: bool) -> bool:
@@ -131,22 +133,24 @@ class Place:
         further events for the machine or its provider.
         """
         node = self.fake.node
-        owner_matters = not self.fake.owner.is_away(node, now) or (node and KEPT_UNTIL in node.annotations)
+        owner_matters = not self.fake.owner.is_away(node, now) or (
+            node and KEPT_UNTIL_ANNOTATION in node.annotations
+        )
         has_pending_events = self.pending_capi_events or scripted
         may_react_differently = has_pending_events or self.shares_host or provider.outages or owner_matters
         cluster_after_reaction = self.history.begin_episode(
             now,
             self.fake,
             active=provider.status.active,
-            settled=self.may_copy and not may_react_differently,
-            next_answer_at=provider.wake_at if provider.schedule is not None else None,
+            settled=self.may_copy_reactions and not may_react_differently,
+            next_answer_at=provider.next_update_at if provider.schedule is not None else None,
         )
         if cluster_after_reaction is None:
             # The history keeps `self.fake` as the state before the reaction, so continue with a copy.
             self.fake = attrs.evolve(self.fake)
             return False
         self.fake = cluster_after_reaction
-        self.wake = None
+        self.requeue_at = None
         self.memory = Memory()
         return True
 

@@ -7,39 +7,39 @@ from typing import Final
 import attrs
 
 from fivespot.core import names
-from fivespot.core.agent.config.digest import confirmation
-from fivespot.core.agent.owner.presence import answer
+from fivespot.core.agent.config.digest import expected_heartbeat
+from fivespot.core.agent.owner.presence import presence_heartbeat
 from fivespot.core.api import reasons
 from fivespot.core.api.common import Condition
 from fivespot.core.api.machine_status import reason_of
-from fivespot.core.decision.node.agent_readiness import OWNER_UNSEEN
+from fivespot.core.decision.node.agent_readiness import OWNER_UNSEEN_REASONS
 from fivespot.core.decision.node.agent_setup import agent_file
 from fivespot.core.decision.observation import FoundTaint, MachineView, NodeView
 from fivespot.core.decision.owner.ends import ends_of_hold
 from fivespot.core.decision.owner.host import stored_kept_until
 from fivespot.core.decision.phase import Phase
-from fivespot.core.decision.plain_node.consent import LEFT_ALONE
+from fivespot.core.decision.plain_node.consent import NODE_LEFT_ALONE_REASONS
 from fivespot.core.decision.plain_node.steps import TAINT
 from fivespot.core.decision.reclaim.manual import reclaimed
-from fivespot.core.instant import format_instant, later
+from fivespot.core.instant import add_clamped, format_instant
 from fivespot.core.protocol.node_metadata import LONGEST_KEEP
 from fivespot.core.tools.fleet import Machine
 from fivespot.core.tools.remarks import grouped
 from fivespot.core.tools.simulation.agents import ALWAYS_AWAY, SimulatedOwner
 
-_LASTING: Final[Mapping[str, Collection[str]]] = {
-    reasons.READY: LEFT_ALONE,
+_LASTING_REASONS_BY_TYPE: Final[Mapping[str, Collection[str]]] = {
+    reasons.READY: NODE_LEFT_ALONE_REASONS,
     reasons.NODE_UNDISTURBED: (reasons.NODE_OUT_OF_SERVICE,),
     reasons.SCHEDULED: (reasons.WAITING_FOR_OWNER, reasons.KEPT_BY_OWNER),
-    reasons.AGENT_READY: OWNER_UNSEEN,
+    reasons.AGENT_READY: OWNER_UNSEEN_REASONS,
 }
 """For each type of condition, the reasons that change the future of a machine."""
-_NEVER_AWAY: Final = SimulatedOwner(presences=frozenset({-1}))
+_NEVER_AWAY: Final = SimulatedOwner(ongoing_visit_ids=frozenset({-1}))
 
 
 def is_left_alone(machine: MachineView) -> bool:
     """Whether the stored status says that the machine may not touch its Node. Only a person can end that."""
-    return reason_of(machine.status) in LEFT_ALONE
+    return reason_of(machine.status) in NODE_LEFT_ALONE_REASONS
 
 
 def lasting_conditions(machine: MachineView) -> tuple[Condition, ...]:
@@ -48,7 +48,7 @@ def lasting_conditions(machine: MachineView) -> tuple[Condition, ...]:
     An example is a Node without consent. Machines may share a simulation only if they agree in these.
     """
     conditions = []
-    for condition_type, lasting_reasons in _LASTING.items():
+    for condition_type, lasting_reasons in _LASTING_REASONS_BY_TYPE.items():
         reason = reason_of(machine.status, condition_type)
         if reason not in lasting_reasons:
             continue
@@ -66,7 +66,7 @@ def awaits_absence(machine: MachineView) -> bool:
     if machine.intent.away_for is None:
         return False
     hold = reclaimed(machine)
-    if hold is not None and ends_of_hold(machine, hold.reason).absence:
+    if hold is not None and ends_of_hold(machine, hold.reason).after_owner_away_for:
         return True
     return reason_of(machine.status, reasons.SCHEDULED) == reasons.WAITING_FOR_OWNER
 
@@ -78,22 +78,22 @@ def owner_from_status(machine: MachineView, start: datetime) -> SimulatedOwner:
     """
     if not awaits_absence(machine):
         return ALWAYS_AWAY
-    unseen = reason_of(machine.status, reasons.AGENT_READY) in OWNER_UNSEEN
+    unseen = reason_of(machine.status, reasons.AGENT_READY) in OWNER_UNSEEN_REASONS
     is_off = reason_of(machine.status) == reasons.NODE_NOT_READY
     return _NEVER_AWAY if unseen or is_off else SimulatedOwner(left_at=start)
 
 
-def with_answer(machine: MachineView, node: NodeView | None, now: datetime) -> NodeView | None:
+def with_simulated_heartbeat(machine: MachineView, node: NodeView | None, now: datetime) -> NodeView | None:
     """Return the Node with a simulated heartbeat that says whether the owner is away.
 
     With it, the target of a machine with `awayFor` can be computed without a reconcile.
     """
     if node is None or machine.spec is None or machine.intent.away_for is None:
         return node
-    beat = confirmation(agent_file(machine.spec)) | answer(away=not awaits_absence(machine))
+    beat = expected_heartbeat(agent_file(machine.spec)) | presence_heartbeat(away=not awaits_absence(machine))
     annotations = {
-        names.AWAY_FOR: machine.intent.away_for.text,
-        names.WANTED_UNTIL: format_instant(later(now, timedelta(hours=1))),
+        names.AWAY_FOR_ANNOTATION: machine.intent.away_for.text,
+        names.WANTED_UNTIL_ANNOTATION: format_instant(add_clamped(now, timedelta(hours=1))),
         names.AGENT_HEARTBEAT: beat.text(now),
     }
     return attrs.evolve(node, annotations={**node.annotations, **annotations})
@@ -106,8 +106,8 @@ def _kept_until(machine: MachineView) -> datetime | None:
     """
     hold = reclaimed(machine)
     latest_end = None
-    if hold and ends_of_hold(machine, hold.reason).keeping:
-        latest_end = later(hold.since, LONGEST_KEEP)
+    if hold and ends_of_hold(machine, hold.reason).when_keep_expires:
+        latest_end = add_clamped(hold.since, LONGEST_KEEP)
     return stored_kept_until(machine) or latest_end
 
 
@@ -143,11 +143,11 @@ def node_of(machine: MachineView) -> NodeView | None:
     name = machine.intent.node_name
     if reason_of(status) == reasons.NODE_NOT_FOUND:
         return None
-    annotations = {names.CLAIMED_BY: meta.key}
+    annotations = {names.CLAIMED_BY_ANNOTATION: meta.key}
     if status.lent_since:
         annotations[names.LENT_SINCE] = format_instant(status.lent_since)
     if kept_until := _kept_until(machine):
-        annotations[names.KEPT_UNTIL] = format_instant(kept_until)
+        annotations[names.KEPT_UNTIL_ANNOTATION] = format_instant(kept_until)
     is_open = status.lent_since is not None and status.phase == Phase.ACTIVE.value
     taints = [] if is_open else [TAINT]
     if reason_of(machine.status, reasons.NODE_UNDISTURBED) == reasons.NODE_OUT_OF_SERVICE:
@@ -160,6 +160,6 @@ def node_of(machine: MachineView) -> NodeView | None:
         ready=True,
         taints=tuple(taints),
         # Every refusal has the same phases as a missing consent.
-        labels={} if is_left_alone(machine) else {names.CONSENT: meta.namespace},
+        labels={} if is_left_alone(machine) else {names.CONSENT_LABEL: meta.namespace},
         annotations=annotations,
     )

@@ -34,7 +34,7 @@ class ReclaimSeries:
         self._pending_ranges = [(self._times[0], self._times[-1])]
         self._checkpoints: dict[int, Place] = {}
         """The last checkpoint before each time, by the index of that time."""
-        self.next: datetime | None = None
+        self.next_time_to_simulate: datetime | None = None
 
     def __getitem__(self, at: datetime) -> tuple[Place, Shift | None]:
         """Return the simulated machine for a reclaim at this time, and the shift to apply to its history."""
@@ -61,17 +61,19 @@ class ReclaimSeries:
         return latest.checkpoint(latest.checkpoint_at) if latest.checkpoint_at else None
 
     def add(self, at: datetime, place: Place) -> None:
-        """Record the simulation for a reclaim at `at`, and set `next` to the time to simulate next.
+        """Record the simulation for a reclaim at `at`, and set `next_time_to_simulate`.
 
-        `place` is the simulated machine. `next` is None once the history for each reclaim time is simulated
-        or derived.
+        `place` is the simulated machine. `next_time_to_simulate` is None once the history for each reclaim
+        time is simulated or derived.
         """
         self._outcomes[at] = (place, None)
-        self.next = None
+        self.next_time_to_simulate = None
         # A pending range is a pair of reclaim times. Both are simulated before the times between them.
-        while self._pending_ranges and self.next is None:
-            self.next = next((time for time in self._pending_ranges[-1] if time not in self._outcomes), None)
-            if self.next is None:
+        while self._pending_ranges and self.next_time_to_simulate is None:
+            self.next_time_to_simulate = next(
+                (time for time in self._pending_ranges[-1] if time not in self._outcomes), None
+            )
+            if self.next_time_to_simulate is None:
                 self._derive_or_split(*self._pending_ranges.pop())
 
     def _derive_or_split(self, early: datetime, late: datetime) -> None:
@@ -89,7 +91,7 @@ class ReclaimSeries:
         moved = _moved_indexes(early_steps, late_steps)
         differs_only_by_shift = (
             change_between is None
-            and Shift(early, late, moved).of(early_steps) == late_steps
+            and Shift(early, late, moved).apply_to(early_steps) == late_steps
             and early_run.ignored == late_run.ignored
             and early_run.history.notices == late_run.history.notices
         )

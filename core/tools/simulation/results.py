@@ -8,12 +8,17 @@ from typing import Any
 
 import attrs
 
-from fivespot.core.arguments import require
+from fivespot.core.arguments import require_type
 from fivespot.core.decision.phase import Phase
-from fivespot.core.text import listed
+from fivespot.core.text import join_first_names
 from fivespot.core.tools.fleet import Fleet, Problem
 from fivespot.core.tools.remarks import grouped
-from fivespot.core.tools.simulation.grouping import MESSAGE, MachineGroup, Member, filled
+from fivespot.core.tools.simulation.grouping import (
+    MESSAGE_PLACEHOLDER,
+    MachineGroup,
+    Member,
+    fill_placeholders,
+)
 from fivespot.core.tools.simulation.history import Change, GivenNotice, History, Shift, Steps
 from fivespot.core.tools.simulation.records import records_of
 from fivespot.core.tools.simulation.script.events import ScriptEvent
@@ -158,18 +163,22 @@ class MachineStory:
         if source.changes is not None or not (member and source.history):
             return source.changes or ()
         key = self.key
-        words = {MESSAGE: member.message, **member.words, source.representative: self.name}
+        words = {
+            MESSAGE_PLACEHOLDER: member.message,
+            **member.placeholder_values,
+            source.representative: self.name,
+        }
         return tuple(
             Change(
                 at=at,
                 machine=key,
                 before=step.before,
                 after=step.after,
-                cause=filled(step.cause, words),
+                cause=fill_placeholders(step.cause, words),
                 decided_by=step.decided_by,
                 verdict=step.verdict,
-                summary=filled(step.summary, words),
-                reason=member.reason if step.cause == MESSAGE else step.reason,
+                summary=fill_placeholders(step.summary, words),
+                reason=member.reason if step.cause == MESSAGE_PLACEHOLDER else step.reason,
             )
             for at, step in self._steps(source.history)
         )
@@ -177,7 +186,7 @@ class MachineStory:
     def _steps(self, history: History) -> Steps:
         """Return the phase changes of the shared history, moved to the time of this machine's own reclaim."""
         steps = history.steps(self.end)
-        return self._source.shift.of(steps) if self._source.shift else steps
+        return self._source.shift.apply_to(steps) if self._source.shift else steps
 
     @property
     def intervals(self) -> tuple[PhaseInterval, ...]:
@@ -193,7 +202,7 @@ class MachineStory:
     @property
     def moves(self) -> tuple[tuple[datetime, tuple[str, str, str]], ...]:
         """Each instant at which a script gave the machine another provider, with that provider."""
-        return tuple(self._source.history.moves) if self._source.history is not None else ()
+        return tuple(self._source.history.provider_switches) if self._source.history is not None else ()
 
     @property
     def hours_active(self) -> float:
@@ -217,13 +226,15 @@ class MachineStory:
         source = self._source
         if source.member is None:
             return self
-        nameless = replace(source, member=attrs.evolve(source.member, words={}))
+        nameless = replace(source, member=attrs.evolve(source.member, placeholder_values={}))
         return attrs.evolve(self, name=source.representative, source=nameless)
 
     def with_names(self, text: str) -> str:
         """Return a text about the `representative`, with this machine's names for the placeholders."""
-        require("text", text, str, "a str")
-        return filled(text, self._source.member.words) if self._source.member else text
+        require_type("text", text, str, "a str")
+        return (
+            fill_placeholders(text, self._source.member.placeholder_values) if self._source.member else text
+        )
 
     def _shared_history(self) -> History | None:
         """Return the history that equal machines share; None if explicit changes or intervals replace it."""
@@ -304,11 +315,11 @@ class Run:
         Raises:
             KeyError: the fleet has no such machine.
         """
-        require("machine", machine, str, "a name, such as the `key` of a Machine")
+        require_type("machine", machine, str, "a name, such as the `key` of a Machine")
         for story in self.machines:
             if story.key == machine:
                 return story.intervals
-        known = listed([story.key for story in self.machines], 10)
+        known = join_first_names([story.key for story in self.machines], 10)
         message = f"no machine {machine!r}; there are {known or 'none'}"
         raise KeyError(message)
 

@@ -7,7 +7,7 @@ from typing import Final
 
 import attrs
 
-from fivespot.core.arguments import require
+from fivespot.core.arguments import require_type
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
 from fivespot.core.errors import InvalidSpec, InvalidType
 from fivespot.core.instant import format_instant, require_aware
@@ -20,10 +20,10 @@ from fivespot.core.tools.simulation.place import Place
 from fivespot.core.tools.simulation.reclaim_times import ReclaimSeries
 from fivespot.core.tools.simulation.results import AnswerInterval, MachineStory, ProviderStory, Run
 from fivespot.core.tools.simulation.schedules import ProviderKey
-from fivespot.core.tools.simulation.script.events import ENDS, ScriptEvent, Verb
+from fivespot.core.tools.simulation.script.events import ENDING_VERB_OF, ScriptEvent, Verb
 from fivespot.core.tools.simulation.script.reading import read_script
 from fivespot.core.tools.simulation.unknown_answers import (
-    unknown_absences,
+    unknown_absence_warnings,
     unknown_answers,
     warnings_between_edits,
     warnings_by_provider,
@@ -61,9 +61,9 @@ def simulate(
         InvalidSpec: `end` is not after `start` or more than ten years after it, or `script` is refused.
     """
     require_fleet(fleet)
-    require("policy", policy, Policy, "a Policy")
-    require("delays", delays, Delays | None, "a Delays")
-    require("pace", pace, Delays | None, "a Delays")
+    require_type("policy", policy, Policy, "a Policy")
+    require_type("delays", delays, Delays | None, "a Delays")
+    require_type("pace", pace, Delays | None, "a Delays")
     start = require_aware(start, "start")
     end = require_aware(end, "end")
     if end <= start:
@@ -108,7 +108,7 @@ def simulate(
     places = {key: place for key, (place, _) in outcomes.items()}
     answered = {event.target for event in provider_events if event.verb is Verb.ANSWER}
     last_instant = end - timedelta.resolution
-    warnings = unknown_answers(fleet, answered, through=last_instant) + unknown_absences(fleet)
+    warnings = unknown_answers(fleet, answered, through=last_instant) + unknown_absence_warnings(fleet)
     if events:
         warnings += _warnings_after_edits(fleet, world, places, answered, last_instant)
     return Run(
@@ -178,7 +178,7 @@ def _provider_stories(world: World, end: datetime) -> tuple[ProviderStory, ...]:
             namespace=namespace,
             name=name,
             timezone=world.providers.timezone((kind, namespace, name)),
-            intervals=_answer_intervals(simulated.flips, end),
+            intervals=_answer_intervals(simulated.answer_changes, end),
         )
         for (kind, namespace, name), simulated in world.providers.items()
     ]
@@ -193,7 +193,7 @@ def _count_followers(fleet: Fleet, places: Mapping[str, Place]) -> Counter[Provi
     return Counter(
         key
         for machine in fleet.machines
-        for key in {machine.provider_key, *(to for _, to in places[machine.key].history.moves)}
+        for key in {machine.provider_key, *(to for _, to in places[machine.key].history.provider_switches)}
         if key is not None
     )
 
@@ -237,7 +237,11 @@ def _outcomes_by_machine(
     while in_round:
         for group, series, at in in_round:
             series.add(at, world.places[group.representative.key])
-        in_round = [(group, series, series.next) for group, series, _ in in_round if series.next is not None]
+        in_round = [
+            (group, series, series.next_time_to_simulate)
+            for group, series, _ in in_round
+            if series.next_time_to_simulate is not None
+        ]
         if in_round:
             world = run_world([(group, [attrs.evolve(group.events[0], at=at)]) for group, _, at in in_round])
     for group, series in reclaimed_groups:
@@ -260,7 +264,7 @@ def _with_ignored_marked(
         if event.at < end:
             why = next(ignored[event.machine]) if event.machine else ""
             yield event if why == event.ignored else attrs.evolve(event, ignored=why)
-        elif event.verb not in ENDS.values():
+        elif event.verb not in ENDING_VERB_OF.values():
             yield attrs.evolve(event, ignored="the simulation ends before it")
 
 

@@ -20,8 +20,8 @@ from fivespot.core.decision.want.verdict import Verdict, verdict_of
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.provider.answer import Logic, Members
 from fivespot.core.provider.forecast import Forecast
-from fivespot.core.provider.kinds import BY_KIND
-from fivespot.core.provider.publish import publish, stored_status
+from fivespot.core.provider.kinds import PROVIDER_KIND_BY_NAME
+from fivespot.core.provider.publish import compute_publication, stored_status
 from fivespot.core.provider.timed import Timed
 from fivespot.core.schedule import Schedule
 from fivespot.core.tools.fleet import Provider
@@ -39,8 +39,8 @@ class SimulatedProvider:
         logic: computes the answer from its spec; None for a kind whose answer only its own controller can
             compute.
         refusal: why its spec is invalid; empty if it is valid.
-        wake_at: when to compute the answer again, None for never.
-        flips: every instant at which `active` changed, with the new value; None while it is unknown.
+        next_update_at: when to compute the answer again, None for never.
+        answer_changes: every instant at which `active` changed, with the new value; None while it is unknown.
         outages: the number of scripted outages that last now. During one, the provider cannot be read.
         disturbed: whether a script has changed the provider since its last update.
     """
@@ -50,14 +50,14 @@ class SimulatedProvider:
     refusal: str = ""
     status: ProviderStatus = attrs.field(factory=ProviderStatus)
     generation: int = 1
-    wake_at: datetime | None = None
-    flips: list[tuple[datetime, bool | None]] = attrs.field(factory=list)
+    next_update_at: datetime | None = None
+    answer_changes: list[tuple[datetime, bool | None]] = attrs.field(factory=list)
     outages: int = 0
     disturbed: bool = False
     _view: ProviderView | None = None
 
     @property
-    def seen(self) -> Known[ProviderView]:
+    def read_result(self) -> Known[ProviderView]:
         """The result of reading the provider now."""
         if self.outages:
             return Unknown(reasons.PROVIDER_UNREADABLE, "an outage in the script")
@@ -103,8 +103,8 @@ class SimulatedProvider:
         if self.logic is None:
             self._record_answer(now, self.verdict.active)
             return was_disturbed
-        published = publish(self.logic, members, self.generation, self.status, now)
-        self.wake_at = published.wake_at
+        published = compute_publication(self.logic, members, self.generation, self.status, now)
+        self.next_update_at = published.wake_at
         if published.status == self.status and not was_disturbed:
             return False
         self.status = published.status
@@ -121,8 +121,8 @@ class SimulatedProvider:
     def _record_answer(self, now: datetime, active: bool | None) -> None:  # noqa: FBT001 - a value, not a flag
         """Record a changed answer for the provider's timeline. In an outage, it counts as None."""
         active = None if self.outages else active
-        if not self.flips or self.flips[-1][1] is not active:
-            self.flips.append((now, active))
+        if not self.answer_changes or self.answer_changes[-1][1] is not active:
+            self.answer_changes.append((now, active))
 
 
 class Providers(Mapping[ProviderKey, SimulatedProvider]):
@@ -130,11 +130,11 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
 
     def __init__(self, providers: Iterable[Provider]) -> None:
         """Prepare each provider for a simulation, with its stored status. No answer is computed yet."""
-        self._by_key = {provider.key: answering(provider) for provider in providers}
+        self._by_key = {provider.key: simulated_provider_of(provider) for provider in providers}
         self._updated: set[ProviderKey] = set()
-        self.link()
+        self.rebuild_indexes()
 
-    def link(self) -> None:
+    def rebuild_indexes(self) -> None:
         """Index the composites' members, update order and time zones. Call it after each edit of a spec."""
         self._members = {namespace: self._member_lookups(namespace) for _, namespace, _ in self._by_key}
         self._composites_above: dict[ProviderKey, list[ProviderKey]] = {}
@@ -170,7 +170,7 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
         queued = {key}
         while heap:
             _, current = heapq.heappop(heap)
-            if self.state(current, now):
+            if self.advance_one(current, now):
                 changed.append(current)
                 # A composite that has had no update yet gets its first one after all its members.
                 for composite in self._updated.intersection(self._composites_above.get(current, ())) - queued:
@@ -178,20 +178,20 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
                     heapq.heappush(heap, (self._update_order[composite], composite))
         return changed
 
-    def state(self, key: ProviderKey, now: datetime) -> bool:
+    def advance_one(self, key: ProviderKey, now: datetime) -> bool:
         """Update one provider for `now`, but no composite that depends on it. Return whether it changed."""
         self._updated.add(key)
         _, namespace, _ = key
         return self._by_key[key].advance(now, self._members[namespace])
 
-    def since(self, key: ProviderKey, now: datetime) -> datetime | None:
+    def answer_since(self, key: ProviderKey, now: datetime) -> datetime | None:
         """Return since when a provider has had its answer for `now`; None if unknown."""
         logic = self._by_key[key].logic
         active = self._by_key[key].status.active
         if logic is None or active is None:
             return None
         _, namespace, _ = key
-        return Forecast(self._members[namespace], now, searches_past=True).change(logic, active)
+        return Forecast(self._members[namespace], now, searches_past=True).find_change_time(logic, active)
 
     def members(self, namespace: str) -> Members:
         """Return the providers that a composite in this namespace can refer to."""
@@ -207,7 +207,7 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
             """Return what a composite would get by reading this member: its status, an outage, or Absent."""
             found = find(reference)
             missing = Absent(live=True, why=reasons.PROVIDER_NOT_FOUND)
-            return found.seen if found is not None else missing
+            return found.read_result if found is not None else missing
 
         def logic(reference: ScheduleReference) -> Logic | None:
             """Return what computes this member's answers; None if nothing can, or during an outage."""
@@ -251,13 +251,13 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
         return [member for member in self._by_key[key].member_keys if member in self._by_key]
 
 
-def answering(provider: Provider) -> SimulatedProvider:
+def simulated_provider_of(provider: Provider) -> SimulatedProvider:
     """Return a SimulatedProvider for a provider, with its stored status, before its first update."""
     body = provider.body
     status = body.get("status")
     generation = (body.get("metadata") or {}).get("generation") or 1
     known = status if isinstance(status, Mapping) else None
-    kind = BY_KIND.get(provider.kind)
+    kind = PROVIDER_KIND_BY_NAME.get(provider.kind)
     refusal = ""
     try:
         logic = kind.read(body.get("spec") or {}) if kind is not None else None

@@ -12,7 +12,7 @@ import attrs
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
 from fivespot.core.api.schema import Schema, schema_of
 from fivespot.core.decision.observation import MachineView
-from fivespot.core.names import CAPI_GROUP, MACHINE_GROUP, PAUSED
+from fivespot.core.names import CAPI_GROUP, CAPI_PAUSED_ANNOTATION, MACHINE_GROUP
 
 SAME_IN_EACH_WINDOW: Final = (
     "schedule.apiVersion", "schedule.kind", "schedule.name", "enabled", "killSwitch", "node.name",
@@ -106,11 +106,11 @@ def _sets_field(value: Any, attributes: tuple[str, ...]) -> bool:
     return bool(field_value) or field_value != attrs.fields_dict(type(value))[name].default
 
 
-GROUPED: Final = FieldList(SAME_FOR_EACH_MACHINE)
-_COPIED: Final = FieldList(SAME_IN_EACH_WINDOW)
+FIELDS_THAT_ALLOW_GROUPING: Final = FieldList(SAME_FOR_EACH_MACHINE)
+_FIELDS_THAT_ALLOW_COPYING: Final = FieldList(SAME_IN_EACH_WINDOW)
 
 
-def may_decide(annotation: str) -> bool:
+def may_affect_decisions(annotation: str) -> bool:
     """Return whether a decision may read the annotation with this key: ours, and those of Cluster API.
 
     Other annotations cannot change a simulation, so machines that differ only in them can share one.
@@ -124,6 +124,9 @@ def may_copy_windows(machine: MachineView) -> bool:
     # would differ. The annotation PAUSED is allowed, because it has no end.
     return (
         machine.status.reclaim is None
-        and all(key == PAUSED or not may_decide(key) for key in machine.metadata.annotations)
-        and _COPIED.covers(machine.spec)
+        and all(
+            key == CAPI_PAUSED_ANNOTATION or not may_affect_decisions(key)
+            for key in machine.metadata.annotations
+        )
+        and _FIELDS_THAT_ALLOW_COPYING.covers(machine.spec)
     )

@@ -7,11 +7,11 @@ from typing import Final
 
 from fivespot.core.api import reasons
 from fivespot.core.instant import NO_END, format_instant
-from fivespot.core.names import PAUSED
+from fivespot.core.names import CAPI_PAUSED_ANNOTATION
 from fivespot.core.provider.composite import Composite
 from fivespot.core.provider.manual import Manual
-from fivespot.core.provider.nesting import refusal_of
-from fivespot.core.text import counted, listed
+from fivespot.core.provider.nesting import answer_if_badly_nested
+from fivespot.core.text import count_with_noun, join_first_names
 from fivespot.core.tools.fleet import Fleet, Provider
 from fivespot.core.tools.simulation.plain_nodes import awaits_absence
 from fivespot.core.tools.simulation.schedules import ProviderKey, Providers, SimulatedProvider
@@ -112,7 +112,7 @@ def _warnings(
 
 def nesting_fault(providers: Providers, key: ProviderKey) -> str:
     """Return cause and remedy if a provider's members form a cycle or are nested too deeply; else empty."""
-    refusal = refusal_of(providers[key].references, providers.members(key[1]))
+    refusal = answer_if_badly_nested(providers[key].references, providers.members(key[1]))
     return f"{refusal.message}; {_REMEDIES[refusal.reason]}" if refusal else ""
 
 
@@ -135,8 +135,8 @@ def _needed_by_clause(machines: int, composites: Collection[ProviderKey]) -> str
     """Return a clause that names who needs a provider, such as ` for 3 machines`; empty if none does."""
     users = {f"{kind}/{name}" for kind, _, name in composites}
     if machines:
-        users.add(counted(machines, "machine"))
-    return f" for {listed(users)}" if users else ""
+        users.add(count_with_noun(machines, "machine"))
+    return f" for {join_first_names(users)}" if users else ""
 
 
 def _not_computed_warning(provider: SimulatedProvider) -> str:
@@ -171,18 +171,23 @@ def _is_first_of(provider: SimulatedProvider) -> bool:
     return isinstance(provider.logic, Composite) and provider.logic.operator == "firstOf"
 
 
-def paused_machines(fleet: Fleet) -> tuple[str, ...]:
+def paused_machine_warnings(fleet: Fleet) -> tuple[str, ...]:
     """Return a warning that names the machines with the pause annotation; nothing if there are none."""
-    paused = [it.key for it in fleet.machines if PAUSED in it.view.metadata.annotations]
-    return (f"the annotation {PAUSED} keeps {listed(paused)} from joining or leaving",) if paused else ()
+    paused = [it.key for it in fleet.machines if CAPI_PAUSED_ANNOTATION in it.view.metadata.annotations]
+    return (
+        (f"the annotation {CAPI_PAUSED_ANNOTATION} keeps {join_first_names(paused)} from joining or leaving",)
+        if paused
+        else ()
+    )
 
 
-def unknown_absences(fleet: Fleet) -> tuple[str, ...]:
+def unknown_absence_warnings(fleet: Fleet) -> tuple[str, ...]:
     """Return a warning that it is unknown when the owners leave, if stored statuses wait for that."""
     if not (waiting := [it.key for it in fleet.machines if awaits_absence(it.view)]):
         return ()
     text = (
-        f"it is not known when the owners of {listed(waiting)} leave; the simulation assumes that they do "
+        f"it is not known when the owners of {join_first_names(waiting)} leave; "
+        "the simulation assumes that they do "
         "at its start, or never if AgentReady reports a problem"
     )
     return (text,)
@@ -194,6 +199,6 @@ def _pause_warnings(fleet: Fleet) -> Iterator[str]:
     counts = Counter(f"{view.metadata.namespace}/{view.intent.cluster_name}" for view in paused)
     for cluster, count in counts.items():
         yield (
-            f"a pause keeps {counted(count, 'machine')} of Cluster {cluster} from joining or leaving "
+            f"a pause keeps {count_with_noun(count, 'machine')} of Cluster {cluster} from joining or leaving "
             "for the whole time; one without a status counts as not lent"
         )

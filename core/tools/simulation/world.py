@@ -18,13 +18,13 @@ from fivespot.core.decision.knowledge import Absent, Known, value_of
 from fivespot.core.decision.observation import MachineView, ProviderView
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.instant import later
+from fivespot.core.instant import add_clamped
 from fivespot.core.reconcile.hosts import Hosts
 from fivespot.core.tools.fleet import Fleet, Machine, Provider
 from fivespot.core.tools.simulation.agents import ALWAYS_AWAY
 from fivespot.core.tools.simulation.delays import NO_DELAYS, Delays
 from fivespot.core.tools.simulation.fake_cluster import cluster_from_status
-from fivespot.core.tools.simulation.fake_ports import FakePorts, complete
+from fivespot.core.tools.simulation.fake_ports import FakePorts, run_without_event_loop
 from fivespot.core.tools.simulation.history import History
 from fivespot.core.tools.simulation.place import InvariantBroken, Place
 from fivespot.core.tools.simulation.plain_nodes import by_node, node_of, owner_from_status
@@ -52,7 +52,7 @@ class World:
     delays: Delays
     providers: Providers
     places: dict[str, Place]
-    references: dict[ProviderKey, list[str]]
+    machine_keys_by_provider: dict[ProviderKey, list[str]]
     on_settled: Callable[[Place, datetime], None] = lambda _place, _at: None
     providers_after_edits: dict[datetime, Sequence[Provider]] = attrs.field(factory=dict)
     _queue: list[tuple[datetime, int, str, Any, str]] = attrs.field(factory=list)
@@ -100,7 +100,7 @@ class World:
                 place = places[machine_key]
                 place.fake.node = node
                 place.fake.owner = owner
-                place.same_node = keys
+                place.keys_sharing_node = keys
         return cls(
             start=start,
             now=start,
@@ -109,7 +109,7 @@ class World:
             delays=delays or Delays(),
             providers=providers,
             places=places,
-            references=references,
+            machine_keys_by_provider=references,
         )
 
     def run(self, end: datetime, script: Sequence[ScriptEvent] = ()) -> None:
@@ -173,7 +173,7 @@ class World:
         """
         delays = self.delays
         self.delays = NO_DELAYS
-        latest_join_start = later(self.now, -(delays.provision + delays.join))
+        latest_join_start = add_clamped(self.now, -(delays.provision + delays.join))
         keys = [place.key for place in self.places.values() if self._starts_settled(place, latest_join_start)]
         self._settle(keys)
         while self._queue and self._next_event_at() == self.now:
@@ -194,15 +194,15 @@ class World:
             or place.provider not in self.providers
         ):
             return False
-        answered_since = self.providers.since(place.provider, self.now)
-        is_plain_node = bool(place.same_node)  # which needs no time for a join
+        answered_since = self.providers.answer_since(place.provider, self.now)
+        is_plain_node = bool(place.keys_sharing_node)  # which needs no time for a join
         return answered_since is None or answered_since <= cutoff or is_plain_node
 
     def provider_seen_by(self, place_key: str) -> Known[ProviderView]:
         """Return what the provider of a machine publishes now."""
         key = self.places[place_key].provider
         found = self.providers.get(key) if key is not None else None
-        return found.seen if found is not None else Absent(live=True)
+        return found.read_result if found is not None else Absent(live=True)
 
     def _run_next_instant(self) -> None:
         """Run all events of the next instant, then reconcile the machines that they affect."""
@@ -228,9 +228,9 @@ class World:
                 raise error.below(f"script[{subject.index}]") from error
         place = self.places[subject]
         if kind == "wake":
-            if place.wake != self.now:
+            if place.requeue_at != self.now:
                 return ()  # the requeue was replaced or cancelled
-            place.wake = None
+            place.requeue_at = None
             return (subject,)
         return self._run_capi_step(kind, place, uid)
 
@@ -242,7 +242,7 @@ class World:
             return ()
         if step == "provision":
             place.fake.provision(uid)
-            self._queue_capi_step(later(self.now, self.delays.join), "join", place, uid)
+            self._queue_capi_step(add_clamped(self.now, self.delays.join), "join", place, uid)
         elif step == "join":
             place.fake.join(uid)
         else:
@@ -254,7 +254,7 @@ class World:
         if event.machine is None:
             change_provider(self.providers[event.target], event)
             if event.verb is Verb.EDIT:
-                self.providers.link()
+                self.providers.rebuild_indexes()
                 if self.providers[event.target].references:
                     self.providers_after_edits[self.now] = [it.provider for it in self.providers.values()]
             touched = self._advance_provider(event.target)
@@ -275,10 +275,10 @@ class World:
         if provider is None or provider == place.provider:
             return
         if place.provider is not None:
-            self.references[place.provider].remove(place.key)
-        self.references.setdefault(provider, []).append(place.key)
+            self.machine_keys_by_provider[place.provider].remove(place.key)
+        self.machine_keys_by_provider.setdefault(provider, []).append(place.key)
         place.provider = provider
-        place.history.moves.append((self.now, provider))
+        place.history.provider_switches.append((self.now, provider))
 
     def _advance_provider(self, key: ProviderKey) -> Iterable[str]:
         """Update a provider, and queue its next change. Return the machines that need a reconcile.
@@ -287,13 +287,13 @@ class World:
         if it resumes from a later checkpoint.
         """
         changed = self.providers.advance(key, self.now)
-        wake_at = self.providers[key].wake_at
+        wake_at = self.providers[key].next_update_at
         if wake_at is not None and wake_at != self._queued_boundaries.get(key):
             self._queued_boundaries[key] = wake_at
             self._queue_event(wake_at, "boundary", key)
         to_reconcile = []
         for provider in changed:
-            for machine in self.references.get(provider, ()):
+            for machine in self.machine_keys_by_provider.get(provider, ()):
                 place = self.places[machine]
                 if place.has_simulated(self.now):
                     continue
@@ -308,7 +308,7 @@ class World:
 
     def _reindex(self, place: Place) -> None:
         """Update the caches and the index of hosts for a changed machine, as the controller's watch does."""
-        place.may_copy = may_copy_windows(place.fake.machine)
+        place.may_copy_reactions = may_copy_windows(place.fake.machine)
         self._views[place.key] = place.fake.machine
         if place.fake.gone:
             del self._views[place.key]
@@ -349,8 +349,10 @@ class World:
             origin=self.start,
             hosts=self._hosts,
         )
-        result = complete(ports.reconciler(self.policy).reconcile(place.key, before, place.memory))
-        for decision in ports.stored:
+        result = run_without_event_loop(
+            ports.reconciler(self.policy).reconcile(place.key, before, place.memory)
+        )
+        for decision in ports.stored_decisions:
             place.record_status(self.now, before.status, decision)
         for action in ports.performed:
             self._queue_capi_reaction(place, action)
@@ -359,18 +361,20 @@ class World:
         if fake.gone:
             status = fake.machine.status
             text = "nothing is left"
-            place.note(self.now, status.phase, None, f"Deleted: {text}", status.decided_by, text)
-        if ports.stored or ports.performed or result.again:
+            place.record_phase_change(
+                self.now, status.phase, None, f"Deleted: {text}", status.decided_by, text
+            )
+        if ports.stored_decisions or ports.performed or result.requeue_at_once:
             self._reindex(place)
             return True
-        place.note_waiting(self.now)
-        requeue_times = (*map(ports.instant, result.at), fake.owner.away_at(fake.node, self.now))
+        place.record_owner_wait(self.now)
+        requeue_times = (*map(ports.instant, result.requeue_times), fake.owner.away_at(fake.node, self.now))
         self._requeue(place, min(filter(None, requeue_times), default=None))
         return False
 
     def _share_node(self, place: Place) -> None:
         """Copy a changed Node and its owner to the other machines that name that Node, and enqueue them."""
-        for other in map(self.places.__getitem__, place.same_node):
+        for other in map(self.places.__getitem__, place.keys_sharing_node):
             if (other.fake.node, other.fake.owner) != (place.fake.node, place.fake.owner):
                 other.fake.node = place.fake.node
                 other.fake.agent_config = place.fake.agent_config
@@ -384,10 +388,12 @@ class World:
             return
         if isinstance(action, Create) and action.role is Role.MACHINE:
             self._queue_capi_step(
-                later(self.now, self.delays.provision), "provision", place, capi.metadata.uid
+                add_clamped(self.now, self.delays.provision), "provision", place, capi.metadata.uid
             )
         elif isinstance(action, Delete) and action.role is Role.MACHINE:
-            self._queue_capi_step(later(self.now, self.delays.remove), "remove", place, capi.metadata.uid)
+            self._queue_capi_step(
+                add_clamped(self.now, self.delays.remove), "remove", place, capi.metadata.uid
+            )
 
     def _resume_machine(self, place: Place) -> None:
         """Record the stored phase, and continue what Cluster API was doing when the status was stored.
@@ -397,22 +403,24 @@ class World:
         status = place.fake.machine.status
         capi = place.fake.capi
         if place.has_simulated(self.now):
-            if place.wake is not None:
-                self._queue_event(place.wake, "wake", place.key)
+            if place.requeue_at is not None:
+                self._queue_event(place.requeue_at, "wake", place.key)
             return
         if status.phase is not None:
-            place.note(self.now, None, status.phase, status.message or "", status.decided_by, check=False)
+            place.record_phase_change(
+                self.now, None, status.phase, status.message or "", status.decided_by, check=False
+            )
         if capi is not None and place.fake.node is None:
             self._queue_capi_step(
-                later(self.now, self.delays.provision), "provision", place, capi.metadata.uid
+                add_clamped(self.now, self.delays.provision), "provision", place, capi.metadata.uid
             )
         elif capi is not None and place.fake.node is not None and not place.fake.node.ready:
-            self._queue_capi_step(later(self.now, self.delays.join), "join", place, capi.metadata.uid)
+            self._queue_capi_step(add_clamped(self.now, self.delays.join), "join", place, capi.metadata.uid)
 
     def _requeue(self, place: Place, at: datetime | None) -> None:
         """Queue a reconcile of the machine for `at`, in place of an earlier requeue. None does nothing."""
-        if at is not None and at != place.wake:
-            place.wake = at
+        if at is not None and at != place.requeue_at:
+            place.requeue_at = at
             self._queue_event(at, "wake", place.key)
 
     def _queue_capi_step(self, when: datetime, step: str, place: Place, uid: str) -> None:

@@ -23,7 +23,7 @@ class Activity(Enum):
     UNKNOWN = "no status"
 
 
-WANTED: Final = frozenset({Activity.JOINING, Activity.LENT})
+JOINING_OR_LENT: Final = frozenset({Activity.JOINING, Activity.LENT})
 _OF_PHASE: Final[Mapping[str, Activity]] = {
     Phase.ACTIVE: Activity.LENT,
     Phase.PENDING: Activity.JOINING,

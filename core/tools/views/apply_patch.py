@@ -7,12 +7,12 @@ from typing import Any, Final
 from fivespot.core.api.merge_patch import merged
 from fivespot.core.names import LAST_APPLIED
 
-_OF_THE_SERVER: Final = ("uid", "resourceVersion", "generation", "creationTimestamp", "managedFields")
+_SERVER_METADATA_KEYS: Final = ("uid", "resourceVersion", "generation", "creationTimestamp", "managedFields")
 
 
 def as_manifest(body: Mapping[str, Any]) -> dict[str, Any]:
     """Return an object without its status, and without the metadata that the API server sets."""
-    meta = {key: value for key, value in body["metadata"].items() if key not in _OF_THE_SERVER}
+    meta = {key: value for key, value in body["metadata"].items() if key not in _SERVER_METADATA_KEYS}
     return {key: value for key, value in body.items() if key != "status"} | {"metadata": meta}
 
 

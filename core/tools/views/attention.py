@@ -11,10 +11,10 @@ from fivespot.core.decision.reclaim.manual import release_command
 from fivespot.core.decision.want.verdict import verdict_of
 from fivespot.core.tools.doctor import checks, fleet_health
 from fivespot.core.tools.doctor.checks import CheckLevel, CheckResult, warning
-from fivespot.core.tools.doctor.groups import findings_of, for_each, sentence
+from fivespot.core.tools.doctor.groups import commands_per_namespace, limited_statements, sentence
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.remarks import remark_on
-from fivespot.core.tools.simulation.schedules import answering
+from fivespot.core.tools.simulation.schedules import simulated_provider_of
 
 
 def needs_attention(fleet: Fleet, now: datetime) -> tuple[CheckResult, ...]:
@@ -55,7 +55,7 @@ def holdups(fleet: Fleet, now: datetime) -> tuple[CheckResult, ...]:
     needed = _needed_providers(fleet)
     answering_now = {key: each for key, each in needed.items() if verdict_of(each, key[1]).resolved}
     overdue = (each for each in checks.providers(answering_now, now) if each.level is not CheckLevel.OK)
-    subjects = (fleet_health.OUTDATED, reasons.LENT_TOO_LONG, reasons.PAUSED)
+    subjects = (fleet_health.OUTDATED_STATUS_SUBJECT, reasons.LENT_TOO_LONG, reasons.PAUSED)
     problems = fleet_health.problems(fleet.machines, needed, now)
     return (*overdue, *(each for each in problems if each.subject in subjects))
 
@@ -63,7 +63,7 @@ def holdups(fleet: Fleet, now: datetime) -> tuple[CheckResult, ...]:
 def _needed_providers(fleet: Fleet) -> checks.Providers:
     """Return the providers that machines need, without the kinds that the user may not read."""
     views: dict[object, Known[ProviderView]] = {
-        each.key: Present(answering(each).view) for each in fleet.providers
+        each.key: Present(simulated_provider_of(each).view) for each in fleet.providers
     }
     unreadable = {problem.object for problem in fleet.problems}
     needed: dict[checks.ProviderKey, Known[ProviderView]] = {}
@@ -110,7 +110,7 @@ def _awaiting_release(machines: Sequence[MachineView]) -> Iterator[CheckResult]:
         for machine in machines
         if (hold := fleet_health.awaiting_release(machine))
     ]
-    for each in findings_of(remarks, fleet_health.HELD):
+    for each in limited_statements(remarks, fleet_health.HELD):
         message = sentence(each, glue=" ")
-        fix = for_each(each.machines, release_command)
+        fix = commands_per_namespace(each.machines, release_command)
         yield CheckResult(_level_of_reason(fleet_health.HELD), "Reclaimed", message, fix, each.machines)

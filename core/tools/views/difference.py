@@ -6,7 +6,7 @@ from typing import Final
 
 import attrs
 
-from fivespot.core.text import listed
+from fivespot.core.text import join_first_names
 from fivespot.core.tools.calendar.intervals import Interval, hours_of, merged, within, without
 from fivespot.core.tools.explanation import Explanation, verdicts
 from fivespot.core.tools.fleet import Fleet, Machine
@@ -17,7 +17,7 @@ from fivespot.core.tools.simulation.unknown_answers import unknown_answers
 from fivespot.core.tools.views.activity import Activity
 from fivespot.core.tools.views.days import Day, local_days
 from fivespot.core.tools.views.edits import Edits, edited_fields, edited_specs, relabelled
-from fivespot.core.tools.views.possible_answers import MOST_COMBINED, scenarios
+from fivespot.core.tools.views.possible_answers import MAX_COMBINED_UNKNOWNS, scenarios
 from fivespot.core.tools.views.protection import Loss, compare_protection
 from fivespot.core.tools.views.right_now import Explained, held_answers, leaving, with_answers
 from fivespot.core.tools.views.timelines import Timeline, machine_hours, main_zone, timelines
@@ -157,7 +157,7 @@ def _pause_delays(machine: Machine) -> bool:
     return bool(machine.paused_by) and not (intent.node_name and intent.kill_switch)
 
 
-def shared_hosts(machines: Iterable[Machine], compared: Collection[str]) -> Iterator[str]:
+def shared_host_warnings(machines: Iterable[Machine], compared: Collection[str]) -> Iterator[str]:
     """Yield a warning for each host that several machines name, if one of them is in `compared`."""
     by_host: dict[tuple[str, str], set[str]] = {}
     for machine in machines:
@@ -175,7 +175,7 @@ def shared_hosts(machines: Iterable[Machine], compared: Collection[str]) -> Iter
                 if len({key.partition("/")[0] for key in keys}) == 1
                 else "machines of different namespaces do not take turns, so both may install it at once"
             )
-        yield f"{listed(sorted(keys))} name the same {shared}: {effect}; correct or delete one"
+        yield f"{join_first_names(sorted(keys))} name the same {shared}: {effect}; correct or delete one"
 
 
 def _if_owners_are_away(difference: Difference, new: Fleet) -> Difference:
@@ -207,7 +207,7 @@ def _effects_of_other_answers(old: Fleet, new: Fleet, difference: Difference) ->
                 possible[key] = f"if {scenario.condition(key)}: {effect}"
         if difference.edited:
             for key, unknowns in scenario.unknowns.items():
-                if len(unknowns) > MOST_COMBINED:
+                if len(unknowns) > MAX_COMBINED_UNKNOWNS:
                     possible.setdefault(key, "too many unknown answers to compare all combinations")
     return dict(sorted(possible.items()))
 

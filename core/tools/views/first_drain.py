@@ -139,7 +139,7 @@ def _would_drain(machine: Machine, explanation: Explanation, node: NodeView | No
     if node is None:
         return True
     # Without any answer of the provider or the agent, a Node stays open only if 5-Spot has opened it.
-    opened_by_us = not has_closed_taint(node) and keys.LENT_SINCE.on(node) is not None
+    opened_by_us = not has_closed_taint(node) and keys.LENT_SINCE.value_on(node) is not None
     may_stay_open = explanation.target.up or explanation.target.decider is Decider.NEVER_RESOLVED
     return not is_closed(node) and not (opened_by_us and may_stay_open)
 

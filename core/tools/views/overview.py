@@ -16,7 +16,7 @@ from fivespot.core.tools.history import lost_windows
 from fivespot.core.tools.remarks import grouped, remark_on, statements
 from fivespot.core.tools.simulation.results import Run
 from fivespot.core.tools.simulation.run import simulate
-from fivespot.core.tools.views.activity import WANTED, Activity, activity_of
+from fivespot.core.tools.views.activity import JOINING_OR_LENT, Activity, activity_of
 from fivespot.core.tools.views.attention import needs_attention
 from fivespot.core.tools.views.obstacles import Obstacles
 from fivespot.core.tools.views.timelines import Timeline, timelines
@@ -83,7 +83,7 @@ class Overview:
         for group in self.groups:
             if not group.names:
                 continue
-            for joins_at, leaves_at in group.spans(*WANTED):
+            for joins_at, leaves_at in group.spans(*JOINING_OR_LENT):
                 for at, joins in ((joins_at, True), (leaves_at, False)):
                     if self.start < at < self.end:
                         groups_by_change.setdefault((at, joins, group.namespace), []).append(group)

@@ -6,12 +6,12 @@ from typing import Final, NamedTuple
 import attrs
 
 from fivespot.core.names import PROVIDER_GROUP
-from fivespot.core.provider.kinds import BY_KIND
+from fivespot.core.provider.kinds import PROVIDER_KIND_BY_NAME
 from fivespot.core.tools.fleet import Fleet, Provider
 from fivespot.core.tools.simulation.schedules import ProviderKey, Providers
 from fivespot.core.tools.views.applying import provider_spec
 
-MOST_COMBINED: Final = 5
+MAX_COMBINED_UNKNOWNS: Final = 5
 """Unknown answers of one machine whose combinations are all compared. Each one doubles the time."""
 
 
@@ -52,17 +52,19 @@ def scenarios(old: Fleet, new: Fleet) -> Iterator[Scenario]:
     """Yield both fleets with each combination of assumed answers for providers that cannot be computed.
 
     These are queries and third parties' kinds. `5spot diff` simulates each scenario, to find effects that
-    only some answers have. A machine with more than `MOST_COMBINED` such answers meets only some
+    only some answers have. A machine with more than `MAX_COMBINED_UNKNOWNS` such answers meets only some
     combinations.
     """
     unknowns = _unknowns_by_machine(old, new)
     bits = _assign_bits(unknowns.values())
     if not bits:
         return
-    bit_count = min(max(bits.values()) + 1, MOST_COMBINED)
+    bit_count = min(max(bits.values()) + 1, MAX_COMBINED_UNKNOWNS)
     # Each unknown answer reads its value from its bit of `combination`. Bits beyond the limit wrap around.
     for combination in reversed(range(2**bit_count)):
-        answers = {unknown: bool((combination >> (bit % MOST_COMBINED)) & 1) for unknown, bit in bits.items()}
+        answers = {
+            unknown: bool((combination >> (bit % MAX_COMBINED_UNKNOWNS)) & 1) for unknown, bit in bits.items()
+        }
         before = {unknown.key: active for unknown, active in answers.items() if not unknown.edited}
         after = before | {unknown.key: active for unknown, active in answers.items() if unknown.edited}
         yield Scenario(
@@ -123,7 +125,7 @@ def _uncomputed_providers(root: ProviderKey, providers: Providers) -> Iterator[P
             # Manifests often lack the object of a third party, so its answer is unknown. A missing provider
             # of our own kinds simply gives no answer.
             kind, _, _ = key
-            if kind not in BY_KIND:
+            if kind not in PROVIDER_KIND_BY_NAME:
                 yield key
         elif providers[key].logic is None:  # such as a query, or a third party's kind
             yield key
@@ -141,7 +143,7 @@ def _with_assumed_answers(
     for key, active in answers.items():
         kind, namespace, name = key
         known = providers.get(key)
-        if known is None and kind not in BY_KIND:
+        if known is None and kind not in PROVIDER_KIND_BY_NAME:
             known = Provider(kind=kind, api_version=PROVIDER_GROUP, namespace=namespace, name=name, body={})
         if known is not None:
             providers[key] = attrs.evolve(known, body={**known.body, "status": {"active": active}})

@@ -7,7 +7,7 @@ import functools
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
-from fivespot.core.agent.config.patterns import Pattern, covers, read_entry
+from fivespot.core.agent.config.patterns import covers, read_entry
 from fivespot.core.api.cores import cores_in
 from fivespot.core.api.machine_spec import DrainTimeout, ReclaimPolicy, ScheduledMachineSpec
 from fivespot.core.decision.owner.next_window import LEAST_GAP
@@ -124,25 +124,20 @@ def _lost_programs(old: tuple[str, ...], new: tuple[str, ...]) -> tuple[Loss, ..
     """
     before = dict.fromkeys(map(read_entry, old))
     after = dict.fromkeys(map(read_entry, new))
-    old_programs = [pattern for pattern in before if not pattern.exception]
+    old_programs = [pattern for pattern in before if not pattern.is_exception]
     lost = []
     for program in old_programs:
-        if any(_covers(pattern, program) for pattern in after):
+        if any(covers(pattern, program) for pattern in after):
             continue
-        if any(_covers(program, pattern) for pattern in after):
+        if any(covers(program, pattern) for pattern in after):
             lost.append(f"{program.entry} is narrowed, so fewer processes take the host back")
         else:
             lost.append(f"{program.entry} is removed from the programs that take the host back")
     if old_programs:
-        exceptions = [pattern for pattern in after if pattern.exception]
+        exceptions = [pattern for pattern in after if pattern.is_exception]
         lost += [
             f"{exception.entry} is new, and the processes that it matches no longer take the host back"
             for exception in exceptions
-            if not any(_covers(pattern, exception) for pattern in before)
+            if not any(covers(pattern, exception) for pattern in before)
         ]
     return tuple(Loss("spec.killIfCommands", why) for why in lost)
-
-
-def _covers(wide: Pattern, narrow: Pattern) -> bool:
-    """Whether the `killIfCommands` entry `wide` certainly matches all that `narrow` does."""
-    return covers(wide, narrow, fold_case=str.lower)

@@ -16,9 +16,9 @@ from fivespot.core.tools.remarks import grouped, meaning_of
 from fivespot.core.tools.simulation.history import Change
 from fivespot.core.tools.simulation.results import MachineStory, ProviderStory, Run
 from fivespot.core.tools.simulation.schedules import ProviderKey
-from fivespot.core.tools.views.activity import WANTED, Activity, activity_of
+from fivespot.core.tools.views.activity import JOINING_OR_LENT, Activity, activity_of
 
-_OWN_CAUSE: Final = (Phase.EMERGENCY_REMOVE, Phase.DISABLED, Phase.ERROR)
+_PHASES_WITH_OWN_CAUSE: Final = (Phase.EMERGENCY_REMOVE, Phase.DISABLED, Phase.ERROR)
 """In these phases, two machines of one schedule may have different causes."""
 _Causes = tuple[str, ...]
 """The cause of each change of a machine."""
@@ -156,7 +156,7 @@ def _course_key(story: MachineStory, changes: Sequence[Change]) -> Hashable:
     """Return a key that is equal for machines with the same provider and the same phase changes."""
     steps = tuple((each.at, each.after, each.decided_by) for each in changes)
     # In these phases, machines of one schedule may differ in their reasons.
-    own_reasons = tuple(each.reason for each in changes if each.after in _OWN_CAUSE)
+    own_reasons = tuple(each.reason for each in changes if each.after in _PHASES_WITH_OWN_CAUSE)
     return story.namespace, story.provider, story.moves, steps, own_reasons
 
 
@@ -182,7 +182,7 @@ def _activity_spans(story: MachineStory, of_group: Sequence[_Causes]) -> Iterato
         if change.after is not None and end > change.at:
             activity = activity_of(change.after.value, change.decided_by)
             # Show no cause for a usual join: its message only names the Node.
-            is_usual_join = activity in WANTED and not _waits_for_host(change)
+            is_usual_join = activity in JOINING_OR_LENT and not _waits_for_host(change)
             cause = "" if is_usual_join else short_cause(change, _provider_label_at(story, change.at))
             if cause and any(causes[index] != _cause_text(change) for causes in of_group):
                 meaning = f"{meaning_of(change.reason)}. " if change.reason else ""

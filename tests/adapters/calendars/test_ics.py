@@ -527,7 +527,7 @@ def test_events_beside_the_range_are_ignored(tmp_path: Path) -> None:
 
 def test_event_without_length_is_named(tmp_path: Path) -> None:
     file = read(written(tmp_path, "BEGIN:VEVENT\nSUMMARY:ping\nDTSTART:20260401T100000Z\nEND:VEVENT\n"))
-    assert (file.events, file.moments) == ((), ("ping",))
+    assert (file.events, file.names_without_length) == ((), ("ping",))
 
 
 def test_events_are_sorted_by_time_and_name(tmp_path: Path) -> None:

@@ -20,7 +20,7 @@ async def told(clock: FakeClock, *moves: Callable[[], None]) -> int:
     async def count() -> None:
         nonlocal times
         while True:
-            await asked.happened()
+            await asked.wait_until_set_back()
             times += 1
 
     counting = asyncio.create_task(count())
@@ -61,7 +61,7 @@ def test_each_step_back_is_reported_and_nothing_else(steps: list[float], times: 
 def test_first_reading_of_the_clock_is_no_step_back() -> None:
     async def scenario() -> None:
         clock = FakeClock(START)
-        waiting = asyncio.create_task(ClockRollback(clock).happened())
+        waiting = asyncio.create_task(ClockRollback(clock).wait_until_set_back())
         for _ in range(3):
             await asyncio.sleep(0)
             clock.step(-HOUR)

@@ -36,8 +36,8 @@ def answered(step: Step, version: int) -> tuple[Write, Record]:
 def leading(sent: float = 100.0, version: int = 10) -> Electing:
     """Return a candidate that became the leader by a write at `sent`."""
     one = candidate()
-    one.seen(None, sent)
-    one.written(*answered(one.step(sent, AT), version), sent)
+    one.on_lease_seen(None, sent)
+    one.on_write_succeeded(*answered(one.step(sent, AT), version), sent)
     return one
 
 
@@ -67,14 +67,14 @@ def test_lease_is_read_before_the_first_write() -> None:
 
 def test_failed_read_is_repeated_after_a_period() -> None:
     one = candidate()
-    one.unread(5.0)
+    one.on_read_failed(5.0)
     assert one.step(5.0, AT) == Wait(7.0)
     assert one.step(7.0, AT) == Read()
 
 
 def test_missing_lease_is_created_at_once() -> None:
     one = candidate()
-    one.seen(None, 1.0)
+    one.on_lease_seen(None, 1.0)
     made = Record(holder="a", duration=15, acquired=AT, renewed=AT)
     assert one.step(1.0, AT) == Write(made, 1.0)
     assert not one.leads(1.0), "not before the server has said so"
@@ -82,7 +82,7 @@ def test_missing_lease_is_created_at_once() -> None:
 
 def test_released_lease_is_taken_at_once() -> None:
     one = candidate()
-    one.seen(theirs(7, holder=""), 1.0)
+    one.on_lease_seen(theirs(7, holder=""), 1.0)
     write, _ = answered(one.step(1.0, AT), 8)
     assert (write.record.version, write.record.transitions) == ("7", 4)
 
@@ -90,23 +90,23 @@ def test_released_lease_is_taken_at_once() -> None:
 @pytest.mark.parametrize(("duration", "waits"), [(15, 15.0), (60, 60.0), (3, 15.0), (0, 15.0)])
 def test_lease_of_others_is_taken_after_the_longer_duration(duration: int, waits: float) -> None:
     one = candidate()
-    one.seen(theirs(7, duration=duration), 100.0)
+    one.on_lease_seen(theirs(7, duration=duration), 100.0)
     assert one.step(100.0, AT) == Wait(100.0 + waits)
     assert isinstance(one.step(100.0 + waits, AT), Write)
 
 
 def test_each_observed_change_restarts_the_wait() -> None:
     one = candidate()
-    one.seen(theirs(7), 100.0)
-    one.seen(theirs(7), 105.0)
+    one.on_lease_seen(theirs(7), 100.0)
+    one.on_lease_seen(theirs(7), 105.0)
     assert one.step(110.0, AT) == Wait(115.0), "the same version is no change"
-    one.seen(theirs(8), 110.0)
+    one.on_lease_seen(theirs(8), 110.0)
     assert one.step(115.0, AT) == Wait(125.0)
 
 
 def test_older_version_of_the_lease_is_ignored() -> None:
     one = leading(100.0, version=10)
-    one.seen(theirs(9), 101.0)
+    one.on_lease_seen(theirs(9), 101.0)
     assert one.leads(101.0)
     assert one.record is not None
     assert one.record.version == "10"
@@ -114,17 +114,17 @@ def test_older_version_of_the_lease_is_ignored() -> None:
 
 def test_leadership_counts_from_before_the_request() -> None:
     one = candidate()
-    one.seen(None, 100.0)
+    one.on_lease_seen(None, 100.0)
     write, answer = answered(one.step(100.0, AT), 10)
-    one.written(write, answer, 108.0)
+    one.on_write_succeeded(write, answer, 108.0)
     assert one.leads(109.9)
     assert not one.leads(110.0)
 
 
 def test_response_after_the_deadline_gives_no_leadership() -> None:
     one = candidate()
-    one.seen(None, 100.0)
-    one.written(*answered(one.step(100.0, AT), 10), 111.0)
+    one.on_lease_seen(None, 100.0)
+    one.on_write_succeeded(*answered(one.step(100.0, AT), 10), 111.0)
     assert not one.leads(111.0)
 
 
@@ -136,7 +136,7 @@ def test_leader_renews_after_each_period() -> None:
     assert write.record == Record(
         holder="a", version="10", duration=15, acquired=AT, renewed=later, transitions=0
     )
-    one.written(write, answer, 102.1)
+    one.on_write_succeeded(write, answer, 102.1)
     assert one.leads_until == 112.0
 
 
@@ -147,26 +147,26 @@ def test_unknown_outcome_does_not_change_leadership() -> None:
     assert one.leads_until == 110.0
     assert one.step(102.5, AT) == Read()
     # The write was applied, but this does not show how long leadership lasts.
-    one.seen(Record(holder="a", version="11", duration=15), 103.0)
+    one.on_lease_seen(Record(holder="a", version="11", duration=15), 103.0)
     assert one.leads_until == 110.0
-    one.written(*answered(one.step(104.0, AT), 12), 104.1)
+    one.on_write_succeeded(*answered(one.step(104.0, AT), 12), 104.1)
     assert one.leads_until == 114.0
 
 
 def test_conflict_is_followed_by_one_read() -> None:
     one = candidate()
-    one.seen(theirs(7, holder=""), 1.0)
+    one.on_lease_seen(theirs(7, holder=""), 1.0)
     assert isinstance(one.step(1.0, AT), Write)
     one.require_read()
     assert one.step(1.0, AT) == Read()
-    one.seen(theirs(9, holder=""), 1.1)
+    one.on_lease_seen(theirs(9, holder=""), 1.1)
     assert one.step(1.1, AT) == Wait(3.0)
 
 
 @pytest.mark.parametrize("holder", ["b", ""])
 def test_lease_of_another_holder_ends_leadership_at_once(holder: str) -> None:
     one = leading(100.0)
-    one.seen(theirs(11, holder=holder), 101.0)
+    one.on_lease_seen(theirs(11, holder=holder), 101.0)
     assert not one.leads(101.0)
     assert one.led
 
@@ -175,20 +175,20 @@ def test_lease_of_another_holder_ends_leadership_at_once(holder: str) -> None:
 def test_response_older_than_an_event_gives_no_leadership(version: Any) -> None:
     one = leading(100.0)
     write, answer = answered(one.step(102.0, AT), 11)
-    one.seen(theirs(version), 102.5)
-    one.written(write, answer, 103.0)
+    one.on_lease_seen(theirs(version), 102.5)
+    one.on_write_succeeded(write, answer, 103.0)
     assert not one.leads(103.0)
 
 
 def test_deleted_lease_is_created_again_by_its_holder() -> None:
     one, other = leading(100.0), candidate("b")
-    one.seen(None, 101.0)
+    one.on_lease_seen(None, 101.0)
     assert one.leads(101.0)
     write, _ = answered(one.step(102.0, AT), 20)
     assert write.record.version == ""
-    other.seen(theirs(10, holder="a"), 100.0)
-    other.seen(None, 101.0)
-    other.seen(None, 105.0)
+    other.on_lease_seen(theirs(10, holder="a"), 100.0)
+    other.on_lease_seen(None, 101.0)
+    other.on_lease_seen(None, 105.0)
     assert other.step(105.0, AT) == Wait(116.0)
 
 
@@ -203,7 +203,7 @@ def test_resigning_ends_leadership_before_the_release() -> None:
 def test_standby_releases_no_lease() -> None:
     one = candidate()
     assert one.resign(1.0) is None
-    one.seen(theirs(7), 1.0)
+    one.on_lease_seen(theirs(7), 1.0)
     assert one.resign(1.0) is None
 
 
@@ -328,7 +328,7 @@ class CandidatesAndLease(RuleBasedStateMachine):
         step = node.electing.step(self.now(node), AT)
         match step:
             case Read():
-                node.electing.seen(self.lease, self.now(node))
+                node.electing.on_lease_seen(self.lease, self.now(node))
             case Write():
                 node.waiting_for = Message(node, step)
                 self.network.append(node.waiting_for)
@@ -402,7 +402,7 @@ class CandidatesAndLease(RuleBasedStateMachine):
         if message.answer is None:
             node.electing.require_read()
         else:
-            node.electing.written(message.write, message.answer, self.now(node))
+            node.electing.on_write_succeeded(message.write, message.answer, self.now(node))
 
     @rule(index=NODES)
     def a_sender_gives_up(self, index: int) -> None:
@@ -418,7 +418,7 @@ class CandidatesAndLease(RuleBasedStateMachine):
         if skip:
             node.read_history = max(node.read_history, len(self.history) - 1)
         if node.read_history < len(self.history):
-            node.electing.seen(self.history[node.read_history], self.now(node))
+            node.electing.on_lease_seen(self.history[node.read_history], self.now(node))
             node.read_history += 1
 
     @rule(index=NODES, really=SELDOM)

@@ -72,7 +72,7 @@ def test_list_items_get_their_api_version_and_kind() -> None:
         encode({"metadata": {"resourceVersion": "7"}, "items": [{"metadata": {}}]}), CONFIG_MAPS
     )
     assert list(page.each()) == [{"metadata": {}, "apiVersion": "v1", "kind": "ConfigMap"}]
-    assert (page.resource_version, page.more) == ("7", "")
+    assert (page.resource_version, page.continue_token) == ("7", "")
 
 
 def test_null_items_are_an_empty_list() -> None:

@@ -167,7 +167,7 @@ def test_endless_response_is_cut_off() -> None:
         async with scripted(handler) as server, connected(server) as gateway:
             transport = Transport(gateway._send, slots=None, bound=1000, server="x")
             with pytest.raises(Unavailable, match="larger than 1000 bytes"):
-                await transport.once(GET, "GET", "/x")
+                await transport.send_once(GET, "GET", "/x")
 
     run(scenario())
 

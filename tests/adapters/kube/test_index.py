@@ -31,7 +31,7 @@ class Both(RuleBasedStateMachine):
     @invariant()
     def both_directions_agree(self) -> None:
         for thing in range(6):
-            assert set(self.index.of(thing)) == {
+            assert set(self.index.keys_referring_to(thing)) == {
                 key for key, things in self.reference.items() if thing in things
             }
         assert len(self.index) == len(frozenset().union(*self.reference.values()))

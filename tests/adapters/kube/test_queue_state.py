@@ -59,13 +59,13 @@ def test_dirty_key_goes_on_unless_a_more_urgent_key_waits() -> None:
     queue: Queue[str] = Queue()
     queue.add("a")
     queue.take(0)
-    assert not queue.again("a")
+    assert not queue.claim_rerun("a")
     queue.add("a")
     queue.add("b")
-    assert queue.again("a")
+    assert queue.claim_rerun("a")
     queue.add("a")
     queue.add("c", Urgency.NOW)
-    assert not queue.again("a")
+    assert not queue.claim_rerun("a")
     queue.done("a")
     assert drained(queue) == ["c", "b", "a"]
 
@@ -75,8 +75,8 @@ def test_worker_for_urgent_keys_leaves_the_rest_of_the_work() -> None:
     queue.add("a", Urgency.NOW)
     queue.take(0, min_urgency=Urgency.NOW)
     queue.add("a", Urgency.REMOVAL)
-    assert not queue.again("a", Urgency.NOW)
-    assert queue.again("a")
+    assert not queue.claim_rerun("a", Urgency.NOW)
+    assert queue.claim_rerun("a")
 
 
 def test_lowered_key_waits_for_more_urgent_keys() -> None:
@@ -86,7 +86,7 @@ def test_lowered_key_waits_for_more_urgent_keys() -> None:
     queue.add("a", Urgency.NOW)
     queue.add("b", Urgency.NOW)
     queue.lower_urgency("a", Urgency.REMOVAL)
-    assert not queue.again("a")
+    assert not queue.claim_rerun("a")
     queue.done("a")
     assert drained(queue) == ["b", "a"]
 

@@ -16,22 +16,22 @@ def item(name: str, version: int) -> Object:
 @pytest.mark.parametrize("version", ["20", "55"])
 def test_list_overrules_our_earlier_writes(version: str) -> None:
     restored, state = [item("changed", 10), item("deleted", 11)], Watching(whole)
-    state.listed(restored, "50")
+    state.apply_list(restored, "50")
     state.apply_own_write(item("changed", 60))
     state.apply_own_write(item("created", 61))
     state.remove_gone(("", "deleted"), None)
-    state.listing()
-    state.listed(restored, version)
+    state.begin_list()
+    state.apply_list(restored, version)
     assert list(state.objects.values()) == restored
 
 
 @pytest.mark.parametrize("holder", ["other", ""])
 def test_standby_claims_a_restored_lease_after_its_duration(holder: str) -> None:
     electing = Electing("me", Timing())
-    electing.seen(Record(holder="other", version="900"), 0)
+    electing.on_lease_seen(Record(holder="other", version="900"), 0)
     electing.require_read()
     electing.step(20, NOON)
-    electing.answered(Record(holder=holder, version="100"), 20)
+    electing.on_response(Record(holder=holder, version="100"), 20)
     assert electing.step(20, NOON) == Wait(35)
     write = electing.step(35, NOON)
     assert isinstance(write, Write)
@@ -41,14 +41,14 @@ def test_standby_claims_a_restored_lease_after_its_duration(holder: str) -> None
 def test_list_finds_another_content_under_a_known_version() -> None:
     lost, restored = (item("desk", 60) | {"spec": {"unschedulable": value}} for value in (True, False))
     state = Watching(lambda found, before: before or found)
-    state.listed([], "50")
+    state.apply_list([], "50")
     state.apply_own_write(lost)
-    state.listing()
-    assert [(change.old, change.new) for change in state.listed([restored], "70")] == [(lost, restored)]
+    state.begin_list()
+    assert [(change.old, change.new) for change in state.apply_list([restored], "70")] == [(lost, restored)]
 
 
 def test_list_spares_an_object_that_only_lacks_its_kind() -> None:
     state = Watching(whole)
     state.apply_own_write({"kind": "Node", "apiVersion": "v1"} | item("desk", 60))
-    state.listing()
-    assert state.listed([item("desk", 60)], "70") == []
+    state.begin_list()
+    assert state.apply_list([item("desk", 60)], "70") == []

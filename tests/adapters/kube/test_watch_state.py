@@ -23,13 +23,13 @@ def obj(version: int | str, name: str = "a", uid: str = "u1", **more: Any) -> di
 
 def listed(*items: dict[str, Any], version: int | str = 10) -> Watching[dict[str, Any]]:
     watching = Watching(whole)
-    watching.listed(items, str(version))
+    watching.apply_list(items, str(version))
     return watching
 
 
 def test_list_replaces_the_cache_and_returns_the_changes() -> None:
     watching = listed(obj(1, "a"), obj(2, "b"), obj(3, "c"))
-    changes = watching.listed([obj(2, "b"), obj(12, "c"), obj(13, "d")], "20")
+    changes = watching.apply_list([obj(2, "b"), obj(12, "c"), obj(13, "d")], "20")
     assert {(c.key[1], c.old is None, c.new is None) for c in changes} == {
         ("a", False, True),
         ("c", False, False),
@@ -41,75 +41,75 @@ def test_list_replaces_the_cache_and_returns_the_changes() -> None:
 
 def test_events_and_bookmarks_advance_the_version() -> None:
     watching = listed()
-    assert watching.event(WatchEvent("ADDED", obj(11))) == CacheChange(A, None, obj(11))
-    assert watching.event(WatchEvent("MODIFIED", obj(12))) == CacheChange(A, obj(11), obj(12))
-    assert watching.event(WatchEvent("BOOKMARK", {"metadata": {"resourceVersion": "17"}})) is None
+    assert watching.apply_event(WatchEvent("ADDED", obj(11))) == CacheChange(A, None, obj(11))
+    assert watching.apply_event(WatchEvent("MODIFIED", obj(12))) == CacheChange(A, obj(11), obj(12))
+    assert watching.apply_event(WatchEvent("BOOKMARK", {"metadata": {"resourceVersion": "17"}})) is None
     assert watching.version == "17"
-    assert watching.event(WatchEvent("DELETED", obj(18))) == CacheChange(A, obj(12), None)
+    assert watching.apply_event(WatchEvent("DELETED", obj(18))) == CacheChange(A, obj(12), None)
     assert (watching.version, watching.objects) == ("18", {})
 
 
 @pytest.mark.parametrize("type_", ["ERROR", "SOMETHING", "BOOKMARK"])
 def test_unknown_event_type_is_ignored(type_: str) -> None:
     watching = listed()
-    assert watching.event(WatchEvent(type_, obj(11))) is None
+    assert watching.apply_event(WatchEvent(type_, obj(11))) is None
     assert watching.objects == {}
 
 
 @pytest.mark.parametrize("body", [{}, {"metadata": None}, {"metadata": {}}, {"metadata": {"name": 7}}])
 def test_object_without_a_name_is_ignored(body: dict[str, Any]) -> None:
     watching = Watching(whole)
-    assert watching.listed([body], "1") == []
-    assert watching.event(WatchEvent("ADDED", body)) is None
+    assert watching.apply_list([body], "1") == []
+    assert watching.apply_event(WatchEvent("ADDED", body)) is None
     assert watching.apply_own_write(body) is None
     assert (watching.objects, watching.version) == ({}, "1")
 
 
 def test_expired_version_keeps_the_cache_until_the_next_list() -> None:
     watching = listed(obj(1))
-    watching.expired()
+    watching.drop_expired_version()
     assert watching.version is None
     assert watching.objects == {A: obj(1)}
 
 
 def test_unserved_kind_empties_the_cache_without_deletions() -> None:
     watching = listed(obj(1))
-    assert watching.unserved()
-    assert not watching.unserved()
+    assert watching.mark_unserved()
+    assert not watching.mark_unserved()
     assert (watching.objects, watching.version, watching.served) == ({}, None, False)
-    assert watching.listed([obj(30)], "30") == [CacheChange(A, None, obj(30))]
+    assert watching.apply_list([obj(30)], "30") == [CacheChange(A, None, obj(30))]
     assert watching.served
 
 
 def test_own_write_is_cached_at_once_and_its_event_ignored() -> None:
     watching = listed(obj(1))
     assert watching.apply_own_write(obj(11)) == CacheChange(A, obj(1), obj(11))
-    assert watching.event(WatchEvent("MODIFIED", obj(11))) is None
-    assert watching.event(WatchEvent("MODIFIED", obj(12))) == CacheChange(A, obj(11), obj(12))
+    assert watching.apply_event(WatchEvent("MODIFIED", obj(11))) is None
+    assert watching.apply_event(WatchEvent("MODIFIED", obj(12))) == CacheChange(A, obj(11), obj(12))
 
 
 def test_older_events_of_a_written_object_are_ignored() -> None:
     watching = listed(obj(1))
     watching.apply_own_write(obj(15))
-    assert watching.event(WatchEvent("MODIFIED", obj(11))) is None
+    assert watching.apply_event(WatchEvent("MODIFIED", obj(11))) is None
     assert watching.version == "11"
-    assert watching.listed([obj(12)], "13") == []
+    assert watching.apply_list([obj(12)], "13") == []
     assert watching.objects == {A: obj(15)}
 
 
 def test_written_object_survives_an_older_list() -> None:
     watching = listed()
     watching.apply_own_write(obj(15))
-    assert watching.listed([], "14") == []
+    assert watching.apply_list([], "14") == []
     assert watching.objects == {A: obj(15)}
-    assert watching.listed([], "16") == [CacheChange(A, obj(15), None)]
+    assert watching.apply_list([], "16") == [CacheChange(A, obj(15), None)]
 
 
 def test_response_older_than_the_watch_is_dropped() -> None:
     watching = listed(obj(1))
-    watching.event(WatchEvent("MODIFIED", obj(20)))
+    watching.apply_event(WatchEvent("MODIFIED", obj(20)))
     assert watching.apply_own_write(obj(15)) is None
-    watching.event(WatchEvent("DELETED", obj(21)))
+    watching.apply_event(WatchEvent("DELETED", obj(21)))
     assert watching.apply_own_write(obj(15)) is None
     assert watching.objects == {}
 
@@ -117,24 +117,26 @@ def test_response_older_than_the_watch_is_dropped() -> None:
 def test_deletion_of_an_earlier_object_keeps_its_successor() -> None:
     watching = listed(obj(1))
     watching.apply_own_write(obj(15, uid="u2"))
-    assert watching.event(WatchEvent("DELETED", obj(14, uid="u1"))) is None
+    assert watching.apply_event(WatchEvent("DELETED", obj(14, uid="u1"))) is None
     assert watching.objects == {A: obj(15, uid="u2")}
 
 
 def test_older_events_do_not_restore_a_deleted_object() -> None:
     watching = listed(obj(1))
     assert watching.remove_gone(A, "u1") == CacheChange(A, obj(1), None)
-    assert watching.event(WatchEvent("MODIFIED", obj(11))) is None
+    assert watching.apply_event(WatchEvent("MODIFIED", obj(11))) is None
     assert watching.apply_own_write(obj(11)) is None
-    assert watching.listed([obj(11)], "12") == []
-    assert watching.event(WatchEvent("DELETED", obj(13))) is None
+    assert watching.apply_list([obj(11)], "12") == []
+    assert watching.apply_event(WatchEvent("DELETED", obj(13))) is None
     assert watching.objects == {}
 
 
 def test_successor_of_a_deleted_object_is_cached() -> None:
     watching = listed(obj(1))
     watching.remove_gone(A, None)
-    assert watching.event(WatchEvent("ADDED", obj(12, uid="u2"))) == CacheChange(A, None, obj(12, uid="u2"))
+    assert watching.apply_event(WatchEvent("ADDED", obj(12, uid="u2"))) == CacheChange(
+        A, None, obj(12, uid="u2")
+    )
 
 
 def test_forgetting_another_uid_changes_nothing() -> None:
@@ -147,7 +149,7 @@ def test_forgetting_another_uid_changes_nothing() -> None:
 def test_last_event_counts_if_versions_are_not_numbers() -> None:
     watching = listed(obj("x"), version="x")
     assert watching.apply_own_write(obj("b")) == CacheChange(A, obj("x"), obj("b"))
-    assert watching.event(WatchEvent("MODIFIED", obj("a"))) == CacheChange(A, obj("b"), obj("a"))
+    assert watching.apply_event(WatchEvent("MODIFIED", obj("a"))) == CacheChange(A, obj("b"), obj("a"))
 
 
 NAMES = st.sampled_from("ab")
@@ -197,7 +199,7 @@ class ServerAndCache(RuleBasedStateMachine):
     @rule()
     def list_again(self) -> None:
         self.read = len(self.history)
-        self.told(*self.watching.listed(list(self.server.values()), str(self.revision)))
+        self.told(*self.watching.apply_list(list(self.server.values()), str(self.revision)))
 
     @rule(name=NAMES, ours=st.booleans())
     def create(self, name: str, ours: bool) -> None:
@@ -229,7 +231,7 @@ class ServerAndCache(RuleBasedStateMachine):
     @precondition(lambda self: self.read < len(self.history))
     @rule()
     def an_event_arrives(self) -> None:
-        self.told(self.watching.event(self.history[self.read]))
+        self.told(self.watching.apply_event(self.history[self.read]))
         self.read += 1
 
     @invariant()

@@ -5,7 +5,7 @@ from collections import Counter
 
 import pytest
 
-from fivespot.adapters.kube.runtime.controller import RESYNC, WorkerLoop
+from fivespot.adapters.kube.runtime.controller import RESYNC_SECONDS, WorkerLoop
 from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.reconcile.result import Progress, Result
 from fivespot.core.reconcile.urgency import Urgency
@@ -41,10 +41,10 @@ def reconciled_at(results: list[Result | Exception], keys: int = 1) -> list[floa
                 keys={str(n) for n in range(keys)},
                 workers={Urgency.ROUTINE: 2},
                 log_fields=lambda _: {},
-                resync=RESYNC,
+                resync=RESYNC_SECONDS,
             )
             loop.enqueue(["0", "not in the cache"])
-            asyncio.get_running_loop().call_later(2 * RESYNC - 1, loop.stop)
+            asyncio.get_running_loop().call_later(2 * RESYNC_SECONDS - 1, loop.stop)
             await loop.run(reconcile)
 
     run_virtually(story)
@@ -54,17 +54,24 @@ def reconciled_at(results: list[Result | Exception], keys: int = 1) -> list[floa
 @pytest.mark.parametrize(
     ("results", "least", "most"),
     [
-        pytest.param([Result(again=True)], 0, 0, id="again"),
-        pytest.param([Result(at=(9.0, 7.0))], 7, 7, id="the earliest time"),
+        pytest.param([Result(requeue_at_once=True)], 0, 0, id="again"),
+        pytest.param([Result(requeue_times=(9.0, 7.0))], 7, 7, id="the earliest time"),
         pytest.param([OUTDATED], 0.25, 0.5, id="outdated"),
         pytest.param([ValueError()] * 4, 2, 4, id="back-off grows"),
         pytest.param([Result().failed(ValueError(), 30)], 30, 30, id="retry after"),
-        pytest.param([Result(at=(7.0,)).failed(ValueError(), 30)], 7, 7, id="failure keeps a deadline"),
-        pytest.param([*[OUTDATED] * 3, Result(again=True), OUTDATED], 0.25, 0.5, id="success resets"),
         pytest.param(
-            [*[OUTDATED] * 3, Result(Progress.WAITING, again=True), OUTDATED], 2, 4, id="waiting does not"
+            [Result(requeue_times=(7.0,)).failed(ValueError(), 30)], 7, 7, id="failure keeps a deadline"
         ),
-        pytest.param([WAITING], RESYNC, RESYNC, id="lost wake-up"),
+        pytest.param(
+            [*[OUTDATED] * 3, Result(requeue_at_once=True), OUTDATED], 0.25, 0.5, id="success resets"
+        ),
+        pytest.param(
+            [*[OUTDATED] * 3, Result(Progress.WAITING, requeue_at_once=True), OUTDATED],
+            2,
+            4,
+            id="waiting does not",
+        ),
+        pytest.param([WAITING], RESYNC_SECONDS, RESYNC_SECONDS, id="lost wake-up"),
     ],
 )
 def test_result_sets_the_next_reconcile(results: list[Result | Exception], least: float, most: float) -> None:

@@ -166,19 +166,19 @@ def test_low_priority_work_waits_for_an_idle_queue() -> None:
     async def scenario() -> None:
         time = clock()
         queue: WorkQueue[str] = WorkQueue(time)
-        await queue.quiet()
+        await queue.wait_until_quiet()
         queue.add("b", Urgency.ROUTINE)
         # The queue checks at each call which keys are due.
         queue.add_at("a", 1.0)
         time.advance(1)
-        waiting = asyncio.create_task(queue.quiet())
+        waiting = asyncio.create_task(queue.wait_until_quiet())
         assert await queue.get() == "a"
         await settle()
         assert not waiting.done()
         assert await queue.get() == "b"
         await waiting
         queue.add("c")
-        waiting = asyncio.create_task(queue.quiet())
+        waiting = asyncio.create_task(queue.wait_until_quiet())
         await settle()
         assert not waiting.done()
         queue.close()

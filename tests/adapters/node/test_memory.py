@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from fivespot.adapters.node.memory import MemoryLimits
-from fivespot.adapters.node.weights import SHORTAGE, Weights, in_force
+from fivespot.adapters.node.weights import SHORTAGE_REPORT_FILE, Weights, is_owner_first_in_force
 from fivespot.core.agent.resources.own_pods import OwnPods
 from fivespot.core.errors import FivespotError
 from tests.adapters.node.test_weights import GROUPS, V1, V2, mounted
@@ -72,10 +72,10 @@ def test_borrower_is_limited_until_the_next_process_restores(tmp_path: Path) -> 
     limits = host(tmp_path, 1.5)
     limits.enforce()
     assert changed(mount, BUSY_V2) == ["kubepods/memory.max", f"{JOB}/memory.max", "owner/memory.swap.max"]
-    assert (tmp_path / SHORTAGE).read_text() == "memory-short end=job"
+    assert (tmp_path / SHORTAGE_REPORT_FILE).read_text() == "memory-short end=job"
     assert (limits.is_outdated(), limits.enforce()) == (True, {}), "it is written again, but logged once"
     host(tmp_path, 1.5).restore()
-    assert (changed(mount, BUSY_V2), (tmp_path / SHORTAGE).exists()) == ([], False)
+    assert (changed(mount, BUSY_V2), (tmp_path / SHORTAGE_REPORT_FILE).exists()) == ([], False)
 
 
 def test_pod_that_has_gone_is_forgotten(tmp_path: Path) -> None:
@@ -95,7 +95,10 @@ def test_closed_node_is_limited_only_while_a_borrower_runs(tmp_path: Path) -> No
     assert len(changed(mount, BUSY_V2)) == 3
     (mount / JOB / "cgroup.procs").write_text("")
     limits.enforce()
-    assert (changed(mount, BUSY_V2), (tmp_path / SHORTAGE).exists()) == ([f"{JOB}/cgroup.procs"], False)
+    assert (changed(mount, BUSY_V2), (tmp_path / SHORTAGE_REPORT_FILE).exists()) == (
+        [f"{JOB}/cgroup.procs"],
+        False,
+    )
 
 
 @pytest.mark.parametrize(
@@ -147,11 +150,11 @@ def test_pod_ends_only_in_a_real_shortage(
     (tmp_path / "swaps").write_text(f"Filename Type Size Used Priority\n{swap} partition 8 6 100\n")
     leave(tmp_path, enough, **sizes)
     limits.enforce()
-    assert (limits.words, limit.read_text(), limits.is_outdated()) == ("", "max", False)
+    assert (limits.shortage_report, limit.read_text(), limits.is_outdated()) == ("", "max", False)
     leave(tmp_path, enough - 0.5, **sizes)
     assert limits.is_outdated()
     limits.enforce()
-    assert (limits.words, limit.read_text()) == ("memory-short end=job", "max")
+    assert (limits.shortage_report, limit.read_text()) == ("memory-short end=job", "max")
     leave(tmp_path, enough - 0.5, **sizes | {"SwapTotal": sizes.get("SwapTotal", 1) + 1})
     limits.enforce()
     assert int(limit.read_text()) < 2 * GIB
@@ -206,7 +209,7 @@ def test_tmpfs_of_an_ended_pod_shields_no_other(tmp_path: Path) -> None:
     mounted(tmp_path, BUSY_V2 | {f"kubepods/podended/{name}": (str(it), "") for name, it in ended.items()})
     limits = host(tmp_path, 1.5)
     limits.enforce()
-    assert limits.words == "memory-short end=job"
+    assert limits.shortage_report == "memory-short end=job"
 
 
 def test_weights_without_a_limit_are_not_in_force(tmp_path: Path) -> None:
@@ -215,7 +218,7 @@ def test_weights_without_a_limit_are_not_in_force(tmp_path: Path) -> None:
     Weights(GROUPS, tmp_path, mount).enforce()
     with pytest.raises(FivespotError, match=r"kubepods has no memory\.max"):
         limits.enforce()
-    assert not in_force(tmp_path)
+    assert not is_owner_first_in_force(tmp_path)
     (mount / "kubepods/memory.max").write_text("max")
     limits.enforce()
-    assert in_force(tmp_path)
+    assert is_owner_first_in_force(tmp_path)

@@ -16,7 +16,16 @@ from fivespot.adapters.node.proc_files import MAX_CMDLINE
 from fivespot.adapters.node.procfs import Procfs
 from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.config.patterns import read_entry
-from fivespot.core.agent.matching.match import MISS, NOBODY, UNDECIDED, Field, Hit, Matcher, MatchResult, Miss
+from fivespot.core.agent.matching.match import (
+    MISS,
+    NO_AGENT_PROCESS,
+    UNDECIDED,
+    Field,
+    Hit,
+    Matcher,
+    MatchResult,
+    Miss,
+)
 from fivespot.core.agent.matching.process import Exclusion
 from tests.adapters.node.started import fake_process, program, read_all, running, script, settled, unique
 from tests.core.agent.corpus import CGROUPFS_POD, POD_UID, SYSTEMD_POD
@@ -38,8 +47,8 @@ def test_program_matches_by_its_name(tmp_path: Path) -> None:
     assert found is not None
     assert (found.pid, found.ppid, found.comm) == (pid, os.getpid(), name.encode())
     assert (found.exe, found.argv) == (path, (path, b"60"))
-    assert found.lineage is not None
-    assert found.lineage[:2] == (os.getpid(), os.getppid())
+    assert found.ancestor_pids is not None
+    assert found.ancestor_pids[:2] == (os.getpid(), os.getppid())
     assert found.cgroup == Path("/proc/self/cgroup").read_bytes()
     assert not found.is_kernel_thread
 
@@ -195,7 +204,7 @@ def test_reader_knows_itself_its_threads_and_its_ancestors() -> None:
     thread.start()
     ready.wait()
     try:
-        itself = PROC.itself()
+        itself = PROC.own_process_family()
     finally:
         done.set()
         thread.join()
@@ -210,7 +219,9 @@ def test_reader_knows_itself_its_threads_and_its_ancestors() -> None:
 def test_child_of_the_reader_never_matches(tmp_path: Path) -> None:
     name = unique()
     with running([program(tmp_path, name), "60"]) as pid:
-        assert settled(PROC, pid, looking_for(name), itself=PROC.itself()) == Miss(Exclusion.AGENT)
+        assert settled(PROC, pid, looking_for(name), itself=PROC.own_process_family()) == Miss(
+            Exclusion.AGENT
+        )
 
 
 @pytest.mark.skipif(os.getuid() != 0, reason="only root can give up its rights")
@@ -261,10 +272,10 @@ def test_another_proc_root_is_read(tmp_path: Path) -> None:
     (tmp_path / "meminfo").touch()
     there = Procfs(str(tmp_path))
     assert there.pids() == [5, 7]
-    assert there.itself() == NOBODY
+    assert there.own_process_family() == NO_AGENT_PROCESS
     assert settled(there, 5, looking_for("java")) == Hit("java", Field.EXE)
     assert settled(there, 7, looking_for("java")) == Miss(Exclusion.POD)
-    assert [facts.lineage for facts in read_all(there)] == [(1,), (5, 1)]
+    assert [facts.ancestor_pids for facts in read_all(there)] == [(1,), (5, 1)]
 
 
 def test_links_are_followed_on_the_host(tmp_path: Path) -> None:
@@ -313,7 +324,7 @@ def test_loop_of_parents_ends(tmp_path: Path) -> None:
     fake_process(tmp_path, 7, comm=b"b", ppid=5)
     facts = Procfs(str(tmp_path)).read(5)
     assert facts is not None
-    assert facts.lineage == (7, 5)
+    assert facts.ancestor_pids == (7, 5)
 
 
 @pytest.mark.parametrize(

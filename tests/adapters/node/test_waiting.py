@@ -8,7 +8,7 @@ import attrs
 
 from fivespot.adapters.node.waiting import WaitingFile, read_keep, write_keep
 from fivespot.core.agent.owner.delivery import Match
-from fivespot.core.agent.owner.keeping import RECORD_NAME, Keep
+from fivespot.core.agent.owner.keeping import KEEP_RECORD_FILE_NAME, Keep
 
 NOW = datetime(2027, 3, 23, 19, tzinfo=UTC)
 
@@ -27,7 +27,7 @@ def test_uptime_of_a_keep_counts_only_in_its_boot(tmp_path: Path) -> None:
     keep = Keep(NOW, 3600, 1000.5, authors=((7, 0), (8, 60)))
     write_keep(tmp_path, keep)
     assert read_keep(tmp_path) == keep
-    record = tmp_path / RECORD_NAME
+    record = tmp_path / KEEP_RECORD_FILE_NAME
     assert record.stat().st_mode & 0o777 == 0o600, "it names users"
     record.write_text(json.dumps(json.loads(record.read_text()) | {"boot_id": "earlier"}))
     assert read_keep(tmp_path) == attrs.evolve(keep, uptime=None)

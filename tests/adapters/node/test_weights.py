@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from fivespot.adapters.node.weights import Weights, in_force
+from fivespot.adapters.node.weights import Weights, is_owner_first_in_force
 from fivespot.core.agent.resources.weights import Party
 
 GROUPS = {"kubepods": Party.PODS, "owner": Party.OWNER}
@@ -46,10 +46,10 @@ def test_next_process_restores_the_weights(tmp_path: Path, files: dict[str, tupl
     mount = mounted(tmp_path, files)
     Weights(GROUPS, tmp_path, mount).enforce()
     held = {str(path.relative_to(mount)): path.read_text() for path in mount.rglob("*.*")}
-    assert in_force(tmp_path)
+    assert is_owner_first_in_force(tmp_path)
     Weights({}, tmp_path, mount).restore()
     assert {name: ((mount / name).read_text(), text) for name, text in held.items()} == files
-    assert not in_force(tmp_path)
+    assert not is_owner_first_in_force(tmp_path)
 
 
 def test_originals_of_the_last_release_are_restored(tmp_path: Path) -> None:

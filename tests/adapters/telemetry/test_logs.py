@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from fivespot.adapters.telemetry.logs import LONGEST, STRUCK, Format, careful, configure
+from fivespot.adapters.telemetry.logs import LONGEST, STRUCK, Format, configure, sanitize_for_log
 
 JWT = "eyJhbGciOiJSUzI1NiIsImtpZCI6IngifQ.eyJpc3MiOiJrdWJlcm5ldGVzIn0.c2lnbmF0dXJl"
 PEM = "-----BEGIN RSA PRIVATE KEY-----\nMIIEpAIBAAKCAQEA\n-----END RSA PRIVATE KEY-----"
@@ -123,7 +123,7 @@ def test_ordinary_text_is_not_changed() -> None:
         '5spot-controller" cannot patch resource "scheduledmachines/status" (403 Forbidden); '
         "Basic rules of the house"
     )
-    assert careful(text) == text
+    assert sanitize_for_log(text) == text
 
 
 def test_long_object_is_cut() -> None:

@@ -145,7 +145,7 @@ def test_counters_begin_at_zero() -> None:
 
 def test_state_metric_is_read_at_each_scrape() -> None:
     metrics, found = Metrics(), [Sample(("a",), 1)]
-    metrics.watch_state(State("things", "Things.", ("name",), lambda: found))
+    metrics.add_gauges(State("things", "Things.", ("name",), lambda: found))
     assert metrics.registry.get_sample_value("fivespot_things", {"name": "a"}) == 1
     found[:] = [Sample(("b",), 2)]
     assert metrics.registry.get_sample_value("fivespot_things", {"name": "a"}) is None

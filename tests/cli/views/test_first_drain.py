@@ -7,7 +7,13 @@ from typing import Any
 
 import pytest
 
-from fivespot.core.names import CLAIMED_BY, CLOSED_TAINT, CONSENT, LENT_SINCE, PAUSED
+from fivespot.core.names import (
+    CAPI_PAUSED_ANNOTATION,
+    CLAIMED_BY_ANNOTATION,
+    CLOSED_TAINT,
+    CONSENT_LABEL,
+    LENT_SINCE,
+)
 from tests.cli.running import one_line, run, written
 from tests.support import builders
 from tests.support.desks import nights, plain_desk, serving
@@ -20,8 +26,8 @@ NODES: dict[str, Any] = {
     "cordoned": {"spec": {"unschedulable": True}},
     "closed": {"spec.taints": [{"key": CLOSED_TAINT, "effect": "NoSchedule"}]},
     "silent": {"metadata.labels": {}},
-    "master": {"metadata.labels": {CONSENT: "default", "node-role.kubernetes.io/master": ""}},
-    "taken": {"metadata.annotations": {CLAIMED_BY: "default/first"}},
+    "master": {"metadata.labels": {CONSENT_LABEL: "default", "node-role.kubernetes.io/master": ""}},
+    "taken": {"metadata.annotations": {CLAIMED_BY_ANNOTATION: "default/first"}},
     "opened": {"metadata.annotations": {LENT_SINCE: "2026-03-01T20:00:00Z"}},
 }
 
@@ -31,7 +37,7 @@ def server(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[FakeApi]
     monkeypatch.setenv("FIVESPOT_KUBECONFIG", str(tmp_path / "kubeconfig"))
     with serving([], tmp_path / "kubeconfig") as found:
         for name, changes in NODES.items():
-            node = {"metadata": {"name": name, "labels": {CONSENT: "default"}}, "spec": {}}
+            node = {"metadata": {"name": name, "labels": {CONSENT_LABEL: "default"}}, "spec": {}}
             found.create("v1", "nodes", builders.changed(node, changes))
         yield found
 
@@ -80,7 +86,11 @@ def test_each_cause_of_a_first_drain_is_named(
         ("open", {"spec.schedule": MISSPELT}, "leaveNow: Node open is drained, because"),
         ("opened", {"spec.schedule": MISSPELT}, None),
         ("closed", {"spec.killSwitch": True}, None),
-        ("open", {"spec.enabled": False, "metadata.annotations": {PAUSED: ""}}, "mayDrain: after its pause"),
+        (
+            "open",
+            {"spec.enabled": False, "metadata.annotations": {CAPI_PAUSED_ANNOTATION: ""}},
+            "mayDrain: after its pause",
+        ),
         ("open", {"spec.schedule": builders.reference("load", foreign["kind"])}, "mayDrain: unless"),
         ("closed", {"spec.enabled": False, "spec.kubeconfigSecretRef": {"name": "far"}}, "mayDrain: if its"),
     ):

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from fivespot.adapters.sandbox.crds import CLUSTER_API, crd
-from fivespot.core.names import LEADER_LEASE, MACHINE_LABEL, PAUSED, SYSTEM_NAMESPACE
+from fivespot.core.names import CAPI_PAUSED_ANNOTATION, LEADER_LEASE, MACHINE_LABEL, SYSTEM_NAMESPACE
 from tests.cli.running import run, written
 from tests.support import builders
 from tests.support.desks import LEASES, desks, lease, serving, stored
@@ -83,8 +83,14 @@ def test_forbidden_read_is_no_all_clear_and_no_error(server: FakeApi, tmp_path: 
         ),
         (
             "machines",
-            {"metadata": {"name": "desk-01", "labels": {MACHINE_LABEL: "a"}, "annotations": {PAUSED: ""}}},
-            f"the annotation {PAUSED} on its Machine",
+            {
+                "metadata": {
+                    "name": "desk-01",
+                    "labels": {MACHINE_LABEL: "a"},
+                    "annotations": {CAPI_PAUSED_ANNOTATION: ""},
+                }
+            },
+            f"the annotation {CAPI_PAUSED_ANNOTATION} on its Machine",
             1,
         ),
     ],

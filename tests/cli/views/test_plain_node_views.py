@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from fivespot.core.names import PAUSED
+from fivespot.core.names import CAPI_PAUSED_ANNOTATION
 from tests.cli.running import one_line, run, written
 from tests.support import builders
 from tests.support.desks import plain_desk, reclaimed, serving, stored
@@ -81,7 +81,7 @@ def test_diff_lends_no_node_twice(server: FakeApi, tmp_path: Path) -> None:
 
 def test_kill_switch_closes_a_paused_node(tmp_path: Path) -> None:
     toggle, lent = stored([builders.manual(), DESKS[0]], datetime.now(UTC))
-    lent["metadata"]["annotations"][PAUSED] = ""
+    lent["metadata"]["annotations"][CAPI_PAUSED_ANNOTATION] = ""
     old = written(tmp_path, toggle, lent, name="old.yaml")
     out = run("diff", old, written(tmp_path, toggle, builders.changed(lent, {"spec.killSwitch": True}))).out
     assert "would leave right now" in out

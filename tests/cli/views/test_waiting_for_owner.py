@@ -12,7 +12,7 @@ import pytest
 
 from fivespot.cli.views.status_screen import StatusScreen
 from fivespot.core import names
-from fivespot.core.agent.config.digest import confirmation
+from fivespot.core.agent.config.digest import expected_heartbeat
 from fivespot.core.api.codec import encode
 from fivespot.core.api.common import condition
 from fivespot.core.decision.decide import decide
@@ -22,7 +22,7 @@ from fivespot.core.decision.reading import read_machine
 from fivespot.core.instant import format_instant
 from fivespot.core.protocol.request import KEEP_REASON
 from fivespot.core.tools.doctor.fleet_health import problems
-from fivespot.core.tools.doctor.plain_nodes import agents
+from fivespot.core.tools.doctor.plain_nodes import check_unconfirmed_agents
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.node_cleanup import cleanup_notes, cleanup_of
 from fivespot.core.tools.simulation.world import World
@@ -37,7 +37,7 @@ from tests.support.heartbeats import NEVER_LOCKED, THERE
 
 NOW = datetime.now(UTC).replace(microsecond=0)
 END = format_instant(NOW + timedelta(hours=9))
-KEPT = {names.KEPT_UNTIL: END}
+KEPT = {names.KEPT_UNTIL_ANNOTATION: END}
 HEALTHY = ("waiting", "kept", "held", "kept-lent")
 FAULTY = {"silent": "AgentSilent", "older": "AgentNotSeen", "unlocked": "LockNotReported"}
 
@@ -58,8 +58,8 @@ def settled(
     world = World.of(Fleet.from_documents([builders.manual(), *schedules, machine]), NOW)
     ((key, place),) = world.places.items()
     fake, spec = place.fake, place.fake.machine.spec
-    world.providers.state(place.provider, NOW)
-    beat = "" if words is None else " ".join((confirmation(agent_file(spec)).words, *words))
+    world.providers.advance_one(place.provider, NOW)
+    beat = "" if words is None else " ".join((expected_heartbeat(agent_file(spec)).words, *words))
     for now in [NOW - timedelta(hours=hours) for hours in (*[5] * 8, 4, 3, 2, 1, 0, 0)]:
         annotations = {**fake.node.annotations, **marks, names.AGENT_HEARTBEAT: beat}
         fake.node = attrs.evolve(fake.node, annotations={k: v for k, v in annotations.items() if v})
@@ -109,7 +109,7 @@ def test_only_an_agent_without_an_answer_needs_a_person(subtests: pytest.Subtest
             assert counted == expected | alerts
             as_wanted = condition(machine.status.conditions, "AsWanted").status
             assert (as_wanted == "True") is (name in HEALTHY)
-            assert bool(agents([machine])) is name.startswith("kept")
+            assert bool(check_unconfirmed_agents([machine])) is name.startswith("kept")
 
 
 def test_keep_that_has_passed_is_no_all_clear() -> None:

@@ -49,7 +49,7 @@ def facts(
             "pid": 4711,
             "ppid": 4000,
             "cgroup": SESSION,
-            "lineage": (4000, 1),
+            "ancestor_pids": (4000, 1),
             "started": 99,
             "comm": _bytes(comm),
             "exe": None if exe is None else _bytes(exe),

@@ -35,19 +35,25 @@ def test_node_is_read_by_the_clock_of_the_host() -> None:
     now = datetime(2027, 1, 1, tzinfo=UTC)
     server = now + timedelta(hours=1)
     instants = dict.fromkeys(
-        (names.WANTED_UNTIL, names.KEPT_UNTIL, names.WAKE_AT, names.LENT_SINCE), "2027-01-01T01:00:00Z"
+        (
+            names.WANTED_UNTIL_ANNOTATION,
+            names.KEPT_UNTIL_ANNOTATION,
+            names.WAKE_AT_ANNOTATION,
+            names.LENT_SINCE,
+        ),
+        "2027-01-01T01:00:00Z",
     )
     metadata = {
         "uid": "u",
         "resourceVersion": "1",
         "creationTimestamp": "2027-01-01T00:59:00Z",
-        "labels": {names.AWAKE_UNTIL: f"{server.timestamp():.0f}"},
-        "annotations": {**instants, names.CLAIMED_BY: "lab/a", names.HAS_PODS: "true"},
+        "labels": {names.AWAKE_UNTIL_ANNOTATION: f"{server.timestamp():.0f}"},
+        "annotations": {**instants, names.CLAIMED_BY_ANNOTATION: "lab/a", names.HAS_PODS_ANNOTATION: "true"},
     }
     status = {"nodeInfo": {"machineID": "m", "systemUUID": "s", "bootID": "b"}}
     node = node_state({"metadata": metadata, "spec": {"unschedulable": True}, "status": status}, server, now)
     assert node.wanted_until == node.kept_until == node.wake_at == node.awake_until == now
-    assert (node.age, node.lent_for, node.cordoned, node.claimed, node.pods) == (60, 0, True, True, None)
+    assert (node.age, node.lent_seconds, node.cordoned, node.claimed, node.pods) == (60, 0, True, True, None)
     assert node.identity == HostIdentity(machine_id="m", system_uuid="s", boot_id="b")
 
 
@@ -55,13 +61,13 @@ def test_node_is_read_by_the_clock_of_the_host() -> None:
 def test_small_difference_of_the_clocks_is_none(ahead: int, skew: int) -> None:
     now = datetime(2027, 1, 1, tzinfo=UTC)
     node = node_state({"metadata": {"uid": "u", "resourceVersion": "1"}}, now + timedelta(seconds=ahead), now)
-    assert (node.skew.total_seconds(), node.age) == (skew, 0)
+    assert (node.clock_skew.total_seconds(), node.age) == (skew, 0)
 
 
 def test_node_is_read_without_the_time_of_its_server() -> None:
     now = datetime(2027, 1, 1, tzinfo=UTC)
-    annotations = {names.LENT_SINCE: "2027-01-01T00:00:00Z", names.ON_LOAD: "500m"}
+    annotations = {names.LENT_SINCE: "2027-01-01T00:00:00Z", names.ON_LOAD_ANNOTATION: "500m"}
     node = node_state(
         {"metadata": {"uid": "u", "resourceVersion": "1", "annotations": annotations}}, None, now
     )
-    assert (node.skew, node.lent_for, node.load_limit) == (timedelta(), None, 0.5)
+    assert (node.clock_skew, node.lent_seconds, node.load_limit) == (timedelta(), None, 0.5)

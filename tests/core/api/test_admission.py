@@ -5,7 +5,7 @@ import pytest
 from fivespot.core.api.admission import problems_of_document
 from fivespot.core.api.kinds import kind_of
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.provider.kinds import BY_KIND
+from fivespot.core.provider.kinds import PROVIDER_KIND_BY_NAME
 from tests.support.parity.row import Row
 from tests.support.parity.table import BROKEN, ROWS
 from tests.support.sizes import sized
@@ -36,9 +36,9 @@ def test_validator_refuses_the_fields_of_the_table(subtests: pytest.Subtests) ->
 @pytest.mark.quick(0)
 def test_provider_controller_refuses_what_the_validator_refuses(subtests: pytest.Subtests) -> None:
     """A server with another CRD may have stored the spec."""
-    for kind in BY_KIND:
+    for kind in PROVIDER_KIND_BY_NAME:
         assert sum(row.kind == kind for row in BROKEN) >= 12
     for row in BROKEN:
         with subtests.test(row.id), pytest.raises(InvalidSpec) as refused:
-            BY_KIND[row.kind].read(row.document["spec"])
+            PROVIDER_KIND_BY_NAME[row.kind].read(row.document["spec"])
         assert refused.value.remedy, row.id

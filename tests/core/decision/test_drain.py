@@ -23,7 +23,7 @@ def _drain(
 @pytest.mark.parametrize("stays", ["mirror", "daemon", "finished"])
 def test_mirror_daemon_and_finished_pods_stay(stays: str) -> None:
     drain = _drain(pod(**{stays: True}))
-    assert (drain.remaining, drain.evictions, drain.done) == ((), (), True)
+    assert (drain.remaining_pods, drain.evictions, drain.done) == ((), (), True)
 
 
 def test_other_pods_are_evicted_by_uid() -> None:
@@ -42,7 +42,7 @@ def test_pod_that_may_complete_is_awaited_not_evicted() -> None:
 
 def test_terminating_pod_is_awaited_and_not_evicted_again() -> None:
     drain = _drain(pod(deleting=True))
-    assert (len(drain.remaining), drain.evictions, drain.done) == (1, (), False)
+    assert (len(drain.remaining_pods), drain.evictions, drain.done) == (1, (), False)
 
 
 @pytest.mark.parametrize(
@@ -51,7 +51,7 @@ def test_terminating_pod_is_awaited_and_not_evicted_again() -> None:
 def test_finished_pod_is_awaited_while_it_is_deleted(leaves_alone: dict[str, bool], waits: bool) -> None:
     """A kubelet reports Succeeded or Failed when the containers have ended, and then unmounts volumes."""
     drain = _drain(pod(deleting=True, finished=True, **leaves_alone))
-    assert (len(drain.remaining), drain.evictions, drain.done) == (int(waits), (), not waits)
+    assert (len(drain.remaining_pods), drain.evictions, drain.done) == (int(waits), (), not waits)
 
 
 @pytest.mark.parametrize(
@@ -66,7 +66,7 @@ def test_drain_waits_for_the_kubelet_but_no_finalizer(phase: str, grace: int, do
 
 def test_terminating_pod_on_a_silent_node_is_not_awaited() -> None:
     drain = _drain(pod("a", deleting=True), pod("b"), on=node(ready=False, reachable=False).value)
-    assert [entry.name for entry in drain.remaining] == ["b"]
+    assert [entry.name for entry in drain.remaining_pods] == ["b"]
     assert [entry.name for entry in drain.evictions] == ["b"]
 
 
@@ -125,19 +125,19 @@ def test_eviction_names_the_uid_of_a_recreated_pod() -> None:
 def test_returning_pods_are_evicted_at_growing_intervals(owner: str, named: str) -> None:
     """They are replaced on the cordoned Node, because they tolerate the cordon."""
     first, second = (pod(name, owner=owner) for name in ("a", "b"))
-    history = DrainHistory().seen((first,), (), NOW)
+    history = DrainHistory().after_listing((first,), (), NOW)
     assert history.returning == ()
-    history = history.seen((second,), {first.uid}, NOW)
+    history = history.after_listing((second,), {first.uid}, NOW)
     (back,) = history.returning
     assert (back.owner, back.times, back.evicted_at) == (f"apps/{named}", 1, NOW + timedelta(seconds=1))
     drain = _drain(second, pod("other", owner="Job/x"), returning=history.returning)
     assert [entry.name for entry in drain.evictions] == ["other"]
-    assert len(drain.remaining) == 2
+    assert len(drain.remaining_pods) == 2
 
 
 def test_pods_evicted_one_by_one_do_not_count_as_returning() -> None:
     pods = tuple(pod(name, owner="ReplicaSet/web") for name in ("a", "b", "c"))
-    history = DrainHistory().seen(pods, (), NOW)
+    history = DrainHistory().after_listing(pods, (), NOW)
     for number in (1, 2):
-        history = history.seen(pods[number:], {pods[number - 1].uid}, NOW)
+        history = history.after_listing(pods[number:], {pods[number - 1].uid}, NOW)
     assert history.returning == ()

@@ -2,7 +2,7 @@
 
 from fivespot.core.decision.knowledge import Present, Unknown
 from fivespot.core.decision.observation import NodeView
-from fivespot.core.names import AGENT_CONFIG, AGENT_HEARTBEAT, ON_LOAD
+from fivespot.core.names import AGENT_CONFIG_ANNOTATION, AGENT_HEARTBEAT, ON_LOAD_ANNOTATION
 from fivespot.core.reconcile.heartbeat_timer import HeartbeatTimer
 
 
@@ -24,12 +24,12 @@ def test_repeats_count_from_the_first_beat_after_a_change() -> None:
         (100, {AGENT_HEARTBEAT: "list 2"}, 0),
         (200, {AGENT_HEARTBEAT: "list owner-away 3"}, 100),
         (250, {}, 100),
-        (260, {ON_LOAD: "1"}, 0),
+        (260, {ON_LOAD_ANNOTATION: "1"}, 0),
         (400, {AGENT_HEARTBEAT: "list 4"}, 0),
         (500, {AGENT_HEARTBEAT: "list load 5"}, 0),
         (600, {AGENT_HEARTBEAT: "list 6"}, 0),
         (700, {AGENT_HEARTBEAT: "list 7"}, 100),
-        (710, {AGENT_CONFIG: "another"}, 0),
+        (710, {AGENT_CONFIG_ANNOTATION: "another"}, 0),
         (800, {AGENT_HEARTBEAT: "list 8"}, 0),
     ):
         marks = marks | change

@@ -5,7 +5,7 @@ from types import ModuleType
 
 import pytest
 
-from fivespot.core.decision.phase import RESTING, Phase
+from fivespot.core.decision.phase import PHASES_WITHOUT_OBJECTS, Phase
 from fivespot.core.instant import parse_instant
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.simulation.results import MachineStory
@@ -55,7 +55,7 @@ def _live(chance: Random, trail: list[str], way: ModuleType) -> Life:
 def _check(life: Life) -> None:
     status = life.fake.machine.status
     assert not status.ready or status.phase == Phase.ACTIVE.value
-    assert status.phase not in RESTING or status.shutdown is None
+    assert status.phase not in PHASES_WITHOUT_OBJECTS or status.shutdown is None
 
 
 @pytest.mark.parametrize(("way", "count"), [(worlds, 400), (plain, 120)], ids=["Cluster API", "a Node"])

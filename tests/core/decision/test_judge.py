@@ -13,7 +13,7 @@ from fivespot.core.api.reasons import CONDITION_TYPES, REASONS, ReasonSeverity
 from fivespot.core.decision.actions import Event
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_machine
-from fivespot.core.decision.status.judge import as_wanted, judge
+from fivespot.core.decision.status.judge import as_wanted, find_troubles
 from fivespot.core.tools.doctor.checks import CheckLevel
 from fivespot.core.tools.doctor.fleet_health import problems
 from fivespot.core.tools.fleet import Fleet
@@ -59,7 +59,7 @@ def with_condition(of_type: str, reason: str) -> dict[str, Any]:
 
 
 def troubles(document: dict[str, Any], now: datetime) -> list[str]:
-    return [each.reason for each in judge(read_machine(document).status, now)]
+    return [each.reason for each in find_troubles(read_machine(document).status, now)]
 
 
 def test_gauges_follow_the_machines_and_the_clock() -> None:

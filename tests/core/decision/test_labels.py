@@ -10,7 +10,7 @@ from fivespot.core.decision.actions import SetLabels
 from fivespot.core.decision.node.labels import hour_labels
 from fivespot.core.decision.observation import Slot
 from fivespot.core.instant import NO_END, format_instant
-from fivespot.core.names import HOURS_LEFT, LEAVES_AT, LENT, OVERRIDE
+from fivespot.core.names import HOURS_LEFT_LABEL, LEAVES_AT, LENT_LABEL_AND_TAINT, OVERRIDE
 from tests.model.observations import (
     HOUR,
     NOW,
@@ -49,7 +49,7 @@ def _stays(*hours, value="true"):
 
 
 def _with_notice(**labels):
-    found = node(labels={LENT: "true", LEAVES_AT: str(int(_END.timestamp())), **labels})
+    found = node(labels={LENT_LABEL_AND_TAINT: "true", LEAVES_AT: str(int(_END.timestamp())), **labels})
     return up(machine(notice="0s"), provider=provider(nextTransitionTime=format_instant(_END)), node=found)
 
 
@@ -57,14 +57,14 @@ def test_each_lent_node_has_the_label_and_no_taint():
     made = look(
         up(node=node(labels={}, ready=False), provider=provider(nextTransitionTime=format_instant(_END)))
     )
-    assert (kinds(made), _labels(made)) == (["SetLabels"], {LENT: "true"})
+    assert (kinds(made), _labels(made)) == (["SetLabels"], {LENT_LABEL_AND_TAINT: "true"})
 
 
 def test_hours_fall_once_an_hour_and_never_exceed_the_truth():
     now, written = NOW, []
     while now < _END:
-        made = look(_with_notice(**({HOURS_LEFT: written[-1][1]} if written else {})), now)
-        written.append((now, _labels(made)[HOURS_LEFT]))
+        made = look(_with_notice(**({HOURS_LEFT_LABEL: written[-1][1]} if written else {})), now)
+        written.append((now, _labels(made)[HOURS_LEFT_LABEL]))
         assert made.wake_at + int(written[-1][1]) * HOUR <= _END
         now = made.wake_at
     assert [hours for _, hours in written] == ["4", "3", "2", "1", "0"]
@@ -72,26 +72,28 @@ def test_hours_fall_once_an_hour_and_never_exceed_the_truth():
 
 
 def test_node_has_each_step_up_to_its_hours():
-    assert _labels(look(_with_notice())) == {HOURS_LEFT: "4", **_stays(1, 2, 4)}
+    assert _labels(look(_with_notice())) == {HOURS_LEFT_LABEL: "4", **_stays(1, 2, 4)}
 
 
 def test_step_goes_in_the_write_that_lowers_the_hours():
     made = look(_with_notice(**_hours("4")), NOW + HOUR)
-    assert (kinds(made), _labels(made)) == (["SetLabels"], {HOURS_LEFT: "3", **_stays(4, value=None)})
+    assert (kinds(made), _labels(made)) == (["SetLabels"], {HOURS_LEFT_LABEL: "3", **_stays(4, value=None)})
 
 
 @pytest.mark.parametrize(
     ("before", "after"),
     [
-        (_hours("8"), {HOURS_LEFT: "4", **_stays(8, value=None)}),
+        (_hours("8"), {HOURS_LEFT_LABEL: "4", **_stays(8, value=None)}),
         (_hours("4"), {}),
         (_hours("3"), {}),
-        ({HOURS_LEFT: "5"}, {HOURS_LEFT: "4"}),
+        ({HOURS_LEFT_LABEL: "5"}, {HOURS_LEFT_LABEL: "4"}),
         (_stays(4, 8), _stays(8, value=None)),
     ],
 )
 def test_pause_lowers_the_hours_and_changes_nothing_else(before, after):
-    obs = attrs.evolve(_with_notice(**{**before, LENT: "wrong"}), cluster=cluster(paused=True))
+    obs = attrs.evolve(
+        _with_notice(**{**before, LENT_LABEL_AND_TAINT: "wrong"}), cluster=cluster(paused=True)
+    )
     assert _labels(look(obs)) == after
 
 
@@ -100,12 +102,16 @@ def test_pause_lowers_the_hours_and_changes_nothing_else(before, after):
 )
 def test_node_that_is_due_and_not_cordoned_promises_no_hours(waits):
     obs = attrs.evolve(_with_notice(**_hours("4")), provider=provider(active=False), **waits)
-    assert _labels(look(at_rest(obs))) == {HOURS_LEFT: None, **_stays(1, 2, 4, value=None)}
+    assert _labels(look(at_rest(obs))) == {HOURS_LEFT_LABEL: None, **_stays(1, 2, 4, value=None)}
 
 
 def _without_end(until, override=None, **labels):
     status = {"activeAtLeastUntil": format_instant(until)} if until else {}
-    obs = up(machine(notice="30m"), provider=provider(**status), node=node(labels={LENT: "true", **labels}))
+    obs = up(
+        machine(notice="30m"),
+        provider=provider(**status),
+        node=node(labels={LENT_LABEL_AND_TAINT: "true", **labels}),
+    )
     return with_meta(obs, annotations={OVERRIDE: override}) if override else obs
 
 
@@ -142,7 +148,7 @@ def test_earlier_known_stay_counts_before_the_announced_end():
     says = provider(
         nextTransitionTime=format_instant(_END + 99 * HOUR), activeAtLeastUntil=format_instant(_END)
     )
-    assert _labels(look(up(machine(notice="0s"), provider=says)))[HOURS_LEFT] == "4"
+    assert _labels(look(up(machine(notice="0s"), provider=says)))[HOURS_LEFT_LABEL] == "4"
 
 
 def test_hours_outlast_an_edit_but_no_outage_of_the_provider():

@@ -5,7 +5,7 @@ import attrs
 from fivespot.core.api.machine_status import LastNode, NodeReference, Reclaim, ReclaimedNode, ReclaimState
 from fivespot.core.decision.actions import Part
 from fivespot.core.decision.knowledge import Present
-from fivespot.core.names import NODE_MACHINE
+from fivespot.core.names import NODE_MACHINE_ANNOTATION
 from tests.model.observations import (
     CACHED,
     GONE,
@@ -111,7 +111,7 @@ def test_left_node_with_a_new_name_is_deleted():
 
 
 def test_node_of_another_machine_is_not_recorded():
-    theirs = node(name="theirs", annotations={NODE_MACHINE: "another"})
+    theirs = node(name="theirs", annotations={NODE_MACHINE_ANNOTATION: "another"})
     assert look(_left(theirs)).status.last_node == _LAST
 
 

@@ -6,7 +6,7 @@ import pytest
 from fivespot.core.decision.actions import Cordon
 from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.observation import Slot
-from fivespot.core.names import CREATED_FROM
+from fivespot.core.names import CREATED_FROM_ANNOTATION
 from tests.model.observations import (
     CACHED,
     GONE,
@@ -98,7 +98,7 @@ def test_slow_machine_is_not_replaced():
 
 
 def test_corrected_spec_replaces_despite_the_old_node():
-    capi = young_capi(annotations={CREATED_FROM: _VIEW.made_of}, created_at=NOW)
+    capi = young_capi(annotations={CREATED_FROM_ANNOTATION: _VIEW.made_of}, created_at=NOW)
     obs = at_rest(told(_booted(capi_machine=capi), version="v1.31.0"))
     due = look(obs).wake_at
     assert (kinds(look(obs)), look(at_rest(obs, due), due).status.shutdown.cause) == ([], "Replacement")

@@ -51,7 +51,7 @@ def works(life: Life) -> bool:
 @pytest.mark.parametrize("phase", PHASES)
 def test_edited_list_reaches_the_node(phase):
     life = lived(PHASES[phase], happens(moves.toggle_program))
-    assert "blender" in life.fake.node.annotations[names.AGENT_CONFIG]
+    assert "blender" in life.fake.node.annotations[names.AGENT_CONFIG_ANNOTATION]
     assert works(life)
 
 
@@ -65,7 +65,7 @@ def test_edited_taints_reach_the_node(phase):
 @pytest.mark.parametrize("start", ["busy", "queued", "draining", "closed, with a pod"])
 def test_edited_question_reaches_the_node(start):
     life = lived(OWNER[start], happens(owner.change_away_for))
-    assert life.fake.node.annotations[names.AWAY_FOR] == "1m"
+    assert life.fake.node.annotations[names.AWAY_FOR_ANNOTATION] == "1m"
 
 
 # A request ends every borrower's pod
@@ -87,7 +87,7 @@ def test_agent_is_heard_while_a_pod_runs(start, sign):
 def test_request_on_a_closed_node_leaves_nothing_behind():
     life = lived(CLOSED, happens(owner.owner_comes, owner.agent_reports), goes_on)
     assert life.view.status.reclaim is None
-    assert not life.fake.node.annotations.keys() & {names.HAS_PODS, names.RECLAIM_REQUESTED}
+    assert not life.fake.node.annotations.keys() & {names.HAS_PODS_ANNOTATION, names.RECLAIM_REQUESTED}
 
 
 def test_request_right_before_a_loan_ends_the_pod():
@@ -114,7 +114,7 @@ def test_restart_gives_a_pod_on_a_closed_node_no_more_time():
 
 def has_pods(life: Life) -> str | None:
     assert states.is_closed(life.fake.node)
-    return life.fake.node.annotations.get(names.HAS_PODS)
+    return life.fake.node.annotations.get(names.HAS_PODS_ANNOTATION)
 
 
 @pytest.mark.parametrize("paused", [False, True])
@@ -193,12 +193,12 @@ def test_waiting_desk_gets_a_new_wake_at_each_hour():
         return True
 
     life = lived(DUTY["waiting, with wakeUp"], happens(question_is_renewed, moves.time_passes))
-    assert keys.WAKE_AT.on(life.fake.node) == life.now
+    assert keys.WAKE_AT.value_on(life.fake.node) == life.now
 
 
 def test_end_of_a_long_loan_renews_wake_at():
     life = lived(DUTY["lent for an hour"], happens(owner.owner_comes, owner.agent_reports))
-    assert keys.WAKE_AT.on(life.fake.node) == life.now
+    assert keys.WAKE_AT.value_on(life.fake.node) == life.now
 
 
 # No Node stays open with an agent that is too old for a trigger

@@ -2,15 +2,15 @@
 
 import pytest
 
-from fivespot.core.agent.config.digest import confirmation
+from fivespot.core.agent.config.digest import expected_heartbeat
 from fivespot.core.agent.config.file import parse
-from fivespot.core.agent.config.node_list import listed_in
+from fivespot.core.agent.config.node_list import config_in_annotation
 from fivespot.core.decision.actions import LabelNode, SetTaints
 from fivespot.core.decision.knowledge import Unknown
 from fivespot.core.decision.node.agent_setup import agent_file
 from fivespot.core.decision.node.notice import withdraw_notice
 from fivespot.core.decision.observation import AGENT_STEP, Failure
-from fivespot.core.names import AGENT_CONFIG, AGENT_HEARTBEAT, AGENT_TAINT
+from fivespot.core.names import AGENT_CONFIG_ANNOTATION, AGENT_HEARTBEAT, AGENT_TAINT
 from fivespot.core.protocol.keys import KeyLocation, NodeStep, removed_by
 from tests.model.observations import (
     MARK,
@@ -44,7 +44,7 @@ def test_list_waits_for_the_config_map_only_until_that_fails() -> None:
 
 
 def test_list_that_a_rollback_has_left_is_removed() -> None:
-    (action,) = actions(look(up(node=node(annotations={AGENT_CONFIG: "on_unlock = true"}))))
+    (action,) = actions(look(up(node=node(annotations={AGENT_CONFIG_ANNOTATION: "on_unlock = true"}))))
     assert isinstance(action, LabelNode)
     assert (action.agent, action.config) == (False, None)
 
@@ -56,8 +56,8 @@ def test_longest_list_fits_on_a_node_with_each_pattern(letter: str) -> None:
     assert spec is not None
     text = agent_file(spec, comments=False)
     assert len(text.encode()) < 150 * 1024
-    assert len(listed_in(text).patterns) == len(entries)
-    assert listed_in(text) == parse(agent_file(spec).encode())
+    assert len(config_in_annotation(text).patterns) == len(entries)
+    assert config_in_annotation(text) == parse(agent_file(spec).encode())
 
 
 def test_unreadable_agent_config_is_not_written() -> None:
@@ -76,7 +76,7 @@ def test_unreadable_agent_config_is_not_written() -> None:
 def test_startup_taint_stays_until_the_agent_watches(
     value: str | None, required: bool, watched: str, stays: bool
 ) -> None:
-    beat = {AGENT_HEARTBEAT: confirmation(f'match_commands = ["{watched}"]').digest}
+    beat = {AGENT_HEARTBEAT: expected_heartbeat(f'match_commands = ["{watched}"]').digest}
     found = node(taints=(taint(), taint(AGENT_TAINT, value)), annotations=beat)
     made = look(up(machine(killIfCommands=["java"], reclaim={"requireAgent": required}), node=found))
     after = next((it.taints for it in actions(made) if isinstance(it, SetTaints)), found.value.taints)
@@ -93,5 +93,6 @@ def test_node_that_stays_without_5spot_loses_the_taint(key: str) -> None:
 
 def test_digest_is_the_one_that_installed_agents_report() -> None:
     assert (
-        confirmation('match_commands = ["steam", "java"]\nprograms = ["nocase:matlab"]').digest == "bd14926c"
+        expected_heartbeat('match_commands = ["steam", "java"]\nprograms = ["nocase:matlab"]').digest
+        == "bd14926c"
     )

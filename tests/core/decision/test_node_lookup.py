@@ -15,11 +15,11 @@ from fivespot.core.decision.cluster_api.nodes import (
 )
 from fivespot.core.decision.knowledge import Unknown
 from fivespot.core.decision.observation import lookup_keys_of
-from fivespot.core.names import NODE_MACHINE
+from fivespot.core.names import NODE_MACHINE_ANNOTATION
 from tests.model.observations import CACHED, GONE, MARK, NAME, capi, machine, node, young_capi
 
 _FIRST, _SECOND = node(), node(name="node-2")
-_OTHER = node(name="other", provider_id="metal://other", annotations={NODE_MACHINE: "other"})
+_OTHER = node(name="other", provider_id="metal://other", annotations={NODE_MACHINE_ANNOTATION: "other"})
 _RECLAIM = Reclaim(node=ReclaimedNode(name="other", uid="uid"))
 
 

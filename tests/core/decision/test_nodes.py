@@ -3,7 +3,7 @@
 from fivespot.core.decision.cluster_api.nodes import find_last_node, find_node
 from fivespot.core.decision.observation import lookup_keys_of
 from fivespot.core.decision.reading.volumes import blocking_volumes
-from fivespot.core.names import NODE_MACHINE
+from fivespot.core.names import NODE_MACHINE_ANNOTATION
 from tests.model.observations import CACHED, GONE, capi, machine, node, pod, young_capi
 
 
@@ -21,7 +21,7 @@ def test_ready_node_with_the_provider_id_wins_over_the_name():
 
 
 def test_joining_node_is_found_by_the_machine_that_it_names():
-    ours, other = node(provider_id=""), node(provider_id="", annotations={NODE_MACHINE: "other"})
+    ours, other = node(provider_id=""), node(provider_id="", annotations={NODE_MACHINE_ANNOTATION: "other"})
     assert find_node(machine(), young_capi().value, _Nodes([other, ours])) == ours
     assert find_last_node(machine(), None, _Nodes([other]), "") == GONE
 

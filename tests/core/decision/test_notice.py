@@ -8,7 +8,7 @@ import pytest
 
 from fivespot.core.decision.observation import Observation
 from fivespot.core.instant import format_instant
-from fivespot.core.names import FINALIZER, LEAVES_AT, LEAVING_TAINT, ORPHAN, OVERRIDE
+from fivespot.core.names import FINALIZER, LEAVES_AT, LEAVING_TAINT, ORPHAN_FINALIZER, OVERRIDE
 from fivespot.core.tools.simulation.fake_cluster import FakeCluster
 from tests.model.observations import (
     NOW,
@@ -110,6 +110,6 @@ def test_removed_notice_leaves_nothing_on_the_node() -> None:
 
 def test_node_that_stays_after_an_uninstall_loses_its_notice() -> None:
     obs = _tainted(nodeTaints=[{"key": "lent", "effect": "NoSchedule"}])
-    obs, _ = _settled(with_meta(deleted(disowned(obs)), finalizers=(FINALIZER, ORPHAN)))
+    obs, _ = _settled(with_meta(deleted(disowned(obs)), finalizers=(FINALIZER, ORPHAN_FINALIZER)))
     assert (_marks(obs), kinds(look(obs))) == ((None, False), ["RemoveFinalizer"])
     assert [taint.key for taint in obs.node.value.taints] == ["lent"]

@@ -11,7 +11,12 @@ from fivespot.core.api.machine_status import LastNode, NodeReference, Reclaim, R
 from fivespot.core.decision.actions import Cordon, DeleteNode, Part
 from fivespot.core.decision.knowledge import Known, Present, Unknown
 from fivespot.core.decision.observation import NodeView, Observation, ReturningPods
-from fivespot.core.names import CORDONED_BY, K0SMOTRON_MACHINE, NODE_CLUSTER_NAMESPACE, NODE_MACHINE
+from fivespot.core.names import (
+    CORDONED_BY,
+    K0SMOTRON_MACHINE,
+    NODE_CLUSTER_NAMESPACE,
+    NODE_MACHINE_ANNOTATION,
+)
 from tests.model.observations import (
     CACHED,
     GONE,
@@ -145,8 +150,8 @@ def test_new_machine_does_not_inherit_a_returned_node() -> None:
 @pytest.mark.parametrize(
     "named",
     [
-        {NODE_MACHINE: "another"},
-        {NODE_MACHINE: "desk-042", NODE_CLUSTER_NAMESPACE: "another"},
+        {NODE_MACHINE_ANNOTATION: "another"},
+        {NODE_MACHINE_ANNOTATION: "desk-042", NODE_CLUSTER_NAMESPACE: "another"},
     ],
 )
 def test_node_of_another_machine_is_not_touched(named: dict[str, str]) -> None:

@@ -35,7 +35,7 @@ def test_late_renewal_labels_no_closed_node():
 
     life = lived("awake", unseen(INACTIVE, drains), happens(mishaps.OUTAGE))
     assert states.is_closed(life.fake.node)
-    assert names.AWAKE_UNTIL not in life.fake.node.labels
+    assert names.AWAKE_UNTIL_ANNOTATION not in life.fake.node.labels
 
 
 def test_stripped_node_needs_the_second_answer():
@@ -59,7 +59,7 @@ def test_answer_to_an_expired_question_begins_no_loan():
 
 def test_dead_provider_ends_the_question():
     life = lived("with an end", happens(mishaps.OUTAGE))
-    assert not life.fake.node.annotations.keys() & {names.WANTED_UNTIL, names.AGENT_HEARTBEAT}
+    assert not life.fake.node.annotations.keys() & {names.WANTED_UNTIL_ANNOTATION, names.AGENT_HEARTBEAT}
     assert reason_of(life, "AsWanted") == "ProviderStale"
 
 

@@ -7,7 +7,7 @@ import attrs
 import pytest
 
 from fivespot.core import names
-from fivespot.core.agent.config.digest import confirmation
+from fivespot.core.agent.config.digest import expected_heartbeat
 from fivespot.core.api.machine_status import Manner, ScheduledMachineStatus, Shutdown
 from fivespot.core.decision.decide import decide
 from fivespot.core.decision.knowledge import Present
@@ -18,7 +18,7 @@ from fivespot.core.decision.plain_node.owner import owner_facts
 from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.instant import format_instant
 from fivespot.core.protocol.features import AWAY_FOR
-from fivespot.core.protocol.heartbeat import OwnerReport, of_feature
+from fivespot.core.protocol.heartbeat import OwnerReport, heartbeat_for_feature
 from tests.model import model
 from tests.model.model import NOW
 from tests.model.observations import actions, condition
@@ -26,10 +26,10 @@ from tests.model.plain_node import states
 
 SECOND, MINUTE, HOUR, WEEK = (timedelta(**{unit: 1}) for unit in ("seconds", "minutes", "hours", "weeks"))
 MACHINE = model.machine(node={"name": states.NODE}, reclaim={"awayFor": "10m"})
-_LISTED = confirmation(agent_file(MACHINE.spec))
-AWAY = (_LISTED | of_feature(AWAY_FOR, answer=OwnerReport.AWAY)).words
-THERE = (_LISTED | of_feature(AWAY_FOR)).words
-UNASKED = {names.WANTED_UNTIL: None}
+_LISTED = expected_heartbeat(agent_file(MACHINE.spec))
+AWAY = (_LISTED | heartbeat_for_feature(AWAY_FOR, answer=OwnerReport.AWAY)).words
+THERE = (_LISTED | heartbeat_for_feature(AWAY_FOR)).words
+UNASKED = {names.WANTED_UNTIL_ANNOTATION: None}
 
 
 def desk(
@@ -45,16 +45,16 @@ def desk(
 ) -> Observation:
     """Return a wanted machine whose Node asks its agent. A mark that is None is missing."""
     wanted = {
-        names.CLAIMED_BY: model.MARK,
-        names.AWAY_FOR: "10m",
-        names.WANTED_UNTIL: NOW + HOUR,
+        names.CLAIMED_BY_ANNOTATION: model.MARK,
+        names.AWAY_FOR_ANNOTATION: "10m",
+        names.WANTED_UNTIL_ANNOTATION: NOW + HOUR,
         names.AGENT_HEARTBEAT: beat,
         names.LENT_SINCE: since,
         **(marks or {}),
     }
     texts = {key: it if isinstance(it, str) else format_instant(it) for key, it in wanted.items() if it}
     node = attrs.evolve(states.registered(closed=tainted), annotations=texts, ready=ready)
-    meta = attrs.evolve(MACHINE.metadata, annotations={names.PAUSED: ""} if paused else {})
+    meta = attrs.evolve(MACHINE.metadata, annotations={names.CAPI_PAUSED_ANNOTATION: ""} if paused else {})
     status = ScheduledMachineStatus(lent_since=since, shutdown=removal)
     machine = attrs.evolve(MACHINE, metadata=meta, status=status)
     return Observation(
@@ -79,7 +79,7 @@ def begins_loan(obs: Observation) -> bool:
 
 
 def test_answer_away_begins_a_loan():
-    assert report(desk()).is_away
+    assert report(desk()).is_owner_away
     assert begins_loan(desk())
 
 
@@ -88,15 +88,15 @@ def test_answer_away_begins_a_loan():
     [
         pytest.param(desk(None), id="no answer"),
         pytest.param(desk(THERE), id="the owner is there"),
-        pytest.param(desk(AWAY, {names.AWAY_FOR: "1m"}), id="about an earlier awayFor"),
-        pytest.param(desk(AWAY, {names.WANTED_UNTIL: NOW}), id="to an expired question"),
+        pytest.param(desk(AWAY, {names.AWAY_FOR_ANNOTATION: "1m"}), id="about an earlier awayFor"),
+        pytest.param(desk(AWAY, {names.WANTED_UNTIL_ANNOTATION: NOW}), id="to an expired question"),
         pytest.param(desk(AWAY.replace(_LISTED.digest, "0000")), id="for another list"),
         pytest.param(desk(tainted=False), id="without the taint"),
     ],
 )
 def test_no_other_answer_begins_a_loan(obs):
     assert waits(obs)
-    assert not report(obs).is_away
+    assert not report(obs).is_owner_away
     assert not begins_loan(obs)
 
 
@@ -133,7 +133,7 @@ def test_loan_from_the_future_does_not_open():
 
 
 def test_answer_during_a_loan_ends_no_hold():
-    assert not report(desk(since=NOW)).is_away
+    assert not report(desk(since=NOW)).is_owner_away
 
 
 # Open
@@ -148,7 +148,7 @@ def edited(reclaim: dict[str, Any], seconds: int, beat: str | None = AWAY, **par
     """Return an open Node that has got a new trigger. Its agent has repeated `beat` for so long."""
     spec = model.machine(node={"name": states.NODE}, reclaim={"awayFor": "10m", **reclaim}).spec
     marks = parts.pop(
-        "marks", {**spec.trigger_annotations, names.AGENT_CONFIG: agent_file(spec, comments=False)}
+        "marks", {**spec.trigger_annotations, names.AGENT_CONFIG_ANNOTATION: agent_file(spec, comments=False)}
     )
     seen = HeartbeatAge(age=SECOND, renewed=True, repeated_for=seconds * SECOND)
     obs = desk(beat, marks, since=NOW - HOUR, tainted=False, heartbeat=seen, **parts)
@@ -251,15 +251,15 @@ def test_one_sign_shows_no_drain(sign):
     ],
 )
 def test_keep_counts_until_its_end_and_for_a_week(written, counts):
-    obs = desk(AWAY, {names.KEPT_UNTIL: written})
+    obs = desk(AWAY, {names.KEPT_UNTIL_ANNOTATION: written})
     decision = decide(obs, NOW)
     assert decision.status.kept_until == counts
     assert begins_loan(obs) == (counts is None)
 
 
 def test_clock_that_is_set_back_lowers_no_end():
-    obs = desk(AWAY, {names.KEPT_UNTIL: NOW + HOUR})
+    obs = desk(AWAY, {names.KEPT_UNTIL_ANNOTATION: NOW + HOUR})
     stored = attrs.evolve(obs.machine, status=decide(obs, NOW).status)
     decision = decide(attrs.evolve(obs, machine=stored), NOW - 2 * WEEK)
     assert decision.status.kept_until == NOW + HOUR
-    assert not any(names.KEPT_UNTIL in getattr(it, "annotations", ()) for it in actions(decision))
+    assert not any(names.KEPT_UNTIL_ANNOTATION in getattr(it, "annotations", ()) for it in actions(decision))

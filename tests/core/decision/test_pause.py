@@ -8,7 +8,7 @@ import pytest
 
 from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.observation import Observation
-from fivespot.core.names import FIELD_MANAGER, PAUSED, SKIP_REMEDIATION
+from fivespot.core.names import CAPI_PAUSED_ANNOTATION, FIELD_MANAGER, SKIP_REMEDIATION
 from tests.model.observations import (
     GONE,
     HOUR,
@@ -46,13 +46,15 @@ def _by_cluster(obs: Observation) -> Observation:
 
 
 def _by_object(obs: Observation) -> Observation:
-    return with_meta(obs, annotations={PAUSED: "false"})
+    return with_meta(obs, annotations={CAPI_PAUSED_ANNOTATION: "false"})
 
 
 def _by_machine(obs: Observation) -> Observation:
     assert isinstance(obs.capi_machine, Present)
     view = obs.capi_machine.value
-    marked = attrs.evolve(view.metadata, annotations={**view.metadata.annotations, PAUSED: ""})
+    marked = attrs.evolve(
+        view.metadata, annotations={**view.metadata.annotations, CAPI_PAUSED_ANNOTATION: ""}
+    )
     return attrs.evolve(obs, capi_machine=Present(attrs.evolve(view, metadata=marked)))
 
 

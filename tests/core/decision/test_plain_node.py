@@ -84,9 +84,9 @@ def test_node_without_consent_is_untouched_and_reported() -> None:
     ("labels", "annotations", "reason", "words"),
     [
         *(({role: ""}, {}, "NodeRefused", role) for role in CONTROL_PLANE_LABELS),
-        ({}, {names.NODE_MACHINE: "worker-1"}, "NodeRefused", "a Machine of Cluster API"),
+        ({}, {names.NODE_MACHINE_ANNOTATION: "worker-1"}, "NodeRefused", "a Machine of Cluster API"),
         ({names.K0SMOTRON_MACHINE: "worker-1"}, {}, "NodeRefused", "a Machine of Cluster API"),
-        ({names.CONSENT: "labs"}, {}, "NoConsent", "lets only another namespace lend it"),
+        ({names.CONSENT_LABEL: "labs"}, {}, "NoConsent", "lets only another namespace lend it"),
     ],
 )
 def test_node_of_others_is_refused(labels, annotations, reason, words) -> None:
@@ -116,14 +116,17 @@ def test_first_of_two_claims_stays_until_its_machine_is_deleted() -> None:
     settled(first)
     second.node = first.node
     settled(second)
-    assert (second.machine.status.phase, second.node.annotations[names.CLAIMED_BY]) == ("Active", "desks/a")
+    assert (second.machine.status.phase, second.node.annotations[names.CLAIMED_BY_ANNOTATION]) == (
+        "Active",
+        "desks/a",
+    )
 
 
 def test_claim_of_a_namespace_without_consent_is_void() -> None:
-    node = attrs.evolve(states.registered(), annotations={names.CLAIMED_BY: "labs/desk"})
+    node = attrs.evolve(states.registered(), annotations={names.CLAIMED_BY_ANNOTATION: "labs/desk"})
     fake = FakeCluster(machine=named("desk"), node=node)
     settled(fake)
-    assert fake.node.annotations[names.CLAIMED_BY] == "desks/desk"
+    assert fake.node.annotations[names.CLAIMED_BY_ANNOTATION] == "desks/desk"
 
 
 def test_loan_without_consent_is_reported_and_ends_with_it() -> None:
@@ -217,7 +220,10 @@ def test_open_node_without_any_answer_is_drained(answer: Move, seconds: int) -> 
     """A provider that exists may be new, too, and answer in a moment."""
     told = after(begins(closed=False), lambda told: desk.pod_arrives(told.life), happens(answer))
     life = told.life
-    assert (states.is_open(life.fake.node), names.LENT in life.fake.node.labels) == (False, False)
+    assert (states.is_open(life.fake.node), names.LENT_LABEL_AND_TAINT in life.fake.node.labels) == (
+        False,
+        False,
+    )
     if working(life):
         happens(time_passes)(told)
     assert (working(life), life.now - model.NOW) == ([], timedelta(seconds=seconds))
@@ -416,7 +422,7 @@ def test_memory_of_a_closed_nodes_pods_is_bounded() -> None:
     memory, machine = Memory(), named("desk")
     for first in range(0, 10_000, 100):
         pods = tuple(attrs.evolve(DAEMON, uid=str(number)) for number in range(first, first + 100))
-        memory.recall(Observation(machine=machine, pods=Present(pods)), model.NOW, 0.0)
+        memory.update_and_fill_in(Observation(machine=machine, pods=Present(pods)), model.NOW, 0.0)
     assert 100 <= len(memory.drain.owners) <= 2500
 
 
@@ -436,7 +442,7 @@ def test_next_machine_takes_over_the_hold_until_a_release(change: tuple[Move, ..
     life = told.life
     assert (life.lent, life.view.status.phase) == (False, "Disabled")
     # The list on the Node is the new machine's own. It does not say which program ran.
-    marks = {**life.fake.node.annotations, names.AGENT_CONFIG: ""}
+    marks = {**life.fake.node.annotations, names.AGENT_CONFIG_ANNOTATION: ""}
     assert "java" not in str(marks) + life.view.status.message
     happens(moves.release_reclaim, desk.agent_scans)(told)
     assert (life.view.status.ready, names.RECLAIM_HOLD in life.fake.node.annotations) == (True, False)

@@ -19,7 +19,7 @@ from tests.support.sizes import SEED, sized
 STRIDE = sized(1009, 19)
 """This shares no factor with the size of any dimension."""
 SINCE = NOW - timedelta(minutes=5)
-_LENT = {names.CLAIMED_BY: model.MARK, names.LENT_SINCE: format_instant(SINCE)}
+_LENT = {names.CLAIMED_BY_ANNOTATION: model.MARK, names.LENT_SINCE: format_instant(SINCE)}
 _OURS = {**_LENT, names.CORDONED_BY: model.MARK}
 _CLOSED, _OPEN = states.registered(), states.registered(closed=False)
 _NODES = (
@@ -35,10 +35,10 @@ _NODES = (
     attrs.evolve(_OPEN, annotations=_LENT),
     attrs.evolve(_OPEN, annotations=_LENT, unschedulable=True),
     attrs.evolve(_OPEN, annotations={names.LENT_SINCE: "soon"}),
-    attrs.evolve(_OPEN, annotations={**_LENT, names.CLAIMED_BY: states.RIVAL}),
-    attrs.evolve(_OPEN, annotations={names.NODE_MACHINE: "worker-1"}),
-    attrs.evolve(_OPEN, annotations={names.CLAIMED_BY: model.MARK}),
-    attrs.evolve(_OPEN, labels={names.CONSENT: states.OTHERS}),
+    attrs.evolve(_OPEN, annotations={**_LENT, names.CLAIMED_BY_ANNOTATION: states.RIVAL}),
+    attrs.evolve(_OPEN, annotations={names.NODE_MACHINE_ANNOTATION: "worker-1"}),
+    attrs.evolve(_OPEN, annotations={names.CLAIMED_BY_ANNOTATION: model.MARK}),
+    attrs.evolve(_OPEN, labels={names.CONSENT_LABEL: states.OTHERS}),
     attrs.evolve(_CLOSED, taints=(*_CLOSED.taints, states.OUT_OF_SERVICE)),
     attrs.evolve(_OPEN, labels={**_OPEN.labels, states.CONTROL_PLANE: ""}),
 )

@@ -8,17 +8,17 @@ import pytest
 
 from fivespot.core.api.machine_status import Manner, Provisioning
 from fivespot.core.decision.actions import Create, Delete, Role
-from fivespot.core.decision.cluster_api.manifest import drift
+from fivespot.core.decision.cluster_api.manifest import changed_spec_fields
 from fivespot.core.decision.observation import Failure, Observation, Slot
 from fivespot.core.names import (
-    CREATED_FROM,
+    CREATED_FROM_ANNOTATION,
     EXCLUDE_NODE_DRAINING,
     EXCLUDE_VOLUME_DETACH,
     FIELD_MANAGER,
     MACHINE_LABEL,
     SKIP_REMEDIATION,
     TEMPLATE_KEYS,
-    UNPAUSED,
+    UNPAUSED_ANNOTATION,
 )
 from tests.model.observations import (
     BORN,
@@ -108,7 +108,7 @@ def test_created_objects_have_labels_owner_timeouts_and_digests() -> None:
         "nodeDeletionTimeoutSeconds": 90,
     }
     assert (spec["version"], "failureDomain" in spec) == ("v1.31.2", False)
-    assert CREATED_FROM in by_role[Role.MACHINE]["metadata"]["annotations"]
+    assert CREATED_FROM_ANNOTATION in by_role[Role.MACHINE]["metadata"]["annotations"]
 
 
 def test_v1beta1_machine_refers_by_version_and_namespace() -> None:
@@ -139,7 +139,7 @@ def test_unfinished_create_of_another_kind_is_removed_first() -> None:
 
 def _origin(**spec: Any) -> dict[str, str]:
     """Return the annotation of an object that was created from this spec."""
-    return {CREATED_FROM: machine(**spec).made_of}
+    return {CREATED_FROM_ANNOTATION: machine(**spec).made_of}
 
 
 def test_dependent_created_from_another_spec_is_replaced() -> None:
@@ -156,7 +156,7 @@ def test_created_objects_match_the_spec_they_came_from() -> None:
     obs = _wanted()
     for action in actions(look(obs)):
         assert isinstance(action, Create)
-        assert drift(obs.machine.made_of, action.manifest["metadata"]["annotations"]) == ()
+        assert changed_spec_fields(obs.machine.made_of, action.manifest["metadata"]["annotations"]) == ()
 
 
 @pytest.mark.parametrize("parts", [{}, {"failure": "InvalidConfiguration"}, {"provider_id": "metal://x"}])
@@ -509,8 +509,8 @@ def test_labels_removed_from_the_template_leave_the_machine() -> None:
 def test_machine_that_missed_a_pause_end_is_requeued_once() -> None:
     asleep = capi(paused_condition=True)
     (action,) = actions(look(up(capi_machine=asleep)))
-    assert action.annotations == {UNPAUSED: "4"}  # type: ignore[union-attr]
-    woken = capi(paused_condition=True, annotations={UNPAUSED: "4"})
+    assert action.annotations == {UNPAUSED_ANNOTATION: "4"}  # type: ignore[union-attr]
+    woken = capi(paused_condition=True, annotations={UNPAUSED_ANNOTATION: "4"})
     assert look(up(capi_machine=woken)).groups == ()
     assert look(up(capi_machine=woken, cluster=cluster(paused=True, generation=5))).groups == ()
 

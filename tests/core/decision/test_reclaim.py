@@ -409,7 +409,7 @@ def test_release_must_name_the_present_hold() -> None:
 
 def test_old_release_does_not_release_a_later_hold() -> None:
     obs = with_meta(_held(), annotations={RECLAIM_RELEASE: _AT})
-    record = reclaims.begin(
+    record = reclaims.begin_reclaim(
         Request(text="x", requested_at=None), obs.machine.status.reclaim, node().value, NOW
     )
     assert record.observed_at > NOW  # type: ignore[operator]
@@ -542,6 +542,6 @@ def test_release_removes_the_annotation_first(stored_hold: bool) -> None:
 
 def test_refused_copy_is_retried_without_a_status_write() -> None:
     obs, memory = _held(), Memory()
-    memory.remember(Outcome(failed=StepFailed(actions(look(obs))[0], "Forbidden", "no")), NOW)
+    memory.remember_outcome(Outcome(failed=StepFailed(actions(look(obs))[0], "Forbidden", "no")), NOW)
     made = look(attrs.evolve(obs, failure=memory.failure), NOW + HOUR)
     assert (made.status, kinds(made)) == (obs.machine.status, ["CopyHold"])

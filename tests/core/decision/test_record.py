@@ -135,7 +135,9 @@ def test_sleep_during_an_outage_counts_if_a_stale_cache_shows_it_late():
 
     def transition_in_outage(seen: float, now: float) -> datetime | None:
         obs = attrs.evolve(up(), node=node(ready_changed_at=at(seen)))
-        return memory.recall(obs, at(now), now * 3600, Recording(True, at(1))).unseen.ready_changed_at
+        return memory.update_and_fill_in(
+            obs, at(now), now * 3600, Recording(True, at(1))
+        ).unseen.ready_changed_at
 
     assert transition_in_outage(seen=0, now=3) == at(0)
     memory.found_status_correct(at(3))

@@ -11,16 +11,16 @@ from fivespot.core.decision.actions import AnnotateMachine, Cordon, Delete, Evic
 from fivespot.core.decision.knowledge import Present, Unknown
 from fivespot.core.decision.observation import BlockedEviction, Failure, Observation, Slot
 from fivespot.core.names import (
-    AGENT_CONFIG,
+    AGENT_CONFIG_ANNOTATION,
     CLUSTER_LABEL,
     EXCLUDE_NODE_DRAINING,
     EXCLUDE_VOLUME_DETACH,
     FINALIZER,
     MACHINE_LABEL,
-    NODE_MACHINE,
-    ORPHAN,
+    NODE_MACHINE_ANNOTATION,
+    ORPHAN_FINALIZER,
     SKIP_REMEDIATION,
-    UNPAUSED,
+    UNPAUSED_ANNOTATION,
 )
 from tests.model.observations import (
     CACHED,
@@ -245,7 +245,7 @@ def test_drain_message_does_not_depend_on_the_pod_order() -> None:
 # A child cluster that cannot be read
 
 
-_UNNAMED = node(provider_id="", annotations={NODE_MACHINE: "another"})
+_UNNAMED = node(provider_id="", annotations={NODE_MACHINE_ANNOTATION: "another"})
 
 
 @pytest.mark.parametrize(
@@ -386,7 +386,7 @@ def test_machine_in_deletion_is_requeued_after_a_pause() -> None:
     made = look(leaving(capi_machine=capi(deleting=True, paused_condition=True)))
     (action,) = actions(made)
     assert isinstance(action, AnnotateMachine)
-    assert action.annotations == {UNPAUSED: "4"}
+    assert action.annotations == {UNPAUSED_ANNOTATION: "4"}
 
 
 # Volumes
@@ -564,7 +564,7 @@ def _orphaned(obs: Observation, *finalizers: str) -> Observation:
 
 
 def test_controller_orphans_the_objects_before_the_finalizer() -> None:
-    (group,) = look(with_meta(up(), deleting_since=NOW, finalizers=(FINALIZER, ORPHAN))).groups
+    (group,) = look(with_meta(up(), deleting_since=NOW, finalizers=(FINALIZER, ORPHAN_FINALIZER))).groups
     assert [(it.role.value, it.undo) for it in group.actions] == [  # type: ignore[union-attr]
         (role, True) for role in ("machine", "infrastructure", "bootstrap")
     ]
@@ -575,7 +575,7 @@ def test_controller_orphans_the_objects_before_the_finalizer() -> None:
 @pytest.mark.parametrize(
     "obs",
     [
-        _orphaned(up(), ORPHAN),
+        _orphaned(up(), ORPHAN_FINALIZER),
         _orphaned(up(capi_machine=capi(ours=False, labels={MACHINE_LABEL: "desk-042"}))),
     ],
 )
@@ -585,16 +585,22 @@ def test_orphaned_machine_is_left_running(obs: Observation) -> None:
 
 
 def test_node_of_an_orphaned_machine_loses_its_list() -> None:
-    made = look(_orphaned(up(node=node(annotations={AGENT_CONFIG: "on_unlock = true"})), ORPHAN))
+    made = look(
+        _orphaned(up(node=node(annotations={AGENT_CONFIG_ANNOTATION: "on_unlock = true"})), ORPHAN_FINALIZER)
+    )
     assert [it.config for it in actions(made) if isinstance(it, LabelNode)] == [None]
 
 
 def test_orphaned_machine_is_uncordoned_if_its_drain_had_begun() -> None:
-    assert kinds(look(_orphaned(leaving(pod()), ORPHAN))) == ["Uncordon", "SetLabels", "RemoveFinalizer"]
+    assert kinds(look(_orphaned(leaving(pod()), ORPHAN_FINALIZER))) == [
+        "Uncordon",
+        "SetLabels",
+        "RemoveFinalizer",
+    ]
 
 
 @pytest.mark.parametrize(
     "obs", [leaving_now(), leaving(capi_machine=capi(deleting=True)), told(up(), killSwitch=True)]
 )
 def test_killed_or_deleting_machine_is_removed_despite_orphan(obs: Observation) -> None:
-    assert "RemoveFinalizer" not in kinds(look(_orphaned(obs, ORPHAN)))
+    assert "RemoveFinalizer" not in kinds(look(_orphaned(obs, ORPHAN_FINALIZER)))

@@ -6,7 +6,14 @@ from fivespot.core.api.machine_status import Provisioning, Reclaim, ReclaimState
 from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.observation import BlockedEviction, Failure, Slot, StepKind
 from fivespot.core.instant import format_instant
-from fivespot.core.names import CREATED_FROM, FIELD_MANAGER, FINALIZER, LEAVES_AT, ORPHAN, SKIP_REMEDIATION
+from fivespot.core.names import (
+    CREATED_FROM_ANNOTATION,
+    FIELD_MANAGER,
+    FINALIZER,
+    LEAVES_AT,
+    ORPHAN_FINALIZER,
+    SKIP_REMEDIATION,
+)
 from tests.model.observations import (
     BORN,
     GONE,
@@ -41,7 +48,7 @@ _FAILED = Failure(step="a step", kind=StepKind.OTHER, reason="Forbidden", messag
 
 
 def _orphaned(**parts):
-    return with_meta(deleted(disowned(up(**parts))), finalizers=(FINALIZER, ORPHAN))
+    return with_meta(deleted(disowned(up(**parts))), finalizers=(FINALIZER, ORPHAN_FINALIZER))
 
 
 def test_disabled_machine_with_an_invalid_spec_is_removed():
@@ -109,7 +116,7 @@ def test_orphaning_waits_for_neither_machine_nor_node():
 
 
 def test_corrected_spec_replaces_without_the_child_cluster_at_the_deadline():
-    young = young_capi(annotations={CREATED_FROM: machine().made_of}, created_at=NOW)
+    young = young_capi(annotations={CREATED_FROM_ANNOTATION: machine().made_of}, created_at=NOW)
     obs = at_rest(told(standing(capi_machine=young, node=UNREACHABLE), version="v1.31.0"))
     assert (kinds(look(obs)), kinds(look(obs, look(obs).wake_at))[-1]) == ([], "Delete machine")
 

@@ -9,8 +9,8 @@ from fivespot.core.api.machine_status import LastNode, Provisioning
 from fivespot.core.decision.actions import Part
 from fivespot.core.decision.knowledge import Present, Unknown
 from fivespot.core.decision.observation import BlockedEviction
-from fivespot.core.decision.status.judge import judge
-from fivespot.core.names import FIELD_MANAGER, PAUSED, SKIP_REMEDIATION
+from fivespot.core.decision.status.judge import find_troubles
+from fivespot.core.names import CAPI_PAUSED_ANNOTATION, FIELD_MANAGER, SKIP_REMEDIATION
 from tests.model.observations import (
     CACHED,
     GONE,
@@ -73,7 +73,9 @@ def test_missing_part_spares_what_may_still_work(subtests):
     lacking = attrs.evolve(_joining(), bootstrap=GONE)
     spared = {
         "joined": up(bootstrap=GONE, infrastructure=GONE),
-        "paused": attrs.evolve(lacking, capi_machine=young_capi(created_at=NOW, annotations={PAUSED: ""})),
+        "paused": attrs.evolve(
+            lacking, capi_machine=young_capi(created_at=NOW, annotations={CAPI_PAUSED_ANNOTATION: ""})
+        ),
         "unreadable": attrs.evolve(lacking, bootstrap=Unknown("Unavailable")),
         "invalid spec": attrs.evolve(lacking, machine=attrs.evolve(lacking.machine, spec=None)),
     }
@@ -119,7 +121,10 @@ def test_health_check_of_a_host_that_never_joins_backs_off_and_shows(before, min
         NOW + timedelta(minutes=minutes),
     )
     assert (kinds(look(obs, due - SECOND)), kinds(look(obs, due))) == ([], ["Delete machine"])
-    assert {each.reason for each in judge(obs.machine.status, NOW)} == {"ProvisioningTimedOut", "JoinRetried"}
+    assert {each.reason for each in find_troubles(obs.machine.status, NOW)} == {
+        "ProvisioningTimedOut",
+        "JoinRetried",
+    }
 
 
 def test_unhealthy_machine_without_a_node_is_left_to_cluster_api():

@@ -44,12 +44,12 @@ def test_each_return_doubles_the_back_off():
     history, waits = DrainHistory(), []
     for uid in "abcd":
         listed = [attrs.evolve(_WEB, uid=uid)]
-        history = history.seen(listed, (), NOW).seen(listed, {uid}, NOW)
+        history = history.after_listing(listed, (), NOW).after_listing(listed, {uid}, NOW)
         waits += [(entry.times, entry.evicted_at - NOW) for entry in history.returning]
     assert waits == [(1, SECOND), (2, 2 * SECOND), (3, 4 * SECOND)]
 
 
 def test_drain_remembers_that_one_pod_had_a_volume():
-    assert not DrainHistory().seen([_WEB], (), NOW).volumes
-    history = DrainHistory().seen([_WEB, pod(claims=("data",))], (), NOW)
-    assert history.seen([_DB], (), NOW).volumes
+    assert not DrainHistory().after_listing([_WEB], (), NOW).volumes
+    history = DrainHistory().after_listing([_WEB, pod(claims=("data",))], (), NOW)
+    assert history.after_listing([_DB], (), NOW).volumes

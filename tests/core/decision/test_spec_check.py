@@ -11,7 +11,7 @@ from fivespot.core.decision.cluster_api.spec_check import (
     for_full_check,
     passed_short_check,
     result_of,
-    short_check,
+    sole_create_to_dry_run,
 )
 from fivespot.core.decision.knowledge import Present, Unknown
 from fivespot.core.decision.observation import Failure
@@ -142,7 +142,7 @@ def _shortly_checked(obs):
 
 def test_short_check_lets_strict_creates_check_the_rest():
     new = down(provider=provider(), spec_check=CACHED)
-    assert short_check(new).role is Role.INFRASTRUCTURE
+    assert sole_create_to_dry_run(new).role is Role.INFRASTRUCTURE
     made = look(_shortly_checked(new))
     assert (kinds(made), [create.strict for create in actions(made)]) == (_CREATES, [True, True, False])
     created = look(_shortly_checked(standing(new.machine)))
@@ -152,21 +152,21 @@ def test_short_check_lets_strict_creates_check_the_rest():
 def test_short_check_alone_accepts_no_spec():
     made = look(_shortly_checked(down()))
     assert (made.status.spec_check.reason, made.check_spec) == (None, True)
-    assert short_check(for_full_check(down(spec_check=CACHED))) is None
+    assert sole_create_to_dry_run(for_full_check(down(spec_check=CACHED))) is None
 
 
 def test_machine_of_another_process_proves_nothing():
     """After a restore without status, it may be from a release that allowed unknown fields."""
     found = standing(down().machine, spec_check=CACHED)
     assert look(at_rest(found)).check_spec
-    assert short_check(found) is None
+    assert sole_create_to_dry_run(found) is None
 
 
 def test_failed_create_brings_all_three_dry_runs():
     failure = Failure(step="create machine", reason="Forbidden", message="no", since=NOW)
     obs = down(provider=provider(), spec_check=CACHED, failure=failure)
     assert look(_shortly_checked(obs)).confirm == (Part.SPEC_CHECK,)
-    assert short_check(obs) is None
+    assert sole_create_to_dry_run(obs) is None
 
 
 def test_typo_that_is_found_late_leaves_nothing_behind():

@@ -11,7 +11,7 @@ from fivespot.core.decision.observation import ReturningPods
 from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.decision.reading import read_pod
 from fivespot.core.decision.reclaim.manual import reclaimed
-from fivespot.core.names import DRAIN
+from fivespot.core.names import CAPI_DRAIN_LABEL
 from fivespot.core.reconcile.memory import Memory
 from tests.model.observations import (
     BORN,
@@ -77,7 +77,7 @@ def test_kill_switch_stops_the_pods_of_a_paused_cluster():
 
 
 def test_label_exempts_a_pod_from_graceful_drains_only():
-    skipping = read_pod({"metadata": {"name": "a", "uid": "a", "labels": {DRAIN: "skip"}}})
+    skipping = read_pod({"metadata": {"name": "a", "uid": "a", "labels": {CAPI_DRAIN_LABEL: "skip"}}})
     assert "EvictPod" not in kinds(look(leaving(skipping)))
     assert "DeletePod" in kinds(look(_reclaim(skipping)))
     orphaned = at_rest(down(machine(killSwitch=True), last_node=cordoned(), pods=Present((skipping,))))
@@ -120,4 +120,6 @@ def test_back_off_of_a_drain_ends_when_the_owner_waits():
     back = ReturningPods(owner="apps/ReplicaSet/web", times=9, evicted_at=NOW + HOUR)
     memory = Memory(drain=DrainHistory(returning=(back,)))
     memory.head_start_until(0, owner_waits=True)
-    assert "DeletePod" in kinds(look(memory.recall(_reclaim(pod(owner="ReplicaSet/web")), NOW, 0)))
+    assert "DeletePod" in kinds(
+        look(memory.update_and_fill_in(_reclaim(pod(owner="ReplicaSet/web")), NOW, 0))
+    )

@@ -10,7 +10,7 @@ from fivespot.core.api.machine_spec import NodeTaint, TaintEffect
 from fivespot.core.api.machine_status import Taint
 from fivespot.core.decision.node.taints import TaintPlan, applied_taints, plan_taints, taints_annotation
 from fivespot.core.decision.observation import FoundTaint
-from fivespot.core.names import APPLIED_TAINTS, PAUSED
+from fivespot.core.names import APPLIED_TAINTS, CAPI_PAUSED_ANNOTATION
 from tests.model.observations import (
     actions,
     condition,
@@ -217,7 +217,7 @@ def test_node_is_not_tainted_during_a_pause() -> None:
 def _paused() -> Any:
     return machine(
         up(_TAINTED).machine.status,
-        annotations={PAUSED: ""},
+        annotations={CAPI_PAUSED_ANNOTATION: ""},
         nodeTaints=[{"key": "example.com/lent", "effect": "NoSchedule"}],
     )
 

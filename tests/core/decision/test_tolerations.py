@@ -3,9 +3,9 @@
 import pytest
 
 from fivespot.core.decision.reading.child_cluster import read_pod
-from fivespot.core.names import UNREACHABLE
+from fivespot.core.names import UNREACHABLE_TAINT
 
-STOCK = {"key": UNREACHABLE, "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 300}
+STOCK = {"key": UNREACHABLE_TAINT, "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 300}
 
 
 @pytest.mark.parametrize(
@@ -15,8 +15,8 @@ STOCK = {"key": UNREACHABLE, "operator": "Exists", "effect": "NoExecute", "toler
         ([], 0),
         ([{"operator": "Exists"}, STOCK], None),
         ([STOCK, {"operator": "Exists"}], 300),
-        ([{"key": UNREACHABLE}], None),
-        ([{"key": UNREACHABLE, "value": "other"}, STOCK], 300),
+        ([{"key": UNREACHABLE_TAINT}], None),
+        ([{"key": UNREACHABLE_TAINT, "value": "other"}, STOCK], 300),
         ([{"operator": "Exists", "effect": "NoSchedule"}, STOCK], 300),
         ([STOCK | {"key": "node.kubernetes.io/not-ready", "tolerationSeconds": 5}, STOCK], 300),
     ],

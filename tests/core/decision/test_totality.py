@@ -23,7 +23,7 @@ from fivespot.core.decision.decide import decide
 from fivespot.core.decision.knowledge import Absent, Present
 from fivespot.core.decision.observation import BlockedEviction, Failure, Observation, ProviderView, Slot
 from fivespot.core.decision.policy import DEFAULT_POLICY
-from fivespot.core.names import PAUSED
+from fivespot.core.names import CAPI_PAUSED_ANNOTATION
 from tests.model import laws
 from tests.model.observations import (
     BORN,
@@ -146,7 +146,8 @@ _PROVIDERS = st.sampled_from(
 )  # fmt: skip
 _CAPI = st.sampled_from(
     [GONE, CACHED, UNREADABLE, capi(), capi(deleting=True), capi(ours=False), capi(owner="old"),
-     young_capi(), young_capi(failure="x"), capi(annotations={PAUSED: ""}), capi(paused_condition=True),
+     young_capi(), young_capi(failure="x"), capi(annotations={CAPI_PAUSED_ANNOTATION: ""}),
+     capi(paused_condition=True),
      young_capi(created_at=None)]
 )  # fmt: skip
 _NODES = st.sampled_from(
@@ -162,7 +163,7 @@ def _observations(draw: st.DrawFn) -> Observation:
         draw(_statuses()),
         deleting=draw(_FLAGS),
         finalizer=draw(_FLAGS),
-        annotations=draw(st.sampled_from([{}, {PAUSED: ""}])),
+        annotations=draw(st.sampled_from([{}, {CAPI_PAUSED_ANNOTATION: ""}])),
         **draw(_SPECS),
     )
     return Observation(

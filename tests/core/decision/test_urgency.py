@@ -8,7 +8,7 @@ from fivespot.core.api.common import ObjectReference
 from fivespot.core.api.machine_status import Manner, ScheduledMachineStatus, Shutdown
 from fivespot.core.decision.observation import FoundTaint, MachineView, NodeView, ProviderView
 from fivespot.core.decision.reading import read_machine
-from fivespot.core.names import CLOSED_TAINT, CONSENT, OVERRIDE, RECLAIM_REQUESTED
+from fivespot.core.names import CLOSED_TAINT, CONSENT_LABEL, OVERRIDE, RECLAIM_REQUESTED
 from fivespot.core.reconcile.urgency import Urgency, sync_timeout, urgency_of
 from tests.support import builders
 from tests.support.desks import plain_desk
@@ -57,7 +57,9 @@ def test_large_fleet_waits_longer_for_its_first_lists() -> None:
 
 def test_request_on_a_lent_plain_node_is_urgent_without_status() -> None:
     machine = read_machine(builders.changed(plain_desk("desk-7", reclaim={}), {"metadata.namespace": "ns"}))
-    node = NodeView(name="pc-7", uid="u", labels={CONSENT: "ns"}, annotations={RECLAIM_REQUESTED: "true"})
+    node = NodeView(
+        name="pc-7", uid="u", labels={CONSENT_LABEL: "ns"}, annotations={RECLAIM_REQUESTED: "true"}
+    )
     closed = attrs.evolve(node, taints=(FoundTaint(key=CLOSED_TAINT, effect="NoSchedule"),))
     found = [urgency_of(machine, each) for each in (node, closed, attrs.evolve(node, labels={}))]
     assert found == [Urgency.NOW, Urgency.CHANGE, Urgency.CHANGE]

@@ -6,7 +6,7 @@ from fivespot.core.api.machine_status import NodeReference, Reclaim, ReclaimStat
 from fivespot.core.decision.cluster_api.build_context import context_of
 from fivespot.core.decision.cluster_api.lend import needs_live_machine_read, node_to_stop
 from fivespot.core.decision.policy import DEFAULT_POLICY
-from fivespot.core.names import NODE_MACHINE
+from fivespot.core.names import NODE_MACHINE_ANNOTATION
 from tests.model.observations import (
     CACHED,
     GONE,
@@ -28,7 +28,7 @@ from tests.model.observations import (
 )
 
 _KILLED = machine(killSwitch=True)
-_THEIRS = node(annotations={NODE_MACHINE: "another"})
+_THEIRS = node(annotations={NODE_MACHINE_ANNOTATION: "another"})
 
 
 def _stops(obs):

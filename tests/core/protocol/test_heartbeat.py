@@ -3,7 +3,7 @@
 from datetime import UTC, datetime
 
 from fivespot.core.protocol.features import AWAY_FOR, KEEP_AWAKE, UNLOCK
-from fivespot.core.protocol.heartbeat import Heartbeat, OwnerReport, of_feature, read_heartbeat
+from fivespot.core.protocol.heartbeat import Heartbeat, OwnerReport, heartbeat_for_feature, read_heartbeat
 
 RELEASED = "1a2b3c4d logind owner-first away-for owner-away no-keep-awake memory-short end=a end=b"
 AT = datetime(2026, 3, 2, 18, 0, 0, 500, tzinfo=UTC)
@@ -12,8 +12,8 @@ AT = datetime(2026, 3, 2, 18, 0, 0, 500, tzinfo=UTC)
 def test_parts_give_the_released_text_and_back():
     beat = (
         Heartbeat(memory_short=True, pods_to_end=frozenset("ba"))
-        | of_feature(KEEP_AWAKE, works=False)
-        | of_feature(AWAY_FOR, answer=OwnerReport.AWAY)
+        | heartbeat_for_feature(KEEP_AWAKE, works=False)
+        | heartbeat_for_feature(AWAY_FOR, answer=OwnerReport.AWAY)
         | Heartbeat(digest="1a2b3c4d", fulfilled=frozenset({UNLOCK}), owner_first=True)
     )
     assert beat.text(AT) == f"{RELEASED} 2026-03-02T18:00:00Z"

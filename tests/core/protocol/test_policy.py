@@ -15,7 +15,7 @@ from tests.cli.running import ROOT
 
 _TAINT = "kubelets register with taints, and a person must always be able to close a Node"
 UNGUARDED = {
-    names.CONSENT: "no permission tells an administrator from another account that may patch Nodes",
+    names.CONSENT_LABEL: "no permission tells an administrator from another account that may patch Nodes",
     names.CLOSED_TAINT: _TAINT,
     names.LEAVING_TAINT: _TAINT,
     names.AGENT_TAINT: _TAINT,
@@ -24,18 +24,18 @@ UNGUARDED = {
 """The keys that each account that may patch the Node can set, and why."""
 GUARDED = [key for key in TABLE if key.name not in UNGUARDED]
 OF_CLOSING = {
-    names.CLAIMED_BY,
+    names.CLAIMED_BY_ANNOTATION,
     names.LENT_SINCE,
     names.CORDONED_BY,
-    names.AWAY_FOR,
-    names.WANTED_UNTIL,
-    names.HAS_PODS,
-    names.WAKE_AT,
-    names.RECHECK_AT,
-    names.ON_LOAD,
+    names.AWAY_FOR_ANNOTATION,
+    names.WANTED_UNTIL_ANNOTATION,
+    names.HAS_PODS_ANNOTATION,
+    names.WAKE_AT_ANNOTATION,
+    names.RECHECK_AT_ANNOTATION,
+    names.ON_LOAD_ANNOTATION,
 }
 """Open in a patch that closes the Node: a controller that has lost its other permissions sends them there."""
-OF_KUBELET = {names.LENT, names.AGENT_LABEL}
+OF_KUBELET = {names.LENT_LABEL_AND_TAINT, names.AGENT_LABEL}
 """Open to the Node's own kubelet: a site may have them among the labels in its configuration."""
 
 _POLICY, _ = yaml.safe_load_all((ROOT / "deploy/node-agent/admission.yaml").read_text())

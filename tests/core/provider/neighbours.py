@@ -48,10 +48,10 @@ class Neighbours:
 
     known: Mapping[str, Known[ProviderView]] = attrs.field(factory=dict)
     specs: Mapping[str, Logic] = attrs.field(factory=dict)
-    shared: Shared = attrs.field(factory=Shared, init=False)
+    shared_cache: Shared = attrs.field(factory=Shared, init=False)
 
-    def seen(self, reference: ScheduleReference) -> Known[ProviderView]:
+    def published_view_of(self, reference: ScheduleReference) -> Known[ProviderView]:
         return self.known.get(reference.name, Absent(live=True, why="ProviderNotFound"))
 
-    def logic(self, reference: ScheduleReference) -> Logic | None:
+    def logic_of(self, reference: ScheduleReference) -> Logic | None:
         return self.specs.get(reference.name)

@@ -19,7 +19,7 @@ from fivespot.core.provider.answer import Inputs, Logic, LogicAnswer
 from fivespot.core.provider.composite import Composite, read_composite
 from fivespot.core.provider.forecast import Forecast
 from fivespot.core.provider.manual import read_manual
-from fivespot.core.provider.publish import publish
+from fivespot.core.provider.publish import compute_publication
 from fivespot.core.provider.timed import read_time_based
 from tests.core.provider.neighbours import COMPOSITE, Neighbours, abstains, says, spec_ref
 
@@ -174,7 +174,7 @@ def over_specs(
     """Return the answer at `now` of an operator over schedules that published their status at `at`."""
     known, logics = {}, {f"m{n}": logic for n, logic in enumerate(specs)}
     for name, logic in logics.items():
-        told = publish(logic, Neighbours(), 1, ProviderStatus(), at or now).status
+        told = compute_publication(logic, Neighbours(), 1, ProviderStatus(), at or now).status
         known[name] = Present(ProviderView(generation=1, status=encode(told)))
     composite = read_composite({operator: [spec_ref(name) for name in known]})
     members = Neighbours(known, logics)
@@ -187,16 +187,18 @@ def test_overlapping_windows_end_with_the_last() -> None:
     ten = NOW.replace(hour=10)
     composite, found, members = over_specs("anyOf", early, late, now=ten)
     assert found.next_transition == NOW.replace(hour=15)
-    assert Forecast(members, ten, searches_past=True).change(composite, active=True) == NOW.replace(hour=9)
+    assert Forecast(members, ten, searches_past=True).find_change_time(composite, active=True) == NOW.replace(
+        hour=9
+    )
 
 
 def test_answer_begins_when_an_override_has_ended() -> None:
     """The schedule opened at 09:00, during the override."""
     override = read_manual({"active": False, "until": hour(-2), "then": "Abstain"})
     composite, _, members = over_specs("firstOf", override, opened(range(9, 15)))
-    assert Forecast(members, NOW, searches_past=True).change(composite, active=True) == NOW - timedelta(
-        hours=2
-    )
+    assert Forecast(members, NOW, searches_past=True).find_change_time(
+        composite, active=True
+    ) == NOW - timedelta(hours=2)
 
 
 _HOURS = st.sets(st.integers(0, 23), min_size=1, max_size=23)
@@ -211,7 +213,7 @@ def test_composite_of_schedules_finds_both_ends_of_its_answer(operator: str, mem
     assert found.active is day[NOW.hour]
     after = next((h for h in range(1, 24) if day[(NOW.hour + h) % 24] is not found.active), None)
     before = next((h for h in range(1, 24) if day[(NOW.hour - h) % 24] is not found.active), None)
-    since = Forecast(known, NOW, searches_past=True).change(composite, day[NOW.hour])
+    since = Forecast(known, NOW, searches_past=True).find_change_time(composite, day[NOW.hour])
     assert found.next_transition == (after and NOW + timedelta(hours=after))
     assert since == (before and NOW - timedelta(hours=before - 1))
 

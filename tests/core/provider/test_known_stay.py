@@ -8,7 +8,7 @@ from fivespot.core.api.providers import ProviderStatus
 from fivespot.core.instant import NO_END, format_instant
 from fivespot.core.provider.composite import read_composite
 from fivespot.core.provider.manual import read_manual
-from fivespot.core.provider.publish import publish
+from fivespot.core.provider.publish import compute_publication
 from fivespot.core.provider.timed import read_time_based
 from tests.core.provider.neighbours import Neighbours, says, spec_ref
 
@@ -41,7 +41,9 @@ PUBLISHED = {name: says(name not in ("days", "off")) for name in SPECS} | {
 
 
 def known_stay(logic):
-    return publish(logic, Neighbours(PUBLISHED, SPECS), 1, ProviderStatus(), NOW).status.active_at_least_until
+    return compute_publication(
+        logic, Neighbours(PUBLISHED, SPECS), 1, ProviderStatus(), NOW
+    ).status.active_at_least_until
 
 
 @pytest.mark.parametrize(

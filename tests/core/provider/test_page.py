@@ -16,7 +16,7 @@ from fivespot.core.api.schema import Bounds, prop
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.provider.answer import Inputs, LogicAnswer, StandaloneLogic
 from fivespot.core.provider.kinds import ProviderKind
-from fivespot.core.provider.publish import publish
+from fivespot.core.provider.publish import compute_publication
 from tests.core.provider.neighbours import Neighbours
 
 DAY = timedelta(days=1)
@@ -56,9 +56,9 @@ def kind_of_the_page() -> ProviderKind:
 def test_example_kind_of_the_page_answers_with_its_end() -> None:
     logic = kind_of_the_page().read({"days": 3})
     first = datetime(1970, 1, 1, tzinfo=UTC) + 6000 * DAY
-    made = publish(logic, Neighbours(), 1, ProviderStatus(), first + DAY / 2)
+    made = compute_publication(logic, Neighbours(), 1, ProviderStatus(), first + DAY / 2)
     assert (made.status.active, made.wake_at) == (True, first + DAY)
-    after = publish(logic, Neighbours(), 1, made.status, first + DAY)
+    after = compute_publication(logic, Neighbours(), 1, made.status, first + DAY)
     assert (after.status.active, after.status.next_transition_time) == (False, first + 3 * DAY)
     assert [event.reason for event in after.events] == ["WindowClosed"]
 

@@ -8,7 +8,7 @@ import pytest
 from fivespot.core.api import reasons
 from fivespot.core.api.providers import ProviderStatus
 from fivespot.core.provider.prometheus import QueryLogic, read_prometheus, truth_of
-from fivespot.core.provider.publish import Publication, publish
+from fivespot.core.provider.publish import Publication, compute_publication
 from fivespot.core.provider.query import Query, QueryError, QueryHistory, QueryResult
 from fivespot.core.tools.linting.queries import comparison_that_keeps_zero
 from tests.core.provider.neighbours import Neighbours
@@ -109,7 +109,9 @@ def history(active: bool | None, lasted: float = 0.0) -> QueryHistory:
 def published(
     of: QueryLogic, results: QueryHistory | None, stored: ProviderStatus | None = None, generation: int = 1
 ) -> Publication:
-    return publish(of, Neighbours(), generation, stored or ProviderStatus(), NOW, query_history=results)
+    return compute_publication(
+        of, Neighbours(), generation, stored or ProviderStatus(), NOW, query_history=results
+    )
 
 
 def ready(status: ProviderStatus) -> tuple[str, str]:

@@ -11,8 +11,8 @@ from fivespot.core.api.common import Condition, condition
 from fivespot.core.api.providers import ProviderStatus
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.provider.answer import Inputs, LogicAnswer, StandaloneLogic
-from fivespot.core.provider.kinds import BY_KIND, PROVIDER_KINDS
-from fivespot.core.provider.publish import Publication, publish
+from fivespot.core.provider.kinds import PROVIDER_KIND_BY_NAME, PROVIDER_KINDS
+from fivespot.core.provider.publish import Publication, compute_publication
 from tests.core.provider.neighbours import Neighbours
 from tests.support import builders
 
@@ -38,7 +38,7 @@ def answer(active: bool | None, **more: Any) -> Says:
 def stated(
     logic: Any, stored: ProviderStatus | None = None, generation: int = 1, now: datetime = NOW
 ) -> Publication:
-    return publish(logic, Neighbours(), generation, stored or ProviderStatus(), now)
+    return compute_publication(logic, Neighbours(), generation, stored or ProviderStatus(), now)
 
 
 def ready(status: ProviderStatus) -> Condition:
@@ -112,7 +112,9 @@ def test_conditions_of_others_stay() -> None:
 
 
 def test_clock_before_the_build_date_gives_no_answer() -> None:
-    made = publish(answer(True), Neighbours(), 1, ProviderStatus(active=False), NOW, clock_trusted_from=LATER)
+    made = compute_publication(
+        answer(True), Neighbours(), 1, ProviderStatus(active=False), NOW, clock_trusted_from=LATER
+    )
     assert (made.status.active, ready(made.status).reason, made.wake_at) == (False, "ClockUntrusted", LATER)
 
 
@@ -168,7 +170,7 @@ def test_every_kind_reads_its_specs_and_refuses_others(kind: Any) -> None:
 
 
 def test_provider_kinds_have_unique_names() -> None:
-    assert len({kind.name for kind in PROVIDER_KINDS}) == len(BY_KIND) == len(PROVIDER_KINDS)
+    assert len({kind.name for kind in PROVIDER_KINDS}) == len(PROVIDER_KIND_BY_NAME) == len(PROVIDER_KINDS)
 
 
 def test_long_message_is_cut() -> None:

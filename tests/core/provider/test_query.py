@@ -21,14 +21,14 @@ def after(*results: QueryResult) -> QueryHistory:
 
 def test_first_failure_after_an_answer_is_only_counted() -> None:
     history = after(YES, YES, DOWN)
-    assert (history.result, history.failures, history.lasted) == (YES, 1, 10)
-    assert after(YES, DOWN, YES).lasted == 20
+    assert (history.result, history.failures, history.lasted_seconds) == (YES, 1, 10)
+    assert after(YES, DOWN, YES).lasted_seconds == 20
 
 
 def test_second_failure_in_a_row_replaces_the_answer() -> None:
     assert after(YES, DOWN, DOWN).result == DOWN
     assert after(YES, DOWN, NAN).result == NAN
-    assert after(YES, DOWN, DOWN, YES).lasted == 0
+    assert after(YES, DOWN, DOWN, YES).lasted_seconds == 0
 
 
 def test_failure_before_any_answer_counts_at_once() -> None:

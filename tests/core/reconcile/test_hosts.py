@@ -80,7 +80,7 @@ def test_deleted_machine_loses_its_reservation():
     floor = _Floor()
     floor.hosts.claim("a")
     floor.delete("a")
-    assert floor.hosts.other("b") == ""
+    assert floor.hosts.other_with_same_host("b") == ""
     floor.put("a")
     assert floor.hosts.claim("b") == ""
 
@@ -91,17 +91,21 @@ def test_host_in_use_stays_taken_after_an_edit():
     floor.put("a", host="192.0.2.1", **_LENT)
     assert floor.hosts.claim("b")
     floor.put("a", host="192.0.2.1")
-    assert (floor.hosts.other("b"), floor.hosts.claim("b")) == ("", "")
+    assert (floor.hosts.other_with_same_host("b"), floor.hosts.claim("b")) == ("", "")
 
 
 def test_host_is_shared_only_by_address_and_namespace():
     floor = _Floor()
-    assert (floor.hosts.other("a"), floor.hosts.other("b"), floor.woken()) == ("b", "a", {"a", "b"})
+    assert (floor.hosts.other_with_same_host("a"), floor.hosts.other_with_same_host("b"), floor.woken()) == (
+        "b",
+        "a",
+        {"a", "b"},
+    )
     floor.put("elsewhere", namespace="lab")
     floor.put("pooled", host="", **_LENT)
     floor.put("pooled-too", host="")
     floor.put("pooled", host="", **_LENT)
-    assert [floor.hosts.other(name) for name in ("elsewhere", "pooled")] == ["", ""]
+    assert [floor.hosts.other_with_same_host(name) for name in ("elsewhere", "pooled")] == ["", ""]
     assert floor.hosts.claim("pooled-too") == ""
 
 

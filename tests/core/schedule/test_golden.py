@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from fivespot.core.instant import format_instant, parse_instant, seconds
+from fivespot.core.instant import format_instant, parse_instant, to_unix_seconds
 from fivespot.core.schedule import CAPITAL_MARKETS, Schedule, compile_schedule
 from fivespot.core.zones import tzdata_version
 from tests.core.schedule import oracle
@@ -88,6 +88,6 @@ def test_transitions_of_a_year_match_the_vector(row):
 @pytest.mark.parametrize("row", rows("exchange_specs"), ids=lambda row: row["exchange"])
 def test_three_years_of_a_real_exchange_match_to_the_second(row):
     truth = next(other for other in rows("exchange_truth") if other["exchange"] == row["exchange"])
-    start, end = seconds(parse_instant(row["from"])), seconds(parse_instant(row["to"]))
+    start, end = to_unix_seconds(parse_instant(row["from"])), to_unix_seconds(parse_instant(row["to"]))
     schedule = compile_schedule(CAPITAL_MARKETS, row["spec"])
     assert [list(interval) for interval in schedule.intervals_s(start, end)] == truth["open"]

@@ -198,7 +198,7 @@ WHOLE_DAY = {"start": "00:00", "end": "24:00"}
 def test_closed_date_that_is_still_open_gets_a_note(window, dated, remedy):
     spec = {"windows": [window], **dated}
     found = [it for it in lint_schedule(TIME_BASED, spec, at=NOW) if "no effect" not in it.text]
-    assert [it.usual for it in found] == [True] * bool(remedy)
+    assert [it.is_often_harmless for it in found] == [True] * bool(remedy)
     if remedy:
         day, field, time = remedy
         assert f'give {day} an override with {field}: "{time}"' in found[0].text

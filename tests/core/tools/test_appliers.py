@@ -3,8 +3,13 @@
 import pytest
 
 from fivespot.core.names import OVERRIDE, REPLACED_VALUES
-from fivespot.core.tools.appliers import evidence_annotation, needs_ownership, undo_warning, undone_by
-from fivespot.core.tools.keeping_out import kill_switch_change, lasting_way_out
+from fivespot.core.tools.appliers import (
+    needs_ownership,
+    replaced_values_annotation,
+    tools_that_would_undo,
+    undo_warning,
+)
+from fivespot.core.tools.keeping_out import kill_switch_change, lasting_keep_out_advice
 from fivespot.core.tools.views.apply_patch import with_last_applied
 
 ON, OFF = kill_switch_change(on=True), kill_switch_change(on=False)
@@ -39,7 +44,7 @@ def test_manifest_with_another_value_undoes_the_change():
             ("Argo CD", machine(entry("argocd-controller"), on=on)),
             ("Argo CD", with_last_applied(machine(entry("argocd-controller", "Update"), on=on))),
         ):
-            assert (undone_by(stored, change), undo_warning(stored, same)) == ({tool: on}, "")
+            assert (tools_that_would_undo(stored, change), undo_warning(stored, same)) == ({tool: on}, "")
 
 
 def test_field_that_no_manifest_sets_has_no_warning():
@@ -55,16 +60,19 @@ def test_field_that_no_manifest_sets_has_no_warning():
 
 
 def test_record_counts_until_the_next_apply():
-    record = evidence_annotation(machine(entry(FLUX)), ON)
+    record = replaced_values_annotation(machine(entry(FLUX)), ON)
     taken = machine(WITHOUT_FIELD, on=True, annotations=record)
-    assert (undone_by(taken, ON), evidence_annotation(taken, OFF)) == ({"Flux": False}, {})
+    assert (tools_that_would_undo(taken, ON), replaced_values_annotation(taken, OFF)) == ({"Flux": False}, {})
     later = machine(WITHOUT_FIELD | {"time": "2026-03-03T12:00:00Z"}, on=True, annotations=record)
-    assert (undone_by(later, ON), evidence_annotation(later, ON)) == ({}, {REPLACED_VALUES: None})
+    assert (tools_that_would_undo(later, ON), replaced_values_annotation(later, ON)) == (
+        {},
+        {REPLACED_VALUES: None},
+    )
 
 
 @pytest.mark.parametrize("text", ["{", "[]", '{"spec.killSwitch": 1}'])
 def test_broken_record_is_ignored(text):
-    assert undone_by(machine(WITHOUT_FIELD, annotations={REPLACED_VALUES: text}), ON) == {}
+    assert tools_that_would_undo(machine(WITHOUT_FIELD, annotations={REPLACED_VALUES: text}), ON) == {}
 
 
 def test_only_kubectls_value_under_flux_is_taken_over():
@@ -77,16 +85,18 @@ def test_only_kubectls_value_under_flux_is_taken_over():
 
 
 def test_advice_names_no_command_that_is_undone_too():
-    assert "override a off" in lasting_way_out(with_last_applied(machine()), "a")
+    assert "override a off" in lasting_keep_out_advice(with_last_applied(machine()), "a")
     both = machine(annotations={OVERRIDE: "on"})
-    assert "kill-switch a" in lasting_way_out(with_last_applied(both | {"spec": {}}), "a")
-    assert lasting_way_out(with_last_applied(both), "a") == ""
+    assert "kill-switch a" in lasting_keep_out_advice(with_last_applied(both | {"spec": {}}), "a")
+    assert lasting_keep_out_advice(with_last_applied(both), "a") == ""
 
 
 def test_helm_release_may_undo_what_it_has_written():
     written = machine(entry("helm-controller", "Update"))
     taken = machine(
-        entry("helm-controller", "Update", "schedule"), on=True, annotations=evidence_annotation(written, ON)
+        entry("helm-controller", "Update", "schedule"),
+        on=True,
+        annotations=replaced_values_annotation(written, ON),
     )
     for stored in (written, taken):
         assert ("Flux may undo" in undo_warning(stored, ON), undo_warning(stored, OFF)) == (True, "")

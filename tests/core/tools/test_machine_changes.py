@@ -5,13 +5,13 @@ from typing import Any
 from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.want.override import Override
-from fivespot.core.names import AGENT_LABEL, FINALIZER, MEMORY_TAINT, ORPHAN, OVERRIDE
+from fivespot.core.names import AGENT_LABEL, FINALIZER, MEMORY_TAINT, ORPHAN_FINALIZER, OVERRIDE
 from fivespot.core.protocol.keys import KeyLocation, NodeStep, removed_by
 from fivespot.core.tools.machine_changes import (
     finalizer_patch,
     kinds_that_stay,
-    left_on_nodes,
     needs_request,
+    node_cleanup_notes,
     override_patch,
     propagation,
     what_stays,
@@ -55,13 +55,13 @@ def test_only_a_lent_machine_needs_a_request() -> None:
 def test_uninstall_does_not_keep_a_leaving_machine() -> None:
     assert propagation(machine()) == "Orphan"
     assert propagation(machine(deletionTimestamp=NOON, finalizers=[FINALIZER])) == "Background"
-    assert propagation(machine(deletionTimestamp=NOON, finalizers=[FINALIZER, ORPHAN])) == "Orphan"
+    assert propagation(machine(deletionTimestamp=NOON, finalizers=[FINALIZER, ORPHAN_FINALIZER])) == "Orphan"
 
 
 def test_uninstall_removes_only_our_finalizer() -> None:
-    patch = finalizer_patch(machine(resourceVersion="7", finalizers=[FINALIZER, ORPHAN]))
-    assert patch == {"metadata": {"resourceVersion": "7", "finalizers": [ORPHAN]}}
-    assert finalizer_patch(machine(finalizers=[ORPHAN])) is finalizer_patch(machine()) is None
+    patch = finalizer_patch(machine(resourceVersion="7", finalizers=[FINALIZER, ORPHAN_FINALIZER]))
+    assert patch == {"metadata": {"resourceVersion": "7", "finalizers": [ORPHAN_FINALIZER]}}
+    assert finalizer_patch(machine(finalizers=[ORPHAN_FINALIZER])) is finalizer_patch(machine()) is None
 
 
 def test_uninstall_names_what_stays() -> None:
@@ -82,7 +82,7 @@ def test_uninstall_names_the_temporary_marks_of_nodes() -> None:
     marks = {"appliedNodeTaints": [{"key": "gpu"}, {"key": MEMORY_TAINT}], "shutdown": {"cordoned": True}}
     statuses = (JOINED | marks, {"nodeRef": {"name": "calm"}}, JOINING)
     leaving = machine({"nodeRef": {"name": "leaving"}}, namespace="ns", deletionTimestamp=NOON)
-    (note,) = left_on_nodes([*(machine(each, namespace="ns") for each in statuses), leaving])
+    (note,) = node_cleanup_notes([*(machine(each, namespace="ns") for each in statuses), leaving])
     taints, cordon, labels = (line.split()[1:] for line in note.splitlines()[1:])
     assert (taints, cordon) == (["taint", "node", "node", f"{MEMORY_TAINT}-"], ["uncordon", "node"])
     assert labels[:4] == ["label", "node", "node", "calm"]

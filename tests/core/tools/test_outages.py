@@ -5,7 +5,7 @@ import pytest
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.reading.child_cluster import read_node
 from fivespot.core.protocol.request import request_annotations
-from fivespot.core.reconcile.access import KEPT
+from fivespot.core.reconcile.access import CONNECTION_KEPT_TEXT
 from fivespot.core.tools.doctor.checks import ok, warning
 from fivespot.core.tools.outages import node_outage, stopped_providers, waiting_owners
 from tests.support import builders
@@ -36,7 +36,12 @@ def test_provider_is_named_if_a_machine_needs_it(kind, running, stopped, named):
 
 @pytest.mark.parametrize(
     ("field", "message", "is_out_of_reach"),
-    [(True, "other words", False), (False, KEPT, True), (None, KEPT, False), (None, "other words", True)],
+    [
+        (True, "other words", False),
+        (False, CONNECTION_KEPT_TEXT, True),
+        (None, CONNECTION_KEPT_TEXT, False),
+        (None, "other words", True),
+    ],
 )
 def test_kept_connection_is_read_from_its_field(field, message, is_out_of_reach):
     """Only a status of 0.5.0 or earlier lacks the field."""

@@ -7,7 +7,7 @@ import pytest
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.reading.child_cluster import read_node
-from fivespot.core.names import CLOSED_TAINT, CONSENT
+from fivespot.core.names import CLOSED_TAINT, CONSENT_LABEL
 from fivespot.core.tools.still_lent import still_lent
 from tests.support import builders
 from tests.support.desks import plain_desk
@@ -33,7 +33,9 @@ def machine(status: dict[str, Any], **spec: Any) -> MachineView:
 )
 def test_only_lent_nodes_are_named(status: dict[str, Any], consent: str, closed: bool, named: bool) -> None:
     taints = [{"key": CLOSED_TAINT if closed else "other", "effect": "NoSchedule"}]
-    node = read_node({"metadata": {"name": "pc-7", "labels": {CONSENT: consent}}, "spec": {"taints": taints}})
+    node = read_node(
+        {"metadata": {"name": "pc-7", "labels": {CONSENT_LABEL: consent}}, "spec": {"taints": taints}}
+    )
     warnings = still_lent([machine(status)], {"pc-7": node})
     assert [each.partition(". ")[0] for each in warnings] == ["Node pc-7 is still lent"] * named
 

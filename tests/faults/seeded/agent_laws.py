@@ -59,7 +59,7 @@ class AgentLaws:
             is_plain=True,
             keeps_awake=reclaim.get("keepAwake", False),
             wakes_up=reclaim.get("wakeUp", False),
-            is_paused=names.PAUSED in annotations_of(machine),
+            is_paused=names.CAPI_PAUSED_ANNOTATION in annotations_of(machine),
             has_pods=any(pod["spec"]["nodeName"] == node.name for _, pod in pods),
             has_stoppable_pods=bool(node.pods()),
             is_tended=bool(machine) and self._referee.calm_since(self._referee.now()),

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
-from fivespot.core.names import PAUSED
+from fivespot.core.names import CAPI_PAUSED_ANNOTATION
 from tests.faults.seeded.night import PLAIN, Night
 from tests.faults.seeded.programs import taint_is_stripped
 from tests.support import builders
@@ -53,7 +53,7 @@ async def idle_twin_is_killed(night: Night, name: str) -> None:
         night.add(twin, host=name, active=False)
         night.installer.stalled.add(name)
         if night.chance.random() < 0.5:
-            night.annotate(name, {PAUSED: ""})
+            night.annotate(name, {CAPI_PAUSED_ANNOTATION: ""})
         await night.pause(5, 30)
         night.edit(twin, killSwitch=True)
         await night.pause(20, 25)

@@ -139,7 +139,7 @@ async def hold_is_copied(night: Night, name: str) -> None:
 async def override_is_dropped(night: Night, name: str) -> None:
     """`kubectl replace` removes the annotation of an override that has not ended."""
     await night.lend(name)
-    until = night.here.management.world.later(86400)
+    until = night.here.management.world.time_text_after(86400)
     night.override(name, night.chance.choice(("off", f"off until {until}")))
     await night.until(f"{name} leaves", lambda: night.here.phase(name) == "Inactive")
     await night.pause(5, 60)

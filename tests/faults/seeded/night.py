@@ -221,7 +221,9 @@ class Night:
         """Publish the answer of a machine's schedule, as its provider does, and for how many seconds."""
         found = self.here.get(SCHEDULES, name) or {}
         status = {"active": active, "observedGeneration": 1, "lastTransitionTime": self._now()}
-        status |= {"nextTransitionTime": self.here.management.world.later(int(lasts))} if lasts else {}
+        status |= (
+            {"nextTransitionTime": self.here.management.world.time_text_after(int(lasts))} if lasts else {}
+        )
         fields = {"f:status": {f"f:{field}": {} for field in status}}
         self._put(self.here.management.world.store, SCHEDULES, found | {"status": status}, fields)
 
@@ -252,7 +254,7 @@ class Night:
 
     def reclaim(self, name: str) -> None:
         """Request a reclaim, from a host whose clock may be wrong."""
-        at = self.here.child.world.later(self.chance.choice((0, 0, 3600)))
+        at = self.here.child.world.time_text_after(self.chance.choice((0, 0, 3600)))
         self.reclaimed.add(address_of(self.here.machine(name)))
         request = {RECLAIM_REQUESTED: "true", RECLAIM_REQUESTED_AT: at}
         self._annotate(self.cluster_of(name).child.world.store, "nodes", self.here.node(name), request)

@@ -19,7 +19,7 @@ from collections import defaultdict
 
 from fivespot.adapters.apiserver.store import Revision
 from fivespot.adapters.kube.client.resources import Object
-from fivespot.core.names import CLAIMED_BY, LENT, OVERRIDE
+from fivespot.core.names import CLAIMED_BY_ANNOTATION, LENT_LABEL_AND_TAINT, OVERRIDE
 from tests.faults.seeded.night import ALL, DRAIN, SHUTDOWN, UPSTAIRS, Night
 from tests.faults.seeded.office import annotations_of, has_hold
 from tests.faults.seeded.phase_laws import PROMPTLY, PhaseLaws
@@ -241,7 +241,9 @@ class NightLaws(Referee):
                 self._joining.discard(name)
             # A Node that no machine has claimed yet is not lent, so it is not due back either.
             node = self._night.plain.get(name)
-            if self._night.is_wanted(machine) or (node and CLAIMED_BY not in annotations_of(node.body)):
+            if self._night.is_wanted(machine) or (
+                node and CLAIMED_BY_ANNOTATION not in annotations_of(node.body)
+            ):
                 self._due_since.pop(name, None)
             else:
                 self._due_since.setdefault(name, self.now())
@@ -274,7 +276,7 @@ class NightLaws(Referee):
 
 def _signs_of_a_loan(node: Object) -> set[str]:
     opened = set() if CLOSED in (node["spec"].get("taints") or ()) else {"open"}
-    return opened | {LENT}.intersection(node["metadata"].get("labels") or ())
+    return opened | {LENT_LABEL_AND_TAINT}.intersection(node["metadata"].get("labels") or ())
 
 
 def _is_deleted(item: Object | None) -> bool:

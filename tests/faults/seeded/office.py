@@ -10,7 +10,13 @@ from typing import Any
 from fivespot.adapters.apiserver.store import ObjectStore, Revision
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.core.instant import format_instant
-from fivespot.core.names import DRAIN, RECLAIM_HOLD, RECLAIM_RELEASE, RECLAIM_REQUESTED, RECLAIM_REQUESTED_AT
+from fivespot.core.names import (
+    CAPI_DRAIN_LABEL,
+    RECLAIM_HOLD,
+    RECLAIM_RELEASE,
+    RECLAIM_REQUESTED,
+    RECLAIM_REQUESTED_AT,
+)
 from tests.faults.seeded.random_faults import ANY_CODE, Fault, Weather
 from tests.faults.seeded.replicas import Deployment
 from tests.support import builders
@@ -114,7 +120,7 @@ class Office:
         }
         self.weather = Weather(self._servers, more | deployment.faults)
         self._without_pods = here.child.snapshot()
-        self._pod_labels = {DRAIN: "skip"} if chance.random() < 0.1 else {}
+        self._pod_labels = {CAPI_DRAIN_LABEL: "skip"} if chance.random() < 0.1 else {}
         self._twin_has_switch = chance.random() < 0.3
         self._pauses = 0
         here.others.drains = True

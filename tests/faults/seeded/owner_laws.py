@@ -81,11 +81,17 @@ class OwnerLaws(Referee):
 
     def _check(self, machine: Object) -> None:
         desk, node, away_for = self._desk, self._desk.read(), _away_for(machine)
-        kept, paused = node.is_kept(self._here.clock.now()), names.PAUSED in annotations_of(machine)
+        kept, paused = (
+            node.is_kept(self._here.clock.now()),
+            names.CAPI_PAUSED_ANNOTATION in annotations_of(machine),
+        )
         self.lasts("awayFor is set", holds=away_for is not None)
         self.lasts("the Node is kept", holds=kept)
         wanted = is_offered(self._night, machine) and not kept and not needs_release(machine)
-        said = names.WANTED_UNTIL in annotations_of(desk.node.body) or (node.heartbeat or Heartbeat()).is_away
+        said = (
+            names.WANTED_UNTIL_ANNOTATION in annotations_of(desk.node.body)
+            or (node.heartbeat or Heartbeat()).is_away
+        )
         asked_in_vain = node.closed and said and not (wanted and away_for is not None)
         self.limit("privacy: a Node that is not wanted is asked", SOON, wrong=asked_in_vain and not paused)
         self.limit("kept: the Node stays open", SOON, wrong=kept and desk.node.is_open and not paused)
@@ -93,7 +99,9 @@ class OwnerLaws(Referee):
         # A closed Node tells only a present agent of its pods.
         heard = desk.works and not (node.closed and desk.old)
         works = there and heard and bool(desk.node.pods())
-        self.limit("away: a pod runs beside the owner's program", SOON, wrong=works and node.config != "")
+        self.limit(
+            "away: a pod runs beside the owner's program", SOON, wrong=works and node.config_text != ""
+        )
         due = wanted and not paused and is_steady(machine)
         since = max(desk.left_at, desk.doubt_at)
         if due and not there and (answers or away_for is None) and not desk.node.is_open:
@@ -102,7 +110,9 @@ class OwnerLaws(Referee):
         left = self.now() - since > (away_for or 0)
         drained = due and answers and not there and left and desk.node.is_lent and not desk.node.is_open
         self.limit(
-            "return: a drain goes on although the owner is away", SOON, wrong=drained and not node.requested
+            "return: a drain goes on although the owner is away",
+            SOON,
+            wrong=drained and not node.has_reclaim_request,
         )
         if not due or away_for is None or not node.closed:
             return
@@ -130,7 +140,7 @@ class OwnerLaws(Referee):
             lent = night.plain[name].is_lent
         elif not (lent := night.has_joined(name)):
             return  # the Node is deleted with its Machine
-        if names.PAUSED in annotations_of(machine):
+        if names.CAPI_PAUSED_ANNOTATION in annotations_of(machine):
             return
         awake = lent and machine["spec"].get("reclaim", {}).get("keepAwake", False)
         sleeps = until is None or until < now + timedelta(minutes=55)
@@ -155,7 +165,9 @@ class OwnerLaws(Referee):
         self._writes.append(self.now())
         if len(self._writes) > _LOOP and self.now() - self._writes[-_LOOP] < _LOOP_SECONDS:
             self.report("return: the Node is written in a loop")
-        if node_state(old).is_kept(self._here.clock.now()) and names.KEPT_UNTIL not in annotations_of(new):
+        if node_state(old).is_kept(
+            self._here.clock.now()
+        ) and names.KEPT_UNTIL_ANNOTATION not in annotations_of(new):
             self.report("kept: the end of a keeping is removed")
         opens = CLOSED in (old["spec"].get("taints") or ()) and node.is_open
         if opens or begins_a_loan(change):

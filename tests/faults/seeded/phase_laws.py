@@ -18,7 +18,7 @@ from datetime import datetime, timedelta
 from fivespot.adapters.apiserver.store import Revision
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.core import names
-from fivespot.core.agent.config.node_list import listed_in
+from fivespot.core.agent.config.node_list import config_in_annotation
 from fivespot.core.agent.node import node_state
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.want.override import Override, override_of
@@ -74,9 +74,17 @@ class PhaseLaws:
         night, spec, marks = self._night, machine["spec"], annotations_of(node)
         lent = night.plain[name].is_lent if name in night.plain else night.has_joined(name)
         urgent = spec.get("killSwitch") or names.RECLAIM_REQUESTED in marks
-        if names.PAUSED in annotations_of(machine) or (lent and urgent) or not (lent or name in night.plain):
+        if (
+            names.CAPI_PAUSED_ANNOTATION in annotations_of(machine)
+            or (lent and urgent)
+            or not (lent or name in night.plain)
+        ):
             return
-        listed = listed_in(marks[names.AGENT_CONFIG]).match_commands if names.AGENT_CONFIG in marks else ()
+        listed = (
+            config_in_annotation(marks[names.AGENT_CONFIG_ANNOTATION]).match_commands
+            if names.AGENT_CONFIG_ANNOTATION in marks
+            else ()
+        )
         if set(listed) != set(spec.get("killIfCommands", ())):
             yield "list"
         found = {it["key"] for it in node["spec"].get("taints") or () if it["key"].startswith(OUR_TAINTS)}
@@ -85,8 +93,8 @@ class PhaseLaws:
         away_for, now = spec.get("reclaim", {}).get("awayFor"), self._here.clock.now()
         free = not (node_state(node).is_kept(now) or needs_release(machine))
         due = bool(away_for) and free and is_offered(night, machine)
-        asked = node_state(node).is_asked(now)
-        if marks.get(names.AWAY_FOR) != away_for or (asked != due and is_steady(machine)):
+        asked = node_state(node).asks_if_owner_is_away(now)
+        if marks.get(names.AWAY_FOR_ANNOTATION) != away_for or (asked != due and is_steady(machine)):
             yield "question"
 
     # request

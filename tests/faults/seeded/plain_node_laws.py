@@ -16,7 +16,7 @@ from collections import Counter
 
 from fivespot.adapters.apiserver.store import Revision
 from fivespot.adapters.kube.client.resources import Object
-from fivespot.core.names import CLAIMED_BY, FINALIZER
+from fivespot.core.names import CLAIMED_BY_ANNOTATION, FINALIZER
 from tests.faults.seeded.night import ALL, DRAIN, SHUTDOWN, Night
 from tests.faults.seeded.office import annotations_of
 from tests.faults.seeded.referee import SLACK, SOON, Referee, seconds_of
@@ -127,7 +127,11 @@ class PlainNodeLaws:
                 report(f"proof: the loan of {name} ends, and a pod gets its grace period when the host wakes")
 
     def _check_strip(self, node: PlainNode, change: Revision) -> None:
-        stripped = CLOSED in _taints(change.old) and node.is_open and CLAIMED_BY in annotations_of(node.body)
+        stripped = (
+            CLOSED in _taints(change.old)
+            and node.is_open
+            and CLAIMED_BY_ANNOTATION in annotations_of(node.body)
+        )
         if stripped and self._referee.calm_since(0):
             self._referee.owe(
                 f"peace: no Warning says that the taint of {node.name} is removed",

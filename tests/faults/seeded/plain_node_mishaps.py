@@ -26,13 +26,18 @@ async def consent_comes_late(night: Night, name: str) -> None:
     """A Node is open and has work. It has not consented, or only to another namespace."""
     node = night.register(name, consent=night.chance.choice(("", UPSTAIRS)), closed=False)
     if night.chance.random() < 0.3:
-        node.change(annotations={names.NODE_MACHINE: f"{UPSTAIRS}-7", names.NODE_CLUSTER_NAMESPACE: UPSTAIRS})
+        node.change(
+            annotations={
+                names.NODE_MACHINE_ANNOTATION: f"{UPSTAIRS}-7",
+                names.NODE_CLUSTER_NAMESPACE: UPSTAIRS,
+            }
+        )
     pod = node.add_pod()
     with night.fault_of(name):
         night.add(name, active=night.chance.random() < 0.5, killSwitch=night.chance.random() < 0.3)
         await night.pause(100, 200)
         await night.until(f"{name} keeps its pod", lambda: pod in node.pods())
-        node.change(annotations=dict.fromkeys((names.NODE_MACHINE, names.NODE_CLUSTER_NAMESPACE)))
+        node.change(annotations=dict.fromkeys((names.NODE_MACHINE_ANNOTATION, names.NODE_CLUSTER_NAMESPACE)))
         node.consent()
 
 

@@ -89,7 +89,9 @@ def window_ends(it: Dawn, name: str) -> None:
 
 def override_is_on(it: Dawn, name: str) -> None:
     """It cancels a drain. Unlike a change of the provider, it counts however often it happens."""
-    it.night.override(name, f"on until {it.here.management.world.later(it.chance.randint(40, 200))}")
+    it.night.override(
+        name, f"on until {it.here.management.world.time_text_after(it.chance.randint(40, 200))}"
+    )
 
 
 def pod_arrives(it: Dawn, name: str) -> None:
@@ -108,7 +110,7 @@ def owner_requests(it: Dawn, name: str, reason: str = f"process-match: {PROGRAM}
 def owner_keeps(it: Dawn, name: str) -> None:
     if node := it.night.plain.get(name):
         end = it.here.clock.now().replace(microsecond=0) + timedelta(seconds=it.chance.randint(180, _KEEPS))
-        node.change(annotations={names.KEPT_UNTIL: format_instant(end)})
+        node.change(annotations={names.KEPT_UNTIL_ANNOTATION: format_instant(end)})
         if node.is_lent and not node.is_requested:
             owner_requests(it, name, KEEP_REASON)
 

@@ -160,7 +160,7 @@ async def pod_meets_the_owner(it: Evening) -> None:
 
 
 def override_is_set(it: Evening) -> None:
-    until = it.here.management.world.later(it.chance.randint(5, 200))
+    until = it.here.management.world.time_text_after(it.chance.randint(5, 200))
     it.night.override(DESK, f"on until {until}")
 
 
@@ -177,11 +177,11 @@ async def kill_switch_is_on(it: Evening) -> None:
 
 
 def pause_begins(it: Evening) -> None:
-    it.night.annotate(DESK, {names.PAUSED: ""})
+    it.night.annotate(DESK, {names.CAPI_PAUSED_ANNOTATION: ""})
 
 
 def pause_ends(it: Evening) -> None:
-    it.drop_annotations(names.PAUSED)
+    it.drop_annotations(names.CAPI_PAUSED_ANNOTATION)
 
 
 async def controller_is_down(it: Evening) -> None:

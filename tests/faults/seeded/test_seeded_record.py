@@ -67,7 +67,7 @@ class Nights:
         for active, lasts in [(False, 60), *[(True, WINDOW), (False, DAY)] * NIGHTS]:
             world, self.is_active = self.here.management.world, active
             status = {"active": active, "observedGeneration": 1, "lastTransitionTime": world.now()}
-            status["nextTransitionTime"] = world.later(lasts if active else lasts + 1)
+            status["nextTransitionTime"] = world.time_text_after(lasts if active else lasts + 1)
             found = self.here.get(SCHEDULES, "nights")
             world.store.put(SCHEDULES, (NAMESPACE, "nights"), found | {"status": status})
             await asyncio.sleep(lasts)
@@ -81,9 +81,11 @@ class Nights:
                 self.chance.uniform(60, 300),
             )
             if what in ("off", "pause"):
-                self._annotate(name, {names.OVERRIDE: "off"} if what == "off" else {names.PAUSED: ""})
+                self._annotate(
+                    name, {names.OVERRIDE: "off"} if what == "off" else {names.CAPI_PAUSED_ANNOTATION: ""}
+                )
                 await asyncio.sleep(lasts)
-                self._annotate(name, {names.OVERRIDE: None, names.PAUSED: None})
+                self._annotate(name, {names.OVERRIDE: None, names.CAPI_PAUSED_ANNOTATION: None})
             elif what == "reclaim" and self.takes_pods(name):
                 here.change_node(name, annotations=request_annotations("game", here.clock.now()))
             elif self.takes_pods(name):

@@ -44,7 +44,7 @@ class ModelCluster:
             self._note_request(changes[names.RECLAIM_REASON])
         if names.AGENT_HEARTBEAT in changes:
             self._note_heartbeat(changes[names.AGENT_HEARTBEAT])
-        if changes.get(names.KEPT_UNTIL):
+        if changes.get(names.KEPT_UNTIL_ANNOTATION):
             life.history.untimed = True
         merged = {**life.fake.node.annotations, **changes}
         annotations = {key: text for key, text in merged.items() if text is not None}
@@ -65,7 +65,11 @@ class ModelCluster:
         life = self.life
         node = life.fake.node
         life.scanned |= not states.is_closed(node)
-        vouched = (loan_of(life), node.annotations[names.AWAY_FOR]) if read_heartbeat(text).is_away else None
+        vouched = (
+            (loan_of(life), node.annotations[names.AWAY_FOR_ANNOTATION])
+            if read_heartbeat(text).is_away
+            else None
+        )
         life.desk = attrs.evolve(life.desk, vouched=vouched, reported_at=life.now)
 
 

@@ -7,7 +7,7 @@ from typing import Final, TypeAlias
 
 import attrs
 
-from fivespot.core.names import WAKE_AT
+from fivespot.core.names import WAKE_AT_ANNOTATION
 from tests.model import moves
 from tests.model.agent.scene import Scene
 from tests.model.laws import LawBroken
@@ -174,7 +174,7 @@ def host_is_suspended(scene: Scene) -> bool:
     host = scene.host
     facts = scene.facts
     is_heard = host.is_healthy and facts.is_tended and not facts.is_paused and bool(loan_on(host.seen))
-    has_timer = host.is_healthy and bool(mark_on(host.seen, WAKE_AT))
+    has_timer = host.is_healthy and bool(mark_on(host.seen, WAKE_AT_ANNOTATION))
     host.announce_sleep()
     while host.delay_lock:
         scene.reconcile()

@@ -6,8 +6,8 @@ from fivespot.core.api.machine_spec import DrainTimeout
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.knowledge import Present, Unknown, value_of
 from fivespot.core.decision.node.drain import controller_of
-from fivespot.core.decision.phase import RESTING
-from fivespot.core.names import CLAIMED_BY, CONSENT, CORDONED_BY, NODE_MACHINE
+from fivespot.core.decision.phase import PHASES_WITHOUT_OBJECTS
+from fivespot.core.names import CLAIMED_BY_ANNOTATION, CONSENT_LABEL, CORDONED_BY, NODE_MACHINE_ANNOTATION
 from fivespot.core.protocol.keys import NodeStep
 from tests.model.plain_node import states
 
@@ -58,7 +58,7 @@ def status_says_whether_the_node_is_lent(seen: "Seen") -> str | None:
         return None  # no report; `node_laws.py` checks the status at rest
     if isinstance(seen.obs.node, Unknown):
         return None if status.lent_since == seen.stored.lent_since else "guesses"
-    if seen.lent and (status.lent_since is None or status.phase in RESTING):
+    if seen.lent and (status.lent_since is None or status.phase in PHASES_WITHOUT_OBJECTS):
         return f"not lent, {status.phase}"
     lent = status.lent_since or status.node_ref or status.shutdown or status.ready
     return f"lent, {status.phase}" if lent and (node is None or states.is_closed(node)) else None
@@ -109,7 +109,10 @@ def no_status_names_what_another_namespace_has(seen: "Seen") -> str | None:
     """Users of one namespace could probe the Nodes of the whole cluster."""
     if (node := value_of(seen.obs.node)) is None or seen.status.conditions is seen.stored.conditions:
         return None
-    found = (node.labels.get(CONSENT), *map(node.annotations.get, (CLAIMED_BY, NODE_MACHINE)))
+    found = (
+        node.labels.get(CONSENT_LABEL),
+        *map(node.annotations.get, (CLAIMED_BY_ANNOTATION, NODE_MACHINE_ANNOTATION)),
+    )
     secrets = {text.partition("/")[0] for text in found if text} - {states.NAMESPACE}
     texts = (each.message for each in (seen.status, *seen.status.conditions, *seen.decision.events))
     return next((text for text in texts if any(secret in (text or "") for secret in secrets)), None)

@@ -7,7 +7,7 @@ from typing import Any, Final
 import attrs
 
 from fivespot.core import names
-from fivespot.core.agent.config.digest import confirmation
+from fivespot.core.agent.config.digest import expected_heartbeat
 from fivespot.core.api.machine_status import Manner, ReclaimState
 from fivespot.core.decision.actions import Part
 from fivespot.core.decision.observation import PodView
@@ -52,12 +52,16 @@ INVALID, HOLD, NO_AGENT, AGENT_REQUIRED = map(_edit, ("invalid", "hold", "no age
 
 def toggle_consent(life: Life) -> bool:
     node = life.fake.node
-    return node is not None and _change(life, labels=_toggled(node.labels, names.CONSENT, states.NAMESPACE))
+    return node is not None and _change(
+        life, labels=_toggled(node.labels, names.CONSENT_LABEL, states.NAMESPACE)
+    )
 
 
 def consent_moves_away(life: Life) -> bool:
     node = life.fake.node
-    return states.may_touch(node) and _change(life, labels={**node.labels, names.CONSENT: states.OTHERS})
+    return states.may_touch(node) and _change(
+        life, labels={**node.labels, names.CONSENT_LABEL: states.OTHERS}
+    )
 
 
 def _begin_again(life: Life) -> bool:
@@ -77,7 +81,7 @@ def _begin_again(life: Life) -> bool:
 def consent_moves_here(life: Life) -> bool:
     """Turn the past into that of another namespace's machine, from which the consent moves to a new one."""
     node = life.fake.node
-    if not states.may_touch(node) or not node.annotations.get(names.CLAIMED_BY, "").startswith(
+    if not states.may_touch(node) or not node.annotations.get(names.CLAIMED_BY_ANNOTATION, "").startswith(
         states.NAMESPACE
     ):
         return False
@@ -98,9 +102,9 @@ def toggle_control_plane(life: Life) -> bool:
 def toggle_rival(life: Life) -> bool:
     """Let another machine claim a Node without a claim, or give it up."""
     node = life.fake.node
-    if node is None or node.annotations.get(names.CLAIMED_BY, states.RIVAL) != states.RIVAL:
+    if node is None or node.annotations.get(names.CLAIMED_BY_ANNOTATION, states.RIVAL) != states.RIVAL:
         return False
-    return _change(life, annotations=_toggled(node.annotations, names.CLAIMED_BY, states.RIVAL))
+    return _change(life, annotations=_toggled(node.annotations, names.CLAIMED_BY_ANNOTATION, states.RIVAL))
 
 
 def node_is_deleted(life: Life) -> bool:
@@ -151,7 +155,9 @@ def taint_is_removed(life: Life) -> bool:
         return False
     graceful = status.shutdown is not None and status.shutdown.manner is Manner.GRACEFUL
     drained = graceful and node.unschedulable and not life.foreign_cordon and life.wanted != "Active"
-    life.history.stripped = names.CLAIMED_BY in node.annotations if states.is_closed(node) else drained
+    life.history.stripped = (
+        names.CLAIMED_BY_ANNOTATION in node.annotations if states.is_closed(node) else drained
+    )
     # A Warning that still stands is not repeated.
     life.history.stripped &= all(each.reason != "ClosedTaintRemoved" for each in status.conditions)
     return _change(life, taints=tuple(taint for taint in node.taints if taint != states.CLOSED))
@@ -187,7 +193,7 @@ def agent_scans(life: Life) -> bool:
         return False
     if not node.reachable or names.AGENT_HEARTBEAT in node.annotations or life.desk is not None:
         return False
-    beat = confirmation(config.text).words
+    beat = expected_heartbeat(config.text).words
     life.fake.node = attrs.evolve(node, annotations={**node.annotations, names.AGENT_HEARTBEAT: beat})
     life.scanned = True
     return True
@@ -255,11 +261,11 @@ def mend(life: Life) -> None:
     node = life.fake.node
     for applies, move in (
         ("invalid" in life.edits, INVALID),
-        (node.labels.get(names.CONSENT) == states.OTHERS, toggle_consent),
-        (node.labels.get(names.CONSENT) != states.NAMESPACE, toggle_consent),
+        (node.labels.get(names.CONSENT_LABEL) == states.OTHERS, toggle_consent),
+        (node.labels.get(names.CONSENT_LABEL) != states.NAMESPACE, toggle_consent),
         (states.OUT_OF_SERVICE in node.taints, toggle_out_of_service),
         (states.CONTROL_PLANE in node.labels, toggle_control_plane),
-        (node.annotations.get(names.CLAIMED_BY) == states.RIVAL, toggle_rival),
+        (node.annotations.get(names.CLAIMED_BY_ANNOTATION) == states.RIVAL, toggle_rival),
     ):
         if applies:
             move(life)

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final
 from fivespot.core import names
 from fivespot.core.api.common import condition
 from fivespot.core.decision import actions as act
-from fivespot.core.decision.phase import RESTING
+from fivespot.core.decision.phase import PHASES_WITHOUT_OBJECTS
 from fivespot.core.instant import parse_instant
 from tests.model.plain_node import pod_laws, states
 from tests.model.plain_node.pod_laws import unwanted
@@ -91,7 +91,7 @@ def an_unwanted_node_takes_no_pods(life: "Life") -> bool:
 
 def status_at_rest_says_whether_the_node_is_lent(life: "Life") -> bool:
     status = life.view.status
-    says_closed = status.lent_since is None or status.phase in RESTING
+    says_closed = status.lent_since is None or status.phase in PHASES_WITHOUT_OBJECTS
     return says_closed if life.lent else status.lent_since is not None
 
 
@@ -147,7 +147,7 @@ def a_closed_node_is_healthy_also_asleep(life: "Life") -> bool:
     if condition(conditions, "SpotScheduleResolved").reason != "Resolved" or "invalid" in life.edits:
         return False
     # Under a hold that the owner's absence ends, the agent may be in doubt.
-    doubted = names.WANTED_UNTIL in life.fake.node.annotations and life.fake.node.ready
+    doubted = names.WANTED_UNTIL_ANNOTATION in life.fake.node.annotations and life.fake.node.ready
     doubted = doubted and any(each.type == "AgentReady" and each.status != "True" for each in conditions)
     healthy = doubted or condition(conditions, "AsWanted").status == "True"
     return not healthy or names.EXCLUDE_DISRUPTION not in life.fake.node.labels
@@ -214,10 +214,17 @@ def not_arrived(life: "Life") -> str | None:
     if not _has_taint(life, "lent"):
         return "without its taint"
     if wanted == "Active":
-        return None if states.is_open(node) and names.LENT in node.labels else "it is not open"
+        return (
+            None if states.is_open(node) and names.LENT_LABEL_AND_TAINT in node.labels else "it is not open"
+        )
     if not states.is_closed(node) or any(
         node.reachable or not (pod.forced or pod.shortened) for pod in unwanted(life)
     ):
         return "it is not closed and empty"
-    promises = node.labels.keys() & {names.LENT, names.LEAVES_AT, names.HOURS_LEFT, *names.STAYS}
+    promises = node.labels.keys() & {
+        names.LENT_LABEL_AND_TAINT,
+        names.LEAVES_AT,
+        names.HOURS_LEFT_LABEL,
+        *names.HOURS_BY_STAYS_LABEL,
+    }
     return f"it still has {promises}" if promises or _has_taint(life, names.LEAVING_TAINT) else None

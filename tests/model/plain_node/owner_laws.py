@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Final
 import attrs
 
 from fivespot.core import names
-from fivespot.core.agent.config.digest import confirmation
+from fivespot.core.agent.config.digest import expected_heartbeat
 from fivespot.core.agent.owner.load import BUSY
 from fivespot.core.agent.owner.sessions import UNLOCK, UNLOCKED
 from fivespot.core.api.common import condition
@@ -75,7 +75,7 @@ def _hold(life: "Life") -> Reclaim | None:
 
 def is_asked(life: "Life") -> bool:
     """Whether the Node asks its agent if the owner is away."""
-    until = keys.WANTED_UNTIL.on(life.fake.node)
+    until = keys.WANTED_UNTIL.value_on(life.fake.node)
     return until is not None and life.now < until
 
 
@@ -107,10 +107,10 @@ def _is_from_the_drain(life: "Life") -> bool:
 def has_answered_anew(life: "Life") -> bool:
     """Whether the controller has seen the agent answer the present question with "away" during the drain."""
     node, spec = life.fake.node, life.view.spec
-    current = is_asked(life) and keys.AWAY_FOR.on(node) == life.view.intent.away_for
+    current = is_asked(life) and keys.AWAY_FOR.value_on(node) == life.view.intent.away_for
     if not current or spec is None or "owner-away" not in (words := words_on(node)):
         return False
-    listed = words[0] == confirmation(agent_file(spec)).digest
+    listed = words[0] == expected_heartbeat(agent_file(spec)).digest
     return listed and life.memory.heartbeat._renewed and _is_from_the_drain(life)
 
 
@@ -150,15 +150,19 @@ def a_kept_node_is_not_lent(life: "Life", action: act.Action) -> bool:
 
 
 def a_keeping_is_not_cut_short(life: "Life", action: act.Action) -> bool:
-    removes = isinstance(action, act.ChangeNode) and names.KEPT_UNTIL in action.annotations
+    removes = isinstance(action, act.ChangeNode) and names.KEPT_UNTIL_ANNOTATION in action.annotations
     return removes and life.kept_until is not None
 
 
 def only_a_lent_host_is_kept_awake(life: "Life", action: act.Action) -> bool:
     """For two hours at most."""
-    if not isinstance(action, act.SetLabels) or action.labels.get(names.AWAKE_UNTIL) is None or life.cache:
+    if (
+        not isinstance(action, act.SetLabels)
+        or action.labels.get(names.AWAKE_UNTIL_ANNOTATION) is None
+        or life.cache
+    ):
         return False
-    return "awake" not in life.edits or not life.lent or keys.AWAKE_UNTIL.on(action) > life.now + AWAKE
+    return "awake" not in life.edits or not life.lent or keys.AWAKE_UNTIL.value_on(action) > life.now + AWAKE
 
 
 # The end of a hold
@@ -197,7 +201,7 @@ def only_a_wanted_node_is_asked(life: "Life") -> bool:
         or not (barred or expired or life.offered != "Active" or "away" not in life.edits)
     ):
         return False
-    return names.WANTED_UNTIL in node.annotations or "owner-away" in words_on(node)
+    return names.WANTED_UNTIL_ANNOTATION in node.annotations or "owner-away" in words_on(node)
 
 
 def a_waiting_machine_says_for_whom(life: "Life") -> bool:
@@ -212,7 +216,7 @@ def a_waiting_machine_says_for_whom(life: "Life") -> bool:
         return not waits
     answers = "away-for" in words_on(life.fake.node)
     if answers and not life.silent:
-        has_old_list = words_on(life.fake.node)[0] != confirmation(agent_file(life.view.spec)).digest
+        has_old_list = words_on(life.fake.node)[0] != expected_heartbeat(agent_file(life.view.spec)).digest
         return wanted.status != ("Unknown" if has_old_list else "True")
     return not answers and wanted.status == "True"
 
@@ -257,7 +261,7 @@ def a_lent_host_stays_awake(life: "Life") -> bool:
         return False
     if (shutdown is not None and shutdown.manner is Manner.NOW) or (capi and capi.metadata.deleting):
         return False
-    until = keys.AWAKE_UNTIL.on(node)
+    until = keys.AWAKE_UNTIL.value_on(node)
     renewed = until is not None and life.wake is not None and life.wake < until
     return not renewed or until > life.now + AWAKE
 
@@ -265,7 +269,7 @@ def a_lent_host_stays_awake(life: "Life") -> bool:
 def no_other_host_stays_awake(life: "Life") -> bool:
     """The Node of a Machine is deleted with it, so its label may stay."""
     node, capi, shutdown = life.fake.node, life.fake.capi, life.view.status.shutdown
-    if node is None or names.AWAKE_UNTIL not in node.labels:
+    if node is None or names.AWAKE_UNTIL_ANNOTATION not in node.labels:
         return False
     if not life.lent:
         return life.plain
@@ -316,20 +320,20 @@ def not_arrived(life: "Life") -> str | None:
 
 def counted_steps(host: Host) -> int:
     """Return how many steps of absence the agent has counted, up to the longer `awayFor`."""
-    seconds = host.agent.watch.presence.absence(host.uptime) if host.agent else 0
+    seconds = host.agent.host_watch.presence.away_seconds(host.uptime) if host.agent else 0
     return min(2, int(seconds // ABSENCE_STEP))
 
 
 def _desk_mark(desk: Desk) -> Any:
     host = desk.host
-    has_match = host.agent is not None and bool(host.agent.requests.waiting)
+    has_match = host.agent is not None and bool(host.agent.requests.waiting_matches)
     return host.program, counted_steps(host), has_match, "blender" in host.listed, desk.old, desk.requests
 
 
 def mark(life: "Life") -> Any:
     """Return the part of the fingerprint about the owner."""
     node, status = life.fake.node, life.view.status
-    until = node and keys.AWAKE_UNTIL.on(node)
+    until = node and keys.AWAKE_UNTIL.value_on(node)
     awake = until and max(0, (until - life.now) // (AWAKE / 2) + 1)
     if life.desk is None or node is None:
         return awake, life.desk and _desk_mark(life.desk)
@@ -338,7 +342,7 @@ def mark(life: "Life") -> Any:
     return (
         awake, _desk_mark(life.desk), vouched, tuple(words_on(node)),
         is_asked(life), status.shutdown and _is_from_the_drain(life),
-        node.annotations.get(names.AWAY_FOR), node.annotations.get(names.RECLAIM_REASON),
+        node.annotations.get(names.AWAY_FOR_ANNOTATION), node.annotations.get(names.RECLAIM_REASON),
         life.kept_until is None, life.desk.old and agent and agent.reason, status.decided_by == "Owner",
         hold and (hold.reason, hold.owner_done_at is None), status.shutdown and status.shutdown.cause,
     )  # fmt: skip

@@ -29,7 +29,7 @@ def registered(uid: str = "uid-node", *, closed: bool = True, consent: bool = Tr
         resource_version="1",
         ready=True,
         taints=(ADMINISTRATORS, CLOSED) if closed else (ADMINISTRATORS,),
-        labels={names.CONSENT: NAMESPACE} if consent else {},
+        labels={names.CONSENT_LABEL: NAMESPACE} if consent else {},
     )
 
 
@@ -43,7 +43,11 @@ def is_closed(node: NodeView | None) -> bool:
 
 def is_stripped(node: NodeView | None) -> bool:
     """Whether another program has removed our taint from a claimed Node that was not lent."""
-    return is_open(node) and names.CLAIMED_BY in node.annotations and names.LENT_SINCE not in node.annotations
+    return (
+        is_open(node)
+        and names.CLAIMED_BY_ANNOTATION in node.annotations
+        and names.LENT_SINCE not in node.annotations
+    )
 
 
 def is_asked_back(node: NodeView) -> bool:
@@ -52,9 +56,12 @@ def is_asked_back(node: NodeView) -> bool:
 
 def may_touch(node: NodeView | None) -> bool:
     """Whether the Node exists, consents, and belongs to nothing else."""
-    if node is None or CONTROL_PLANE in node.labels or names.NODE_MACHINE in node.annotations:
+    if node is None or CONTROL_PLANE in node.labels or names.NODE_MACHINE_ANNOTATION in node.annotations:
         return False
-    return node.labels.get(names.CONSENT) == NAMESPACE and node.annotations.get(names.CLAIMED_BY) != RIVAL
+    return (
+        node.labels.get(names.CONSENT_LABEL) == NAMESPACE
+        and node.annotations.get(names.CLAIMED_BY_ANNOTATION) != RIVAL
+    )
 
 
 def is_lent(node: NodeView | None) -> bool:
@@ -80,13 +87,13 @@ def only_tells_of_pods(action: act.Action) -> bool:
     """Whether an action changes `has-pods`, and at most removes a request with it."""
     if not isinstance(action, act.ChangeNode) or action.step is not NodeStep.CLAIM or action.labels:
         return False
-    return action.annotations.keys() - act.NO_REQUEST.keys() == {names.HAS_PODS}
+    return action.annotations.keys() - act.REQUEST_REMOVAL_PATCH.keys() == {names.HAS_PODS_ANNOTATION}
 
 
 def records_loan(action: act.Action) -> bool:
     """Whether an action writes the annotation or the label of a loan."""
     marks = {**getattr(action, "annotations", {}), **getattr(action, "labels", {})}
-    return any(marks.get(key) is not None for key in (names.LENT_SINCE, names.LENT))
+    return any(marks.get(key) is not None for key in (names.LENT_SINCE, names.LENT_LABEL_AND_TAINT))
 
 
 def ends_loan(action: act.Action) -> bool:

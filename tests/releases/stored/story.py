@@ -11,7 +11,7 @@ from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.cli.commands.override import replace_override
 from fivespot.core.decision.want.override import Override
 from fivespot.core.instant import format_instant
-from fivespot.core.names import KEPT_UNTIL, SYSTEM_NAMESPACE
+from fivespot.core.names import KEPT_UNTIL_ANNOTATION, SYSTEM_NAMESPACE
 from fivespot.core.protocol.features import KEEP_AWAKE, LOAD
 from fivespot.core.protocol.request import KEEP_REASON, request_annotations
 from fivespot.core.provider.kinds import PROVIDER_KINDS
@@ -153,7 +153,7 @@ async def answer_away(here: Lab, *names: str) -> None:
     for _ in range(2):
         for name in names:
             feature = LOAD if PLAIN_NODES[name][1] is ON_LOAD else KEEP_AWAKE
-            here.change_node(name, annotations=_heartbeat(here, PROGRAM, *AWAY, feature.word))
+            here.change_node(name, annotations=_heartbeat(here, PROGRAM, *AWAY, feature.heartbeat_word))
         await here.rest(5)
 
 
@@ -163,14 +163,14 @@ async def _owners_come_and_go(here: Lab) -> None:
     here.change_node("plain-busy", annotations=_request(here, f"{LOAD.reason}: busy"))
     for name in ("plain-played", "plain-away"):
         here.change_node(name, annotations=_request(here, f"process-match: {PROGRAM}"))
-    kept = {KEPT_UNTIL: format_instant(KEPT_END)}
+    kept = {KEPT_UNTIL_ANNOTATION: format_instant(KEPT_END)}
     here.change_node("plain-kept", annotations=kept)
     here.change_node("plain-taken", annotations=kept | _request(here, KEEP_REASON))
     await here.rest(20)
     refer_to(here, "plain-kept", "open")
     for name in ("plain-played", "plain-in-use"):
         here.change_node(name, annotations=_heartbeat(here, PROGRAM, *THERE))
-    here.change_node("plain-busy", annotations=_heartbeat(here, PROGRAM, *THERE, LOAD.word))
+    here.change_node("plain-busy", annotations=_heartbeat(here, PROGRAM, *THERE, LOAD.heartbeat_word))
     await answer_away(here, "plain-away")
     await here.rest(20)
 
@@ -212,7 +212,7 @@ async def _use(here: Lab) -> None:
         here.change_node(name, annotations=_request(here, "process-match: java"))
     await _owners_come_and_go(here)
     here.change_node("watched", annotations=_heartbeat(here, "java", owner_first=True))
-    short = (KEEP_AWAKE.word, "memory-short")
+    short = (KEEP_AWAKE.heartbeat_word, "memory-short")
     here.change_node("short", annotations=_heartbeat(here, "java", *short, owner_first=True))
     here.others.joins = False
     _add(here, "pending")

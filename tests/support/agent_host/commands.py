@@ -8,7 +8,7 @@ from typing import Final, TypeAlias
 from fivespot.core.agent.events import Event, HostRequested, KeepRequested, StatusAsked
 from fivespot.core.agent.owner import by_hand
 from fivespot.core.agent.owner.authors import Asker
-from fivespot.core.agent.owner.keeping import CANCELLED
+from fivespot.core.agent.owner.keeping import CANCELLED_KEEP_END
 from fivespot.core.agent.owner.status import Loan
 from fivespot.core.agent.view import loan_of, status_of
 from tests.support.agent_host.host import Host
@@ -37,7 +37,7 @@ def keep(host: Host, seconds: float = 3600) -> Answer:
 def cancel(host: Host) -> Answer:
     host.kept_to = 0.0
     before = loan_of(host.agent, host.clocks, host.uptime)
-    event = KeepRequested(CANCELLED, _OWNER)
+    event = KeepRequested(CANCELLED_KEEP_END, _OWNER)
     return _ask(host, event, lambda loan: by_hand.answer_to_cancel(before, loan).lines)
 
 

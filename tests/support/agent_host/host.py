@@ -9,7 +9,7 @@ from fivespot.core.agent import actions, events
 from fivespot.core.agent.decide import start, step
 from fivespot.core.agent.owner.delivery import Match
 from fivespot.core.agent.owner.keeping import Keep
-from fivespot.core.agent.owner.presence import Sign
+from fivespot.core.agent.owner.presence import PresenceSign
 from fivespot.core.agent.owner.sessions import UNLOCK
 from fivespot.core.agent.rules.requests import expects_request
 from fivespot.core.agent.rules.triggers import load_limit
@@ -171,10 +171,10 @@ class Host(Truth):
         shows_unlock = self.unlocked and Blindness.NO_LOGIND not in self.blind
         readings = events.HostChecked(
             program_runs=self._is_counted,
-            unread_arguments=self._problem(Blindness.UNREAD_ARGUMENTS),
+            why_arguments_unread=self._problem(Blindness.UNREAD_ARGUMENTS),
             reading_since=self.blind.get(Blindness.HUNG_READ, math.inf) - self.uptime + self.awake,
             desktop=events.Desktop(
-                self._problem(Blindness.NO_LOGIND), Sign.UNLOCKED if shows_unlock else None
+                self._problem(Blindness.NO_LOGIND), PresenceSign.UNLOCKED if shows_unlock else None
             ),
             processor_times={"user.slice": self.processor_time} if reads_load and not load_problem else None,
             load_problem=load_problem,
@@ -211,8 +211,8 @@ class Host(Truth):
             self.local_calls += (action,)
         elif isinstance(action, actions.BeginScan):
             self._is_scanning = True
-            self._watched = action.config.looks_for
-            self._is_reported &= not action.again
+            self._watched = action.config.wanted_pattern_texts
+            self._is_reported &= not action.reports_known_matches
         elif isinstance(action, actions.ScheduleTick):
             self._tick_at = action.uptime
         elif isinstance(action, actions.StoreList):
@@ -242,7 +242,7 @@ class Host(Truth):
             elif self._is_scanning and self.blind.keys().isdisjoint(_HANGS):
                 self._is_scanning = False
                 self._match()
-                self._decide(events.ScanFinished(hidden=self._problem(Blindness.HIDDEN_PROCESSES)))
+                self._decide(events.ScanFinished(why_incomplete=self._problem(Blindness.HIDDEN_PROCESSES)))
             else:
                 return
         raise AssertionError("the agent makes calls in a loop")

@@ -64,7 +64,7 @@ def a_request_ends_the_lock_at_once(host: Host, _facts: Facts) -> bool:
 
 def no_timer_wakes_a_kept_desk(host: Host, facts: Facts) -> bool:
     """An agent learns only from its Node that an earlier agent may have left a timer."""
-    if host.timer is None or not _is_settled(host) or not mark_on(host.seen, names.WAKE_AT):
+    if host.timer is None or not _is_settled(host) or not mark_on(host.seen, names.WAKE_AT_ANNOTATION):
         return False
     rings_in = (host.timer - host.clocks.now).total_seconds()
     return facts.is_plain and 0 < rings_in < host.kept_to - host.uptime - _ROUNDING
@@ -72,7 +72,7 @@ def no_timer_wakes_a_kept_desk(host: Host, facts: Facts) -> bool:
 
 def a_desk_that_is_not_kept_has_its_timer(host: Host, _facts: Facts) -> bool:
     """So `--cancel` counts at once."""
-    wake_at = instant_or_none(mark_on(host.seen, names.WAKE_AT))
+    wake_at = instant_or_none(mark_on(host.seen, names.WAKE_AT_ANNOTATION))
     if wake_at is None or wake_at <= host.clocks.now or host.is_kept or not _is_settled(host):
         return False
     return host.timer is None or host.timer > wake_at
@@ -85,7 +85,7 @@ def no_lock_outlasts_its_lease(host: Host, _facts: Facts) -> bool:
     """It ends two hours after its last renewal. Before a loan, they count from `wake-at`."""
     if not host.lock or not _is_settled(host):
         return False
-    wake_at = instant_or_none(mark_on(host.seen, names.WAKE_AT))
+    wake_at = instant_or_none(mark_on(host.seen, names.WAKE_AT_ANNOTATION))
     if wake_at is not None and not loan_on(host.seen):
         return host.cluster.now() > wake_at + _LEASE
     return host.uptime > host.renewed_at + _LEASE.total_seconds()
@@ -111,7 +111,7 @@ def a_controller_keeps_a_lent_host_awake(host: Host, facts: Facts) -> bool:
 
 def a_controller_keeps_a_waiting_desk_awake(host: Host, facts: Facts) -> bool:
     """From when its owner leaves, however long the wait has been."""
-    waits = not loan_on(facts.node) and bool(mark_on(facts.node, names.WANTED_UNTIL))
+    waits = not loan_on(facts.node) and bool(mark_on(facts.node, names.WANTED_UNTIL_ANNOTATION))
     has_left = not (host.program or host.unlocked or host.has_asked_by_hand)
     return facts.wakes_up and waits and has_left and _sleeps_without_a_cause(host, facts)
 
@@ -123,7 +123,10 @@ def no_pod_runs_beside_the_owner(host: Host, facts: Facts) -> bool:
     """Also on a closed Node, and in a pause. Without `awayFor`, only an unlock during a loan ends it."""
     if not (facts.has_stoppable_pods and facts.is_tended and host.is_healthy and host.listed):
         return False
-    desktop_counts = mark_on(facts.node, names.AWAY_FOR) or loan_on(facts.node) in ("", host.unlocked_in)
+    desktop_counts = mark_on(facts.node, names.AWAY_FOR_ANNOTATION) or loan_on(facts.node) in (
+        "",
+        host.unlocked_in,
+    )
     is_at_desktop = host.unlocked and host.shows_desktop and desktop_counts
     return bool(host.program or host.is_busy or is_at_desktop or host.asked_in or _is_kept(host, facts))
 
@@ -139,7 +142,10 @@ def only_a_watched_absence_counts(host: Host, _facts: Facts) -> bool:
     """`status` shows this count, and the next heartbeat relies on it."""
     if not host.runs:
         return False
-    return loan_of(host.agent, host.clocks, host.uptime).away > host.uptime - host.doubt_at + _ROUNDING
+    return (
+        loan_of(host.agent, host.clocks, host.uptime).owner_away_seconds
+        > host.uptime - host.doubt_at + _ROUNDING
+    )
 
 
 ALWAYS: Final = (

@@ -12,7 +12,7 @@ from fivespot.agent.kube.client import NodeClient
 from fivespot.core.agent.actions import NodeCall
 from fivespot.core.agent.events import Event
 from fivespot.core.agent.node import NodeState, node_state
-from fivespot.core.names import KEPT_UNTIL
+from fivespot.core.names import KEPT_UNTIL_ANNOTATION
 
 
 class Cluster(Protocol):
@@ -73,7 +73,7 @@ class _Client(NodeClient):
         self._fail_if(Link.LOSES_WRITES)
         stored = self._stored()["metadata"]
         sent = patch["metadata"]
-        if KEPT_UNTIL not in sent["annotations"]:
+        if KEPT_UNTIL_ANNOTATION not in sent["annotations"]:
             self._fail_if(Link.WRITES_ONLY_KEEPS)
         if sent.get("resourceVersion") not in (None, stored["resourceVersion"]):
             raise self._error(409, "Conflict")

@@ -122,10 +122,10 @@ class Truth:
         self.seen = body
         if loan_on(body) != self.asked_in or mark_on(body, names.RECLAIM_REQUESTED):
             self.asked_in = ""
-        if body and mark_on(body, names.AGENT_CONFIG) != self.listed:
-            self.listed = mark_on(body, names.AGENT_CONFIG)
+        if body and mark_on(body, names.AGENT_CONFIG_ANNOTATION) != self.listed:
+            self.listed = mark_on(body, names.AGENT_CONFIG_ANNOTATION)
             self.doubt_at = self.uptime
-        lease = mark_on(body, names.AWAKE_UNTIL), mark_on(body, names.WAKE_AT)
+        lease = mark_on(body, names.AWAKE_UNTIL_ANNOTATION), mark_on(body, names.WAKE_AT_ANNOTATION)
         if lease != self.lease:
             self.lease = lease
             self.renewed_at = self.uptime
@@ -134,7 +134,7 @@ class Truth:
         """Whether the agent is asked to watch what this fault hides."""
         if fault is Blindness.NO_LOGIND:
             return "on_unlock" in self.listed
-        return fault is not Blindness.NO_LOAD_READING or bool(mark_on(self.seen, names.ON_LOAD))
+        return fault is not Blindness.NO_LOAD_READING or bool(mark_on(self.seen, names.ON_LOAD_ANNOTATION))
 
 
 def loan_on(body: Object | None) -> str:

@@ -64,7 +64,7 @@ def delivered_means_on_the_node(text: str, _host: Host, facts: Facts) -> bool:
 
 def no_stop_is_promised_without_consent(text: str, host: Host, facts: Facts) -> bool:
     """From when the agent has read such a Node."""
-    is_unmanaged = all(loan_on(it) and not mark_on(it, names.CONSENT) for it in (facts.node, host.seen))
+    is_unmanaged = all(loan_on(it) and not mark_on(it, names.CONSENT_LABEL) for it in (facts.node, host.seen))
     return facts.is_plain and is_unmanaged and any(it in text for it in _PROMISES)
 
 
@@ -95,7 +95,7 @@ def the_lock_is_shown_as_it_is(text: str, host: Host, _facts: Facts) -> bool:
 def the_timer_is_shown_as_it_is(text: str, host: Host, _facts: Facts) -> bool:
     if host.timer is None:
         return _WAKES in text
-    is_known = _is_status(text) and mark_on(host.seen, names.WAKE_AT) and not host.local_calls
+    is_known = _is_status(text) and mark_on(host.seen, names.WAKE_AT_ANNOTATION) and not host.local_calls
     minute = (host.timer + timedelta(seconds=2)).astimezone()
     return bool(is_known or _WAKES in text) and f"{_WAKES} {minute:%A %Y-%m-%d at %H:%M}" not in text
 

@@ -123,7 +123,7 @@ class FakeApi(ApiServer):
         store = self.world.store
         store._history.clear()
         store._pages.clear()
-        store.oldest = store.revision
+        store.oldest_revision = store.revision
 
     def snapshot(self) -> ObjectStore:
         """Return a copy of all objects and their version."""

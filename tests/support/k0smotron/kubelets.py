@@ -38,7 +38,7 @@ class K0sKubelets(BeatingKubelets):
     async def resume(self, node: str) -> None:
         """Let a simulated kubelet report its Node as Ready, if the Node exists."""
         self._ready_at[node] = 0
-        self.again(NODES, "", node, 0)
+        self.reconcile_again(NODES, "", node, 0)
 
     async def stop(self, node: str) -> None:
         """Stop a kubelet. Unlike after `switch_off`, its Node stays Ready until heartbeats are missed."""
@@ -51,7 +51,7 @@ class K0sKubelets(BeatingKubelets):
         if resource == PODS:
             meta, spec = body["metadata"], body["spec"]
             if spec.get("nodeName") not in self._ready_at:
-                self.again(PODS, meta["namespace"], meta["name"], 0.5)
+                self.reconcile_again(PODS, meta["namespace"], meta["name"], 0.5)
                 return
             self.images[spec["nodeName"]] |= {container["image"] for container in spec["containers"]}
         await super().reconcile(resource, body)

@@ -10,7 +10,7 @@ from typing import Any, Final
 
 import attrs
 
-from fivespot.core.names import CONSENT
+from fivespot.core.names import CONSENT_LABEL
 from tests.live import product
 from tests.live.product import Process
 from tests.support import builders
@@ -123,7 +123,7 @@ def running(
 
 def _prepare(cluster: Cluster) -> None:
     until("the Node is Ready", lambda: has(cluster.status("nodes"), "Ready"))
-    cluster.plane.kubectl("label", "node", NAME, f"{CONSENT}=default")
+    cluster.plane.kubectl("label", "node", NAME, f"{CONSENT_LABEL}=default")
     machine = {
         "node": {"name": NAME},
         "schedule": builders.reference(),

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import psutil
 
-from fivespot.adapters.node.service import CONFIG, PROGRAM, UNIT, UNIT_NAME
+from fivespot.adapters.node.service import AGENT_UNIT_PATH, CONFIG_PATH, PROGRAM_PATH, UNIT_NAME
 from tests.support.controlplane.processes import StoppedAtTheEnd, SupervisedProcesses
 from tests.support.controlplane.waiting import wait_until
 
@@ -108,7 +108,7 @@ class SystemdHost(StoppedAtTheEnd):
 
     def left_of_agent(self) -> list[str]:
         """Return all traces of the node agent: files, units and processes."""
-        folders = (CONFIG.parent, PROGRAM.parent, UNIT.parent, "/run", "/var/lib")
+        folders = (CONFIG_PATH.parent, PROGRAM_PATH.parent, AGENT_UNIT_PATH.parent, "/run", "/var/lib")
         files = self.run("find", *folders, "-name", "*5spot*", "-o", "-name", "*reclaim*", check=False)
         units = self.run("systemctl", "list-units", "--all", "--plain", "--no-legend", "*5spot*")
         processes = self.run("pgrep", "--list-full", "--exact", "5spot-agent", check=False)

@@ -4,7 +4,7 @@
 of them can refuse a manifest, the row says which one and why.
 """
 
-from fivespot.core.provider.kinds import BY_KIND
+from fivespot.core.provider.kinds import PROVIDER_KIND_BY_NAME
 from tests.support.parity import machines, providers, schedules
 
 ROWS = (*machines.ROWS, *schedules.ROWS, *providers.ROWS)
@@ -12,7 +12,9 @@ ROWS = (*machines.ROWS, *schedules.ROWS, *providers.ROWS)
 BROKEN = tuple(
     row
     for row in ROWS
-    if row.kind in BY_KIND and row.refused_by("ours") and isinstance(row.document.get("spec"), dict)
+    if row.kind in PROVIDER_KIND_BY_NAME
+    and row.refused_by("ours")
+    and isinstance(row.document.get("spec"), dict)
     # The controller of a provider does not check the metadata.
     if str(row.refused_at).startswith("spec")
 )

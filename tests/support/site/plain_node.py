@@ -51,7 +51,7 @@ class PlainNode:
         if self.server.world.namespace(names.SYSTEM_NAMESPACE) is None:
             self.server.create("v1", "namespaces", {"metadata": {"name": names.SYSTEM_NAMESPACE}})
         body = {
-            "metadata": {"name": name, "labels": {names.CONSENT: consent} if consent else {}},
+            "metadata": {"name": name, "labels": {names.CONSENT_LABEL: consent} if consent else {}},
             "spec": {"taints": [CLOSED] if closed else []},
             "status": {"conditions": [{"type": "Ready", "status": "True"}]},
         }
@@ -140,7 +140,7 @@ class PlainNode:
         self.by_user = False
 
     def consent(self, namespace: str | None = NAMESPACE) -> None:
-        self.change(labels={names.CONSENT: namespace})
+        self.change(labels={names.CONSENT_LABEL: namespace})
 
     def cordon(self) -> None:
         """Cordon the Node as an administrator, unless it has our cordon: then that would change nothing."""
@@ -161,7 +161,9 @@ class PlainNode:
         """Let the users write again what a restore has lost. The controller's changes stay lost."""
         meta = (before.get("nodes", ("", self.name)) or self.body)["metadata"]
         request = {key: value for key, value in _annotations({"metadata": meta}).items() if "reclaim" in key}
-        self.change(labels={names.CONSENT: meta["labels"].get(names.CONSENT)}, annotations=request)
+        self.change(
+            labels={names.CONSENT_LABEL: meta["labels"].get(names.CONSENT_LABEL)}, annotations=request
+        )
         if self.foreign_cordon:
             self.foreign_cordon = names.CORDONED_BY not in _annotations(self.body)
             self.cordon()
@@ -220,9 +222,11 @@ class PlainNode:
             self.change(annotations=beat)
 
     def _look(self, old: Object, new: Object) -> None:
-        consent = (old["metadata"].get("labels") or {}).get(names.CONSENT)
+        consent = (old["metadata"].get("labels") or {}).get(names.CONSENT_LABEL)
         # A write names its machine, unless it lets the Node go.
-        claim = _annotations(new).get(names.CLAIMED_BY) or _annotations(old).get(names.CLAIMED_BY, "")
+        claim = _annotations(new).get(names.CLAIMED_BY_ANNOTATION) or _annotations(old).get(
+            names.CLAIMED_BY_ANNOTATION, ""
+        )
         if consent != NAMESPACE and not claim.startswith(f"{consent}/"):
             self.report(f"plain Node: Node {self.name} is changed without consent")
         if self.foreign_cordon and old["spec"].get("unschedulable") and not new["spec"].get("unschedulable"):
@@ -249,7 +253,7 @@ def _annotations(node: Object) -> dict[str, str]:
 
 
 def _consents(node: Object) -> bool:
-    return (node["metadata"].get("labels") or {}).get(names.CONSENT) == NAMESPACE
+    return (node["metadata"].get("labels") or {}).get(names.CONSENT_LABEL) == NAMESPACE
 
 
 def _is_open(node: Object) -> bool:
@@ -259,4 +263,4 @@ def _is_open(node: Object) -> bool:
 def _is_lent(node: Object) -> bool:
     """A claimed Node records its loan. Without that, it is open only because its taint was stripped."""
     found = _annotations(node)
-    return names.LENT_SINCE in found or (_is_open(node) and names.CLAIMED_BY not in found)
+    return names.LENT_SINCE in found or (_is_open(node) and names.CLAIMED_BY_ANNOTATION not in found)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from fivespot.adapters.apiserver.store import Revision
-from fivespot.core.names import FINALIZER, PAUSED
+from fivespot.core.names import CAPI_PAUSED_ANNOTATION, FINALIZER
 from tests.support.site import plain_node
 from tests.support.site.lab import RESTING, is_working
 from tests.support.site.plain_node import PlainNode
@@ -39,9 +39,11 @@ class PlainNodeWay(Way):
         self._paused = paused
         for (_, name), found in self.here.management.world.store.items(MACHINES):
             before = found["metadata"].get("annotations") or {}
-            if (PAUSED in before) != paused:
-                others = {key: value for key, value in before.items() if key != PAUSED}
-                meta = found["metadata"] | {"annotations": others | ({PAUSED: ""} if paused else {})}
+            if (CAPI_PAUSED_ANNOTATION in before) != paused:
+                others = {key: value for key, value in before.items() if key != CAPI_PAUSED_ANNOTATION}
+                meta = found["metadata"] | {
+                    "annotations": others | ({CAPI_PAUSED_ANNOTATION: ""} if paused else {})
+                }
                 self._store(MACHINES, name, found | {"metadata": meta})
 
     def let_hosts_join(self, *, join: bool) -> None:

@@ -14,7 +14,12 @@ from typing import Any
 from fivespot.adapters.apiserver.store import Key, Revision
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.adapters.sandbox.clusterapi import VOLUME_RETRY, waits_for_volumes
-from fivespot.core.names import EXCLUDE_NODE_DRAINING, NODE_CLUSTER_NAMESPACE, NODE_MACHINE, PAUSED
+from fivespot.core.names import (
+    CAPI_PAUSED_ANNOTATION,
+    EXCLUDE_NODE_DRAINING,
+    NODE_CLUSTER_NAMESPACE,
+    NODE_MACHINE_ANNOTATION,
+)
 from tests.support.faultyapi import FakeApi
 from tests.support.site.scenario import NAMESPACE
 
@@ -130,7 +135,7 @@ class Others:
 
     def _paused(self, machine: Object) -> bool:
         cluster = self._management.get(CLUSTERS, (machine["metadata"]["namespace"], CLUSTER)) or {}
-        return PAUSED in (machine["metadata"].get("annotations") or {}) or bool(
+        return CAPI_PAUSED_ANNOTATION in (machine["metadata"].get("annotations") or {}) or bool(
             (cluster.get("spec") or {}).get("paused")
         )
 
@@ -177,7 +182,7 @@ class Others:
                 "conditions": [{"type": "Ready", "status": "True"}],
                 "nodeInfo": {"systemUUID": f"system-{name}"},
             }
-            named = {NODE_MACHINE: key[1], NODE_CLUSTER_NAMESPACE: key[0]}
+            named = {NODE_MACHINE_ANNOTATION: key[1], NODE_CLUSTER_NAMESPACE: key[0]}
             metadata = {"name": name, "annotations": named} if self.annotates else {"name": name}
             node = {"metadata": metadata, "spec": {"providerID": f"x://{name}"}, "status": status}
             child.create("v1", "nodes", node)

@@ -18,7 +18,7 @@ from fivespot.adapters.kube.client.config.proxy import is_loopback, is_proxy_url
 from fivespot.adapters.kube.client.errors import NoCluster, NoKubeconfig
 from fivespot.adapters.kube.client.service_account import InCluster
 from fivespot.core.distributions import DISTRIBUTIONS, Distribution
-from fivespot.core.text import is_one_word, listed
+from fivespot.core.text import is_one_word, join_first_names
 
 
 @attrs.frozen
@@ -83,7 +83,7 @@ class Context:
         if not self.authority.content and not self.insecure:
             tls.load_default_certs()
 
-    def unusable(self, error: Exception) -> NoCluster:
+    def unusable_tls_error(self, error: Exception) -> NoCluster:
         """Return the error for certificates or a key that OpenSSL refuses."""
         paths = [str(pem.path) for pem in (self.authority, self.certificate, self.key) if pem.path]
         where = ", ".join(dict.fromkeys([self.origin, *paths]))
@@ -116,7 +116,7 @@ def find_context(kubeconfig: str | None, choice: ContextChoice, pod: InCluster |
     if pod is not None and not kubeconfig and entry is not None and not entry.text("cluster"):
         namespace = entry.text("namespace") or pod.namespace
         return pod_context(attrs.evolve(pod, namespace=namespace), choice)
-    if not merged.found:
+    if not merged.existing_paths:
         why = _why_no_kubeconfig(kubeconfig, in_pod=pod is not None)
         raise NoKubeconfig(f"no kubeconfig found: {why}; {kubeconfig_advice()}")
     return resolve(merged, choice)
@@ -181,16 +181,18 @@ def resolve(merged: Merged, choice: ContextChoice) -> Context:
     without TLS gets no credentials, unless it is on loopback and is reached without a proxy.
     """
     name = choice.context or merged.current
-    origin = ", ".join(merged.found)
+    origin = ", ".join(merged.existing_paths)
     if name not in merged.contexts:
         raise NoCluster(f"{origin} {_why_no_context(merged, choice)}")
     entry = merged.contexts[name]
     cluster = merged.clusters.get(entry.text("cluster"))
     if cluster is None:
-        known = listed(merged.clusters, 20) or "none"
-        raise entry.refused("cluster", f"no cluster is called {entry.text('cluster')!r}; there are: {known}")
+        known = join_first_names(merged.clusters, 20) or "none"
+        raise entry.invalid_field_error(
+            "cluster", f"no cluster is called {entry.text('cluster')!r}; there are: {known}"
+        )
     if entry.text("namespace") in (".", ".."):
-        raise entry.refused("namespace", "write the name of a namespace")
+        raise entry.invalid_field_error("namespace", "write the name of a namespace")
     user = merged.users.get(entry.text("user"), Entry())
     server = _server(cluster)
     context = Context(
@@ -218,7 +220,7 @@ def _why_no_context(merged: Merged, choice: ContextChoice) -> str:
     missing = f"context {name!r}" if name else "current-context"
     # A chosen context may come from another flag, such as --child-context.
     how = "" if choice.context else " with --context"
-    return f"has no {missing}; choose one of these{how}: {listed(merged.contexts, 20)}"
+    return f"has no {missing}; choose one of these{how}: {join_first_names(merged.contexts, 20)}"
 
 
 def _server(cluster: Entry) -> str:
@@ -229,7 +231,7 @@ def _server(cluster: Entry) -> str:
     text = cluster.text("server")
     url = text if "://" in text else f"http://{text}"
     if not is_url(url, "http", "https") or "@" in urlsplit(url).netloc:
-        raise cluster.refused("server", "write an address such as https://api.example.com:6443")
+        raise cluster.invalid_field_error("server", "write an address such as https://api.example.com:6443")
     return urlsplit(url)._replace(query="", fragment="").geturl()
 
 
@@ -237,7 +239,9 @@ def _proxy(cluster: Entry) -> str:
     """Return the `proxy-url` of a kubeconfig's cluster entry, or "". Raise NoCluster if it is invalid."""
     url = cluster.text("proxy-url")
     if url and not is_proxy_url(url):
-        raise cluster.refused("proxy-url", "write a URL that begins with http://, https:// or socks5://")
+        raise cluster.invalid_field_error(
+            "proxy-url", "write a URL that begins with http://, https:// or socks5://"
+        )
     return url
 
 
@@ -271,7 +275,9 @@ def _with_tls(context: Context, cluster: Entry) -> Context:
     authority = _pem(cluster, "certificate-authority", context.files)
     insecure = cluster.flag("insecure-skip-tls-verify")
     if insecure and authority.content:
-        raise cluster.refused("insecure-skip-tls-verify", "remove either this or the certificate authority")
+        raise cluster.invalid_field_error(
+            "insecure-skip-tls-verify", "remove either this or the certificate authority"
+        )
     name = cluster.text("tls-server-name") or None
     return attrs.evolve(context, authority=authority, insecure=insecure, tls_server_name=name)
 
@@ -285,13 +291,15 @@ def _with_credentials(context: Context, cluster: Entry, user: Entry) -> Context:
     key = _pem(user, "client-key", context.files) if certificate.content else Pem()
     # OpenSSL would ask for the password of an encrypted key on the terminal.
     if certificate.content and (not key.content or b"ENCRYPTED" in key.content):
-        raise user.refused("client-key", "the client certificate needs its key, without a password")
+        raise user.invalid_field_error(
+            "client-key", "the client certificate needs its key, without a password"
+        )
     context = attrs.evolve(context, certificate=certificate, key=key)
     token = _token(user, context.files)
     plugin = plugin_of(user, cluster, context.authority.content)
     if user.text("username"):
         if token:
-            raise user.refused("username", "remove either this or the token")
+            raise user.invalid_field_error("username", "remove either this or the token")
         pair = f"{user.text('username')}:{user.text('password')}"
         return attrs.evolve(context, scheme="Basic", token=base64.b64encode(pair.encode()).decode())
     if token or certificate.content:
@@ -307,7 +315,9 @@ def _token(user: Entry, files: Files) -> str:
     if provider.fields:
         token = token or provider.part("config").text("id-token")
         if provider.text("name") != "oidc" or not token:
-            raise user.refused("auth-provider", "only oidc with an id-token is supported; use an exec plugin")
+            raise user.invalid_field_error(
+                "auth-provider", "only oidc with an id-token is supported; use an exec plugin"
+            )
     if path := user.path("tokenFile"):
         field_to_blame = "tokenFile"
         try:
@@ -316,7 +326,7 @@ def _token(user: Entry, files: Files) -> str:
             if not token:
                 raise
     if not is_one_word(token.strip()):
-        raise user.refused(field_to_blame, "a token is one word of printable ASCII")
+        raise user.invalid_field_error(field_to_blame, "a token is one word of printable ASCII")
     return token.strip()
 
 
@@ -329,13 +339,13 @@ def _pem(entry: Entry, field: str, files: Files) -> Pem:
     path = entry.path(field)
     inline = entry.text(f"{field}-data")
     if path and inline:
-        raise entry.refused(field, f"remove either this or {field}-data")
+        raise entry.invalid_field_error(field, f"remove either this or {field}-data")
     if path:
         return Pem(_read_named_file(entry, field, path, files), path)
     try:
         return Pem(base64.b64decode("".join(inline.split()), validate=True))
     except ValueError:
-        raise entry.refused(f"{field}-data", "write the PEM text in base64") from None
+        raise entry.invalid_field_error(f"{field}-data", "write the PEM text in base64") from None
 
 
 def _read_named_file(entry: Entry, field: str, path: Path, files: Files) -> bytes:
@@ -348,7 +358,7 @@ def _read_named_file(entry: Entry, field: str, path: Path, files: Files) -> byte
         content = files.read(path)
     except OSError as error:
         remedy = f"{path} cannot be read: {error.strerror}; check the path and its permissions"
-        raise entry.refused(field, remedy) from error
+        raise entry.invalid_field_error(field, remedy) from error
     if not content.strip():
-        raise entry.refused(field, f"{path} is empty; restore it")
+        raise entry.invalid_field_error(field, f"{path} is empty; restore it")
     return content

@@ -36,7 +36,7 @@ class Entry:
     file: str = ""
     place: str = ""
 
-    def refused(self, field: str, remedy: str) -> NoCluster:
+    def invalid_field_error(self, field: str, remedy: str) -> NoCluster:
         """Return the error for an invalid field of a kubeconfig: its file, its position and the remedy."""
         return NoCluster(f"{self.file}: {self.place}{field}: {remedy}")
 
@@ -80,9 +80,9 @@ class Entry:
         Raise NoCluster if the value has another type, or is a string with NUL or a lone surrogate.
         """
         if value is not None and not isinstance(value, kind):
-            raise self.refused(field, f"write {_TYPE_NAMES[kind]}")
+            raise self.invalid_field_error(field, f"write {_TYPE_NAMES[kind]}")
         if isinstance(value, str) and re.search("[\0\ud800-\udfff]", value):
-            raise self.refused(field, "write valid Unicode without NUL")
+            raise self.invalid_field_error(field, "write valid Unicode without NUL")
         return kind() if value is None else value
 
 
@@ -92,7 +92,7 @@ class Files:
 
     stamps: dict[Path, object] = attrs.field(factory=dict)
 
-    def note(self, path: Path) -> None:
+    def remember_state(self, path: Path) -> None:
         """Remember the present state of a file, so that `changed` notices a rewrite. It need not exist."""
         self.stamps.setdefault(path, file_stamp(path))
 
@@ -101,7 +101,7 @@ class Files:
 
         Raise OSError if it cannot be read or is too large.
         """
-        self.note(path)
+        self.remember_state(path)
         content = b""
         with path.open("rb") as file:
             while piece := file.read(2**17):
@@ -123,12 +123,12 @@ class Merged:
     """Kubeconfigs as one. The first file with an entry of a name defines all of that entry.
 
     Attributes:
-        found: the files that exist.
+        existing_paths: the files that exist.
         current: the first `current-context` that is not empty.
     """
 
     files: Files = attrs.field(factory=Files)
-    found: list[str] = attrs.field(factory=list)
+    existing_paths: list[str] = attrs.field(factory=list)
     current: str = ""
     clusters: dict[str, Entry] = attrs.field(factory=dict)
     users: dict[str, Entry] = attrs.field(factory=dict)
@@ -138,8 +138,8 @@ class Merged:
         """Add a kubeconfig with a lower precedence than the earlier ones."""
         for field, wanted in (("kind", "Config"), ("apiVersion", "v1")):
             if config.text(field) not in ("", wanted):
-                raise config.refused(field, f"in a kubeconfig, it is {wanted}")
-        self.found.append(config.file)
+                raise config.invalid_field_error(field, f"in a kubeconfig, it is {wanted}")
+        self.existing_paths.append(config.file)
         self.current = self.current or config.text("current-context")
         for kind, merged_entries in (
             ("cluster", self.clusters),
@@ -150,7 +150,9 @@ class Merged:
             for item in config.parts(f"{kind}s"):
                 name = item.text("name")
                 if name in names_in_file:
-                    raise item.refused("name", f"another {kind} is called {name!r}, too; rename one of them")
+                    raise item.invalid_field_error(
+                        "name", f"another {kind} is called {name!r}, too; rename one of them"
+                    )
                 names_in_file.add(name)
                 merged_entries.setdefault(name, item.part(kind))
 

@@ -60,7 +60,9 @@ class Plugin:
     def interactive(self) -> bool:
         """Whether the plugin gets standard input. Raise NoCluster if it needs a terminal, and has none."""
         if self.mode == "Always" and not os.isatty(0):
-            raise self.entry.refused("interactiveMode", "it is Always; run the command on a terminal")
+            raise self.entry.invalid_field_error(
+                "interactiveMode", "it is Always; run the command on a terminal"
+            )
         return self.mode != "Never" and os.isatty(0)
 
     def environment(self) -> dict[str, str]:
@@ -77,14 +79,14 @@ class Plugin:
 
     def _error(self, how: str) -> NoCluster:
         """Return the error for a failed exec plugin. `how` continues a sentence after the program's name."""
-        return self.entry.refused("command", f"{self.command[0]} {how}")
+        return self.entry.invalid_field_error("command", f"{self.command[0]} {how}")
 
-    def not_started(self, error: OSError) -> NoCluster:
+    def not_started_error(self, error: OSError) -> NoCluster:
         """Return the error for a program that cannot be started."""
         hint = one_line(self.entry.text("installHint")) or "install it, or correct the kubeconfig"
         return self._error(f"cannot be started: {error.strerror}; {hint}")
 
-    def issued(self, status: int, output: bytes) -> Issued:
+    def parse_credentials(self, status: int, output: bytes) -> Issued:
         """Parse the ExecCredential that an exec plugin has printed, and return its credentials.
 
         Raise NoCluster if the exit `status` is not 0, or if `output` has no usable credentials.
@@ -125,15 +127,15 @@ def plugin_of(user: Entry, cluster: Entry, authority: bytes) -> Plugin | None:
     program = entry.text("command")
     version = entry.text("apiVersion")
     if not program:
-        raise entry.refused("command", "name the program")
+        raise entry.invalid_field_error("command", "name the program")
     if version not in _DEFAULT_MODES:
-        raise entry.refused("apiVersion", f"write {' or '.join(_DEFAULT_MODES)}")
+        raise entry.invalid_field_error("apiVersion", f"write {' or '.join(_DEFAULT_MODES)}")
     mode = entry.text("interactiveMode") or _DEFAULT_MODES[version]
     if mode not in _MODES:
-        raise entry.refused("interactiveMode", f"write one of {', '.join(_MODES)}")
+        raise entry.invalid_field_error("interactiveMode", f"write one of {', '.join(_MODES)}")
     variables = {item.text("name"): item.text("value") for item in entry.parts("env")}
     if any(not name or "=" in name for name in variables):
-        raise entry.refused("env", "give each variable a name without '='")
+        raise entry.invalid_field_error("env", "give each variable a name without '='")
     if os.sep in program:
         program = str(entry.path("command"))
     return Plugin(
@@ -155,4 +157,4 @@ def _cluster_info(cluster: Entry, authority: bytes) -> Any:
         # The plugin gets this as JSON, so the round trip refuses other YAML values now, such as a date.
         return json.loads(json.dumps({**info, "config": extensions.get(f"{_GROUP}/exec")}))
     except (TypeError, ValueError, RecursionError):
-        raise cluster.refused("extensions", "write only values that JSON has") from None
+        raise cluster.invalid_field_error("extensions", "write only values that JSON has") from None

@@ -47,10 +47,10 @@ class Authors:
         self._slots = asyncio.Semaphore(_PATCHES_IN_FLIGHT)
         self._quiet_until = 0.0
         self._publishing: asyncio.Task[None] | None = None
-        self._marking: set[asyncio.Task[None]] = set()
+        self._condition_patch_tasks: set[asyncio.Task[None]] = set()
         self._refused = False
 
-    async def mark(self, pod: DeletePod) -> None:
+    async def mark_disruption_target(self, pod: DeletePod) -> None:
         """Give a pod the condition DisruptionTarget before its deletion, if the action has a reason.
 
         With it, a Job need not count the pod's end as a failure. If the patch is slow, return and let it go
@@ -58,8 +58,8 @@ class Authors:
         """
         if pod.why is not None:
             task = asyncio.create_task(_while_leading(self._mark(pod, pod.why)), name="mark a pod")
-            self._marking.add(task)
-            task.add_done_callback(self._marking.discard)
+            self._condition_patch_tasks.add(task)
+            task.add_done_callback(self._condition_patch_tasks.discard)
             await asyncio.wait([task], timeout=BORROWER_WRITE_TIMEOUT)
             self._quiet_until = self._clock.monotonic() + _YIELD_SECONDS
 
@@ -78,7 +78,7 @@ class Authors:
 
     async def close(self) -> None:
         """Publish the waiting Events for a moment, then end all requests."""
-        tasks = [*self._marking]
+        tasks = [*self._condition_patch_tasks]
         if self._publishing is not None and not self._publishing.done():
             tasks.append(self._publishing)
             self._events.stop()
@@ -92,8 +92,9 @@ class Authors:
     async def _mark(self, pod: DeletePod, why: Disruption) -> None:
         """Patch the condition DisruptionTarget into a pod's status. Log only the first failure in a row.
 
-        Only a few patches run at once. If a patch gets its turn only after `mark` has stopped waiting for it,
-        pods are being deleted already. The patch then sleeps briefly, so that the deletions come first.
+        Only a few patches run at once. If a patch gets its turn only after `mark_disruption_target` has
+        stopped waiting for it, pods are being deleted already. The patch then sleeps briefly, so that the
+        deletions come first.
         """
         late_at = self._clock.monotonic() + BORROWER_WRITE_TIMEOUT
         condition = pod_condition(why, self._clock.now())

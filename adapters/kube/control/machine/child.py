@@ -16,24 +16,24 @@ from fivespot.adapters.kube.runtime.reflector import Reflector
 from fivespot.adapters.kube.runtime.watches import UNRELIABLE_AFTER, Watches
 from fivespot.core.api import reasons
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown
-from fivespot.core.decision.messages import LEND_NODES
+from fivespot.core.decision.messages import GRANT_NODE_RIGHTS_REMEDY
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.errors import FivespotError
 
 
 @attrs.define(eq=False, repr=False)
 class Child:
-    """A child cluster: its client and its streams. `heard` is set once its Nodes have been read.
+    """A child cluster: its client and its streams. `nodes_synced` is set once its Nodes have been read.
 
-    `own` says that it is the controller's own cluster.
+    `is_own_cluster` says that it is the controller's own cluster.
     """
 
     gateway: Gateway
     watches: Watches
-    heard: asyncio.Event
+    nodes_synced: asyncio.Event
     authors: Authors
     daemon_sets: DaemonSets
-    own: bool = False
+    is_own_cluster: bool = False
 
     @property
     def nodes(self) -> Reflector[Known[NodeView]] | None:
@@ -59,10 +59,10 @@ class Child:
         ]
 
     @property
-    def silence(self) -> ApiError | None:
+    def lasting_watch_error(self) -> ApiError | None:
         """Return the error of the Node watch if it has lasted so long that the cache is stale; else None."""
         nodes = self.nodes
-        return nodes.failing if nodes is not None and nodes.failing_for > UNRELIABLE_AFTER else None
+        return nodes.failing if nodes is not None and nodes.failing_seconds > UNRELIABLE_AFTER else None
 
     def unreadable(self, fault: FivespotError | None, otherwise: str) -> Unknown:
         """Return Unknown, with the reason why a part of this cluster cannot be read, and the remedy.
@@ -79,7 +79,7 @@ class Child:
         """
         # RBAC's message always has these words. Any other 403 comes from an admission plugin.
         denied = isinstance(fault, Forbidden) and f'cannot {fault.request.verb} resource "' in fault.message
-        return f"; to grant it: {LEND_NODES}" if self.own and denied else ""
+        return f"; to grant it: {GRANT_NODE_RIGHTS_REMEDY}" if self.is_own_cluster and denied else ""
 
     async def close(self) -> None:
         """Stop the streams and close the client."""
@@ -98,7 +98,7 @@ class Child:
         await written()
         await self.daemon_sets.close()
         await self.authors.close()
-        await self.gateway.retire()
+        await self.gateway.close_when_idle()
 
 
 def unreachable(fault: FivespotError | None, otherwise: str) -> Unknown:

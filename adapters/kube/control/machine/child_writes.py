@@ -13,10 +13,10 @@ from fivespot.adapters.kube.control import streams
 from fivespot.adapters.kube.control.machine.children import Child
 from fivespot.adapters.kube.runtime.deletion import await_deleted
 from fivespot.adapters.telemetry.metrics import BLOCKED, EVICTED, FAILED, Metrics
-from fivespot.core.agent.config.config_map import FULL_KEY, data_for
+from fivespot.core.agent.config.config_map import FULL_KEY, config_map_data
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.knowledge import value_of
-from fivespot.core.decision.node.labels import NO_HOURS
+from fivespot.core.decision.node.labels import HOUR_LABELS_REMOVAL
 from fivespot.core.decision.node.taints import taints_annotation
 from fivespot.core.decision.observation import BlockedEviction, FoundTaint
 from fivespot.core.names import (
@@ -57,7 +57,7 @@ class ChildWrites:
             case act.Cordon() | act.Uncordon():
                 mark = action.mark if isinstance(action, act.Cordon) else None
                 meta = {"resourceVersion": action.resource_version, "annotations": {CORDONED_BY: mark}}
-                meta |= {"labels": dict(NO_HOURS)} if mark else {}
+                meta |= {"labels": dict(HOUR_LABELS_REMOVAL)} if mark else {}
                 patch = {"spec": {"unschedulable": True if mark else None}, "metadata": meta}
                 await self._patch_node(action.node, patch, FIELD_MANAGER)
             case act.SetTaints():
@@ -110,7 +110,7 @@ class ChildWrites:
                 "ownerReferences": [owner],
             },
             "data": {
-                **data_for(action.text),
+                **config_map_data(action.text),
                 OWNER_FIRST_KEY: "true" if action.owner_first else "false",
             },
         }
@@ -158,7 +158,7 @@ class ChildWrites:
 
         A pod that is already gone counts as deleted, but gets no Event.
         """
-        await self.child.authors.mark(action)
+        await self.child.authors.mark_disruption_target(action)
         deletion = self.client.delete(
             PODS, action.namespace, action.name, uid=action.uid, grace_seconds=action.grace_seconds
         )
@@ -175,7 +175,7 @@ class ChildWrites:
             await self.client.evict(
                 action.namespace, action.name, uid=action.uid, grace_seconds=action.grace_seconds
             )
-            self.metrics.evicted(EVICTED)
+            self.metrics.count_eviction_request(EVICTED)
             self.child.authors.count_ended(action)
             outcome.evicted.add(action.uid)
         except NotFound as error:
@@ -184,13 +184,13 @@ class ChildWrites:
         except Throttled as error:
             is_blocked_by_budget = bool(error.cause)  # otherwise the server is overloaded
             if not is_blocked_by_budget:
-                self.metrics.evicted(FAILED)
+                self.metrics.count_eviction_request(FAILED)
                 raise
-            self.metrics.evicted(BLOCKED)
+            self.metrics.count_eviction_request(BLOCKED)
             outcome.blocked.append(BlockedEviction(uid=action.uid, by=_budget(error)))
         except Forbidden as error:
             if _NAMESPACE_TERMINATING not in error.causes:
-                self.metrics.evicted(FAILED)
+                self.metrics.count_eviction_request(FAILED)
                 raise
 
     async def _clear_request(self, action: act.ClearReclaimRequest) -> None:
@@ -204,7 +204,9 @@ class ChildWrites:
             return
         # The cache may be stale. If the Node has a newer request, the patch's `test` operations fail, and
         # the server removes nothing.
-        request = {_annotation(key): annotations[key] for key in act.NO_REQUEST if key in annotations}
+        request = {
+            _annotation(key): annotations[key] for key in act.REQUEST_REMOVAL_PATCH if key in annotations
+        }
         tested = {"/metadata/uid": action.node.uid, **request}
         patch = [{"op": "test", "path": path, "value": value} for path, value in tested.items()]
         patch += [{"op": "remove", "path": path} for path in request]

@@ -12,8 +12,8 @@ from typing import Any, Final
 
 import attrs
 
-from fivespot.adapters.clock import cancel_and_wait, event_or_time
-from fivespot.adapters.kube.client.backoff import URGENT
+from fivespot.adapters.clock import cancel_and_wait, wait_for_event_or_time
+from fivespot.adapters.kube.client.backoff import URGENT_BACKOFF
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.control.machine.authors import Authors
 from fivespot.adapters.kube.control.machine.child import Child, unreachable
@@ -31,17 +31,17 @@ from fivespot.core.decision.messages import PRINT_ROLES
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.errors import FivespotError
 from fivespot.core.ports import Clock
-from fivespot.core.reconcile.access import KEPT
+from fivespot.core.reconcile.access import CONNECTION_KEPT_TEXT
 from fivespot.core.reconcile.urgency import URGENT_TIMEOUT
 
 __all__ = ["OWN_CLUSTER", "Child", "ChildKey", "Children", "child_key", "unreachable"]
 
 _LOG: Final = logging.getLogger(__name__)
-_SWAP: Final = 5.0
+_SWAP_TIMEOUT: Final = 5.0
 """Seconds that a new connection gets to read the Nodes before it replaces the old one."""
-_LISTEN: Final = 5.0
+_SILENCE_CHECK_SECONDS: Final = 5.0
 """Seconds between checks whether a child cluster is silent. A check sends no request."""
-_LINGER: Final = 30.0
+_LINGER_SECONDS: Final = 30.0
 """Seconds for which an unneeded connection outlives its kubeconfig: a Machine may be in creation."""
 OWN_CLUSTER: Final = ChildKey(namespace="", secret="", entry="")
 """The controller's own cluster, as the child cluster of `spec.node`. It needs no Secret."""
@@ -115,7 +115,7 @@ class Children:
         if before == key or self._closed:
             return
         if before is not None:
-            self._leave(user, before)
+            self._remove_user(user, before)
         if key is None:
             self._by_user.pop(user, None)
             return
@@ -126,7 +126,7 @@ class Children:
             if key.secret:
                 self._secrets.want(key)
             entry.task = asyncio.create_task(
-                self._keep(key, entry), name=f"child {key.namespace}/{key.secret}"
+                self._maintain_connection(key, entry), name=f"child {key.namespace}/{key.secret}"
             )
         entry.users.add(user)
 
@@ -137,7 +137,7 @@ class Children:
             return Unknown(reasons.CHILD_CLUSTER_UNREACHABLE, "it is not connected")
         return entry.child if entry.child is not None else entry.why
 
-    def lost(self, key: ChildKey) -> Unknown | None:
+    def why_kubeconfig_lost(self, key: ChildKey) -> Unknown | None:
         """Return why a cluster's kubeconfig is missing or unusable while its old connection is kept.
 
         The connection is kept so that machines can still give their hosts back. Return None in all other
@@ -146,7 +146,7 @@ class Children:
         entry = self._entries.get(key)
         if entry is None or entry.kept_until is None:
             return None
-        return attrs.evolve(entry.why, why=f"{entry.why.why}; {KEPT}")
+        return attrs.evolve(entry.why, why=f"{entry.why.why}; {CONNECTION_KEPT_TEXT}")
 
     def pending(self, key: ChildKey) -> bool:
         """Return whether a child cluster is still being connected, or its Nodes are still being read."""
@@ -175,7 +175,7 @@ class Children:
         if (key := self._by_user.get(user)) is not None:
             self._on_state(key, frozenset({user}))
 
-    def _leave(self, user: str, key: ChildKey) -> None:
+    def _remove_user(self, user: str, key: ChildKey) -> None:
         """Remove a machine from the users of a child cluster, and disconnect after the last one."""
         entry = self._entries[key]
         entry.users.discard(user)
@@ -187,7 +187,7 @@ class Children:
             del self._entries[key]
             if key.secret:
                 self._secrets.release(key)
-            self._end(self._stop(key, entry))
+            self._close_in_background(self._stop(key, entry))
 
     async def _stop(self, key: ChildKey, entry: _Entry) -> None:
         """Stop following a cluster's kubeconfig, and close its connection after the running writes end."""
@@ -196,7 +196,7 @@ class Children:
             await self.writes.finished(key)
             await entry.child.close()
 
-    def _end(self, ending: Coroutine[Any, Any, None]) -> None:
+    def _close_in_background(self, ending: Coroutine[Any, Any, None]) -> None:
         """Run the shutdown of a connection in the background. `close` waits for it."""
         task = asyncio.create_task(ending)
         self._ending.add(task)
@@ -207,7 +207,7 @@ class Children:
         if (entry := self._entries.get(key)) is not None:
             entry.news.set()
 
-    async def _keep(self, key: ChildKey, entry: _Entry) -> None:
+    async def _maintain_connection(self, key: ChildKey, entry: _Entry) -> None:
         """Keep the connection to a child cluster in line with its kubeconfig Secret, until cancelled.
 
         Also requeue the cluster's machines when it stops responding, or responds again.
@@ -215,18 +215,18 @@ class Children:
         was_silent = False
         while True:
             entry.news.clear()
-            await self._follow(key, entry)
+            await self._connect_from_secret(key, entry)
             self._drop_if_unneeded(key, entry)
             if entry.child is not None:
-                is_silent = entry.child.silence is not None
+                is_silent = entry.child.lasting_watch_error is not None
                 if is_silent != was_silent:
                     # No watch event reports that a cluster has stopped responding, or responds again.
                     was_silent = is_silent
                     self._on_state(key, frozenset(entry.users))
-            pause = URGENT.first if was_silent else _LISTEN
-            await event_or_time(entry.news, self._clock, self._clock.monotonic() + pause)
+            pause = URGENT_BACKOFF.first if was_silent else _SILENCE_CHECK_SECONDS
+            await wait_for_event_or_time(entry.news, self._clock, self._clock.monotonic() + pause)
 
-    async def _follow(self, key: ChildKey, entry: _Entry) -> None:
+    async def _connect_from_secret(self, key: ChildKey, entry: _Entry) -> None:
         """Connect with the kubeconfig that the Secret has now. On failure, `get` returns the reason.
 
         Raise nothing: no code awaits this task, so an exception would end it unnoticed.
@@ -238,12 +238,12 @@ class Children:
                 # A client limits its requests in flight. With only one client, slow deletions of pods would
                 # delay status writes and other reclaims.
                 gateway = self._gateway.second_client(slow_after=URGENT_TIMEOUT)
-                await self._swap(key, entry, self._made(key, entry, gateway), "")
+                await self._swap(key, entry, self._start_child(key, entry, gateway), "")
             return
         try:
             text = self._secrets.text(key)
         except FivespotError as error:
-            self._refuse(key, entry, None, unreachable(error, ""))
+            self._record_bad_kubeconfig(key, entry, None, unreachable(error, ""))
             return
         # A kubeconfig that was rejected is not tried again until it changes.
         if text is None or text == entry.text:
@@ -257,19 +257,19 @@ class Children:
                 slow_after=URGENT_TIMEOUT,
             )
         except FivespotError as error:
-            self._refuse(key, entry, text, unreachable(error, ""))
+            self._record_bad_kubeconfig(key, entry, text, unreachable(error, ""))
         except Exception as error:  # noqa: BLE001 - anything may be in a Secret
             _LOG.exception(
                 "unexpected error while connecting to the child cluster",
                 extra={"secret": f"{key.namespace}/{key.secret}"},
             )
             why = str(error) or type(error).__name__
-            self._refuse(key, entry, text, Unknown(reasons.CHILD_CLUSTER_UNREACHABLE, why))
+            self._record_bad_kubeconfig(key, entry, text, Unknown(reasons.CHILD_CLUSTER_UNREACHABLE, why))
         else:
-            self._metrics.child_resolved(None)
-            await self._swap(key, entry, self._made(key, entry, gateway), text)
+            self._metrics.count_child_kubeconfig_use(None)
+            await self._swap(key, entry, self._start_child(key, entry, gateway), text)
 
-    def _refuse(self, key: ChildKey, entry: _Entry, text: str | None, found: Unknown) -> None:
+    def _record_bad_kubeconfig(self, key: ChildKey, entry: _Entry, text: str | None, found: Unknown) -> None:
         """Record why the Secret gives no usable kubeconfig, and requeue the machines if that is news.
 
         `found` is the reason. `text` is the rejected kubeconfig, which is not tried again; None if the Secret
@@ -279,26 +279,26 @@ class Children:
         why = Unknown(found.reason, f"Secret {key.namespace}/{key.secret}: {found.why}{grant}")
         entry.text = text
         if entry.child is not None and entry.kept_until is None:
-            entry.kept_until = self._clock.monotonic() + _LINGER
+            entry.kept_until = self._clock.monotonic() + _LINGER_SECONDS
         elif why == entry.why:
             return
-        self._metrics.child_resolved(why.reason)
+        self._metrics.count_child_kubeconfig_use(why.reason)
         entry.why = why
         # `told` makes `pending` return False. A kept connection may still be reading its pods and Nodes.
         entry.told = entry.child is None
         self._on_state(key, frozenset(entry.users))
 
     def _drop_if_unneeded(self, key: ChildKey, entry: _Entry) -> None:
-        """Close a connection whose kubeconfig is lost, once no machine has needed it for `_LINGER` seconds.
+        """Close a connection whose kubeconfig is lost, once no machine has needed it for `_LINGER_SECONDS`.
 
         A machine needs it while it has a host to give back. After the close, the machines are requeued.
         """
         if entry.child is None or entry.kept_until is None:
             return
         if any(map(self._needs_access, entry.users)):
-            entry.kept_until = self._clock.monotonic() + _LINGER
+            entry.kept_until = self._clock.monotonic() + _LINGER_SECONDS
         elif self._clock.monotonic() >= entry.kept_until:
-            self._end(entry.child.retire(lambda: self.writes.finished(key)))
+            self._close_in_background(entry.child.retire(lambda: self.writes.finished(key)))
             entry.child = None
             entry.kept_until = None
             entry.told = True
@@ -313,7 +313,9 @@ class Children:
         before = entry.child
         if before is not None:
             try:
-                await event_or_time(child.heard, self._clock, self._clock.monotonic() + _SWAP)
+                await wait_for_event_or_time(
+                    child.nodes_synced, self._clock, self._clock.monotonic() + _SWAP_TIMEOUT
+                )
             except asyncio.CancelledError:
                 await child.close()
                 raise
@@ -326,10 +328,10 @@ class Children:
         entry.told = False
         entry.kept_until = None
         if before is not None:
-            self._end(before.retire(lambda: self.writes.finished(key)))
+            self._close_in_background(before.retire(lambda: self.writes.finished(key)))
         self._on_state(key, frozenset(entry.users))
 
-    def _made(self, key: ChildKey, entry: _Entry, gateway: Gateway) -> Child:
+    def _start_child(self, key: ChildKey, entry: _Entry, gateway: Gateway) -> Child:
         """Return a `Child` for a new client, and start its watch of Nodes."""
         heard = asyncio.Event()
 
@@ -352,4 +354,4 @@ class Children:
         authors = Authors(gateway, self._clock, self._metrics)
         # `unfenced` bypasses the limit on requests in flight, so a hanging read delays no deletion of a pod.
         daemon_sets = DaemonSets(gateway.unfenced, self._clock, functools.partial(self._on_state, key))
-        return Child(gateway, watches, heard, authors, daemon_sets, own=key == OWN_CLUSTER)
+        return Child(gateway, watches, heard, authors, daemon_sets, is_own_cluster=key == OWN_CLUSTER)

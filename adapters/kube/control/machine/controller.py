@@ -18,7 +18,7 @@ from fivespot.adapters.kube.control.machine.slots import Slots
 from fivespot.adapters.kube.control.machine.status import KubeStatusWriter
 from fivespot.adapters.kube.control.machine.watch_router import WatchRouter
 from fivespot.adapters.kube.control.streams import CAPI_MACHINES, CLUSTERS, MACHINES, machines_stream
-from fivespot.adapters.kube.runtime.controller import RESYNC, WorkerLoop
+from fivespot.adapters.kube.runtime.controller import RESYNC_SECONDS, WorkerLoop
 from fivespot.adapters.telemetry.fleet import FleetGauges
 from fivespot.adapters.telemetry.health import Check
 from fivespot.adapters.telemetry.metrics import ERROR, OK, OUTDATED, Metrics
@@ -59,7 +59,7 @@ class MachineController:
         workers: int = 8,
         caps: Mapping[Stage, Caps] | None = None,
         metrics: Metrics | None = None,
-        resync: float | None = RESYNC,
+        resync: float | None = RESYNC_SECONDS,
         keeps_records: bool = True,
     ) -> None:
         """Wire up the work queues, watches and metrics of the controller. Nothing runs before `run`.
@@ -99,7 +99,7 @@ class MachineController:
             on_result=self._count,
         )
         # Workers of their own: all others may hang in requests to the management cluster.
-        self._stopping = WorkerLoop(
+        self._stop_work_loop = WorkerLoop(
             gateway,
             clock,
             self._metrics,
@@ -112,7 +112,7 @@ class MachineController:
             urgency=lambda _: Urgency.NOW,
         )
         self._slots = Slots(caps or {}, policy, clock, lambda key: self._loop.enqueue([key]))
-        self._dry_runs = LaterDryRuns(clock, self._loop.quiet)
+        self._dry_runs = LaterDryRuns(clock, self._loop.wait_until_quiet)
         self._reports = LaterReports(clock, self._loop.enqueue)
         self._router = WatchRouter(
             gateway,
@@ -127,7 +127,7 @@ class MachineController:
         self._watches = self._router.watches
         self._children = self._router.children
         self._gauges = FleetGauges(self._views, self._memory, clock)
-        self._metrics.watch_state(*self._gauges.states())
+        self._metrics.add_gauges(*self._gauges.states())
 
     async def run(self, wait_to_lead: Callable[[], Awaitable[object]]) -> None:
         """Start the watches, await `wait_to_lead()`, then reconcile until `stop` is called.
@@ -172,7 +172,7 @@ class MachineController:
                 self._slots.run,
                 self._reports.run,
                 lambda: self._dry_runs.run(check_spec),
-                lambda: self._stopping.run(stop_work),
+                lambda: self._stop_work_loop.run(stop_work),
             )
         finally:
             await self._watches.close()
@@ -181,7 +181,7 @@ class MachineController:
     def stop(self) -> None:
         """Start no new reconcile. `run` returns when those in progress have ended."""
         self._loop.stop()
-        self._stopping.stop()
+        self._stop_work_loop.stop()
 
     def checks(self) -> list[Check]:
         """Return the readiness checks: the watches of the management cluster. Child clusters do not count."""
@@ -192,7 +192,7 @@ class MachineController:
         return list(self._views.values())
 
     def _changed(self, key: str) -> None:
-        """Enqueue a changed machine in the `_stopping` loop too, if its pods may have to stop at once.
+        """Enqueue a changed machine in `_stop_work_loop` too, if its pods may have to stop at once.
 
         That is so after a reclaim request or with the kill switch. The loop has its own workers, so the pods
         end even while the ordinary reconciles hang in requests to the management cluster.
@@ -209,7 +209,7 @@ class MachineController:
             asked = owner_waits(self._router.hosts.with_kill_switch(view), node)
             due = must_leave_now(view.status, asked=asked)
         if due:
-            self._stopping.enqueue([key])
+            self._stop_work_loop.enqueue([key])
 
     def _urgency(self, key: str) -> Urgency:
         """Return a changed machine's priority in the queue.
@@ -233,7 +233,7 @@ class MachineController:
                 children=self._children,
                 live=LiveReads(gateway, self._watches, self._children, clock, urgent=urgent),
                 clock=clock,
-                same_host=self._router.hosts.other,
+                same_host=self._router.hosts.other_with_same_host,
             ),
             performer=KubePerformer(gateway, self._watches, self._children, resource, metrics, urgent=urgent),
             writer=KubeStatusWriter(
@@ -262,6 +262,8 @@ class MachineController:
     def _count(self, key: str, result: Result, seconds: float) -> None:
         """Record a finished reconcile in the metrics: its error, and its result and duration by phase."""
         if (error := result.error) is not None:
-            self._metrics.failed(error.reason if isinstance(error, StepFailed) else type(error).__name__)
+            self._metrics.count_reconcile_error(
+                error.reason if isinstance(error, StepFailed) else type(error).__name__
+            )
         if (view := self._views.get(key)) is not None:
-            self._metrics.reconciled(view.status.phase, _RESULT_LABELS[result.progress], seconds)
+            self._metrics.record_reconcile(view.status.phase, _RESULT_LABELS[result.progress], seconds)

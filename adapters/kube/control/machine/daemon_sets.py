@@ -9,8 +9,8 @@ from typing import Final, TypeAlias
 
 import attrs
 
-from fivespot.adapters.clock import event_or_time
-from fivespot.adapters.kube.client.backoff import JITTER, REMOVAL, WORK
+from fivespot.adapters.clock import wait_for_event_or_time
+from fivespot.adapters.kube.client.backoff import JITTER, REMOVAL_BACKOFF, WORK_BACKOFF
 from fivespot.adapters.kube.client.discovery import resource_of, versions_of
 from fivespot.adapters.kube.client.errors import Forbidden, unless_gone
 from fivespot.adapters.kube.client.operations import Operations
@@ -32,7 +32,7 @@ class DaemonSets:
     _client: Operations
     _clock: Clock
     _enqueue: Callable[[frozenset[str]], None]
-    _named: dict[str, set[_Ref]] = attrs.field(init=False, factory=dict)
+    _refs_by_machine: dict[str, set[_Ref]] = attrs.field(init=False, factory=dict)
     _checks: dict[_Ref, tuple[asyncio.Task[None], asyncio.Event]] = attrs.field(init=False, factory=dict)
     _missing: set[_Ref] = attrs.field(init=False, factory=set)
 
@@ -42,21 +42,21 @@ class DaemonSets:
         A drain spares the pods of DaemonSets, and any pod's author can name one. Checks that no machine needs
         any more are cancelled.
         """
-        before = self._named.pop(machine, set())
+        before = self._refs_by_machine.pop(machine, set())
         claims = (((pod.namespace, pod.controller), pod) for pod in pods if pod.daemon and pod.controller)
         # A pod that ends soon starts no new check. Its DaemonSet may rightly be gone: on a host that sleeps,
         # the pod of a deleted DaemonSet remains.
         if named := {ref for ref, pod in claims if ref in before or not pod.ends_soon}:
-            self._named[machine] = named
+            self._refs_by_machine[machine] = named
         for ref in named.difference(self._checks):
             tried = asyncio.Event()
             self._checks[ref] = asyncio.create_task(self._check(ref, tried), name="check DaemonSet"), tried
         for ref in before - named:
-            if not any(ref in others for others in self._named.values()):
+            if not any(ref in others for others in self._refs_by_machine.values()):
                 self._checks.pop(ref)[0].cancel()
                 self._missing.discard(ref)
 
-    def corrected(self, pods: Known[tuple[PodView, ...]]) -> Known[tuple[PodView, ...]]:
+    def with_daemon_flag_verified(self, pods: Known[tuple[PodView, ...]]) -> Known[tuple[PodView, ...]]:
         """Return the pods, with `daemon` cleared for those whose DaemonSet is known not to exist.
 
         So a pod cannot escape a drain by a false owner reference.
@@ -72,8 +72,8 @@ class DaemonSets:
         A lookup counts as soon as its first request has had a response or an error.
         """
         until = self._clock.monotonic() + seconds
-        for _, tried in [self._checks[ref] for ref in self._named.get(machine, ())]:
-            await event_or_time(tried, self._clock, until)
+        for _, tried in [self._checks[ref] for ref in self._refs_by_machine.get(machine, ())]:
+            await wait_for_event_or_time(tried, self._clock, until)
 
     async def close(self) -> None:
         """End all checks."""
@@ -94,14 +94,14 @@ class DaemonSets:
                 if failures == 1:
                     _LOG.warning("pods that name this DaemonSet stay, although it may not exist: %s", error)
                 # A missing permission lasts, so it gets the back-off with the longer pauses.
-                backoff = WORK if isinstance(error, Forbidden) else REMOVAL
+                backoff = WORK_BACKOFF if isinstance(error, Forbidden) else REMOVAL_BACKOFF
                 pause = backoff.delay(failures, JITTER)
             finally:
                 tried.set()
             await self._clock.sleep_until(self._clock.monotonic() + pause)
         if not exists:
             self._missing.add(ref)
-            self._enqueue(frozenset(key for key, named in self._named.items() if ref in named))
+            self._enqueue(frozenset(key for key, named in self._refs_by_machine.items() if ref in named))
 
     async def _exists(self, namespace: str, owner: OwnerReference) -> bool:
         """Return whether the DaemonSet in a pod's owner reference exists, with the same uid."""

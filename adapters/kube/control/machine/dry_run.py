@@ -26,7 +26,7 @@ from fivespot.core.decision.cluster_api.spec_check import (
     field_names,
     passed_short_check,
     result_of,
-    short_check,
+    sole_create_to_dry_run,
 )
 from fivespot.core.decision.observation import MachineView, Observation
 from fivespot.core.ports import Clock
@@ -49,10 +49,11 @@ class SpecChecks:
     async def check(self, client: Operations, obs: Observation, now: datetime) -> SpecCheck:
         """Check by dry runs that the API server would create a machine's objects, and return the result.
 
-        If the single dry run of `short_check` is enough and passes, skip the dry runs of all three objects.
+        If the single dry run of `sole_create_to_dry_run` is enough and passes, skip the dry runs of all three
+        objects.
         """
         machine = obs.machine
-        first = short_check(obs)
+        first = sole_create_to_dry_run(obs)
         if first is not None and await self._passes(client, machine.metadata.namespace, first):
             return passed_short_check(machine)
         return await dry_run(client, machine, obs.capi_version, now)

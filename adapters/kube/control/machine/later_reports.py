@@ -9,9 +9,9 @@ from typing import Final
 
 from fivespot.core.ports import Clock
 
-_LULL: Final = 0.5
+_BURST_END_SECONDS: Final = 0.5
 """Seconds without a creation after which the reports follow."""
-_LONGEST: Final = 60.0
+_MAX_DELAY_SECONDS: Final = 60.0
 """The most seconds for which a report waits."""
 
 
@@ -45,16 +45,16 @@ class LaterReports:
         if now < self._lull_at:
             self._waiting.add(key)
             self._begun.set()
-        self._lull_at = now + _LULL
+        self._lull_at = now + _BURST_END_SECONDS
 
     async def run(self) -> None:
         """Requeue the machines whose first status write was delayed by a burst of creations.
 
-        That happens when the creations pause, or after `_LONGEST` seconds. Run until cancelled.
+        That happens when the creations pause, or after `_MAX_DELAY_SECONDS` seconds. Run until cancelled.
         """
         while True:
             await self._begun.wait()
-            latest = self._clock.monotonic() + _LONGEST
+            latest = self._clock.monotonic() + _MAX_DELAY_SECONDS
             while (until := min(self._lull_at, latest)) > self._clock.monotonic():
                 await self._clock.sleep_until(until)
             keys = self._waiting

@@ -78,13 +78,13 @@ class LiveReads:
         if isinstance(child, Unknown):
             return child
         try:
-            return await self._from(child, obs, part)
+            return await self._read_from_child(child, obs, part)
         except (ApiError, KindNotServed) as error:
             return child.unreadable(error, "")
         except TimeoutError:
             return child.unreadable(None, f"its pods were not listed within {URGENT_TIMEOUT:g} s")
 
-    async def _from(self, child: Child, obs: Observation, part: Part) -> Known[Any]:
+    async def _read_from_child(self, child: Child, obs: Observation, part: Part) -> Known[Any]:
         """Read one part of an observation from the child cluster: the last Node, the pods or the volumes.
 
         The last Node is the one that the machine had before. The volumes are only those that block the Node's
@@ -105,7 +105,9 @@ class LiveReads:
             # This list may end a reclaim, so first find the pods that name a DaemonSet which does not exist.
             # The wait delays no other pod's deletion: those have been sent by now.
             await child.daemon_sets.wait_for_checks(obs.machine.metadata.key, seconds=0.5)
-            return child.daemon_sets.corrected(all_of([stream.read(item, None) for item in listed.each()]))
+            return child.daemon_sets.with_daemon_flag_verified(
+                all_of([stream.read(item, None) for item in listed.each()])
+            )
         names = attached_to(node, (await client.list(resources.VOLUME_ATTACHMENTS)).each())
         volumes = {
             name: await unless_gone(client.get(resources.PERSISTENT_VOLUMES, None, name)) for name in names

@@ -15,7 +15,7 @@ from fivespot.core.api import reasons
 from fivespot.core.api.codec import decode_metadata
 from fivespot.core.api.common import ObjectReference
 from fivespot.core.decision import actions as act
-from fivespot.core.decision.cluster_api.manifest import drift, owner_reference
+from fivespot.core.decision.cluster_api.manifest import changed_spec_fields, owner_reference
 from fivespot.core.decision.cluster_api.messages import name_conflict
 from fivespot.core.decision.cluster_api.ownership import is_ours
 from fivespot.core.decision.observation import MachineView
@@ -42,9 +42,11 @@ class ManagementWrites:
             case act.AddFinalizer() | act.RemoveFinalizer():
                 kept = [name for name in machine.metadata.finalizers if name != FINALIZER]
                 finalizers = [*kept, FINALIZER] if isinstance(action, act.AddFinalizer) else kept
-                await self._patch_own(machine, resourceVersion=action.resource_version, finalizers=finalizers)
+                await self._patch_scheduled_machine(
+                    machine, resourceVersion=action.resource_version, finalizers=finalizers
+                )
             case act.CopyHold():
-                await self._patch_own(
+                await self._patch_scheduled_machine(
                     machine, resourceVersion=action.resource_version, annotations={RECLAIM_HOLD: action.text}
                 )
             case act.UnblockDeletion():
@@ -56,9 +58,9 @@ class ManagementWrites:
             case act.Delete():
                 await self._delete(machine, action)
             case _:
-                await unless_gone(self._patch_ours(machine, action))
+                await unless_gone(self._patch_capi_object(machine, action))
 
-    async def _patch_own(self, machine: MachineView, **metadata: object) -> None:
+    async def _patch_scheduled_machine(self, machine: MachineView, **metadata: object) -> None:
         """Patch the metadata of the ScheduledMachine itself, and cache the result. Ignore a deleted one."""
         meta = machine.metadata
         request = self.client.merge_patch(self.machines, meta.namespace, meta.name, {"metadata": metadata})
@@ -79,18 +81,18 @@ class ManagementWrites:
         stream = role_stream(machine, action.role)
         reflector = self.watches.reflector(stream) if stream is not None else None
         if reflector is not None:
-            reflector.expect(namespace, action.name)
+            reflector.expect_creation(namespace, action.name)
         try:
-            self._feed(
+            self._put_into_cache(
                 stream, await self.client.create(resource, namespace, action.manifest, strict=action.strict)
             )
         except AlreadyExists as error:
             body = await self.client.get(resource, namespace, action.name)
             self._require_ours(machine, action, body)
-            self._feed(stream, body)
+            self._put_into_cache(stream, body)
             annotations = decode_metadata(body.get("metadata")).annotations
             # The next reconcile replaces an object that is being deleted, or was created from another spec.
-            if is_deleting(body) or drift(machine.made_of, annotations):
+            if is_deleting(body) or changed_spec_fields(machine.made_of, annotations):
                 raise Conflict(
                     error.request, status=error.status, reason=error.reason, message=error.message
                 ) from error
@@ -122,7 +124,7 @@ class ManagementWrites:
         )
         await await_deleted(deletion, reflector, namespace, target.name, target.uid)
 
-    async def _patch_ours(
+    async def _patch_capi_object(
         self, machine: MachineView, action: act.AnnotateMachine | act.LabelMachine | act.AdoptOwner
     ) -> None:
         """Patch the labels, annotations or owner references of one of the machine's Cluster API objects.
@@ -142,7 +144,7 @@ class ManagementWrites:
             meta |= {"labels": dict(action.labels), "annotations": dict(action.annotations)}
         elif action.undo:
             body = await disown(self.client, resource, namespace, target.name, machine.metadata.uid)
-            self._feed(role_stream(machine, action.role), body)
+            self._put_into_cache(role_stream(machine, action.role), body)
             return
         elif await self._has_deletion_just_begun(machine):
             # A deletion with `--cascade=orphan` may have removed our owner reference. If we added it again,
@@ -156,7 +158,7 @@ class ManagementWrites:
                 "resourceVersion": action.resource_version,
                 "ownerReferences": _owners_with_machine(found, machine, role),
             }
-        self._feed(
+        self._put_into_cache(
             role_stream(machine, role), await self.client.merge_patch(resource, namespace, target.name, patch)
         )
 
@@ -189,7 +191,7 @@ class ManagementWrites:
         resource = await self._resource(target)
         body = await self.client.merge_patch(resource, machine.metadata.namespace, target.name, patch)
         _LOG.info("%s %s: %s", did, target.kind, patch, extra={"machine": machine.metadata.key})
-        self._feed(role_stream(machine, act.Role.INFRASTRUCTURE), body)
+        self._put_into_cache(role_stream(machine, act.Role.INFRASTRUCTURE), body)
 
     async def _resource(self, target: ObjectReference) -> Resource:
         """Look up the API resource of a referenced object by discovery."""
@@ -204,10 +206,10 @@ class ManagementWrites:
         """
         meta = machine.metadata
         body = await self.client.get(self.machines, meta.namespace, meta.name)
-        self._feed(MACHINES, body)
+        self._put_into_cache(MACHINES, body)
         return is_deleting(body) and not meta.deleting
 
-    def _feed(self, stream: WatchSpec[Any] | None, body: Object) -> None:
+    def _put_into_cache(self, stream: WatchSpec[Any] | None, body: Object) -> None:
         """Put a response into the cache of its kind, if there is one, so that the next reconcile sees it."""
         if stream is not None:
             self.watches.feed(stream, body)

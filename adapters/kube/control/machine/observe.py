@@ -128,7 +128,7 @@ class CacheObserver:
 
         If the connection fails too, that greater fault is reported instead.
         """
-        return self.children.lost(child_key(machine)) if isinstance(child, Child) else None
+        return self.children.why_kubeconfig_lost(child_key(machine)) if isinstance(child, Child) else None
 
     def _cached(self, stream: WatchSpec[Known[T]] | None, namespace: str, name: str) -> Known[T]:
         """Return an object's view from the cache of `stream`, a watch of the management cluster.
@@ -183,8 +183,8 @@ class CacheObserver:
         if stream is None or schedule is None:
             return Unknown(reasons.PROVIDER_UNREADABLE, "spec.schedule cannot be read")
         place = (stream, machine.metadata.namespace, schedule.name)
-        found, memory.stale_since = streams.seen_provider(
-            self.watches, *place, memory.stale_since, self.clock.now()
+        found, memory.provider_stale_since = streams.seen_provider(
+            self.watches, *place, memory.provider_stale_since, self.clock.now()
         )
         return found
 
@@ -195,7 +195,7 @@ def _readable(child: Child | Unknown) -> Child | Unknown:
         return child
     if child.nodes is None or not child.nodes.synced.is_set():
         return child.unreadable(child.watches.fault(streams.NODES), "its Nodes are being read")
-    return child if child.silence is None else child.unreadable(child.silence, "")
+    return child if child.lasting_watch_error is None else child.unreadable(child.lasting_watch_error, "")
 
 
 def _nodes(
@@ -227,7 +227,7 @@ def _pods(
     pods = cache if isinstance(cache, Unknown) else all_of(cache.items())
     if isinstance(pods, Present):
         child.daemon_sets.want(machine.metadata.key, pods.value)
-    return child.daemon_sets.corrected(pods)
+    return child.daemon_sets.with_daemon_flag_verified(pods)
 
 
 def _pods_stream(

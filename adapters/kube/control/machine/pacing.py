@@ -28,7 +28,7 @@ class Pacing:
         """Return the monotonic time."""
         return self._clock.monotonic()
 
-    def of(self, machine: str, node: NodeView) -> NodeHistory:
+    def history_of(self, machine: str, node: NodeView) -> NodeHistory:
         """Return the history of a machine's writes to this Node. A Node with a new uid starts a new one.
 
         The history shows whether another program keeps undoing the writes, so that they must slow down.
@@ -47,16 +47,18 @@ class Pacing:
         if history is None or (report := history.report(self.now(), urgent=urgent)) is None:
             return None
         failure, expires_at = report
-        self.wake(machine, expires_at)
+        self.enqueue_at(machine, expires_at)
         return failure
 
-    def wake(self, machine: str, at: float) -> None:
+    def enqueue_at(self, machine: str, at: float) -> None:
         """Enqueue a machine at the monotonic time `at`, when a delayed write to its Node may be due.
 
         The work queue's own retry could come too late: its back-off grows to five minutes.
         """
         if (machine, at) not in self._timers:
-            self._timers[machine, at] = asyncio.create_task(self._wake(machine, at), name=f"pace {machine}")
+            self._timers[machine, at] = asyncio.create_task(
+                self._sleep_then_enqueue(machine, at), name=f"pace {machine}"
+            )
 
     def forget(self, machine: str) -> None:
         """Drop the writes of a machine that is gone."""
@@ -66,7 +68,7 @@ class Pacing:
         """End all timers."""
         await cancel_and_wait(*self._timers.values())
 
-    async def _wake(self, machine: str, at: float) -> None:
+    async def _sleep_then_enqueue(self, machine: str, at: float) -> None:
         """Run one timer: sleep until the monotonic time `at`, then enqueue the machine."""
         await self._clock.sleep_until(at)
         del self._timers[machine, at]

@@ -52,7 +52,8 @@ class KubePerformer:
         outcome = Outcome()
         for group in groups:
             results = await asyncio.gather(
-                *(self._one(machine, action, outcome) for action in group.actions), return_exceptions=True
+                *(self._perform_action(machine, action, outcome) for action in group.actions),
+                return_exceptions=True,
             )
             if not outcome.add(group, results):
                 break
@@ -64,7 +65,7 @@ class KubePerformer:
         """Return whether a person waits for the host, as in a reclaim or with the kill switch."""
         return self._urgent or urgency_of(machine) is Urgency.NOW
 
-    async def _one(self, machine: MachineView, action: act.Action, outcome: Outcome) -> None:
+    async def _perform_action(self, machine: MachineView, action: act.Action, outcome: Outcome) -> None:
         """Send one action to its cluster. Turn each failure except a Conflict into StepFailed.
 
         For an urgent machine, wait only `URGENT_TIMEOUT` seconds for the child cluster; the write then goes
@@ -77,9 +78,9 @@ class KubePerformer:
                 await ManagementWrites(client, self._watches, self._machines).perform(machine, action)
             elif isinstance(child := self._children.get(child_key(machine)), Unknown):
                 raise StepFailed(action, child.reason, child.why)
-            elif (send := self._paced(machine, action, child)) is not None:
+            elif (send := self._sender_unless_delayed(machine, action, child)) is not None:
                 if isinstance(action, act.SetLabels):
-                    await self._label(machine, action, send, outcome)
+                    await self._set_labels(machine, action, send, outcome)
                 elif self._is_urgent(machine):
                     # This branch also covers the clean-up after a reclaim. Although no person waits for the
                     # clean-up, it must not hang on a child cluster that does not answer.
@@ -100,7 +101,7 @@ class KubePerformer:
             message = f"{error}{child.remedy(error) if isinstance(child, Child) else ''}"
             raise StepFailed(action, reason or type(error).__name__, message, after) from error
 
-    def _paced(self, machine: MachineView, action: act.Action, child: Child) -> Send | None:
+    def _sender_unless_delayed(self, machine: MachineView, action: act.Action, child: Child) -> Send | None:
         """Return the function that sends an action to the child cluster; None if the action has to wait.
 
         A write to a Node has to wait if another program keeps undoing it, so that the two do not fight at
@@ -112,10 +113,10 @@ class KubePerformer:
         pacing = self._children.pacing
         key = machine.metadata.key
         urgent = self._is_urgent(machine)
-        writes = pacing.of(key, node)
+        writes = pacing.history_of(key, node)
         changes = changes_of(action, node)
         if (due := writes.waits_until(action, changes, pacing.now(), urgent=urgent)) is not None:
-            pacing.wake(key, due)
+            pacing.enqueue_at(key, due)
             return None
 
         async def recorded(action: act.Action, outcome: Outcome) -> None:
@@ -125,7 +126,9 @@ class KubePerformer:
 
         return recorded
 
-    async def _label(self, machine: MachineView, action: act.SetLabels, send: Send, outcome: Outcome) -> None:
+    async def _set_labels(
+        self, machine: MachineView, action: act.SetLabels, send: Send, outcome: Outcome
+    ) -> None:
         """Send a `SetLabels`, and wait only briefly for it. After the timeout, the write goes on.
 
         The wait is short because a reclaim of the machine has to wait for this reconcile.

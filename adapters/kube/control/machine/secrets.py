@@ -57,7 +57,7 @@ class Secrets:
 
         def news(stream: WatchSpec[Any], *_: object) -> None:
             """Call `on_news` for each child cluster whose kubeconfig is in the Secret of this watch."""
-            for key in self._keys.of(stream):
+            for key in self._keys.keys_referring_to(stream):
                 on_news(key)
 
         self._watches = Watches(gateway, clock, on_change=news, on_state=news, metrics=metrics)

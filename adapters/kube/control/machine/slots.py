@@ -8,14 +8,14 @@ import asyncio
 from collections.abc import Callable, Mapping
 from typing import Final
 
-from fivespot.adapters.clock import event_or_time
+from fivespot.adapters.clock import wait_for_event_or_time
 from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.decision.observation import MachineView, Slot
 from fivespot.core.decision.policy import Policy
 from fivespot.core.ports import Clock
 from fivespot.core.reconcile.caps import Caps, SlotTable, Stage
 
-_MOMENT: Final = 0.05
+_GRANT_DELAY_SECONDS: Final = 0.05
 """Seconds to wait for more requests before slots are granted."""
 
 
@@ -80,8 +80,8 @@ class Slots:
         """
         while True:
             expiry = self._table.next_expiry()
-            await event_or_time(self._news, self._clock, *(() if expiry is None else (expiry,)))
-            await self._clock.sleep_until(self._clock.monotonic() + _MOMENT)
+            await wait_for_event_or_time(self._news, self._clock, *(() if expiry is None else (expiry,)))
+            await self._clock.sleep_until(self._clock.monotonic() + _GRANT_DELAY_SECONDS)
             self._news.clear()
             for key in self._table.grant_free_slots(self._clock.monotonic()):
                 self._wake(key)

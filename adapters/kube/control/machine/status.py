@@ -42,7 +42,7 @@ class KubeStatusWriter:
     _events: EventRecorder
     _urgent: bool
 
-    def next_report(self, view: MachineView, now: float) -> float:
+    def earliest_status_write_at(self, view: MachineView, now: float) -> float:
         """Return the earliest monotonic time at which to write a status that is only informational.
 
         That is later than `now` while another program keeps replacing the status (`Rewrites`).

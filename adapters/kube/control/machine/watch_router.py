@@ -224,9 +224,9 @@ class WatchRouter:
                 keys.update(self.hosts.keys_with(namespace, host))
             self._loop.enqueue(keys)
         elif stream == CLUSTERS:
-            self._loop.enqueue(self._by_cluster.of((namespace, name)))
+            self._loop.enqueue(self._by_cluster.keys_referring_to((namespace, name)))
         else:
-            self._loop.enqueue(self._by_provider.of((stream, namespace, name)))
+            self._loop.enqueue(self._by_provider.keys_referring_to((stream, namespace, name)))
 
     def _machine_changed(self, key: str, new: Known[MachineView] | None) -> None:
         """Store the new view of a ScheduledMachine, update the indexes, and enqueue it. None: it is gone."""
@@ -294,7 +294,7 @@ class WatchRouter:
         self.hosts.changed(key)
         self.watches.want(key, ())
         self.children.want(key, None)
-        self._loop.forget(key)
+        self._loop.reset_backoff(key)
 
     def _child_changed(
         self, child: ChildKey, stream: WatchSpec[Any], of: Key, old: Known[Any] | None, new: Known[Any] | None
@@ -310,4 +310,4 @@ class WatchRouter:
             views = [found.value for found in (old, new) if isinstance(found, Present)]
             names = {object_name}.union(*(lookup_keys_of(view) for view in views))
         for name in names - {""}:
-            self._loop.enqueue(self._by_node.of((child, name)))
+            self._loop.enqueue(self._by_node.keys_referring_to((child, name)))

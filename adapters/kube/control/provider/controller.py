@@ -17,7 +17,7 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Object, Resource
 from fivespot.adapters.kube.control.provider.members import MemberWatches
 from fivespot.adapters.kube.control.provider.query_poller import QueryPoller, RunQuery
-from fivespot.adapters.kube.runtime.controller import RESYNC, WorkerLoop
+from fivespot.adapters.kube.runtime.controller import RESYNC_SECONDS, WorkerLoop
 from fivespot.adapters.kube.runtime.rewrites import Rewrites
 from fivespot.adapters.kube.runtime.watch_state import Key
 from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
@@ -32,7 +32,7 @@ from fivespot.core.names import PROVIDER_FIELD_MANAGER
 from fivespot.core.ports import Clock
 from fivespot.core.provider.answer import Logic
 from fivespot.core.provider.kinds import ProviderKind
-from fivespot.core.provider.publish import Publication, is_transition, publish, stored_status
+from fivespot.core.provider.publish import Publication, compute_publication, is_transition, stored_status
 from fivespot.core.provider.query import Query
 from fivespot.core.provider.timed import Timed
 from fivespot.core.reconcile.result import Progress, Result
@@ -84,7 +84,7 @@ class ProviderController:
         run_query: RunQuery | None = None,
         workers: int = 8,
         metrics: Metrics | None = None,
-        resync: float | None = RESYNC,
+        resync: float | None = RESYNC_SECONDS,
     ) -> None:
         """Wire up the queue, watches and metrics for the provider kind `of`. Nothing runs before `run`.
 
@@ -136,10 +136,12 @@ class ProviderController:
         self._transitions = self._metrics.counter(
             f"{name}_transitions", "Changes of the provider's answer.", "namespace", "name"
         )
-        self._metrics.watch_state(
-            State(f"{name}_active", "1 if the provider is active.", ("namespace", "name"), self._active),
+        self._metrics.add_gauges(
+            State(
+                f"{name}_active", "1 if the provider is active.", ("namespace", "name"), self._active_samples
+            ),
         )
-        self._metrics.watch_calendars(kind.name, self._ends)
+        self._metrics.watch_calendars(kind.name, self._calendar_end_samples)
 
     async def run(self, wait_to_lead: Callable[[], Awaitable[object]]) -> None:
         """Start the watches, await `wait_to_lead()`, then publish until `stop` is called.
@@ -167,14 +169,14 @@ class ProviderController:
         """Return the readiness checks."""
         return self._watches.checks(required=[self._stream])
 
-    def _active(self) -> Iterable[Sample]:
+    def _active_samples(self) -> Iterable[Sample]:
         """Return the samples of the gauge that says whether each provider's published answer is active."""
         return [
             Sample((known.metadata.namespace, known.metadata.name), known.status.active is True)
             for known in self._known.values()
         ]
 
-    def _ends(self) -> Iterable[Sample]:
+    def _calendar_end_samples(self) -> Iterable[Sample]:
         """Return the samples of the gauge that says when each provider's calendar runs out."""
         return [
             Sample((self._kind.name, known.metadata.namespace, known.metadata.name), known.end.timestamp)
@@ -189,7 +191,7 @@ class ProviderController:
     async def _requeue_after_clock_changes(self) -> None:
         """Requeue all objects each time the wall clock has been set back."""
         while True:
-            await self._rollback.happened()
+            await self._rollback.wait_until_set_back()
             _LOG.warning(
                 "the clock was set back; computing all schedules again", extra={"kind": self._kind.name}
             )
@@ -218,7 +220,7 @@ class ProviderController:
             self._known.pop(key, None)
             self._unconfirmed.pop(key, None)
             self._rewrites.pop(key, None)
-            self._loop.forget(key)
+            self._loop.reset_backoff(key)
             with contextlib.suppress(KeyError):
                 self._transitions.remove(*of)
         else:
@@ -275,7 +277,7 @@ class ProviderController:
         known = self._known[key]
         if self._members.pending(key):
             # The first list of the members requeues this provider, but a failed list does not. So poll.
-            return Result(Progress.WAITING, at=(self._clock.monotonic() + _MEMBER_CHECK_INTERVAL,))
+            return Result(Progress.WAITING, requeue_times=(self._clock.monotonic() + _MEMBER_CHECK_INTERVAL,))
         stored = known.status
         meta = known.metadata
         if key in self._unconfirmed:
@@ -283,9 +285,9 @@ class ProviderController:
             if sent.status == stored:  # the write whose response was lost has been applied
                 del self._unconfirmed[key]
                 self._report(key, meta, status_before, sent)
-        made = publish(
+        made = compute_publication(
             known.logic,
-            self._members.of(meta.namespace),
+            self._members.members_in(meta.namespace),
             meta.generation,
             stored,
             self._rollback.now(),
@@ -296,7 +298,7 @@ class ProviderController:
             rewrites = self._rewrites.setdefault(key, Rewrites())
             begun = self._clock.monotonic()
             if (due := rewrites.next_write(stored, begun)) > begun:
-                return Result(Progress.WAITING, at=(due,))
+                return Result(Progress.WAITING, requeue_times=(due,))
             patch = {
                 "metadata": {"resourceVersion": meta.resource_version},
                 "status": encode(made.status, nulls=True),
@@ -322,7 +324,7 @@ class ProviderController:
             self._watches.feed(self._stream, body)
             rewrites.wrote(key, stored, made.status, self._clock.monotonic())
             self._report(key, meta, stored, made)
-        return Result(at=() if made.wake_at is None else (made.wake_at,))
+        return Result(requeue_times=() if made.wake_at is None else (made.wake_at,))
 
     def _report(self, key: str, meta: Metadata, stored: ProviderStatus, made: Publication) -> None:
         """Report a written status as Events, metrics and a log line; `stored` is the status before it."""

@@ -20,8 +20,8 @@ from fivespot.core.decision.observation import ProviderView
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.ports import Clock
 from fivespot.core.provider.answer import Logic, Members, Shared
-from fivespot.core.provider.kinds import BY_KIND, ProviderKind
-from fivespot.core.provider.nesting import DEPTH
+from fivespot.core.provider.kinds import PROVIDER_KIND_BY_NAME, ProviderKind
+from fivespot.core.provider.nesting import MAX_NESTING_DEPTH
 
 _Place = tuple[WatchSpec[Any], str, str]
 LogicOf = Callable[[str, ScheduleReference], Logic | None]
@@ -43,7 +43,7 @@ def _members_stream(api_version: str, kind: str) -> WatchSpec[Known[ProviderView
     For our own kinds, the cache also keeps each parsed spec, from which a composite forecasts its answer.
     """
     stream = providers_stream(api_version, kind)
-    known = BY_KIND.get(kind)
+    known = PROVIDER_KIND_BY_NAME.get(kind)
     if known is None or known.kind.api_version != api_version:
         return stream
 
@@ -110,7 +110,9 @@ class MemberWatches:
         ]
         self._users.put(key, places)
         # Forget since when a member's status has been stale, once no composite uses that member.
-        self._stale = {place: since for place, since in self._stale.items() if self._users.of(place)}
+        self._stale = {
+            place: since for place, since in self._stale.items() if self._users.keys_referring_to(place)
+        }
         self._watches.want(key, [stream for stream, _, _ in places])
 
     def spec_changed(self, namespace: str, name: str) -> None:
@@ -119,29 +121,29 @@ class MemberWatches:
         Their forecast or nesting may differ now, so the namespace's cached results are dropped, too.
         """
         self._shared.pop(namespace, None)
-        self._on_news(self._above((self._own, namespace, name), DEPTH))
+        self._on_news(self._containing_composites((self._own, namespace, name), MAX_NESTING_DEPTH))
 
     def _changed(self, stream: WatchSpec[Any], of: tuple[str, str], _old: object, _new: object) -> None:
         """Requeue the composite providers that contain the changed provider `of` (namespace, name).
 
-        A composite may contain other composites, up to `DEPTH` levels.
+        A composite may contain other composites, up to `MAX_NESTING_DEPTH` levels.
         """
         namespace, _ = of
         is_composite = stream == self._own
         if is_composite:
             # Only the next level reads a composite's status. `spec_changed` handles a change of its spec.
-            self._on_news(self._above((stream, *of), levels=1))
+            self._on_news(self._containing_composites((stream, *of), levels=1))
         else:
             # The change can alter the forecasts at every level, so drop the namespace's cached ones.
             self._shared.pop(namespace, None)
-            self._on_news(self._above((stream, *of), levels=DEPTH))
+            self._on_news(self._containing_composites((stream, *of), levels=MAX_NESTING_DEPTH))
 
     def _state_changed(self, _stream: WatchSpec[Any], users: Iterable[str]) -> None:
         """Drop all cached forecasts and requeue the composites in `users`: a watch has synced or failed."""
         self._shared.clear()
         self._on_news(users)
 
-    def _above(self, place: _Place, levels: int) -> list[str]:
+    def _containing_composites(self, place: _Place, levels: int) -> list[str]:
         """Return the keys of the composites that contain a provider, the lowest level first.
 
         `place` is the provider's stream, namespace and name. A composite may be a member of another one;
@@ -150,7 +152,9 @@ class MemberWatches:
         above: dict[str, None] = {}
         due = [place]
         for _ in range(levels):
-            users = dict.fromkeys(user for at in due for user in self._users.of(at) if user not in above)
+            users = dict.fromkeys(
+                user for at in due for user in self._users.keys_referring_to(at) if user not in above
+            )
             above |= users
             due = [(self._own, place[1], user.partition("/")[2]) for user in users]
         return list(above)
@@ -159,7 +163,7 @@ class MemberWatches:
         """Return whether a kind of member that this composite needs has not been listed yet."""
         return self._watches.pending_for(key)
 
-    def of(self, namespace: str) -> Members:
+    def members_in(self, namespace: str) -> Members:
         """Return the lookups with which a composite provider reads its members in this namespace.
 
         They give each member's status and parsed spec, and share one cache of forecasts.

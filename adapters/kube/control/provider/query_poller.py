@@ -19,7 +19,7 @@ from fivespot.core.provider.query import (
     QueryResult,
     add_result,
     next_delay,
-    without_server,
+    no_server_failure,
 )
 
 _LOG: Final = logging.getLogger(__name__)
@@ -99,7 +99,7 @@ class QueryPoller:
     async def _result(self, query: Query) -> QueryResult:
         """Run a query once, and return its result. An error becomes a result, too."""
         if self._run_query is None:
-            return without_server(query)
+            return no_server_failure(query)
         try:
             result = QueryResult(await self._run_query(query))
         except QueryError as error:
@@ -109,5 +109,5 @@ class QueryPoller:
             result = QueryResult(
                 None, reasons.QUERY_FAILED, f"unexpected {type(error).__name__}; see the log"
             )
-        self._metrics.queried(FAILED if result.active is None else ANSWERED)
+        self._metrics.count_prometheus_query(FAILED if result.active is None else ANSWERED)
         return result

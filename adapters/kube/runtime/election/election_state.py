@@ -150,7 +150,7 @@ class Electing:
         self._overtaken = False
         return Write(self._claiming_record(at), now)
 
-    def seen(self, record: Record | None, now: float) -> None:
+    def on_lease_seen(self, record: Record | None, now: float) -> None:
         """Report the Lease as a read, a watch or the response to a write has returned it.
 
         Args:
@@ -169,27 +169,27 @@ class Electing:
         elif before is None or record.version != before.version:
             self._on_changed(record, now)
 
-    def answered(self, record: Record, now: float) -> None:
+    def on_response(self, record: Record, now: float) -> None:
         """Report the Lease from the response to our own request.
 
         Unlike a watch event, it is accepted even if resource versions went back, as after a restore of etcd.
         """
         went_back = older(record.version, self._newest_version_at_request)
         if went_back:
-            self._newest_version = ""  # otherwise `seen` would ignore the older version
-        self.seen(record, now)
+            self._newest_version = ""  # otherwise `on_lease_seen` would ignore the older version
+        self.on_lease_seen(record, now)
         if went_back and record.holder != self.identity:
             # Wait even if the restored Lease is free: a candidate that acquired it after the backup may lead.
             self._free_at = now + self._takeover_delay(record)
 
-    def written(self, write: Write, record: Record, now: float) -> None:
+    def on_write_succeeded(self, write: Write, record: Record, now: float) -> None:
         """Report a successful write of the Lease; `record` is the Lease in the response.
 
         This candidate then leads for `renew_deadline`, counted from when the write was sent. It does not if
         another candidate has changed the Lease meanwhile.
         """
         overtaken = self._overtaken
-        self.answered(record, now)
+        self.on_response(record, now)
         if overtaken:
             # Another candidate updated the Lease before our response arrived.
             self._record_may_be_current = False
@@ -201,7 +201,7 @@ class Electing:
         """Report a write that had a conflict or an unknown outcome. The next step is then a read."""
         self._record_may_be_current = False
 
-    def unread(self, now: float) -> None:
+    def on_read_failed(self, now: float) -> None:
         """Report a failed read: it is retried after `retry_period`."""
         self._next_read_at = now + self.timing.retry_period
 

@@ -9,7 +9,7 @@ import contextlib
 import logging
 from datetime import datetime
 
-from fivespot.adapters.clock import cancel_and_wait, event_or_time
+from fivespot.adapters.clock import cancel_and_wait, wait_for_event_or_time
 from fivespot.adapters.kube.client.errors import (
     AlreadyExists,
     ApiError,
@@ -135,7 +135,7 @@ class Elector:
                 elif self._electing.led:
                     raise self._leadership_lost_error()
                 if next_step_at > self._clock.monotonic():
-                    await event_or_time(self._lease_changed, self._clock, next_step_at)
+                    await wait_for_event_or_time(self._lease_changed, self._clock, next_step_at)
         finally:
             await cancel_and_wait(watch_task)
 
@@ -168,7 +168,7 @@ class Elector:
 
     def _observe(self, record: Record | None) -> None:
         """Pass the Lease as just seen to the election (None: it does not exist), and log a new leader."""
-        self._electing.seen(record, self._clock.monotonic())
+        self._electing.on_lease_seen(record, self._clock.monotonic())
         self._announce_leader()
 
     async def _step(self) -> float:
@@ -191,10 +191,10 @@ class Elector:
             if isinstance(error, NotFound) and not error.kind_not_served:
                 self._observe(None)
                 return
-            self._electing.unread(self._clock.monotonic())
+            self._electing.on_read_failed(self._clock.monotonic())
             self._log_failure(error)
         else:
-            self._electing.answered(read_lease(body), self._clock.monotonic())
+            self._electing.on_response(read_lease(body), self._clock.monotonic())
             self._announce_leader()
 
     async def _write(self, write: Write) -> None:
@@ -226,7 +226,7 @@ class Elector:
             self._log_failure(error)
         else:
             self._last_error_text = ""
-            self._electing.written(write, read_lease(answer), self._clock.monotonic())
+            self._electing.on_write_succeeded(write, read_lease(answer), self._clock.monotonic())
             self._announce_leader()
 
     def _remember_predecessor(self) -> None:

@@ -10,19 +10,19 @@ from fivespot.core.decision import messages as shared
 from fivespot.core.decision.actions import AnnotateMachine, Delete, Group, Role
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.context import CapiContext
-from fivespot.core.decision.cluster_api.down.finalize import finish
-from fivespot.core.decision.cluster_api.leftovers.orphaned_dependents import remains
+from fivespot.core.decision.cluster_api.down.finalize import finish_removal
+from fivespot.core.decision.cluster_api.leftovers.orphaned_dependents import next_leftover
 from fivespot.core.decision.cluster_api.leftovers.stuck_deletion import await_deletion
 from fivespot.core.decision.cluster_api.machine_annotations import REMOVAL_ANNOTATIONS, unpause
 from fivespot.core.decision.cluster_api.ownership import reference
 from fivespot.core.decision.knowledge import Absent, Unknown, value_of
 from fivespot.core.decision.node.leaving import leaving
 from fivespot.core.decision.observation import CapiMachineView, StepKind
-from fivespot.core.decision.phase import RESTING
+from fivespot.core.decision.phase import PHASES_WITHOUT_OBJECTS
 from fivespot.core.decision.plan import Plan, best_effort, read_live_first, required
 from fivespot.core.decision.reclaim.messages import running_until_reset
 from fivespot.core.decision.returned import drop_finalizer
-from fivespot.core.instant import later
+from fivespot.core.instant import add_clamped
 from fivespot.core.names import EXCLUDE_NODE_DRAINING, EXCLUDE_VOLUME_DETACH, FIELD_MANAGER
 
 
@@ -39,16 +39,16 @@ def annotate(capi: CapiMachineView, *keys: str) -> Group | None:
 def annotate_to_skip_drain(context: CapiContext, capi: CapiMachineView) -> Group | None:
     """Return the group that annotates the Machine, so that Cluster API neither drains nor replaces it.
 
-    The wait for volumes to detach is skipped, too, unless `unmounts_until` needs it. Return None if the
-    Machine has these annotations already.
+    The wait for volumes to detach is skipped, too, unless `unmount_wait_deadline` needs it. Return None if
+    the Machine has these annotations already.
     """
     keys = list(REMOVAL_ANNOTATIONS)
-    if unmounts_until(context, capi) is not None:
+    if unmount_wait_deadline(context, capi) is not None:
         keys.remove(EXCLUDE_VOLUME_DETACH)
     return annotate(capi, *keys)
 
 
-def unmounts_until(context: CapiContext, capi: CapiMachineView) -> datetime | None:
+def unmount_wait_deadline(context: CapiContext, capi: CapiMachineView) -> datetime | None:
     """Return until when Cluster API should wait for the kubelet to report its unmounts; None for no wait.
 
     Without that report, Kubernetes leaves the volumes attached for six minutes. A finished drain has already
@@ -61,14 +61,14 @@ def unmounts_until(context: CapiContext, capi: CapiMachineView) -> datetime | No
     if shutdown and shutdown.drained_at:
         return None
     since = capi.metadata.deleting_since or context.now
-    until = later(since, context.policy.unmount_wait)
+    until = add_clamped(since, context.policy.unmount_wait)
     # `since` is by the API server's clock, and may be in our future. If it is ahead by `unmount_wait` or
     # more, do not wait either (hence `abs`): the owner needs the host.
     return until if abs(context.now - since) < context.policy.unmount_wait else None
 
 
 def with_unmounts_limited(context: CapiContext, plan: Plan) -> Plan:
-    """Extend a plan, so that Cluster API stops waiting for a deleted Machine's volumes at `unmounts_until`.
+    """Extend a plan, so that Cluster API waits for a deleted Machine's volumes only until their deadline.
 
     Before that time, the plan only requeues the machine. Afterwards, it annotates the Machine to end the
     wait. This limit also applies if the machine is wanted again.
@@ -80,8 +80,8 @@ def with_unmounts_limited(context: CapiContext, plan: Plan) -> Plan:
     we_skip_drain = capi.metadata.annotations.get(EXCLUDE_NODE_DRAINING) == FIELD_MANAGER
     if skip_volume_wait is None or not we_skip_drain or isinstance(context.node, Absent):
         return plan
-    if (until := unmounts_until(context, capi)) is not None:
-        return attrs.evolve(plan, wakes=(*plan.wakes, until))
+    if (until := unmount_wait_deadline(context, capi)) is not None:
+        return attrs.evolve(plan, requeue_times=(*plan.requeue_times, until))
     if skip_volume_wait in plan.groups:
         return plan
     return attrs.evolve(plan, groups=(skip_volume_wait, *plan.groups))
@@ -112,18 +112,18 @@ def delete_machine(
     plan = leaving(context, shutdown, reason, text, annotating, delete, after)
     failure = context.obs.failure
     refused = failure is not None and failure.kind is StepKind.DELETE_MACHINE
-    return overdue(context, plan, shutdown.deadline) if refused else plan
+    return with_removal_timeout(context, plan, shutdown.deadline) if refused else plan
 
 
-def unreadable(context: CapiContext, shutdown: Shutdown, unknown: Unknown) -> Plan:
+def wait_until_readable(context: CapiContext, shutdown: Shutdown, unknown: Unknown) -> Plan:
     """Return the plan that waits during a removal, because an object could not be read.
 
-    The references in status stay as stored. So does the phase, unless it is one of `RESTING`.
+    The references in status stay as stored. So does the phase, unless it is one of `PHASES_WITHOUT_OBJECTS`.
     """
     plan = leaving(context, shutdown, unknown.reason, messages.unreadable(unknown.why))
-    if context.status.phase not in RESTING:
+    if context.status.phase not in PHASES_WITHOUT_OBJECTS:
         plan = attrs.evolve(plan, state=None)
-    return overdue(context, plan, shutdown.deadline, unknown)
+    return with_removal_timeout(context, plan, shutdown.deadline, unknown)
 
 
 def wait_until_gone(context: CapiContext, shutdown: Shutdown) -> Plan:
@@ -135,18 +135,18 @@ def wait_until_gone(context: CapiContext, shutdown: Shutdown) -> Plan:
     if capi is not None:
         unpausing = best_effort(*unpause(context, capi))
         plan = _waiting_for(context, shutdown, f"Machine {capi.metadata.name}", unpausing)
-        until = unmounts_until(context, capi)
+        until = unmount_wait_deadline(context, capi)
         if until is None or EXCLUDE_VOLUME_DETACH in capi.metadata.annotations:
             return plan
         return attrs.evolve(
-            plan, message=f"{plan.message}; {messages.UNMOUNTING}", wakes=(*plan.wakes, until)
+            plan, message=f"{plan.message}; {messages.UNMOUNTING}", requeue_times=(*plan.requeue_times, until)
         )
     must_not_delete = context.paused_by is not None and shutdown.manner is Manner.GRACEFUL
-    leftover = remains(context, lambda _role, _view: True, hands_off=must_not_delete)
+    leftover = next_leftover(context, lambda _role, _view: True, hands_off=must_not_delete)
     if leftover is None:
-        return finish(context)
+        return finish_removal(context)
     if leftover.unknown is not None:
-        return unreadable(context, shutdown, leftover.unknown)
+        return wait_until_readable(context, shutdown, leftover.unknown)
     if leftover.parts_to_read:
         return read_live_first(*leftover.parts_to_read)
     return _waiting_for(context, shutdown, leftover.what, *leftover.groups)
@@ -157,10 +157,10 @@ def _waiting_for(context: CapiContext, shutdown: Shutdown, what: str, *groups: G
     plan = leaving(context, shutdown, reasons.MACHINE_DELETED, messages.waiting_for_deletion(what), *groups)
     if plan.reclaim is not None and plan.reclaim.running_pods:
         plan = attrs.evolve(plan, message=f"{plan.message}; {running_until_reset(plan.reclaim.running_pods)}")
-    return overdue(context, await_deletion(context, plan), shutdown.deadline)
+    return with_removal_timeout(context, await_deletion(context, plan), shutdown.deadline)
 
 
-def overdue(
+def with_removal_timeout(
     context: CapiContext, plan: Plan, deadline: datetime | None, unknown: Unknown | None = None
 ) -> Plan:
     """Add the time-out of a removal to a plan that waits.
@@ -176,16 +176,20 @@ def overdue(
         unknown: why an object could not be read, if the plan waits for that. If the cluster does not serve
             the object's kind, the user gets the advice even before the time-out.
     """
-    times_out_at = None if deadline is None else later(deadline, context.policy.cleanup_grace)
-    is_late = times_out_at is not None and context.removal_time >= times_out_at
+    times_out_at = None if deadline is None else add_clamped(deadline, context.policy.cleanup_grace)
+    is_late = times_out_at is not None and context.now_on_removal_clock >= times_out_at
     kind_is_unserved = unknown is not None and not unknown.served
     if is_late:
-        remedy = f". {plan.if_stalled}" if plan.if_stalled else ""
-        plan = attrs.evolve(plan, reason=reasons.FINALIZER_CLEANUP_TIMED_OUT, remedy=remedy, if_stalled="")
+        remedy = f". {plan.remedy_if_stalled}" if plan.remedy_if_stalled else ""
+        plan = attrs.evolve(
+            plan, reason=reasons.FINALIZER_CLEANUP_TIMED_OUT, remedy=remedy, remedy_if_stalled=""
+        )
     elif times_out_at is not None:
         # Requeue at the time-out. `clock_set_by` converts it from the removal's clock to the wall clock.
         plan = attrs.evolve(
-            plan, wakes=(*plan.wakes, later(times_out_at, context.obs.clock_set_by)), if_stalled=""
+            plan,
+            requeue_times=(*plan.requeue_times, add_clamped(times_out_at, context.obs.clock_set_by)),
+            remedy_if_stalled="",
         )
     finalizer_removal = drop_finalizer(context)
     if finalizer_removal is None or context.paused_by is not None or not (is_late or kind_is_unserved):
@@ -198,4 +202,4 @@ def overdue(
         return attrs.evolve(plan, groups=(finalizer_removal, *plan.groups))
     meta = context.machine.metadata
     command = shared.remove_finalizers("sm", meta.namespace, meta.name)
-    return attrs.evolve(plan, remedy=shared.stuck(command) + plan.remedy)
+    return attrs.evolve(plan, remedy=shared.stuck_deletion_remedy(command) + plan.remedy)

@@ -16,8 +16,8 @@ from fivespot.core.decision.cluster_api.down.common import (
     annotate,
     annotate_to_skip_drain,
     delete_machine,
-    unreadable,
     wait_until_gone,
+    wait_until_readable,
 )
 from fivespot.core.decision.cluster_api.machine_annotations import REMOVAL_ANNOTATIONS
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, value_of
@@ -30,7 +30,7 @@ from fivespot.core.decision.reclaim.messages import reclaim_in_progress
 from fivespot.core.names import CAPI_GROUP, CAPI_MACHINE_KIND
 
 
-def urgent(context: CapiContext, shutdown: Shutdown) -> Plan:
+def plan_urgent_removal(context: CapiContext, shutdown: Shutdown) -> Plan:
     """Return the plan for the next step of an urgent removal: a reclaim or the kill switch.
 
     The cause is already stored, in status or as the kill switch in the spec.
@@ -63,13 +63,15 @@ def _stop_pods_then_delete(context: CapiContext, shutdown: Shutdown, record: Rec
     if step.state is StopState.STOPPING:
         text = shared.leaving(reclaim_in_progress(record.reason))
         stop = stop_work(context, node)
-        return leaving(context, step.shutdown, "", text, stop, wakes=(step.until,), reclaim=step.record)
+        return leaving(
+            context, step.shutdown, "", text, stop, wakes=(step.until,), reclaim=step.reclaim_record
+        )
     why = messages.NO_PODS_TO_STOP if step.state is StopState.NOTHING_TO_STOP else messages.OWNER_WANTS_HOST
     if step.empty and not node.volumes_attached:
         plan = _delete_at_once(context, step.shutdown, why, empty_node=node)
     else:
         plan = _delete_at_once(context, step.shutdown, why, stop_pods=stop_work(context, node))
-    return attrs.evolve(plan, reclaim=step.record)
+    return attrs.evolve(plan, reclaim=step.reclaim_record)
 
 
 def _delete_at_once(
@@ -85,8 +87,8 @@ def _delete_at_once(
     An unreadable Machine is deleted by its uid in status. Without that uid, only the pods are stopped.
     """
     after = best_effort(DeleteNode(node=empty_node.name, uid=empty_node.uid)) if empty_node else stop_pods
-    if context.running is not None:
-        return delete_machine(context, shutdown, context.running, why, "", after)
+    if context.running_capi_machine is not None:
+        return delete_machine(context, shutdown, context.running_capi_machine, why, "", after)
     if isinstance(context.capi, Present):
         # The Machine is being deleted already.
         plan = wait_until_gone(context, shutdown)
@@ -95,7 +97,9 @@ def _delete_at_once(
         )
     recorded = context.status.machine_ref
     if recorded is None or not recorded.uid:
-        plan = unreadable(context, shutdown, context.unknown or Unknown(reasons.MACHINE_MISSING))
+        plan = wait_until_readable(
+            context, shutdown, context.first_unreadable_part or Unknown(reasons.MACHINE_MISSING)
+        )
         return attrs.evolve(plan, groups=groups_of(*plan.groups, stop_pods))
     # Do not use the name and kind in status: a user who may write status could make us delete any object.
     name = context.machine.metadata.name

@@ -8,7 +8,11 @@ from fivespot.core.api.machine_status import Decider, Manner
 from fivespot.core.decision.actions import Action, AnnotateMachine, ClearReclaimRequest, Group, Part, Role
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.context import CapiContext
-from fivespot.core.decision.cluster_api.leftovers.orphaned_node import Settlement, is_left_behind, settle
+from fivespot.core.decision.cluster_api.leftovers.orphaned_node import (
+    Settlement,
+    is_left_behind,
+    settle_orphaned_node,
+)
 from fivespot.core.decision.cluster_api.machine_annotations import removal_annotations
 from fivespot.core.decision.cluster_api.ownership import adoptions, reference
 from fivespot.core.decision.knowledge import Unknown, gone, value_of
@@ -28,22 +32,22 @@ from fivespot.core.decision.plan import (
 )
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.returned import awaits_finalizer, drop_finalizer, hold_after_reclaim, why_not_lent
-from fivespot.core.names import ORPHAN
+from fivespot.core.names import ORPHAN_FINALIZER
 
 
-def finish(context: CapiContext) -> Plan:
+def finish_removal(context: CapiContext) -> Plan:
     """Return the plan for an unwanted machine of which no object was found.
 
     Once live reads confirm that, the plan clears the references in status, and turns a reclaim into a hold.
     It also removes a Node that is left behind, and the finalizer of a deleted ScheduledMachine.
     """
-    orphan = settle(context)
+    orphan = settle_orphaned_node(context)
     parts_to_read = (*_parts_to_read_live(context), *orphan.parts_to_read)
     if parts_to_read:
         return read_live_first(*parts_to_read)
     record, events = hold_after_reclaim(context)
     hold_until = record.hold_until if record is not None else None
-    doubt = f"; {orphan.doubt}" if orphan.doubt else ""
+    doubt = f"; {orphan.doubt_text}" if orphan.doubt_text else ""
     if context.target.decider is Decider.DELETED:
         state = None
         reason = reasons.MACHINE_DELETED
@@ -51,7 +55,7 @@ def finish(context: CapiContext) -> Plan:
     else:
         state = Existence.GONE
         reason, message = why_not_lent(context)
-    if context.target.decider is Decider.KILL_SWITCH and Role.MACHINE in context.foreign:
+    if context.target.decider is Decider.KILL_SWITCH and Role.MACHINE in context.foreign_roles:
         # A Machine of this name exists, but is not ours, so the kill switch cannot free the host.
         meta = context.machine.metadata
         state = Existence.FAILING
@@ -63,7 +67,7 @@ def finish(context: CapiContext) -> Plan:
         message=f"{orphan.message or message}{_forbidden_node_suffix(context, orphan)}{doubt}",
         groups=groups_of(*orphan.groups, _clear_handled_request(context), drop_finalizer(context)),
         events=events + orphan.events,
-        if_stalled=orphan.if_stalled,
+        remedy_if_stalled=orphan.remedy_if_stalled,
         nothing_exists=True,
         reclaim=record,
         last_node=orphan.last_node,
@@ -71,7 +75,7 @@ def finish(context: CapiContext) -> Plan:
         machine_ready=ConditionState("False", reasons.MACHINE_DELETED, messages.NO_MACHINE),
         node_removed=orphan.condition,
         scheduled=message if reason == reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE else "",
-        wakes=(hold_until, *orphan.wakes) if hold_until is not None else orphan.wakes,
+        requeue_times=(hold_until, *orphan.requeue_times) if hold_until is not None else orphan.requeue_times,
     )
 
 
@@ -132,7 +136,7 @@ def is_orphaning_machine(context: CapiContext) -> bool:
     capi = value_of(context.capi)
     if capi is not None and capi.metadata.deleting:
         return False
-    return ORPHAN in meta.finalizers or (capi is not None and owned_by(capi.metadata, meta) is None)
+    return ORPHAN_FINALIZER in meta.finalizers or (capi is not None and owned_by(capi.metadata, meta) is None)
 
 
 def _forbidden_node_suffix(context: CapiContext, settled: Settlement) -> str:

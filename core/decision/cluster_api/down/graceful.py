@@ -11,8 +11,8 @@ from fivespot.core.decision.cluster_api.down.common import (
     annotate,
     annotate_to_skip_drain,
     delete_machine,
-    unreadable,
     wait_until_gone,
+    wait_until_readable,
 )
 from fivespot.core.decision.cluster_api.ownership import is_in_other_cluster
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, gone, value_of
@@ -31,15 +31,15 @@ from fivespot.core.decision.node.messages import HELD_AFTER_TIMEOUT, NODE_EMPTY,
 from fivespot.core.decision.observation import CapiMachineView
 from fivespot.core.decision.plan import Plan, best_effort, groups_of, read_live_first
 from fivespot.core.deprecated.removal import WAITING_FOR_AGENT, agent_wait_ends
-from fivespot.core.instant import later
+from fivespot.core.instant import add_clamped
 from fivespot.core.names import SKIP_REMEDIATION
 
 
-def graceful(context: CapiContext, shutdown: Shutdown) -> Plan:
+def plan_graceful_removal(context: CapiContext, shutdown: Shutdown) -> Plan:
     """Return the plan for the next step of a graceful removal that `status.shutdown` already records."""
     if isinstance(context.capi, Unknown):
-        return unreadable(context, shutdown, context.capi)
-    if (capi := context.running) is None:
+        return wait_until_readable(context, shutdown, context.capi)
+    if (capi := context.running_capi_machine) is None:
         return _await_cluster_api(context, shutdown, value_of(context.capi))
     if shutdown.started_at is None or context.paused_by is not None:
         return wait_to_begin_removal(context, shutdown)
@@ -64,13 +64,17 @@ def _await_cluster_api(context: CapiContext, shutdown: Shutdown, capi: CapiMachi
     if context.paused_by is not None or outlasts_deadlines(context, shutdown):
         return plan
     skip_drain = annotate_to_skip_drain(context, capi)
-    if context.removal_time >= deadline:
+    if context.now_on_removal_clock >= deadline:
         return attrs.evolve(
             plan, groups=groups_of(skip_drain, _delete_remaining_pods(context, shutdown), *plan.groups)
         )
-    deadline_by_wall_clock = later(deadline, context.obs.clock_set_by)
+    deadline_by_wall_clock = add_clamped(deadline, context.obs.clock_set_by)
     lacks_our_annotations = skip_drain is not None
-    return attrs.evolve(plan, wakes=(*plan.wakes, deadline_by_wall_clock)) if lacks_our_annotations else plan
+    return (
+        attrs.evolve(plan, requeue_times=(*plan.requeue_times, deadline_by_wall_clock))
+        if lacks_our_annotations
+        else plan
+    )
 
 
 def _delete_remaining_pods(context: CapiContext, shutdown: Shutdown) -> Group | None:
@@ -83,7 +87,7 @@ def _delete_remaining_pods(context: CapiContext, shutdown: Shutdown) -> Group | 
     returning = context.obs.returning
     if node is None or not pods or shutdown.drained_at:
         return None
-    drain = drain_of(node, pods, (), deadline=None, now=context.removal_time, returning=returning)
+    drain = drain_of(node, pods, (), deadline=None, now=context.now_on_removal_clock, returning=returning)
     return best_effort(*overdue_deletions(drain, node))
 
 
@@ -138,7 +142,7 @@ def _drain(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView) -> P
         return delete_machine(context, step.shutdown, capi, why, reasons.NODE_DRAIN_TIMED_OUT, pods)
     # Keep a MachineHealthCheck from remediating the Machine during the drain. If no pods remain, save that
     # write: `delete_machine` follows soon, and sets this annotation together with the others.
-    skip_remediation = annotate(capi, SKIP_REMEDIATION) if step.drain.remaining else None
+    skip_remediation = annotate(capi, SKIP_REMEDIATION) if step.drain.remaining_pods else None
     return evict(context, step, node, skip_remediation)
 
 
@@ -157,7 +161,7 @@ def _wait_for_node(context: CapiContext, shutdown: Shutdown, capi: CapiMachineVi
     else:
         reason = reasons.NODE_DRAINING
         why = "its pods have not been listed"
-    is_past_deadline = shutdown.deadline is not None and context.removal_time >= shutdown.deadline
+    is_past_deadline = shutdown.deadline is not None and context.now_on_removal_clock >= shutdown.deadline
     if is_past_deadline and not outlasts_deadlines(context, shutdown):
         why = messages.removal_timed_out(why)
         return delete_machine(context, shutdown, capi, why, reasons.NODE_DRAIN_TIMED_OUT)

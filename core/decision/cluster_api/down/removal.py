@@ -15,10 +15,14 @@ from fivespot.core.decision import messages as shared
 from fivespot.core.decision.actions import Action, Event, Group
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.context import CapiContext
-from fivespot.core.decision.cluster_api.down.common import annotate_to_skip_drain, overdue
-from fivespot.core.decision.cluster_api.down.emergency import urgent
-from fivespot.core.decision.cluster_api.down.finalize import finish, is_orphaning_machine, leave_machine
-from fivespot.core.decision.cluster_api.down.graceful import graceful
+from fivespot.core.decision.cluster_api.down.common import annotate_to_skip_drain, with_removal_timeout
+from fivespot.core.decision.cluster_api.down.emergency import plan_urgent_removal
+from fivespot.core.decision.cluster_api.down.finalize import (
+    finish_removal,
+    is_orphaning_machine,
+    leave_machine,
+)
+from fivespot.core.decision.cluster_api.down.graceful import plan_graceful_removal
 from fivespot.core.decision.cluster_api.stale_request import clear_stale, stale_request
 from fivespot.core.decision.knowledge import Present, Unknown, value_of
 from fivespot.core.decision.lending import is_lent
@@ -31,7 +35,7 @@ from fivespot.core.decision.phase import Existence
 from fivespot.core.decision.plan import ConditionState, Plan, best_effort, groups_of
 from fivespot.core.decision.reclaim.messages import reclaim_in_progress
 from fivespot.core.decision.records import new_reclaim, reclaim_events, reclaim_record
-from fivespot.core.instant import later
+from fivespot.core.instant import add_clamped
 
 
 def plan_down(context: CapiContext) -> Plan:
@@ -43,16 +47,20 @@ def plan_down(context: CapiContext) -> Plan:
     if is_orphaning_machine(context):
         return leave_machine(context)
     if context.nothing_exists:
-        return finish(context)
+        return finish_removal(context)
     if (wait := _wait_if_unreadable(context)) is not None:
         return wait
     shutdown = current_removal(context)
     if context.machine.intent.kill_switch:
         # Status need not be stored first, because the spec already records the cause.
-        return _with_reclaim(context, urgent(context, shutdown))
+        return _with_reclaim(context, plan_urgent_removal(context, shutdown))
     if storing := _store_reclaim(context, shutdown) or _store_removal(context, shutdown):
         return storing
-    return _drain(context, shutdown) if shutdown.manner is Manner.GRACEFUL else urgent(context, shutdown)
+    return (
+        _drain(context, shutdown)
+        if shutdown.manner is Manner.GRACEFUL
+        else plan_urgent_removal(context, shutdown)
+    )
 
 
 def plan_replacement(context: CapiContext, kept: Plan) -> Plan:
@@ -70,7 +78,7 @@ def plan_replacement(context: CapiContext, kept: Plan) -> Plan:
         context,
         status=attrs.evolve(context.status, shutdown=stored),
         target=attrs.evolve(context.target, up=False, why=kept.message),
-        node=Present(context.joined) if context.joined is not None else context.node,
+        node=Present(context.joined_node) if context.joined_node is not None else context.node,
     )
     shutdown = attrs.evolve(current_removal(as_unwanted), cause=REPLACEMENT)
     plan = _store_removal(as_unwanted, shutdown) or _drain(as_unwanted, shutdown)
@@ -88,12 +96,12 @@ def _wait_if_unreadable(context: CapiContext) -> Plan | None:
         return None
     if isinstance(context.capi, Unknown) and is_lent(context.status) and context.target.manner is Manner.NOW:
         return None  # the uid in status is enough to delete the Machine
-    unknown = context.unknown or Unknown(reasons.MACHINE_MISSING)
+    unknown = context.first_unreadable_part or Unknown(reasons.MACHINE_MISSING)
     plan = Plan(
         state=None,
         reason=unknown.reason,
         message=messages.unreadable(unknown.why),
-        if_stalled=shared.RUN_DOCTOR if is_lent(context.status) else "",
+        remedy_if_stalled=shared.RUN_DOCTOR if is_lent(context.status) else "",
         reclaim=reclaim_record(context),
         provisioning=context.status.provisioning,
         last_node=context.status.last_node,
@@ -102,7 +110,9 @@ def _wait_if_unreadable(context: CapiContext) -> Plan | None:
     )
     deleting_since = context.machine.metadata.deleting_since
     timeout = timedelta(seconds=context.machine.intent.graceful_shutdown_timeout.seconds)
-    return overdue(context, plan, later(deleting_since, timeout) if deleting_since else None, unknown)
+    return with_removal_timeout(
+        context, plan, add_clamped(deleting_since, timeout) if deleting_since else None, unknown
+    )
 
 
 def _store_reclaim(context: CapiContext, shutdown: Shutdown) -> Plan | None:
@@ -121,10 +131,10 @@ def _store_reclaim(context: CapiContext, shutdown: Shutdown) -> Plan | None:
 
 def _prepare_deletion(context: CapiContext) -> Group | None:
     """Return the group that annotates a running Machine for its deletion, and keeps its Node empty."""
-    if context.running is None:
+    if context.running_capi_machine is None:
         return None
     actions: list[Action] = []
-    if skip_drain := annotate_to_skip_drain(context, context.running):
+    if skip_drain := annotate_to_skip_drain(context, context.running_capi_machine):
         actions.extend(skip_drain.actions)
     node = value_of(context.node)
     # If the pods could not be listed, the child cluster probably does not answer.
@@ -151,10 +161,10 @@ def _store_removal(context: CapiContext, shutdown: Shutdown) -> Plan | None:
 
 def _drain(context: CapiContext, shutdown: Shutdown) -> Plan:
     """Return the plan of a graceful removal. It also clears a reclaim request for the previous Machine."""
-    plan = graceful(context, shutdown)
+    plan = plan_graceful_removal(context, shutdown)
     capi = value_of(context.capi)
     node = value_of(context.node)
-    has_stale_request = context.stale is not None
+    has_stale_request = context.stale_reclaim_request is not None
     if capi is None or node is None or not has_stale_request or plan.parts_to_read:
         return plan
     record, events = stale_request(context, capi.metadata.uid)

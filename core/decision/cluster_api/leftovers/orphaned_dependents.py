@@ -34,7 +34,7 @@ class Remains:
     parts_to_read: tuple[Part, ...] = ()
 
 
-def remains(
+def next_leftover(
     context: CapiContext, is_leftover: Callable[[Role, DependentView], bool], *, hands_off: bool
 ) -> Remains | None:
     """Return the next leftover infrastructure or bootstrap object to delete or wait for; None without one.

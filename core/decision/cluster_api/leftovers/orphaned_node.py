@@ -22,9 +22,15 @@ from fivespot.core.decision.knowledge import Absent, Unknown, gone, value_of
 from fivespot.core.decision.lending import is_lent, owner_waits
 from fivespot.core.decision.node.cordon import cordoned_by_us
 from fivespot.core.decision.node.deadlines import drain_deadline, has_timed_out
-from fivespot.core.decision.node.drain import NEVER_GONE, Drain, controller_of, drain_of, has_to_go
+from fivespot.core.decision.node.drain import (
+    RETURNS_COUNTED_AS_ENDLESS,
+    Drain,
+    controller_of,
+    drain_of,
+    has_to_go,
+)
 from fivespot.core.decision.node.drain_step import (
-    DETACHING,
+    VOLUME_POLL_INTERVAL,
     evictions,
     overdue_deletions,
     timeout_deletions,
@@ -34,7 +40,7 @@ from fivespot.core.decision.node.stop_work import pod_deletions
 from fivespot.core.decision.observation import NodeView, machine_named_by, names_of
 from fivespot.core.decision.plan import ConditionState, best_effort, groups_of
 from fivespot.core.decision.records import last_node
-from fivespot.core.instant import later
+from fivespot.core.instant import add_clamped
 
 
 @attrs.define(kw_only=True)
@@ -42,12 +48,12 @@ class Settlement:
     """What to do about the machine's last Node; no groups and no message if it is not orphaned.
 
     Attributes:
-        doubt: a message about a Node that may be orphaned, without proof.
+        doubt_text: a message about a Node that may be orphaned, without proof.
         elsewhere: whether the Node is in another cluster than the spec names. Then a new Machine need not
             wait for it.
         unknown: why the Node could not be looked up.
         draining: whether its drain has begun. The time of the condition NodeRemoved says since when.
-        wakes: when the drain times out.
+        requeue_times: when the drain times out.
     """
 
     last_node: LastNode | None
@@ -55,12 +61,12 @@ class Settlement:
     groups: tuple[Group, ...] = ()
     events: tuple[Event, ...] = ()
     message: str = ""
-    doubt: str = ""
+    doubt_text: str = ""
     elsewhere: bool = False
     unknown: Unknown | None = None
     parts_to_read: tuple[Part, ...] = ()
     draining: bool = False
-    wakes: tuple[datetime, ...] = ()
+    requeue_times: tuple[datetime, ...] = ()
 
     @property
     def condition(self) -> ConditionState | None:
@@ -71,20 +77,20 @@ class Settlement:
         """
         if self.draining:
             return ConditionState("Unknown", reasons.NODE_RETURNED, self.message)
-        return ConditionState("False", reasons.NODE_RETURNED, self.doubt) if self.doubt else None
+        return ConditionState("False", reasons.NODE_RETURNED, self.doubt_text) if self.doubt_text else None
 
     @property
-    def pending(self) -> bool:
+    def is_removal_pending(self) -> bool:
         """Whether an orphaned Node still has to be removed. Only then is `message` set."""
         return bool(self.message)
 
     @property
-    def if_stalled(self) -> str:
+    def remedy_if_stalled(self) -> str:
         """The advice for a user if the Node is not removed in time; empty if no removal is pending."""
-        return messages.delete_node(self.last_node.name) if self.pending and self.last_node else ""
+        return messages.delete_node(self.last_node.name) if self.is_removal_pending and self.last_node else ""
 
 
-def settle(context: CapiContext) -> Settlement:
+def settle_orphaned_node(context: CapiContext) -> Settlement:
     """Look for an orphaned Node of this machine, and return the next step of its removal.
 
     The result also has the new `status.lastNode` and `status.nodeRef`. While no Machine exists, `nodeRef`
@@ -114,7 +120,7 @@ def settle(context: CapiContext) -> Settlement:
     if node is None:
         return Settlement(last_node=last)
     if not is_orphaned:
-        return Settlement(last_node=last, doubt=_unproven_node_message(context, last, node))
+        return Settlement(last_node=last, doubt_text=_unproven_node_message(context, last, node))
     if not context.obs.last_node_confirmed:
         # Caches lag: a user may have just created a Machine for this Node, or the Node may be gone.
         return Settlement(
@@ -139,7 +145,7 @@ def is_left_behind(context: CapiContext, node: NodeView) -> bool:
 
     The proof is on the Node: it names this machine, or has the provider id of its last Machine.
     """
-    if context.obs.last_node_claimed or Role.MACHINE in context.foreign:
+    if context.obs.last_node_claimed or Role.MACHINE in context.foreign_roles:
         return False
     if named := machine_named_by(node):
         return named in names_of(context.machine.metadata)
@@ -193,7 +199,7 @@ def _cordon_record_and_drain(context: CapiContext, last: LastNode, node: NodeVie
     node_ref = NodeReference(name=node.name, uid=node.uid, cluster=last.cluster)
     deadline = _drain_deadline(context)
     wakes = (deadline,) if deadline is not None else ()
-    step = Settlement(last_node=last, node_ref=node_ref, draining=True, wakes=wakes, message=message)
+    step = Settlement(last_node=last, node_ref=node_ref, draining=True, requeue_times=wakes, message=message)
     if not is_recorded:
         # Evict its pods only after status records the Node.
         return attrs.evolve(step, events=(Event(reasons.NODE_RETURNED, message),))
@@ -223,15 +229,17 @@ def _drain(context: CapiContext, step: Settlement, node: NodeView, deadline: dat
     if pods is None:
         return step
     owner_is_waiting = _is_wanted_back(context, node)
-    awaited_pods = list(drain.remaining)
+    awaited_pods = list(drain.remaining_pods)
     if owner_is_waiting:
         awaited_pods += [pod for pod in pods if has_to_go(pod) and not pod.deleting]
     # Do not wait for pods whose controller always replaces them on this Node: the drain would never end.
-    replacing_controllers = {entry.owner for entry in context.obs.returning if entry.times >= NEVER_GONE}
+    replacing_controllers = {
+        entry.owner for entry in context.obs.returning if entry.times >= RETURNS_COUNTED_AS_ENDLESS
+    }
     if any(controller_of(pod) not in replacing_controllers for pod in awaited_pods):
         actions = pod_deletions(context, node) if owner_is_waiting else evictions(context, drain, node)
         return attrs.evolve(step, groups=groups_of(best_effort(*actions)))
-    return _delete_after_unmounts(context, step, node, attrs.evolve(drain, remaining=()), deadline)
+    return _delete_after_unmounts(context, step, node, attrs.evolve(drain, remaining_pods=()), deadline)
 
 
 def _delete_after_unmounts(
@@ -246,11 +254,13 @@ def _delete_after_unmounts(
     if left is None:
         # The volumes have not been read yet.
         return attrs.evolve(step, parts_to_read=(Part.VOLUMES,))
-    if left.volumes and (deadline is None or context.now < later(deadline, context.policy.unmount_wait)):
+    if left.volumes and (
+        deadline is None or context.now < add_clamped(deadline, context.policy.unmount_wait)
+    ):
         return attrs.evolve(
             step,
             groups=groups_of(best_effort(*overdue_deletions(left, node))),
-            wakes=(*step.wakes, later(context.now, DETACHING)),
+            requeue_times=(*step.requeue_times, add_clamped(context.now, VOLUME_POLL_INTERVAL)),
             message=f"{step.message}; {messages.UNMOUNTING}",
         )
     deletion = best_effort(DeleteNode(node=node.name, uid=node.uid))

@@ -21,7 +21,11 @@ def with_stray_nodes_cordoned(context: CapiContext, plan: Plan) -> Plan:
     A stray Node names this machine, but is not the Node of its wanted, healthy Machine. A host whose kubelet
     was never uninstalled registers one at each boot, and it must take no pods.
     """
-    if not context.obs.unclaimed_nodes or context.paused_by is not None or Role.MACHINE in context.foreign:
+    if (
+        not context.obs.unclaimed_nodes
+        or context.paused_by is not None
+        or Role.MACHINE in context.foreign_roles
+    ):
         return plan
     actions = actions_in(plan.groups)
     handled = {action.node for action in actions if isinstance(action, Cordon | DeleteNode)}
@@ -59,5 +63,5 @@ def _is_stray(context: CapiContext, node: NodeView) -> bool:
         )
         return not may_have_other_machine and not outlasts_loan
     is_wanted_and_healthy = context.target.up and not capi.metadata.deleting and not failure_of(context, capi)
-    is_node_of_machine = context.joined is not None and context.joined.uid == node.uid
+    is_node_of_machine = context.joined_node is not None and context.joined_node.uid == node.uid
     return not (is_wanted_and_healthy and is_node_of_machine)

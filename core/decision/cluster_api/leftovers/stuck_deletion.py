@@ -20,10 +20,10 @@ from fivespot.core.decision.knowledge import gone, value_of
 from fivespot.core.decision.observation import DependentView, HostAccess
 from fivespot.core.decision.plan import Plan, best_effort, read_live_first
 from fivespot.core.decision.reading import read_access
-from fivespot.core.instant import later
+from fivespot.core.instant import add_clamped
 from fivespot.core.names import K0SMOTRON_FINALIZER, group_of
 
-_PROVIDERS_TURN: Final = timedelta(seconds=5)
+_K0SMOTRON_HEAD_START: Final = timedelta(seconds=5)
 """How long k0smotron may act first. After that, its cache has the deletion, and it begins no provisioning."""
 _POOL_INTERVAL: Final = timedelta(seconds=30)
 """Pools are not watched."""
@@ -34,7 +34,7 @@ def await_deletion(context: CapiContext, plan: Plan) -> Plan:
     if context.paused_by is not None:
         return attrs.evolve(plan, message=f"{plan.message}; {shared.paused(context.paused_by)}")
     plan = attrs.evolve(
-        plan, message=with_provider_error(context, plan.message), if_stalled=_finalizer_advice(context)
+        plan, message=with_provider_error(context, plan.message), remedy_if_stalled=_finalizer_advice(context)
     )
     remote_machine = value_of(context.infrastructure)
     if (
@@ -46,10 +46,10 @@ def await_deletion(context: CapiContext, plan: Plan) -> Plan:
     # `_unblock` may replace the RemoteMachine's SSH key by the one in the spec. Wait longer if the present
     # key has worked, because then the spec may have the wrong one.
     key_has_worked = remote_machine.done and not remote_machine.failure
-    timeout = context.policy.stalled_after if key_has_worked else _PROVIDERS_TURN
-    unblock_at = later(remote_machine.metadata.deleting_since, timeout)
+    timeout = context.policy.stalled_after if key_has_worked else _K0SMOTRON_HEAD_START
+    unblock_at = add_clamped(remote_machine.metadata.deleting_since, timeout)
     if context.now < unblock_at:
-        return attrs.evolve(plan, wakes=(*plan.wakes, unblock_at))
+        return attrs.evolve(plan, requeue_times=(*plan.requeue_times, unblock_at))
     return _unblock(context, plan, remote_machine, remote_machine.access)
 
 
@@ -63,7 +63,9 @@ def _unblock(context: CapiContext, plan: Plan, remote_machine: DependentView, ac
         if context.obs.pooled_host is None:
             return read_live_first(Part.POOLED_HOST)
         # No watch reports a change of the host's entry in k0smotron's pool, so poll it.
-        plan = attrs.evolve(plan, wakes=(*plan.wakes, later(context.now, _POOL_INTERVAL)))
+        plan = attrs.evolve(
+            plan, requeue_times=(*plan.requeue_times, add_clamped(context.now, _POOL_INTERVAL))
+        )
     action = UnblockDeletion(
         target=reference(remote_machine), resource_version=remote_machine.metadata.resource_version
     )
@@ -88,8 +90,8 @@ def _never_provisioned(context: CapiContext, remote_machine: DependentView, acce
     """
     capi = value_of(context.capi)
     bootstrap = value_of(context.bootstrap)
-    has_unread_object = context.unknown is not None
-    may_serve_foreign_machine = context.foreign and has_capi_owner(remote_machine)
+    has_unread_object = context.first_unreadable_part is not None
+    may_serve_foreign_machine = context.foreign_roles and has_capi_owner(remote_machine)
     if remote_machine.done or has_unread_object or may_serve_foreign_machine:
         return False
     # For a host from a pool, k0smotron also writes the address only at the end. But it reserves the host

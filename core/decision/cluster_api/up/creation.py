@@ -15,12 +15,12 @@ from fivespot.core.api.machine_status import Decider, Provisioning
 from fivespot.core.decision.actions import Event, Group, Part, Role
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.context import CapiContext
-from fivespot.core.decision.cluster_api.host_users import host_user, kind_of_user
+from fivespot.core.decision.cluster_api.host_users import kind_of_user, other_object_using_host
 from fivespot.core.decision.cluster_api.leftovers import orphaned_node
-from fivespot.core.decision.cluster_api.leftovers.orphaned_dependents import remains
+from fivespot.core.decision.cluster_api.leftovers.orphaned_dependents import next_leftover
 from fivespot.core.decision.cluster_api.leftovers.stuck_deletion import await_deletion
 from fivespot.core.decision.cluster_api.machine_annotations import unpause
-from fivespot.core.decision.cluster_api.manifest import creations, drift
+from fivespot.core.decision.cluster_api.manifest import changed_spec_fields, creations
 from fivespot.core.decision.cluster_api.ownership import has_capi_owner
 from fivespot.core.decision.cluster_api.spec_check import blocks_creation, needs_check_first
 from fivespot.core.decision.gate import obstacle_to_loan
@@ -29,7 +29,7 @@ from fivespot.core.decision.lending import decided_by_override
 from fivespot.core.decision.messages import RUN_DOCTOR, host_in_use
 from fivespot.core.decision.node.deadlines import has_timed_out
 from fivespot.core.decision.observation import DependentView, Slot
-from fivespot.core.decision.phase import RESTING, Existence, Phase
+from fivespot.core.decision.phase import PHASES_WITHOUT_OBJECTS, Existence, Phase
 from fivespot.core.decision.plan import (
     ConditionState,
     Plan,
@@ -41,7 +41,11 @@ from fivespot.core.decision.plan import (
 from fivespot.core.decision.records import reclaim_record
 from fivespot.core.names import HOST_IN_USE
 
-_REFUSALS: Final = (reasons.MACHINE_CREATION_FAILED, reasons.PERMISSION_DENIED, reasons.REFERENCES_INVALID)
+_CREATE_FAILURE_REASONS: Final = (
+    reasons.MACHINE_CREATION_FAILED,
+    reasons.PERMISSION_DENIED,
+    reasons.REFERENCES_INVALID,
+)
 """The reasons of the condition Ready after a create has failed."""
 
 
@@ -65,15 +69,17 @@ def _pending(context: CapiContext, reason: str, message: str, **more: Any) -> Pl
 
 def _wait_if_unreadable(context: CapiContext) -> Plan | None:
     """Wait if one of the machine's objects could not be read, and no Machine was found."""
-    unknown = context.unknown
+    unknown = context.first_unreadable_part
     if unknown is None or isinstance(context.capi, Present):
         return None
     text = messages.unreadable(unknown.why)
     # If the stored phase says that no object existed, report a join. Otherwise keep that phase (None).
-    had_no_objects = context.status.phase in RESTING
+    had_no_objects = context.status.phase in PHASES_WITHOUT_OBJECTS
     state = Existence.JOINING if had_no_objects else None
     ready = ConditionState("Unknown", unknown.reason, unknown.why)
-    return _pending(context, unknown.reason, text, state=state, machine_ready=ready, if_stalled=RUN_DOCTOR)
+    return _pending(
+        context, unknown.reason, text, state=state, machine_ready=ready, remedy_if_stalled=RUN_DOCTOR
+    )
 
 
 def _clean_up_refused_spec(context: CapiContext) -> Plan | None:
@@ -88,7 +94,7 @@ def _clean_up_refused_spec(context: CapiContext) -> Plan | None:
         return None
     # Delete only after status reports the failed create, so that a restarted controller does not retry it.
     ready = condition(status.conditions, reasons.READY)
-    if status.phase != Phase.ERROR.value or ready is None or ready.reason not in _REFUSALS:
+    if status.phase != Phase.ERROR.value or ready is None or ready.reason not in _CREATE_FAILURE_REASONS:
         return None
     may_have_machine = not isinstance(context.capi, Absent) or status.machine_ref or status.shutdown
     if may_have_machine or _wait_for_obstacle(context):
@@ -98,7 +104,7 @@ def _clean_up_refused_spec(context: CapiContext) -> Plan | None:
 
 def _with_leftover_deleted(context: CapiContext, plan: Plan) -> Plan:
     """Extend a plan, so that it deletes the next leftover infrastructure or bootstrap object."""
-    leftover = remains(context, is_leftover=lambda _role, _view: True, hands_off=False)
+    leftover = next_leftover(context, is_leftover=lambda _role, _view: True, hands_off=False)
     if leftover is None:
         return plan
     if leftover.parts_to_read:
@@ -111,7 +117,7 @@ def _wait_for_previous_machine(context: CapiContext) -> Plan | None:
     capi = value_of(context.capi)
     if capi is not None:
         return _waiting_for(context, f"Machine {capi.metadata.name}", best_effort(*unpause(context, capi)))
-    left = remains(context, partial(_is_left_over, context), hands_off=context.paused_by is not None)
+    left = next_leftover(context, partial(_is_left_over, context), hands_off=context.paused_by is not None)
     if left is None:
         return None
     return (
@@ -139,7 +145,7 @@ def _is_left_over(context: CapiContext, role: Role, view: DependentView) -> bool
             return True
     if meta.deleting or has_capi_owner(view) or HOST_IN_USE in meta.annotations:
         return True
-    fields_changed_since_create = drift(context.machine.made_of, meta.annotations)
+    fields_changed_since_create = changed_spec_fields(context.machine.made_of, meta.annotations)
     return bool(fields_changed_since_create)
 
 
@@ -156,7 +162,7 @@ def _clear_finished_removal(context: CapiContext) -> Plan | None:
         return plan
     # Cluster API does not delete a Node that has no provider id. Remove it while status still has the expired
     # deadline: afterwards, its drain would start again with the full timeout.
-    settled = orphaned_node.settle(context)
+    settled = orphaned_node.settle_orphaned_node(context)
     parts_to_read = dict.fromkeys((*plan.parts_to_read, *settled.parts_to_read))
     return read_live_first(*parts_to_read) if parts_to_read else attrs.evolve(plan, groups=settled.groups)
 
@@ -173,7 +179,7 @@ def _clear_vanished_machine(context: CapiContext) -> Plan | None:
     if stored is not None and stored.replacing is not None and stored.replacing == recorded.uid:
         return _clear_missing(context, messages.CREATING_REPLACEMENT, ())
     name = recorded.name or ""
-    is_taken_over = Role.MACHINE in context.foreign
+    is_taken_over = Role.MACHINE in context.foreign_roles
     text = messages.machine_taken_over(name) if is_taken_over else messages.machine_vanished(name)
     return _clear_missing(context, text, (Event(reasons.MACHINE_MISSING, text),))
 
@@ -204,21 +210,21 @@ def _wait_for_obstacle(context: CapiContext) -> Plan | None:
     """
     if (obstacle := obstacle_to_loan(context)) is None:
         return None
-    allows_clean_up = not obstacle.hands_off
+    allows_clean_up = not obstacle.leaves_orphan_alone
     if allows_clean_up:
         earlier_plan = (
             _report_name_conflict(context) or _wait_for_cluster(context) or _remove_orphaned_node(context)
         )
         if earlier_plan is not None:
             return earlier_plan
-    return _pending(context, obstacle.reason, obstacle.message, if_stalled=obstacle.if_stalled)
+    return _pending(context, obstacle.reason, obstacle.message, remedy_if_stalled=obstacle.remedy_if_stalled)
 
 
 def _report_name_conflict(context: CapiContext) -> Plan | None:
     """Report an object that has our name and is not ours. It is never adopted."""
-    if not context.foreign:
+    if not context.foreign_roles:
         return None
-    what = " and ".join(role.value for role in context.foreign)
+    what = " and ".join(role.value for role in context.foreign_roles)
     text = messages.name_conflict(what, context.machine.metadata.name)
     return _pending(context, reasons.NAME_CONFLICT, text)
 
@@ -231,31 +237,33 @@ def _wait_for_cluster(context: CapiContext) -> Plan | None:
     read = context.obs.cluster
     if isinstance(read, Unknown):
         text = messages.cluster_unreadable(name, read.why)
-        return _pending(context, read.reason, text, if_stalled=RUN_DOCTOR)
-    return _pending(context, reasons.PROVISIONING, messages.cluster_missing(name), if_stalled=RUN_DOCTOR)
+        return _pending(context, read.reason, text, remedy_if_stalled=RUN_DOCTOR)
+    return _pending(
+        context, reasons.PROVISIONING, messages.cluster_missing(name), remedy_if_stalled=RUN_DOCTOR
+    )
 
 
 def _remove_orphaned_node(context: CapiContext) -> Plan | None:
     """Remove the Node of the previous Machine, and clear it from status, before a new Machine is created."""
-    orphan = orphaned_node.settle(context)
+    orphan = orphaned_node.settle_orphaned_node(context)
     if orphan.parts_to_read:
         return read_live_first(*orphan.parts_to_read)
     if orphan.elsewhere or orphan.unknown is not None:
         # The Node is in another cluster, or cannot be read, as with an expired kubeconfig. The new Machine
         # can join without access to that Node, so do not wait for its removal.
         orphan = orphaned_node.Settlement(last_node=context.status.last_node)
-    if orphan.pending:
+    if orphan.is_removal_pending:
         return _pending(
             context,
             reasons.WAITING_FOR_PREVIOUS,
             orphan.message,
-            if_stalled=orphan.if_stalled,
+            remedy_if_stalled=orphan.remedy_if_stalled,
             groups=orphan.groups,
             events=orphan.events,
             last_node=orphan.last_node,
             node_ref=orphan.node_ref,
             node_removed=orphan.condition,
-            wakes=orphan.wakes,
+            requeue_times=orphan.requeue_times,
         )
     if (orphan.last_node, orphan.node_ref) != (context.status.last_node, context.status.node_ref):
         # Clear the previous Machine's Node from status before a new Machine exists. If another machine
@@ -283,10 +291,12 @@ def _wait_for_host(context: CapiContext) -> Plan | None:
     why = context.obs.host_taken
     users = context.obs.host_users
     if isinstance(users, Unknown):
-        return _pending(context, users.reason, messages.unreadable(users.why), if_stalled=RUN_DOCTOR)
-    if not why and (user := host_user(context)) is not None:
+        return _pending(context, users.reason, messages.unreadable(users.why), remedy_if_stalled=RUN_DOCTOR)
+    if not why and (user := other_object_using_host(context)) is not None:
         why = host_in_use(context.machine.host, user.metadata.name, kind_of_user(user))
-    return _pending(context, reasons.HOST_SHARED, why, if_stalled=messages.CHECK_ADDRESS) if why else None
+    return (
+        _pending(context, reasons.HOST_SHARED, why, remedy_if_stalled=messages.CHECK_ADDRESS) if why else None
+    )
 
 
 def _wait_for_slot(context: CapiContext) -> Plan | None:
@@ -311,7 +321,7 @@ def _create(context: CapiContext) -> Plan | None:
     machine = context.machine
     strict = context.spec_check is None or not context.spec_check.lenient
     wanted = creations(machine.metadata, spec, machine.made_of, context.obs.capi_version, strict=strict)
-    orphan = orphaned_node.settle(context)
+    orphan = orphaned_node.settle_orphaned_node(context)
     overridden = context.target.decider is Decider.OVERRIDE or decided_by_override(context.status)
     hold_was_released = reclaim_record(context) is not context.status.reclaim
     cleanup_in_other_cluster = orphan.groups if orphan.elsewhere else ()
@@ -337,7 +347,7 @@ def _attempt_count_only(context: CapiContext) -> Provisioning | None:
     return Provisioning(attempt=stored.attempt) if stored is not None and stored.attempt else None
 
 
-WITHOUT_MACHINE: Final = (
+STEPS_WITHOUT_MACHINE: Final = (
     _wait_if_unreadable,
     _clean_up_refused_spec,
     _wait_for_previous_machine,

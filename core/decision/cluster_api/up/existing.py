@@ -8,14 +8,14 @@ from fivespot.core.decision.actions import Event
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.machine_annotations import machine_actions
-from fivespot.core.decision.cluster_api.manifest import drift
+from fivespot.core.decision.cluster_api.manifest import changed_spec_fields
 from fivespot.core.decision.cluster_api.provider_errors import failure_of
 from fivespot.core.decision.cluster_api.stale_request import clear_stale, stale_request
 from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.messages import paused
 from fivespot.core.decision.observation import CapiMachineView, NodeView
-from fivespot.core.decision.phase import RESTING, Existence
+from fivespot.core.decision.phase import PHASES_WITHOUT_OBJECTS, Existence
 from fivespot.core.decision.plan import ConditionState, Plan, best_effort
 from fivespot.core.decision.records import last_node, node_reference
 from fivespot.core.deprecated.removal import cancelled_shutdown
@@ -40,7 +40,9 @@ def keep_machine(
     # A stray Node is one that a failed installation has registered. `stray_nodes.py` cordons it,
     # so the plan reports the Node as closing (`closes`).
     node_is_stray = (
-        context.joined is not None and not context.joined.provider_id and bool(failure_of(context, capi))
+        context.joined_node is not None
+        and not context.joined_node.provider_id
+        and bool(failure_of(context, capi))
     )
     if context.paused_by is not None:
         message = f"{message}; {paused(context.paused_by)}"
@@ -48,7 +50,9 @@ def keep_machine(
     if _is_unrecorded(context, capi):
         events = (*events, Event(reasons.ORPHAN_ADOPTED, messages.adopted(capi.metadata.name)))
     stale_request_removal = (
-        clear_stale(context, context.joined, capi.metadata.uid) if context.joined is not None else ()
+        clear_stale(context, context.joined_node, capi.metadata.uid)
+        if context.joined_node is not None
+        else ()
     )
     actions = machine_actions(context, capi) + stale_request_removal
     return Plan(
@@ -63,8 +67,8 @@ def keep_machine(
         last_node=last_node(context, node),
         node_ref=node_reference(context, node),
         machine_ready=ConditionState(str(ready), reasons.MACHINE_READY if ready else reason, message),
-        closes=node_is_stray,
-        wakes=wakes,
+        closes_node=node_is_stray,
+        requeue_times=wakes,
     )
 
 
@@ -80,7 +84,7 @@ def was_ready(context: CapiContext) -> bool:
 
 def _edited_fields_suffix(context: CapiContext, capi: CapiMachineView) -> str:
     """Return a suffix for the message that names the spec fields edited since the Machine was created."""
-    fields = drift(context.machine.made_of, capi.metadata.annotations)
+    fields = changed_spec_fields(context.machine.made_of, capi.metadata.annotations)
     if not fields or not had_node(context, capi):
         return ""
     return f"; {messages.spec_differs(fields)}"
@@ -108,4 +112,4 @@ def _is_unrecorded(context: CapiContext, capi: CapiMachineView) -> bool:
     if is_lent(status) or not capi.node_name:
         return False
     # In a resting phase, such as Inactive, status says that the machine has no objects.
-    return status.phase is None or status.phase in RESTING
+    return status.phase is None or status.phase in PHASES_WITHOUT_OBJECTS

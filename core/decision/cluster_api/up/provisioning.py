@@ -1,4 +1,4 @@
-"""Plan for a wanted machine. The first plan from `WITHOUT_MACHINE` or `_WITH_MACHINE` decides."""
+"""Plan for a wanted machine. The first plan from `STEPS_WITHOUT_MACHINE` or `_STEPS_WITH_MACHINE` decides."""
 
 from typing import Final
 
@@ -10,13 +10,13 @@ from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.provider_errors import failure_of, with_provider_error
 from fivespot.core.decision.cluster_api.up import replacement
-from fivespot.core.decision.cluster_api.up.creation import WITHOUT_MACHINE
+from fivespot.core.decision.cluster_api.up.creation import STEPS_WITHOUT_MACHINE
 from fivespot.core.decision.cluster_api.up.existing import keep_machine, was_ready
 from fivespot.core.decision.knowledge import Unknown, value_of
 from fivespot.core.decision.observation import CapiMachineView
 from fivespot.core.decision.phase import Existence, Phase
 from fivespot.core.decision.plan import ConditionState, Plan
-from fivespot.core.instant import later
+from fivespot.core.instant import add_clamped
 
 
 def plan_up(context: CapiContext) -> Plan:
@@ -25,10 +25,10 @@ def plan_up(context: CapiContext) -> Plan:
     It asks a table of steps in order, and the first plan decides. One table creates a missing Machine; the
     other keeps or replaces a running one.
     """
-    if (capi := context.running) is None:
-        plans = (step(context) for step in WITHOUT_MACHINE)
+    if (capi := context.running_capi_machine) is None:
+        plans = (step(context) for step in STEPS_WITHOUT_MACHINE)
     else:
-        plans = (step(context, capi) for step in _WITH_MACHINE)
+        plans = (step(context, capi) for step in _STEPS_WITH_MACHINE)
     return next(plan for plan in plans if plan is not None)
 
 
@@ -61,7 +61,7 @@ def _report_unreadable_node(context: CapiContext, capi: CapiMachineView) -> Plan
     return attrs.evolve(
         plan,
         machine_ready=ConditionState("Unknown", unknown.reason, unknown.why),
-        if_stalled=shared.RUN_DOCTOR,
+        remedy_if_stalled=shared.RUN_DOCTOR,
     )
 
 
@@ -77,7 +77,7 @@ def _wait_for_ready_node(context: CapiContext, capi: CapiMachineView) -> Plan:
     if node is not None or context.status.node_ref is not None:
         text = messages.waiting_for_ready(node.name) if node else messages.waiting_for_node(name)
         plan = keep_machine(context, capi, node, Existence.JOINING, reasons.PROVISIONING, text)
-        return attrs.evolve(plan, if_stalled=messages.describe_machine(capi.metadata.namespace, name))
+        return attrs.evolve(plan, remedy_if_stalled=messages.describe_machine(capi.metadata.namespace, name))
     return _wait_for_first_node(context, capi)
 
 
@@ -85,7 +85,7 @@ def _wait_for_first_node(context: CapiContext, capi: CapiMachineView) -> Plan:
     """Return the plan for a Machine whose Node was never seen. Report a join that times out."""
     name = capi.metadata.name
     started = capi.metadata.created_at
-    times_out_at = later(started, context.policy.provisioning_timeout) if started is not None else None
+    times_out_at = add_clamped(started, context.policy.provisioning_timeout) if started is not None else None
     if times_out_at is not None and context.now >= times_out_at:
         if capi.node_name:
             return _node_not_found(context, capi, Existence.JOINING)
@@ -106,7 +106,7 @@ def _node_not_found(context: CapiContext, capi: CapiMachineView, state: Existenc
     return keep_machine(context, capi, None, state, reasons.NODE_NOT_FOUND, text)
 
 
-_WITH_MACHINE: Final = (
+_STEPS_WITH_MACHINE: Final = (
     replacement.replace_displaced,
     replacement.replace_outdated,
     replacement.replace_incomplete,

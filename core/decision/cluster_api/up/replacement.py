@@ -11,7 +11,7 @@ from fivespot.core.decision.actions import Delete, Role
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.host_users import displaced_by
-from fivespot.core.decision.cluster_api.manifest import drift
+from fivespot.core.decision.cluster_api.manifest import changed_spec_fields
 from fivespot.core.decision.cluster_api.ownership import reference
 from fivespot.core.decision.cluster_api.provider_errors import failure_of, with_provider_error
 from fivespot.core.decision.cluster_api.up.existing import had_node, keep_machine
@@ -20,7 +20,7 @@ from fivespot.core.decision.messages import RUN_DOCTOR
 from fivespot.core.decision.observation import CapiMachineView
 from fivespot.core.decision.phase import Existence
 from fivespot.core.decision.plan import Plan, read_live_first, required
-from fivespot.core.instant import later
+from fivespot.core.instant import add_clamped
 from fivespot.core.names import FIELD_MANAGER, SKIP_REMEDIATION
 
 
@@ -37,7 +37,7 @@ def replace_outdated(context: CapiContext, capi: CapiMachineView) -> Plan | None
 
     The user has corrected an address or a version: without this, the wrong host would join.
     """
-    fields = drift(context.machine.made_of, capi.metadata.annotations)
+    fields = changed_spec_fields(context.machine.made_of, capi.metadata.annotations)
     if not fields or _may_have_joined(context, capi) or context.paused_by is not None:
         return None
     text = messages.replacing_machine(capi.metadata.name, fields)
@@ -53,7 +53,7 @@ def replace_incomplete(context: CapiContext, capi: CapiMachineView) -> Plan | No
     missing = {part: seen for part, seen in context.parts if isinstance(seen, Absent)}
     if not missing or _may_have_joined(context, capi) or context.paused_by is not None:
         return None
-    if context.foreign or context.machine.spec is None:
+    if context.foreign_roles or context.machine.spec is None:
         return None  # no new Machine could be created
     proven_missing = [part for part, absence in missing.items() if absence.live]
     if not proven_missing:
@@ -107,7 +107,7 @@ def _may_have_joined(context: CapiContext, capi: CapiMachineView) -> bool:
     Such a host may run pods, so an edit of the spec or a provider's failure does not replace its Machine.
     """
     created = capi.metadata.created_at or context.now
-    stalled = context.now >= later(created, context.policy.stalled_after)
+    stalled = context.now >= add_clamped(created, context.policy.stalled_after)
     if not capi.provider_id and not capi.node_name and (stalled or failure_of(context, capi)):
         # If there is a Node, the kubelet of an earlier Machine has registered it.
         return False
@@ -141,10 +141,10 @@ def _replace(context: CapiContext, capi: CapiMachineView, plan: Plan, *, at_once
         return _record_replacement(context, capi, plan, stored, at_once=at_once)
     plan = attrs.evolve(plan, provisioning=stored)
     if not at_once and context.now < stored.not_before:
-        return attrs.evolve(plan, wakes=(stored.not_before,))
+        return attrs.evolve(plan, requeue_times=(stored.not_before,))
     if isinstance(context.obs.host_users, Unknown):
         # It is unknown whether another machine uses this host, which the deletion would reset. So wait.
-        return attrs.evolve(plan, if_stalled=RUN_DOCTOR)
+        return attrs.evolve(plan, remedy_if_stalled=RUN_DOCTOR)
     # Without a Node there is nothing to drain, so delete the Machine now. For an unhealthy Machine, the
     # cache is proof enough: if the Node does exist, Cluster API drains it.
     if gone(context.node) or (capi.unhealthy and isinstance(context.node, Absent)):
@@ -163,8 +163,8 @@ def _record_replacement(
     earlier_attempts = max(0, stored.attempt or 0)
     doublings = min(earlier_attempts, 16)  # limited, so that the timedelta cannot overflow
     delay = min(context.policy.replace_after * 2**doublings, context.policy.replace_at_most)
-    replace_at = later(context.now, delay)
+    replace_at = add_clamped(context.now, delay)
     entry = attrs.evolve(
         entry, started_at=capi.metadata.created_at, attempt=earlier_attempts + 1, not_before=replace_at
     )
-    return attrs.evolve(plan, provisioning=entry, wakes=(replace_at,))
+    return attrs.evolve(plan, provisioning=entry, requeue_times=(replace_at,))

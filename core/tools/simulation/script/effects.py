@@ -21,7 +21,7 @@ from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import RECLAIM_RELEASE, group_of
 from fivespot.core.protocol.features import AGENT_FIELDS
 from fivespot.core.tools.simulation.fake_cluster import FakeCluster
-from fivespot.core.tools.simulation.schedules import SimulatedProvider, answering
+from fivespot.core.tools.simulation.schedules import SimulatedProvider, simulated_provider_of
 from fivespot.core.tools.simulation.script.events import ScriptEvent, Verb
 
 
@@ -154,7 +154,7 @@ def change_provider(simulated: SimulatedProvider, event: ScriptEvent) -> None:
         case Verb.EDIT:
             body = _patched_document(simulated.provider.body, event, DEFAULT_GROUPS)
             simulated.provider = attrs.evolve(simulated.provider, body=body)
-            simulated.logic = answering(simulated.provider).logic
+            simulated.logic = simulated_provider_of(simulated.provider).logic
             simulated.generation += 1
         case Verb.ANSWER:
             simulated.set_answer(event.at, active=event.active)

@@ -11,7 +11,7 @@ from fivespot.core.values import TextEnum, short_repr
 
 
 class Verb(TextEnum):
-    """What a scripted event does. The verbs that end an event, the values of `ENDS`, are not for users."""
+    """What a scripted event does. The verbs that end an event (`ENDING_VERB_OF`) are not for users."""
 
     RECLAIM = "reclaim"
     RELEASE = "release"
@@ -23,7 +23,7 @@ class Verb(TextEnum):
     AWAY = "away again"
 
 
-ENDS: Final = {Verb.UNREADABLE: Verb.READABLE, Verb.PRESENT: Verb.AWAY}
+ENDING_VERB_OF: Final = {Verb.UNREADABLE: Verb.READABLE, Verb.PRESENT: Verb.AWAY}
 """The events that last, each with the event at its end."""
 
 

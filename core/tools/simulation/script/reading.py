@@ -9,13 +9,13 @@ import attrs
 
 from fivespot.core.api.kinds import KINDS
 from fivespot.core.errors import InvalidSpec, InvalidType
-from fivespot.core.instant import format_instant, later, require_aware
+from fivespot.core.instant import add_clamped, format_instant, require_aware
 from fivespot.core.names import MACHINE_KIND
-from fivespot.core.text import listed
+from fivespot.core.text import join_first_names
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.remarks import grouped
 from fivespot.core.tools.simulation.schedules import Providers
-from fivespot.core.tools.simulation.script.events import ENDS, ScriptEvent, Verb
+from fivespot.core.tools.simulation.script.events import ENDING_VERB_OF, ScriptEvent, Verb
 from fivespot.core.typed_time import parse_span, parse_time
 
 MAX_EVENTS: Final = 100_000
@@ -105,7 +105,7 @@ class _Reader:
             event = ScriptEvent(index=index, at=at, verb=verb, target=target, timezone=timezone, **details)
             yield event
             if end is not None:
-                yield attrs.evolve(event, at=end, verb=ENDS[verb])
+                yield attrs.evolve(event, at=end, verb=ENDING_VERB_OF[verb])
 
     def _zones_of(self, targets: list[_Key]) -> set[str]:
         """Return the time zones of these objects' schedules."""
@@ -125,14 +125,14 @@ class _Reader:
         if isinstance(value, datetime):
             return require_aware(value, f"script: {field}")
         if isinstance(value, timedelta):
-            return later(since, value)
+            return add_clamped(since, value)
         try:
             typed = parse_time(str(value) if isinstance(value, str | int | date) else "")
             is_duration = typed.span is not None
             if not is_duration:
                 # `resolve` searches strictly after `since`. Step back, so that two events can share a time.
                 earliest = since if typed.weekday is not None else self._previous_at
-                since = later(earliest, -timedelta.resolution)
+                since = add_clamped(earliest, -timedelta.resolution)
             return typed.resolve(self._start, zones, after=since)
         except InvalidSpec as error:
             raise InvalidSpec(field, value, error.remedy) from error
@@ -151,7 +151,7 @@ class _Reader:
             field = "for"
             length = entry["for"]
             try:
-                end = later(at, length if isinstance(length, timedelta) else parse_span(str(length)))
+                end = add_clamped(at, length if isinstance(length, timedelta) else parse_span(str(length)))
             except InvalidSpec as error:
                 raise error.below(field) from error
         else:
@@ -181,7 +181,7 @@ class _Reader:
         if len(applicable) == 1:
             return applicable[0]
         if applicable:
-            remedy = f"say which: {listed(['/'.join(key) for key in applicable])}"
+            remedy = f"say which: {join_first_names(['/'.join(key) for key in applicable])}"
         elif named:
             remedy = self._why_inapplicable(verb, named[0])
         else:

@@ -68,7 +68,7 @@ class World:
     def knows(self, key: ChildKey = GRID) -> bool:
         """Whether the child can be reached, and its Node is known."""
         child = self.children.get(key)
-        if not isinstance(child, Child) or child.silence is not None:
+        if not isinstance(child, Child) or child.lasting_watch_error is not None:
             return False
         nodes = child.nodes
         return nodes is not None and nodes.synced.is_set() and isinstance(nodes.get(None, DESK), Present)
@@ -127,7 +127,7 @@ async def until_closed(child: Child) -> None:
 
 
 def silent(child: Child) -> bool:
-    return child.silence is not None
+    return child.lasting_watch_error is not None
 
 
 @asynccontextmanager
@@ -362,17 +362,17 @@ def test_connection_stays_while_a_machine_needs_it() -> None:
         async with world() as here:
             before = await here.connected("ns/a", "ns/b")
             here.lent.add("ns/b")
-            assert here.children.lost(GRID) is None
+            assert here.children.why_kubeconfig_lost(GRID) is None
             here.take_away()
             async with here.clock.passing(1), here.always_known():
                 await here.clock.sleep_until(here.clock.monotonic() + 90)
             assert here.children.get(GRID) is before
-            lost = here.children.lost(GRID)
+            lost = here.children.why_kubeconfig_lost(GRID)
             assert lost is not None
             assert "Secret ns/grid: it does not exist; the controller keeps" in lost.why
             here.lent.clear()
             assert (await here.until_unknown()).why == "Secret ns/grid: it does not exist"
-            assert here.children.lost(GRID) is None
+            assert here.children.why_kubeconfig_lost(GRID) is None
             await until_closed(before)
 
     run(scenario())
@@ -448,7 +448,7 @@ def test_connection_stays_after_the_permission_is_lost() -> None:
             async with here.clock.passing(0.1), here.always_known():
                 await here.clock.sleep_until(here.clock.monotonic() + 2 * LONGEST_PAUSE)
             assert here.children.get(GRID) is before
-            assert "forbidden" in str(here.children.lost(GRID))
+            assert "forbidden" in str(here.children.why_kubeconfig_lost(GRID))
             here.management.authorizer = None
             here.give(here.child.kubeconfig("new"))
             async with here.clock.passing(0.1):

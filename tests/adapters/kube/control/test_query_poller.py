@@ -10,7 +10,7 @@ import pytest
 from fivespot.adapters.kube.control.provider.controller import ProviderController
 from fivespot.adapters.kube.control.provider.query_poller import QueryPoller
 from fivespot.adapters.telemetry.metrics import Metrics
-from fivespot.core.provider.kinds import BY_KIND
+from fivespot.core.provider.kinds import PROVIDER_KIND_BY_NAME
 from fivespot.core.provider.query import Query, QueryError, QueryResult
 from tests.support import builders
 from tests.support.faultyapi import fake_api
@@ -131,7 +131,7 @@ def test_standby_sends_no_query() -> None:
         server, won = Server(), asyncio.Event()
         async with fake_api() as api, gateway_to(api) as gateway:
             install(api)
-            made, kind = builders.prometheus(), BY_KIND["PrometheusSpotSchedule"]
+            made, kind = builders.prometheus(), PROVIDER_KIND_BY_NAME["PrometheusSpotSchedule"]
             api.create(made["apiVersion"], kind.kind.plural, made, "ns")
             controller = ProviderController(
                 gateway, HandClock(), kind, clock_trusted_from=NOON, run_query=server.run_query

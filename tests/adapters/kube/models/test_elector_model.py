@@ -186,7 +186,7 @@ class Candidate:
                 # Timers are always a little late.
                 self.world.at((step.until - self.offset) / self.rate + 1e-6, self.mine(self.wake))
             case Read():
-                self.ask(self.read, lambda: self.electing.unread(self.clock()))
+                self.ask(self.read, lambda: self.electing.on_read_failed(self.clock()))
             case Write():
                 self.ask(lambda number: self.write(step, number), self.electing.require_read)
 
@@ -209,7 +209,9 @@ class Candidate:
     def read(self, number: int) -> None:
         def arrives() -> None:
             found = self.world.lease
-            means = self.mine(lambda: self.answer(number, lambda: self.electing.seen(found, self.clock())))
+            means = self.mine(
+                lambda: self.answer(number, lambda: self.electing.on_lease_seen(found, self.clock()))
+            )
             self.world.after_a_way(self.world.network.slowest_answer, means)
 
         self.send(arrives)
@@ -228,7 +230,7 @@ class Candidate:
                 if done is None:
                     electing.require_read()
                 else:
-                    electing.written(write, done, self.clock())
+                    electing.on_write_succeeded(write, done, self.clock())
 
             answers = self.mine(lambda: self.answer(number, means))
             self.world.after_a_way(self.world.network.slowest_answer, answers)
@@ -255,7 +257,7 @@ class Candidate:
 
     def hear(self, record: Record | None) -> None:
         led = self.leads()
-        self.electing.seen(record, self.clock())
+        self.electing.on_lease_seen(record, self.clock())
         if led and not self.leads():
             held = self.world.lease.holder if self.world.lease is not None else ""
             assert held != self.electing.identity, "old news do not end what is held"
@@ -399,14 +401,14 @@ def test_tolerated_clock_drift_follows_from_the_two_times(
     world = World(Random(0))
     holder = Candidate(world, "holder", 1 - drift, 0.0, timing, alive=True)
     contender = Candidate(world, "contender", 1 + drift, 0.0, timing, alive=True)
-    holder.electing.seen(None, holder.clock())
+    holder.electing.on_lease_seen(None, holder.clock())
     write = holder.electing.step(holder.clock(), AT)
     assert isinstance(write, Write)
     record = world.put(write.record)
     assert record is not None
     # Both learn of it at once. Then the holder is cut off.
-    holder.electing.written(write, record, holder.clock())
-    contender.electing.seen(record, contender.clock())
+    holder.electing.on_write_succeeded(write, record, holder.clock())
+    contender.electing.on_lease_seen(record, contender.clock())
     wait = contender.electing.step(contender.clock(), AT)
     assert isinstance(wait, Wait)
     world.now = wait.until / contender.rate + 1e-6
@@ -414,7 +416,7 @@ def test_tolerated_clock_drift_follows_from_the_two_times(
     assert isinstance(taken, Write)
     record = world.put(taken.record)
     assert record is not None
-    contender.electing.written(taken, record, contender.clock())
+    contender.electing.on_write_succeeded(taken, record, contender.clock())
     assert [holder.leads(), contender.leads()].count(True) == leaders
     assert contender.leads()
 

@@ -124,7 +124,7 @@ class QueueAndReference(RuleBasedStateMachine):
     @rule(key=KEYS, quarters=st.integers(-4, 60))
     def make_an_appointment_by_the_wall_clock(self, key: str, quarters: int) -> None:
         instant = self.at + timedelta(seconds=quarters / 4, milliseconds=ord(key) - ord("a"))
-        self.queue.add_on(key, instant)
+        self.queue.add_at_wall_time(key, instant)
         self.reference.add_on(key, instant)
         self.owed.add(key)
 
@@ -161,7 +161,7 @@ class QueueAndReference(RuleBasedStateMachine):
     def a_worker_goes_on(self, data: st.DataObject) -> None:
         key = data.draw(st.sampled_from(sorted(self.reference.working)))
         goes_on = self.reference.again(key)
-        assert self.queue.again(key) is goes_on
+        assert self.queue.claim_rerun(key) is goes_on
         if goes_on:
             self.owed.discard(key)
 
@@ -194,7 +194,7 @@ class QueueAndReference(RuleBasedStateMachine):
         assert len(self.queue) == len(self.reference.waiting)
         assert self.queue.processing == self.reference.working
         assert self.queue.next_due() == min((when for when, _, _ in self.reference.due), default=None)
-        assert self.queue.next_date() == min((at for at, _, _ in self.reference.dates), default=None)
+        assert self.queue.next_due_wall_time() == min((at for at, _, _ in self.reference.dates), default=None)
         for key in "abcde":
             assert self.queue._failures.get(key, 0) == self.failures[key]
 
@@ -213,7 +213,7 @@ class QueueAndReference(RuleBasedStateMachine):
             self.pass_time(100.0)
             self.workers_take(10, Urgency.ROUTINE)
         assert self.queue.take(self.now, self.at) is None
-        assert (self.queue.next_due(), self.queue.next_date()) == (None, None)
+        assert (self.queue.next_due(), self.queue.next_due_wall_time()) == (None, None)
         assert len(self.queue) == 0
         for held in (self.queue._dirty, self.queue._processing, self.queue._due._when, self.queue._due._heap):
             assert not held

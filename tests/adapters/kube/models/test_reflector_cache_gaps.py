@@ -15,21 +15,21 @@ def obj(version: int, uid: str = "u1") -> dict[str, Any]:
 
 def listed(*items: Object, version: int = 10) -> Watching[Object]:
     watching = Watching(whole)
-    watching.listed(items, str(version))
+    watching.apply_list(items, str(version))
     return watching
 
 
 def test_late_response_after_an_expiry_adds_nothing() -> None:
     watching = listed(obj(1))
-    watching.event(WatchEvent("DELETED", obj(12)))
-    watching.expired()
+    watching.apply_event(WatchEvent("DELETED", obj(12)))
+    watching.drop_expired_version()
     assert watching.apply_own_write(obj(11)) is None
     assert watching.objects == {}
 
 
 def test_late_response_for_an_unserved_kind_adds_nothing() -> None:
     watching = listed(obj(1))
-    watching.unserved()
+    watching.mark_unserved()
     assert watching.apply_own_write(obj(11)) is None
     assert watching.objects == {}
 
@@ -37,21 +37,21 @@ def test_late_response_for_an_unserved_kind_adds_nothing() -> None:
 def test_older_list_does_not_restore_a_deleted_object() -> None:
     """While a list is read, we create an object, delete it, and learn that it is gone."""
     watching = listed()
-    watching.expired()
+    watching.drop_expired_version()
     watching.apply_own_write(obj(11))
     watching.remove_gone(A, "u1")
-    watching.listed([], "10")
-    assert watching.event(WatchEvent("ADDED", obj(11))) is None
+    watching.apply_list([], "10")
+    assert watching.apply_event(WatchEvent("ADDED", obj(11))) is None
     assert watching.objects == {}
-    assert watching.event(WatchEvent("DELETED", obj(12))) is None
+    assert watching.apply_event(WatchEvent("DELETED", obj(12))) is None
 
 
 def test_older_list_does_not_restore_an_earlier_object() -> None:
     watching = listed(obj(1, "u1"))
-    watching.expired()
+    watching.drop_expired_version()
     watching.apply_own_write(obj(12, "u2"))
     watching.remove_gone(A, "u2")
-    assert watching.listed([obj(1, "u1")], "10") == []
+    assert watching.apply_list([obj(1, "u1")], "10") == []
     assert watching.objects == {}
 
 
@@ -61,6 +61,6 @@ def test_older_events_do_not_restore_a_deleted_object() -> None:
     watching.apply_own_write(obj(13, "u2"))
     watching.remove_gone(A, "u2")
     for type_, item in (("MODIFIED", obj(11, "u1")), ("DELETED", obj(12, "u1")), ("ADDED", obj(13, "u2"))):
-        assert watching.event(WatchEvent(type_, item)) is None
+        assert watching.apply_event(WatchEvent(type_, item)) is None
         assert watching.objects == {}
-    assert watching.event(WatchEvent("DELETED", obj(14, "u2"))) is None
+    assert watching.apply_event(WatchEvent("DELETED", obj(14, "u2"))) is None

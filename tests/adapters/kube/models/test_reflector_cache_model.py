@@ -163,7 +163,7 @@ class ReflectorCache(RuleBasedStateMachine):
 
     def followed_to(self, version: int, event: WatchEvent) -> None:
         before, said = dict(self.watching.objects), self.watching.version
-        change = self.watching.event(event)
+        change = self.watching.apply_event(event)
         self.took(before, [change] if change is not None else [])
         assert self.watching.version == str(version)
         self.moved(said)
@@ -250,7 +250,7 @@ class ReflectorCache(RuleBasedStateMachine):
             self.listing = (self.server.version, list(self.server.objects.values()))
             return
         news = self.watching.served
-        assert self.watching.unserved() == news
+        assert self.watching.mark_unserved() == news
         self.mirror, self.words, self.followed = {}, {}, 0
 
     @rule(name=NAMES, deleted=st.booleans())
@@ -272,7 +272,7 @@ class ReflectorCache(RuleBasedStateMachine):
         assert self.listing is not None
         (version, items), self.listing = self.listing, None
         before = dict(self.watching.objects)
-        self.took(before, self.watching.listed(iter(items), str(version)))
+        self.took(before, self.watching.apply_list(iter(items), str(version)))
         assert (self.watching.version, self.watching.served) == (str(version), True)
         self.followed = version
 
@@ -282,7 +282,7 @@ class ReflectorCache(RuleBasedStateMachine):
             self.stream = self.followed = version
         else:
             # 410 means that the version is too old. After 404, the list shows whether the kind is served.
-            self.watching.expired()
+            self.watching.drop_expired_version()
 
     def events_come(self, most: int) -> None:
         for _ in range(most):
@@ -333,7 +333,7 @@ class ReflectorCache(RuleBasedStateMachine):
     def it_is_too_old(self) -> None:
         if self.stream is not None:
             self.stream = None
-            self.watching.expired()
+            self.watching.drop_expired_version()
 
     def it_is_served_no_more(self) -> None:
         self.server.served, self.stream, self.listing = False, None, None
@@ -381,7 +381,7 @@ class ReflectorCache(RuleBasedStateMachine):
         self.all_answers_come()
         assert self.watching.objects == {key(n): kept(item) for n, item in self.server.objects.items()}
         assert self.mirror == self.watching.objects
-        assert not self.watching._ahead, "nothing is ahead of a stream that has caught up"
+        assert not self.watching._keys_ahead_of_watch, "nothing is ahead of a stream that has caught up"
         assert not self.watching._undelivered_deletions, (
             "nothing is remembered of what the stream has told of"
         )

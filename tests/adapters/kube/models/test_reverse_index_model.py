@@ -64,7 +64,7 @@ class MachinesAndStreams(RuleBasedStateMachine):
             self.seen.append((stream.kind, new["metadata"]["resourceVersion"]))
 
     def on_state(self, stream: WatchSpec[Object], users: frozenset[str]) -> None:
-        if users != self.users(stream.kind) or users != set(self.index.of(stream)):
+        if users != self.users(stream.kind) or users != set(self.index.keys_referring_to(stream)):
             self.wrong.append((stream.kind, users, self.users(stream.kind)))
 
     def users(self, kind: str) -> set[str]:
@@ -186,7 +186,7 @@ class MachinesAndStreams(RuleBasedStateMachine):
     @invariant()
     def both_directions_agree(self) -> None:
         for kind, stream in STREAMS.items():
-            assert set(self.index.of(stream)) == self.users(kind)
+            assert set(self.index.keys_referring_to(stream)) == self.users(kind)
         assert len(self.index) == len({kind for kinds in self.wanted.values() for kind in kinds})
 
     @invariant()

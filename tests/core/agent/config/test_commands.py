@@ -9,12 +9,12 @@ from hypothesis import strategies as st
 from fivespot.core.agent.config.commands import (
     Destination,
     config_from,
+    entry_patterns,
     installed_file,
     is_installed_file,
-    origins,
     render,
 )
-from fivespot.core.agent.config.digest import confirmation, list_digest
+from fivespot.core.agent.config.digest import expected_heartbeat, list_digest
 from fivespot.core.agent.config.file import AgentConfig, Scope, parse
 
 
@@ -47,13 +47,13 @@ from fivespot.core.agent.config.file import AgentConfig, Scope, parse
 def test_each_entry_goes_to_one_list_with_a_reason(
     entry: str, destination: Destination, pattern: str, reason: str
 ) -> None:
-    (found,) = origins([entry])
+    (found,) = entry_patterns([entry])
     assert (found.entry, found.destination, found.pattern) == (entry, destination, pattern)
     assert reason in found.reason
 
 
 def test_configuration_file_explains_each_entry() -> None:
-    found = origins(["java", "argv:java", " java", "--profile=work", "-x", 'a"\n# b'])
+    found = entry_patterns(["java", "argv:java", " java", "--profile=work", "-x", 'a"\n# b'])
     assert render(config_from(found), found) == (
         "# Generated from spec.killIfCommands of the ScheduledMachine. The controller reverts changes.\n"
         '# Left out: "-x" cannot be looked for: it has 2 bytes and is found in nearly every command line; '
@@ -86,7 +86,7 @@ def test_any_list_gives_a_file_that_reads_back_the_same(
     base = AgentConfig(
         scope=scope, ignore_case=ignore_case, poll_interval=timedelta(milliseconds=milliseconds)
     )
-    found = origins(entries)
+    found = entry_patterns(entries)
     config = config_from(found, base)
     text = render(config, found)
     assert parse(text.encode()) == config
@@ -95,19 +95,19 @@ def test_any_list_gives_a_file_that_reads_back_the_same(
 
 
 def test_list_without_usable_entries_is_not_armed() -> None:
-    assert not config_from(origins(["-x", "argv:"])).armed
-    assert not config_from(origins([])).armed
+    assert not config_from(entry_patterns(["-x", "argv:"])).has_program_or_trigger
+    assert not config_from(entry_patterns([])).has_program_or_trigger
     assert parse(render(config_from(()), ()).encode()) == AgentConfig()
 
 
 def test_installed_file_has_the_digest_of_the_same_entries() -> None:
-    entries = origins(["steam", " java", "argv:intellij", "exact:code", "/opt/idea", "steam"])
+    entries = entry_patterns(["steam", " java", "argv:intellij", "exact:code", "/opt/idea", "steam"])
     config = config_from(entries)
-    assert list_digest(parse(installed_file(config))) == confirmation(render(config, entries)).digest
+    assert list_digest(parse(installed_file(config))) == expected_heartbeat(render(config, entries)).digest
 
 
 def test_only_an_unedited_installed_file_is_recognized() -> None:
-    text = installed_file(config_from(origins(["steam"])))
+    text = installed_file(config_from(entry_patterns(["steam"])))
     assert is_installed_file(text)
     for other in (text.replace(b"steam", b"java"), text + b"# mine\n", text.partition(b"\n")[2], b"\n"):
         assert not is_installed_file(other)

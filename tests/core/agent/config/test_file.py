@@ -34,8 +34,8 @@ def test_every_key_is_read_without_duplicates() -> None:
 
 def test_empty_file_is_valid_and_not_armed() -> None:
     assert parse(b"") == AgentConfig()
-    assert not parse(b"match_commands = []\n").armed
-    assert parse(b'match_argv_substrings = ["blender"]').armed
+    assert not parse(b"match_commands = []\n").has_program_or_trigger
+    assert parse(b'match_argv_substrings = ["blender"]').has_program_or_trigger
 
 
 def test_windows_line_ends_and_byte_order_mark_are_accepted() -> None:

@@ -2,8 +2,8 @@
 
 import pytest
 
-from fivespot.core.agent.config.commands import config_from, origins, render
-from fivespot.core.agent.config.config_map import FULL_KEY, data_for, text_in
+from fivespot.core.agent.config.commands import config_from, entry_patterns, render
+from fivespot.core.agent.config.config_map import FULL_KEY, config_map_data, config_text_in
 from fivespot.core.agent.config.file import parse
 from fivespot.core.agent.matching.match import UNDECIDED, Hit, Matcher, Miss
 from fivespot.core.agent.matching.near import NearMiss, NearMisses, Nearness
@@ -63,7 +63,7 @@ LISTS = {
 
 
 def written(*entries: str) -> str:
-    found = origins(entries)
+    found = entry_patterns(entries)
     return render(config_from(found), found)
 
 
@@ -75,8 +75,8 @@ def matched(text: str) -> set[str]:
 def test_list_matches_what_people_expect(subtests: pytest.Subtests) -> None:
     for entries, expected in LISTS.items():
         with subtests.test(str(entries)):
-            data = data_for(written(*entries))
-            assert matched(text_in(data)) == set(expected.split())
+            data = config_map_data(written(*entries))
+            assert matched(config_text_in(data)) == set(expected.split())
             assert matched(f"programs = {list(entries)}") == set(expected.split())
             assert matched(data["reclaim.toml"]) >= set(expected.split())
 
@@ -104,7 +104,7 @@ def test_prefix_that_prevents_a_match_is_a_near_miss() -> None:
 
 def test_outdated_or_broken_full_text_is_ignored() -> None:
     for full in (written("exact:node"), "programs = ["):
-        assert text_in({"reclaim.toml": written("java"), FULL_KEY: full}) == written("java")
+        assert config_text_in({"reclaim.toml": written("java"), FULL_KEY: full}) == written("java")
 
 
 def test_ended_program_counts_only_without_exceptions() -> None:

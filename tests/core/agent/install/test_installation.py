@@ -12,7 +12,7 @@ from fivespot.core.agent.install.installation import (
     Installation,
     foreign_program_warning,
     installed,
-    losses,
+    lost_setting_texts,
     next_installation,
 )
 from fivespot.core.agent.install.units import agent_unit
@@ -40,7 +40,7 @@ def test_each_loss_is_named(subtests: pytest.Subtests) -> None:
         "proxy": {"proxy": b""},
     }.items():
         with subtests.test(text):
-            (loss,) = losses(OLD, attrs.evolve(OLD, **change))
+            (loss,) = lost_setting_texts(OLD, attrs.evolve(OLD, **change))
             assert text in loss
 
 
@@ -48,12 +48,14 @@ def test_own_list_is_compared_with_the_last_one_of_the_node() -> None:
     last = b'programs = ["steam", "blender"]\non_unlock = true'
     old = installed(agent_unit(follows=True), file=None, last_list=last)
     assert old is not None
-    follows, programs, unlock = losses(old, Installation(text=b'programs = ["steam"]'))
+    follows, programs, unlock = lost_setting_texts(old, Installation(text=b'programs = ["steam"]'))
     assert "no longer follows" in follows
     assert programs.endswith("looks for blender")
     assert "--on-unlock" in unlock
-    assert list(losses(old, next_installation(old, Given(), last))) == [follows], "the step of a rollback"
-    assert list(losses(old, next_installation(old, Given(), None))) == []
+    assert list(lost_setting_texts(old, next_installation(old, Given(), last))) == [follows], (
+        "the step of a rollback"
+    )
+    assert list(lost_setting_texts(old, next_installation(old, Given(), None))) == []
 
 
 @pytest.mark.parametrize(
@@ -67,8 +69,8 @@ def test_own_list_is_compared_with_the_last_one_of_the_node() -> None:
     ],
 )
 def test_only_the_narrower_list_loses_something(narrow: bytes, wide: bytes) -> None:
-    assert not list(losses(Installation(text=narrow), Installation(text=wide)))
-    assert list(losses(Installation(text=wide), Installation(text=narrow)))
+    assert not list(lost_setting_texts(Installation(text=narrow), Installation(text=wide)))
+    assert list(lost_setting_texts(Installation(text=wide), Installation(text=narrow)))
 
 
 def test_settings_are_kept_unless_a_list_is_given() -> None:

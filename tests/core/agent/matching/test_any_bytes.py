@@ -34,7 +34,7 @@ def processes(draw: st.DrawFn) -> ProcessFacts:
         cgroup=draw(st.none() | st.binary(max_size=60)),
         state=draw(st.sampled_from("RSDZTtXI?")),
         is_kernel_thread=draw(st.booleans()),
-        lineage=draw(st.none() | st.lists(st.integers(0, 9), max_size=3).map(tuple)),
+        ancestor_pids=draw(st.none() | st.lists(st.integers(0, 9), max_size=3).map(tuple)),
     )
 
 

@@ -5,7 +5,7 @@ import pytest
 
 from fivespot.core.agent.config.file import AgentConfig, Scope
 from fivespot.core.agent.matching.match import MISS, UNDECIDED, Field, Hit, Matcher, MatchResult, Miss
-from fivespot.core.agent.matching.process import Exclusion, Itself, ProcessFacts, is_pod_cgroup
+from fivespot.core.agent.matching.process import AgentIdentity, Exclusion, ProcessFacts, is_pod_cgroup
 from fivespot.core.protocol.request import reason_of_program
 from tests.core.agent.corpus import CORPUS, PATTERNS, SYSTEMD_POD, Row, facts
 
@@ -120,7 +120,7 @@ def test_arguments_of_a_script_match() -> None:
 
 
 def test_agent_and_its_relatives_never_match() -> None:
-    itself = Itself(
+    itself = AgentIdentity(
         pid=50,
         family=frozenset({(50, 7), (1, 0)}),
         cgroup=b"0::/system.slice/5spot-agent.service\n",
@@ -130,8 +130,8 @@ def test_agent_and_its_relatives_never_match() -> None:
     relatives = {
         "itself": attrs.evolve(JAVA, pid=50, started=7),
         "an ancestor": attrs.evolve(JAVA, pid=1, started=0),
-        "a child": attrs.evolve(JAVA, ppid=50, lineage=(50, 1)),
-        "a grandchild": attrs.evolve(JAVA, lineage=(60, 50, 1)),
+        "a child": attrs.evolve(JAVA, ppid=50, ancestor_pids=(50, 1)),
+        "a grandchild": attrs.evolve(JAVA, ancestor_pids=(60, 50, 1)),
         "its cgroup": attrs.evolve(JAVA, cgroup=b"0::/system.slice/5spot-agent.service\n"),
         "its executable": attrs.evolve(JAVA, exe=b"/a"),
     }
@@ -192,16 +192,16 @@ def test_announced_process_has_finished_its_exec() -> None:
     assert matcher.match(facts("java", None, (), state="R"), announced=True) == Hit("java", Field.COMM)
 
 
-@pytest.mark.parametrize("unread", [{"cgroup": None}, {"lineage": None}])
+@pytest.mark.parametrize("unread", [{"cgroup": None}, {"ancestor_pids": None}])
 def test_unread_field_prevents_a_hit_but_not_a_miss(unread: dict[str, None]) -> None:
-    process, agent = attrs.evolve(JAVA, **unread), Itself(pid=50)
+    process, agent = attrs.evolve(JAVA, **unread), AgentIdentity(pid=50)
     assert Matcher(AgentConfig(match_commands=("java",))).match(process, agent) == UNDECIDED
     assert Matcher(AgentConfig(match_commands=("idea",))).match(process, agent) == MISS
 
 
 def test_agent_in_its_own_cgroup_needs_no_lineage() -> None:
-    agent = Itself(pid=50, cgroup=b"0::/system.slice/5spot-agent.service\n")
-    process = attrs.evolve(JAVA, lineage=None)
+    agent = AgentIdentity(pid=50, cgroup=b"0::/system.slice/5spot-agent.service\n")
+    process = attrs.evolve(JAVA, ancestor_pids=None)
     assert Matcher(AgentConfig(match_commands=("java",))).match(process, agent) == Hit("java", Field.EXE)
 
 

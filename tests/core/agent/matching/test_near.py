@@ -5,7 +5,7 @@ import pytest
 
 from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.matching.near import NearMiss, NearMisses, Nearness
-from fivespot.core.agent.matching.process import Itself, ProcessFacts
+from fivespot.core.agent.matching.process import AgentIdentity, ProcessFacts
 from tests.core.agent.corpus import SYSTEMD_POD, facts
 
 NEAR = NearMisses(
@@ -44,5 +44,6 @@ def test_near_miss_is_explained(process: ProcessFacts, expected: NearMiss | None
 
 def test_agent_itself_is_no_near_miss() -> None:
     assert (
-        NEAR.of(WRAPPED, Itself(pid=WRAPPED.pid, family=frozenset({(WRAPPED.pid, WRAPPED.started)}))) is None
+        NEAR.of(WRAPPED, AgentIdentity(pid=WRAPPED.pid, family=frozenset({(WRAPPED.pid, WRAPPED.started)})))
+        is None
     )

@@ -3,7 +3,7 @@
 import attrs
 import pytest
 
-from fivespot.core.agent.config.commands import config_from, origins
+from fivespot.core.agent.config.commands import config_from, entry_patterns
 from fivespot.core.agent.config.file import AgentConfig, Scope
 from fivespot.core.agent.matching.match import MISS, Field, Hit, Matcher, Miss
 from fivespot.core.agent.matching.near import NearMiss, NearMisses, Nearness
@@ -15,7 +15,7 @@ INIT = b"0::/init.scope\n"
 
 
 def listing(*entries: str) -> AgentConfig:
-    return config_from(origins(entries))
+    return config_from(entry_patterns(entries))
 
 
 def service(name: str) -> bytes:
@@ -95,5 +95,5 @@ def test_earlier_hit_counts_unless_excluded() -> None:
     ],
 )
 def test_hanging_process_is_matched_by_its_names(entries: list[str], *, counts: bool) -> None:
-    hanging = facts("jupyter-noteboo", "/usr/bin/python3", [], state="D", hangs=True)
+    hanging = facts("jupyter-noteboo", "/usr/bin/python3", [], state="D", read_hangs=True)
     assert isinstance(Matcher(listing(*entries)).match(hanging), Hit if counts else Miss)

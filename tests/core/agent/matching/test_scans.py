@@ -1,6 +1,6 @@
 """The processes that a regular scan reads."""
 
-from fivespot.core.agent.matching.scans import IN_TURN, Scan, next_scan
+from fivespot.core.agent.matching.scans import OLD_PROCESSES_PER_SCAN, Scan, next_scan
 
 
 def test_small_host_is_read_by_each_scan() -> None:
@@ -11,12 +11,12 @@ def test_small_host_is_read_by_each_scan() -> None:
 
 
 def test_old_processes_take_turns() -> None:
-    pids, read = range(1, 20 * IN_TURN - 7), set[int]()
+    pids, read = range(1, 20 * OLD_PROCESSES_PER_SCAN - 7), set[int]()
     scan = next_scan(Scan(), pids)
     assert scan.due == set(pids)
     for _ in range(20):
         scan = next_scan(scan, pids)
-        assert len(scan.due) == IN_TURN
+        assert len(scan.due) == OLD_PROCESSES_PER_SCAN
         read |= scan.due
     assert read == set(pids)
 

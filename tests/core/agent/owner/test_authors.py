@@ -4,7 +4,7 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from fivespot.core.agent.owner.authors import Asker, ends_after, overruling_author
+from fivespot.core.agent.owner.authors import Asker, keep_ends_after_request, uid_with_later_keep
 
 NOW = datetime(2026, 3, 2, tzinfo=UTC)
 FIRST, SECOND, MEMBER = Asker(1), Asker(2), Asker(3, is_privileged=True)
@@ -31,6 +31,6 @@ def at(hours: int) -> datetime:
 def test_only_privileged_users_shorten_anothers_end(subtests: pytest.Subtests) -> None:
     for name, (before, asker, hours, after, author) in ROWS.items():
         with subtests.test(name):
-            ends = ends_after({uid: at(it) for uid, it in before.items()}, asker, at(hours), NOW)
+            ends = keep_ends_after_request({uid: at(it) for uid, it in before.items()}, asker, at(hours), NOW)
             assert ends == {uid: at(it) for uid, it in after.items()}
-            assert overruling_author(ends, at(hours)) == author
+            assert uid_with_later_keep(ends, at(hours)) == author

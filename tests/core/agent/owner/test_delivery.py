@@ -6,7 +6,7 @@ import attrs
 import pytest
 
 from fivespot.core.agent.node import node_state
-from fivespot.core.agent.owner.delivery import Match, was_lent
+from fivespot.core.agent.owner.delivery import Match, was_lent_at_match
 from fivespot.core.names import LENT_SINCE
 from tests.core.agent.rules.steps import JOINED
 
@@ -32,7 +32,10 @@ WRONG_CLOCK = datetime(1999, 1, 1, tzinfo=UTC)
 def test_match_counts_from_the_start_of_the_loan(since: str, known: str, waited: float, counts: bool) -> None:
     metadata = {"uid": "u", "resourceVersion": "1", "creationTimestamp": "2025-01-01T00:00:00Z"}
     node = node_state({"metadata": {**metadata, "annotations": {LENT_SINCE: f"2026-03-02T{since}Z"}}}, NOW)
-    assert was_lent(Match(reason="", at=WRONG_CLOCK, uptime=100, uid=known), node, 100 + waited) is counts
+    assert (
+        was_lent_at_match(Match(reason="", at=WRONG_CLOCK, uptime=100, uid=known), node, 100 + waited)
+        is counts
+    )
 
 
 @pytest.mark.parametrize(
@@ -56,4 +59,4 @@ def test_match_counts_from_the_creation_of_a_node(
     known: str | None, age: int, waited: float, counts: bool
 ) -> None:
     match = Match(reason="", at=WRONG_CLOCK, uptime=100, uid=known)
-    assert was_lent(match, attrs.evolve(JOINED, age=age), 100 + waited) is counts
+    assert was_lent_at_match(match, attrs.evolve(JOINED, age=age), 100 + waited) is counts

@@ -106,9 +106,9 @@ def test_no_command_is_guessed(processes):
         (loan(requested(attrs.evolve(JOINED, cordoned=True), 60)), True),
         (loan(requested(CLOSED, 60)), False),
         (loan(LENT), False),
-        (loan(LENT, problem="x", undelivered=True, undelivered_for=59), False),
-        (loan(LENT, problem="x", undelivered=True, undelivered_for=60), True),
-        (loan(CLOSED, undelivered=True, undelivered_for=60), False),
+        (loan(LENT, problem="x", has_undelivered_request=True, undelivered_for=59), False),
+        (loan(LENT, problem="x", has_undelivered_request=True, undelivered_for=60), True),
+        (loan(CLOSED, has_undelivered_request=True, undelivered_for=60), False),
     ],
 )
 def test_commands_are_due_after_a_minute(state, expected):

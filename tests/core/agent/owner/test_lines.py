@@ -14,7 +14,7 @@ from fivespot.core.agent.owner.by_hand import (
     has_nothing_to_keep,
 )
 from fivespot.core.agent.owner.delivery import Match
-from fivespot.core.agent.owner.presence import Sign
+from fivespot.core.agent.owner.presence import PresenceSign
 from fivespot.core.agent.owner.sleep import Sleep
 from fivespot.core.agent.owner.status import LAST_RESORT, status_lines
 from fivespot.core.protocol.features import UNLOCK
@@ -31,17 +31,29 @@ NO_REQUEST = "No request is waiting"
 BEGUN = "has begun this loan"
 NOT_ASKED = "does not ask for it"
 UNDELIVERED = "it has not reached the cluster"
-HELD = attrs.evolve(CLOSED, hold=RequestCause.PRESENCE)
+HELD = attrs.evolve(CLOSED, hold_cause=RequestCause.PRESENCE)
 AT_REST = (NOT_LENT, LISTED, NO_REQUEST, NOT_ASKED)
 STATUS = {
     "lent": (loan(LENT, sleep=Sleep.BLOCKED), IS_LENT, LISTED, NO_REQUEST, BEGUN, "does not go to sleep"),
     "joined": (loan(JOINED), IS_LENT, LISTED, NO_REQUEST, BEGUN),
-    "a stale request": (loan(requested(CLOSED, 60), undelivered=True), *AT_REST),
+    "a stale request": (loan(requested(CLOSED, 60), has_undelivered_request=True), *AT_REST),
     "a keep that is over": (loan(attrs.evolve(CLOSED, kept_until=NOW, wake_at=NOW)), *AT_REST),
-    "no program has matched": (loan(CLOSED, match=Match(reason="x", at=NOW, uptime=0, uid="")), *AT_REST),
+    "no program has matched": (
+        loan(CLOSED, match=Match(reason="x", at=NOW, uptime=0, uid="")),
+        *AT_REST,
+    ),
     "closed without consent": (loan(attrs.evolve(CLOSED, managed=False)), *AT_REST),
-    "a timer": (loan(CLOSED, alarm=NOW, sleep=Sleep.AWAITS_LOAN), *AT_REST, "about to begin", "wakes itself"),
-    "a timer to ask": (loan(CLOSED, alarm=NOW, expects_loan=False), *AT_REST, "to ask when it is wanted"),
+    "a timer": (
+        loan(CLOSED, wake_alarm_at=NOW, sleep=Sleep.AWAITS_LOAN),
+        *AT_REST,
+        "about to begin",
+        "wakes itself",
+    ),
+    "a timer to ask": (
+        loan(CLOSED, wake_alarm_at=NOW, expects_loan=False),
+        *AT_REST,
+        "to ask when it is wanted",
+    ),
     "no timer": (loan(attrs.evolve(CLOSED, wake_at=NOW), alarm_problem="why"), *AT_REST, "next loan: why"),
     "a timer that is not needed": (loan(CLOSED, alarm_problem="why"), *AT_REST),
     "offline": (
@@ -51,22 +63,29 @@ STATUS = {
         NO_REQUEST,
     ),
     "offline, and requested": (
-        loan(CLOSED, problem="x", undelivered=True),
+        loan(CLOSED, problem="x", has_undelivered_request=True),
         "not known",
         LISTED,
         UNDELIVERED,
         LAST_RESORT,
     ),
-    "on its way": (loan(BUSY, undelivered=True), NOT_LENT, LISTED, UNDELIVERED, LAST_RESORT, NOT_ASKED),
+    "on its way": (
+        loan(BUSY, has_undelivered_request=True),
+        NOT_LENT,
+        LISTED,
+        UNDELIVERED,
+        LAST_RESORT,
+        NOT_ASKED,
+    ),
     "no Node": (
-        loan(None, runs_kubernetes=True, absence="why"),
+        loan(None, runs_kubernetes=True, why_no_node="why"),
         "now: why",
         IN_DOUBT,
         "cannot ask",
         LAST_RESORT,
     ),
     "leaving": (
-        loan(attrs.evolve(requested(JOINED, 60), cordoned=True, reason="java")),
+        loan(attrs.evolve(requested(JOINED, 60), cordoned=True, request_reason="java")),
         IS_LENT,
         LISTED,
         "(java) is under way",
@@ -99,7 +118,7 @@ STATUS = {
         "does not manage",
     ),
     "held, with a pod": (
-        loan(attrs.evolve(BUSY, hold=RequestCause.PRESENCE, away_for=ASKED.away_for)),
+        loan(attrs.evolve(BUSY, hold_cause=RequestCause.PRESENCE, away_for=ASKED.away_for)),
         NOT_LENT,
         LISTED,
         NO_REQUEST,
@@ -107,14 +126,14 @@ STATUS = {
         "away for 1m",
     ),
     "lent, with an old hold": (
-        loan(attrs.evolve(LENT, hold=RequestCause.BY_HAND)),
+        loan(attrs.evolve(LENT, hold_cause=RequestCause.BY_HAND)),
         IS_LENT,
         LISTED,
         NO_REQUEST,
         BEGUN,
     ),
     "requested from Cluster API": (
-        loan(attrs.evolve(requested(JOINED, 1), hold=RequestCause.BY_HAND)),
+        loan(attrs.evolve(requested(JOINED, 1), hold_cause=RequestCause.BY_HAND)),
         IS_LENT,
         LISTED,
         "is unanswered",
@@ -122,23 +141,33 @@ STATUS = {
         BEGUN,
     ),
     "a keep whose Node is gone": (
-        loan(None, waiting_until=MORNING, was_delivered=True),
+        loan(None, undelivered_keep_end=MORNING, keep_was_delivered=True),
         NOT_LENT,
         LISTED,
         "You keep it",
     ),
-    "a keep that no Node has had": (loan(None, waiting_until=MORNING), NOT_LENT, LISTED, "keeps trying"),
+    "a keep that no Node has had": (
+        loan(None, undelivered_keep_end=MORNING),
+        NOT_LENT,
+        LISTED,
+        "keeps trying",
+    ),
     "kept": (loan(KEPT), NOT_LENT, LISTED, "You keep it"),
-    "a refused keep": (loan(CLOSED, waiting_until=MORNING, refused=True), NOT_LENT, LISTED, "refuses it"),
+    "a refused keep": (
+        loan(CLOSED, undelivered_keep_end=MORNING, keep_was_refused=True),
+        NOT_LENT,
+        LISTED,
+        "refuses it",
+    ),
     "a waiting keep": (
-        loan(ASKED, waiting_until=MORNING, away=60),
+        loan(ASKED, undelivered_keep_end=MORNING, owner_away_seconds=60),
         NOT_LENT,
         LISTED,
         "keeps trying",
         "away for 1m.",
     ),
     "held by day": (
-        loan(attrs.evolve(HELD, away_for=ASKED.away_for), signs={Sign.UNLOCKED}),
+        loan(attrs.evolve(HELD, away_for=ASKED.away_for), presence_signs={PresenceSign.UNLOCKED}),
         NOT_LENT,
         LISTED,
         NO_REQUEST,
@@ -173,10 +202,16 @@ def test_status_names_all_of_the_list(subtests: pytest.Subtests) -> None:
 
 def test_request_in_doubt_fails_and_promises_nothing(subtests: pytest.Subtests) -> None:
     for state, *parts in (
-        (loan(KEPT, problem="x", undelivered=True), "not known", UNDELIVERED, LAST_RESORT, "You keep it"),
-        (loan(None, problem="x", undelivered=True), "not known", UNDELIVERED, LAST_RESORT),
+        (
+            loan(KEPT, problem="x", has_undelivered_request=True),
+            "not known",
+            UNDELIVERED,
+            LAST_RESORT,
+            "You keep it",
+        ),
+        (loan(None, problem="x", has_undelivered_request=True), "not known", UNDELIVERED, LAST_RESORT),
         (loan(None, runs_kubernetes=True), "probably lent", "cannot ask", LAST_RESORT),
-        (loan(LENT, undelivered=True), UNDELIVERED, LAST_RESORT),
+        (loan(LENT, has_undelivered_request=True), UNDELIVERED, LAST_RESORT),
     ):
         with subtests.test(parts[0]):
             assert_lines(answer_to_request(state).lines, parts)
@@ -186,13 +221,13 @@ def test_request_in_doubt_fails_and_promises_nothing(subtests: pytest.Subtests) 
 
 
 def test_until_fails_while_the_node_has_another_end() -> None:
-    assert not answer_to_until(loan(KEPT, waiting_until=NOW)).ok
+    assert not answer_to_until(loan(KEPT, undelivered_keep_end=NOW)).ok
     assert "does not show your end" in answer_to_until(loan(CLOSED)).lines[-1]
 
 
 def test_text_of_others_stays_on_its_line() -> None:
     text = "one\ntwo"
-    node = attrs.evolve(requested(LENT, 1), reason=text, wake_at=NOW)
+    node = attrs.evolve(requested(LENT, 1), request_reason=text, wake_at=NOW)
     config = AgentConfig(triggers=(UNLOCK,))
     for state, count in (
         (loan(node, alarm_problem=text), 4),
@@ -213,7 +248,7 @@ def test_trigger_is_only_a_hope_without_consent() -> None:
     [
         (LENT, " on Tuesday 2027-03-23 at 18:00."),
         (attrs.evolve(JOINED, age=61), " on Tuesday 2027-03-23 at 18:59."),
-        (attrs.evolve(LENT, lent_for=-60), "."),
+        (attrs.evolve(LENT, lent_seconds=-60), "."),
     ],
 )
 def test_status_names_the_start_of_the_loan(node, since: str) -> None:

@@ -25,7 +25,7 @@ README = Desk(
     on_unlock=True,
     sessions=[DESKTOP],
     programs={GNOME},
-    gnome={1000: idle_times(STOCK)},
+    gnome_idle_times={1000: idle_times(STOCK)},
 )
 GREETER = attrs.evolve(DESKTOP, role="greeter", uid=100)
 
@@ -52,10 +52,10 @@ def test_each_obstacle_gets_one_warning(subtests: pytest.Subtests) -> None:
         return {"node": attrs.evolve(WANTED, **changes)}
 
     def desktop(*programs: str) -> dict:
-        return {"programs": set(programs), "gnome": {}}
+        return {"programs": set(programs), "gnome_idle_times": {}}
 
     late = node(wake_at=None, away_for=Duration.parse("10m"))
-    no_lock = {"gnome": {1000: IdleTimes(lock=None, suspend=900)}}
+    no_lock = {"gnome_idle_times": {1000: IdleTimes(lock=None, suspend=900)}}
     vnc = {"remote_desktops": [("Xtigervnc", 1000)]}
     console = {"sessions": [attrs.evolve(DESKTOP, type="tty")]}
     for name, changes, words in (
@@ -65,7 +65,7 @@ def test_each_obstacle_gets_one_warning(subtests: pytest.Subtests) -> None:
         ("the greeter has no time to the lock", late | {"sessions": [GREETER]}, ["wakeUp"]),
         ("a loan of Cluster API", {"node": attrs.evolve(LENT, lent_since="")}, ["spec.reclaim.keepAwake"]),
         ("no lock", no_lock, ["does not lock by itself"]),
-        ("unknown settings", {"gnome": {1000: None}}, ["cannot be read"]),
+        ("unknown settings", {"gnome_idle_times": {1000: None}}, ["cannot be read"]),
         ("console", console, ["text console, so the host is not lent before"]),
         ("SSH", {"sessions": [attrs.evolve(DESKTOP, type="tty", seat="")]}, []),
         ("xfce4-screensaver", desktop("xfce4-screensav"), ["xfce4-screensaver does not tell"]),
@@ -81,17 +81,25 @@ def test_each_obstacle_gets_one_warning(subtests: pytest.Subtests) -> None:
         ("another, locked", desktop() | {"sessions": [attrs.evolve(DESKTOP, locked=True)]}, []),
         ("idle client", {"matches": ["steam", "steam"]}, ["while steam runs"]),
         ("kept", node(kept_until=NOW + MINUTE), ["request --cancel"]),
-        ("held by hand", node(hold=RequestCause.BY_HAND), ["was taken back"]),
-        ("held until the absence", node(hold=RequestCause.PRESENCE), []),
-        ("battery", {"needed": Sleep.ON_BATTERY}, ["on battery"]),
-        ("lid", {"needed": Sleep.LID_CLOSED}, ["lid is closed"]),
+        ("held by hand", node(hold_cause=RequestCause.BY_HAND), ["was taken back"]),
+        ("held until the absence", node(hold_cause=RequestCause.PRESENCE), []),
+        ("battery", {"why_sleep_is_needed": Sleep.ON_BATTERY}, ["on battery"]),
+        ("lid", {"why_sleep_is_needed": Sleep.LID_CLOSED}, ["lid is closed"]),
         (
             "battery in a loan",
-            {"needed": Sleep.ON_BATTERY, "node": attrs.evolve(LENT, awake_until=NOW), "gnome": {}},
+            {
+                "why_sleep_is_needed": Sleep.ON_BATTERY,
+                "node": attrs.evolve(LENT, awake_until=NOW),
+                "gnome_idle_times": {},
+            },
             ["on battery"],
         ),
-        ("battery by day", {"needed": Sleep.ON_BATTERY, "gnome": {}} | node(wake_at=None), []),
-        ("held without awayFor", node(hold=RequestCause.PRESENCE, away_for=None), ["was taken back"]),
+        (
+            "battery by day",
+            {"why_sleep_is_needed": Sleep.ON_BATTERY, "gnome_idle_times": {}} | node(wake_at=None),
+            [],
+        ),
+        ("held without awayFor", node(hold_cause=RequestCause.PRESENCE, away_for=None), ["was taken back"]),
         ("a program without awayFor", node(away_for=None) | {"matches": ["steam"]}, []),
         ("no unlock without awayFor", node(away_for=None) | desktop("sway"), ["an unlock does not give"]),
         ("no loan with awayFor", desktop("sway"), ["only after a logout"]),
@@ -107,7 +115,7 @@ def test_each_obstacle_gets_one_warning(subtests: pytest.Subtests) -> None:
         ("autosuspend", {"autosuspend_ignores_lock": True}, ["class = ExternalCommand"]),
         (
             "autosuspend without a lock",
-            {"autosuspend_ignores_lock": True, "gnome": {}} | node(wake_at=None),
+            {"autosuspend_ignores_lock": True, "gnome_idle_times": {}} | node(wake_at=None),
             [],
         ),
         ("NetworkManager", {"lacks_network_hook": True}, ["install` again"]),

@@ -8,21 +8,26 @@ import attrs
 import pytest
 
 from fivespot.core.agent.node import HostIdentity, NodeState
-from fivespot.core.agent.owner.presence import LEAST_ABSENCE, Presence, Sign
-from fivespot.core.agent.owner.sessions import Session, is_at_desk, sign_of
+from fivespot.core.agent.owner.presence import LEAST_ABSENCE, Presence, PresenceSign
+from fivespot.core.agent.owner.sessions import Session, is_at_desk, presence_sign_of
 from fivespot.core.api.duration import Duration
 from tests.support.sizes import seeds
 
 NOW = datetime(2027, 3, 23, 19, tzinfo=UTC)
 CLOSED = NodeState(
-    uid="u", resource_version="1", labelled=True, requested=False, identity=HostIdentity(), closed=True
+    uid="u",
+    resource_version="1",
+    has_agent_label=True,
+    has_reclaim_request=False,
+    identity=HostIdentity(),
+    closed=True,
 )
 ASKED = attrs.evolve(CLOSED, away_for=Duration.parse("1m"), wanted_until=NOW + timedelta(hours=12))
 DESKTOP = Session(started=1, type="wayland", role="user", active=True, uid=1000, seat="seat0")
 AWAY, LOCK_UNREPORTED = "owner-away", "lock-unreported"
 
 
-def watched(*spans: tuple[int, Sign | None]) -> Presence:
+def watched(*spans: tuple[int, PresenceSign | None]) -> Presence:
     """Return the state after a check in each second of these spans."""
     state, clock = Presence(), itertools.count(1)
     for seconds, sign in spans:
@@ -32,11 +37,11 @@ def watched(*spans: tuple[int, Sign | None]) -> Presence:
 
 
 def said(state: Presence, node: NodeState = ASKED, late: float = 0) -> tuple[str, ...]:
-    return tuple(state.answer(state.checked + late, node, NOW).words.split())
+    return tuple(state.heartbeat_part(state.checked + late, node, NOW).words.split())
 
 
-@pytest.mark.parametrize("sign", Sign)
-def test_absence_counts_from_the_first_check_without_a_sign(sign: Sign) -> None:
+@pytest.mark.parametrize("sign", PresenceSign)
+def test_absence_counts_from_the_first_check_without_a_sign(sign: PresenceSign) -> None:
     assert AWAY not in said(watched((100, None), (1, sign), (60, None)))
     assert AWAY in said(watched((100, None), (1, sign), (61, None)))
 
@@ -51,7 +56,7 @@ def test_suspend_and_a_hung_watcher_are_no_absence() -> None:
     assert AWAY not in said(away.after_check(away.checked + 3600, []))
 
 
-@pytest.mark.parametrize("state", [watched((100, None)), watched((1, Sign.LOCK_UNREPORTED))])
+@pytest.mark.parametrize("state", [watched((100, None)), watched((1, PresenceSign.LOCK_UNREPORTED))])
 def test_agent_that_is_not_asked_says_nothing_of_the_owner(state: Presence) -> None:
     assert {AWAY, LOCK_UNREPORTED} & set(said(state))
     assert said(state, attrs.evolve(ASKED, wanted_until=None)) == ()
@@ -64,23 +69,26 @@ def test_restless_program_changes_the_answer_rarely(seed: int, away_for: str) ->
     chance, state, answers = random.Random(seed), Presence(), []
     node, often = attrs.evolve(ASKED, away_for=Duration.parse(away_for)), chance.choice([0.02, 0.5])
     for second in range(600):
-        state = state.after_check(second, [Sign.PROGRAM] * (chance.random() < often))
+        state = state.after_check(second, [PresenceSign.PROGRAM] * (chance.random() < often))
         answers.append(said(state, node))
     changes = sum(before != after for before, after in itertools.pairwise(answers))
     assert changes <= 2 * 600 / max(node.away_for.seconds, LEAST_ABSENCE)
 
 
 def test_only_locked_or_ended_desktops_are_no_sign() -> None:
-    locked = attrs.evolve(DESKTOP, locked=True).after(None)
-    unlocked = DESKTOP.after(locked)
+    locked = attrs.evolve(DESKTOP, locked=True).with_history_from(None)
+    unlocked = DESKTOP.with_history_from(locked)
     others = [
         attrs.evolve(DESKTOP, **it)
         for it in ({"type": "tty", "seat": ""}, {"role": "greeter"}, {"state": "closing"})
     ]
-    assert sign_of([locked, *others]) is None
-    assert sign_of([locked, unlocked]) is Sign.UNLOCKED
-    assert sign_of([unlocked, DESKTOP.after(None)]) is Sign.LOCK_UNREPORTED
-    assert sign_of([attrs.evolve(DESKTOP, started=2).after(locked)]) is Sign.LOCK_UNREPORTED
+    assert presence_sign_of([locked, *others]) is None
+    assert presence_sign_of([locked, unlocked]) is PresenceSign.UNLOCKED
+    assert presence_sign_of([unlocked, DESKTOP.with_history_from(None)]) is PresenceSign.LOCK_UNREPORTED
+    assert (
+        presence_sign_of([attrs.evolve(DESKTOP, started=2).with_history_from(locked)])
+        is PresenceSign.LOCK_UNREPORTED
+    )
 
 
 def test_local_session_counts_only_with_its_seat(subtests: pytest.Subtests) -> None:
@@ -89,16 +97,16 @@ def test_local_session_counts_only_with_its_seat(subtests: pytest.Subtests) -> N
     for name, sessions, sign in (
         ("behind a greeter", [behind, greeter], None),
         ("behind a locked desktop", [behind, attrs.evolve(DESKTOP, locked=True)], None),
-        ("behind a console", [behind, console], Sign.CONSOLE),
-        ("greeter of another seat", [behind, attrs.evolve(greeter, seat="seat1")], Sign.UNKNOWN),
-        ("nothing has the seat", [behind], Sign.UNKNOWN),
-        ("remote", [attrs.evolve(behind, remote=True), greeter], Sign.LOCK_UNREPORTED),
-        ("without a seat", [attrs.evolve(behind, seat=""), greeter], Sign.LOCK_UNREPORTED),
+        ("behind a console", [behind, console], PresenceSign.CONSOLE),
+        ("greeter of another seat", [behind, attrs.evolve(greeter, seat="seat1")], PresenceSign.UNKNOWN),
+        ("nothing has the seat", [behind], PresenceSign.UNKNOWN),
+        ("remote", [attrs.evolve(behind, remote=True), greeter], PresenceSign.LOCK_UNREPORTED),
+        ("without a seat", [attrs.evolve(behind, seat=""), greeter], PresenceSign.LOCK_UNREPORTED),
         ("console in the background", [attrs.evolve(console, active=False), greeter], None),
-        ("X on another terminal than its login", [attrs.evolve(console, active=False)], Sign.UNKNOWN),
+        ("X on another terminal than its login", [attrs.evolve(console, active=False)], PresenceSign.UNKNOWN),
     ):
         with subtests.test(name):
-            assert sign_of(sessions) is sign
+            assert presence_sign_of(sessions) is sign
 
 
 @pytest.mark.parametrize(
@@ -123,20 +131,27 @@ def test_short_away_for_counts_as_ten_seconds() -> None:
 
 
 def test_console_counts_as_a_lock_that_is_not_reported() -> None:
-    assert [LOCK_UNREPORTED in said(watched((1, it))) for it in (Sign.CONSOLE, Sign.UNLOCKED)] == [
+    assert [
+        LOCK_UNREPORTED in said(watched((1, it))) for it in (PresenceSign.CONSOLE, PresenceSign.UNLOCKED)
+    ] == [
         True,
         False,
     ]
 
 
 def test_gap_keeps_the_known_signs() -> None:
-    assert watched((1, Sign.PROGRAM)).interrupted().signs == {Sign.PROGRAM, Sign.UNKNOWN}
+    assert watched((1, PresenceSign.PROGRAM)).with_absence_reset().signs == {
+        PresenceSign.PROGRAM,
+        PresenceSign.UNKNOWN,
+    }
 
 
 @pytest.mark.parametrize("other", [{}, {"type": "tty"}, {"remote": True}])
 def test_only_a_local_desktop_is_displaced(other: dict) -> None:
     behind = attrs.evolve(DESKTOP, active=False, **other)
-    assert behind.beside([behind, attrs.evolve(DESKTOP, role="greeter")]).displaced is (not other)
+    assert behind.marked_if_displaced([behind, attrs.evolve(DESKTOP, role="greeter")]).displaced is (
+        not other
+    )
 
 
 def test_lock_of_a_remote_terminal_makes_it_no_desktop() -> None:

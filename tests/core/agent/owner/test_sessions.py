@@ -5,9 +5,9 @@ import math
 import attrs
 import pytest
 
-from fivespot.core.agent.config.commands import config_from, origins, render
-from fivespot.core.agent.config.config_map import data_for, text_in
-from fivespot.core.agent.config.digest import confirmation
+from fivespot.core.agent.config.commands import config_from, entry_patterns, render
+from fivespot.core.agent.config.config_map import config_map_data, config_text_in
+from fivespot.core.agent.config.digest import expected_heartbeat
 from fivespot.core.agent.config.file import AgentConfig, InvalidConfig, parse
 from fivespot.core.agent.owner.sessions import (
     LOGIN,
@@ -52,20 +52,20 @@ def test_lock_outlasts_only_a_short_outage() -> None:
 
 @pytest.mark.parametrize("entries", [[], ["java"], ["exact:code"], ["x\non_unlock = true\ny"]])
 def test_config_map_hides_the_key_from_older_agents(entries: list[str]) -> None:
-    found = origins(entries)
+    found = entry_patterns(entries)
     without, text = (render(config_from(found, AgentConfig(triggers=on)), found) for on in ((), TRIGGERS))
-    data = data_for(text)
+    data = config_map_data(text)
     assert [parse(it.encode()) for it in data.values()] == [
-        parse(it.encode()) for it in data_for(without).values()
+        parse(it.encode()) for it in config_map_data(without).values()
     ]
-    assert (text_in(data), text_in(data_for(without))) == (text, without)
+    assert (config_text_in(data), config_text_in(config_map_data(without))) == (text, without)
     assert parse(text.encode()).triggers == TRIGGERS
-    assert confirmation(text).digest == confirmation(without).digest
+    assert expected_heartbeat(text).digest == expected_heartbeat(without).digest
 
 
 def test_key_alone_arms_the_agent() -> None:
-    assert parse(b"on_unlock = true").armed
-    assert not parse(b"on_unlock = false").armed
+    assert parse(b"on_unlock = true").has_program_or_trigger
+    assert not parse(b"on_unlock = false").has_program_or_trigger
     with pytest.raises(InvalidConfig, match="write true or false"):
         parse(b'on_unlock = "yes"')
 
@@ -80,7 +80,9 @@ def test_only_the_same_session_loses_its_lock() -> None:
 
 
 def test_session_is_displaced_until_it_is_active_again() -> None:
-    assert [Session(active=it).after(Session(displaced=True)).displaced for it in (False, True)] == [
+    assert [
+        Session(active=it).with_history_from(Session(displaced=True)).displaced for it in (False, True)
+    ] == [
         True,
         False,
     ]

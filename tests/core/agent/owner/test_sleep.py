@@ -25,7 +25,7 @@ def test_lock_is_only_for_a_loan_or_the_wait_for_it(subtests: pytest.Subtests) -
         ("lent", awake, -1, Sleep.BLOCKED),
         ("no controller", awake, 0, Sleep.EXPIRED),
         ("label on a closed Node", attrs.evolve(awake, closed=True), -1, Sleep.ALLOWED),
-        ("the owner is back", attrs.evolve(awake, requested=True), -1, Sleep.ALLOWED),
+        ("the owner is back", attrs.evolve(awake, has_reclaim_request=True), -1, Sleep.ALLOWED),
         ("by day", WANTED, -8, Sleep.ALLOWED),
         ("woken", WANTED, -7, Sleep.AWAITS_LOAN),
         ("lent, before the label", attrs.evolve(LENT, wake_at=NOW), 0, Sleep.AWAITS_LOAN),
@@ -34,8 +34,13 @@ def test_lock_is_only_for_a_loan_or_the_wait_for_it(subtests: pytest.Subtests) -
         ("asked, but not renewed", attrs.evolve(ASKED, wake_at=NOW), 120, Sleep.ALLOWED),
         ("kept", attrs.evolve(WANTED, kept_until=NOW), -1, Sleep.ALLOWED),
         ("kept, and still lent", attrs.evolve(awake, kept_until=NOW), -1, Sleep.ALLOWED),
-        ("requested, and still lent", attrs.evolve(LENT, wake_at=NOW, requested=True), 0, Sleep.ALLOWED),
-        ("a stale request", attrs.evolve(WANTED, requested=True), 0, Sleep.AWAITS_LOAN),
+        (
+            "requested, and still lent",
+            attrs.evolve(LENT, wake_at=NOW, has_reclaim_request=True),
+            0,
+            Sleep.ALLOWED,
+        ),
+        ("a stale request", attrs.evolve(WANTED, has_reclaim_request=True), 0, Sleep.AWAITS_LOAN),
         ("the window is over", attrs.evolve(ASKED, wake_at=NOW + 700 * MINUTE), 720, Sleep.ALLOWED),
     ):
         with subtests.test(name):

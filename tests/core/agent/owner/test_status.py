@@ -9,18 +9,18 @@ import pytest
 from fivespot.core import names
 from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.node import node_state
-from fivespot.core.agent.owner.authors import overruling_author
+from fivespot.core.agent.owner.authors import uid_with_later_keep
 from fivespot.core.agent.owner.by_hand import answer_to_cancel, answer_to_request, answer_to_until
 from fivespot.core.agent.owner.delivery import Match
 from fivespot.core.agent.owner.keeping import (
-    CANCELLED,
+    CANCELLED_KEEP_END,
     Keep,
     keep_on,
     keep_patch,
+    match_considering_keep,
     why_not_until,
-    with_keeping,
 )
-from fivespot.core.agent.owner.presence import Sign
+from fivespot.core.agent.owner.presence import PresenceSign
 from fivespot.core.agent.owner.sleep import Sleep
 from fivespot.core.agent.owner.status import LAST_RESORT, Loan, status_lines
 from fivespot.core.protocol.pods import ClosedPods
@@ -29,7 +29,7 @@ from tests.core.agent.owner.test_presence import ASKED, CLOSED, NOW
 
 MORNING = NOW + timedelta(hours=13)
 KEPT = attrs.evolve(CLOSED, kept_until=MORNING)
-LENT = attrs.evolve(CLOSED, closed=False, lent_since="x", lent_for=3600)
+LENT = attrs.evolve(CLOSED, closed=False, lent_since="x", lent_seconds=3600)
 BUSY = attrs.evolve(CLOSED, pods=ClosedPods.STOPPABLE)
 HOUR = timedelta(hours=1)
 JOINED = attrs.evolve(CLOSED, closed=False, age=60)
@@ -40,7 +40,7 @@ def loan(node, **more) -> Loan:
 
 
 def requested(node, seconds_ago: int):
-    return attrs.evolve(node, requested=True, requested_at=NOW - timedelta(seconds=seconds_ago))
+    return attrs.evolve(node, has_reclaim_request=True, requested_at=NOW - timedelta(seconds=seconds_ago))
 
 
 @pytest.mark.parametrize(
@@ -48,14 +48,17 @@ def requested(node, seconds_ago: int):
     [
         (loan(CLOSED), "The cluster does not ask for it now. It may be lent when its schedule allows that."),
         (loan(attrs.evolve(ASKED, wanted_until=NOW)), "once you have been away for 1m."),
-        (loan(attrs.evolve(CLOSED, hold=RequestCause.BY_HAND)), "It was taken back."),
-        (loan(ASKED, signs={Sign.UNKNOWN, Sign.PROGRAM}), "away for 1m: one of your programs runs."),
-        (loan(ASKED, signs={Sign.LOCK_UNREPORTED}), "then log out instead."),
-        (loan(ASKED, away=59), "that is in 1 minute."),
-        (loan(ASKED, away=60), "may lend it at any moment"),
+        (loan(attrs.evolve(CLOSED, hold_cause=RequestCause.BY_HAND)), "It was taken back."),
+        (
+            loan(ASKED, presence_signs={PresenceSign.UNKNOWN, PresenceSign.PROGRAM}),
+            "away for 1m: one of your programs runs.",
+        ),
+        (loan(ASKED, presence_signs={PresenceSign.LOCK_UNREPORTED}), "then log out instead."),
+        (loan(ASKED, owner_away_seconds=59), "that is in 1 minute."),
+        (loan(ASKED, owner_away_seconds=60), "may lend it at any moment"),
         (loan(KEPT), "You keep it until Wednesday 2027-03-24 at 08:00."),
         (loan(attrs.evolve(KEPT, kept_until=NOW)), "does not ask for it now"),
-        (loan(KEPT, waiting_until=NOW, problem="offline"), "no longer has not reached the cluster"),
+        (loan(KEPT, undelivered_keep_end=NOW, problem="offline"), "no longer has not reached the cluster"),
         (loan(LENT), "has begun this loan on Tuesday 2027-03-23 at 18:00."),
         (loan(JOINED, sleep=Sleep.ON_BATTERY), "It may sleep, because it runs on battery."),
     ],
@@ -83,11 +86,11 @@ def test_old_request_promises_nothing() -> None:
     [
         (loan(KEPT), True, "You keep it until"),
         (
-            loan(requested(attrs.evolve(LENT, kept_until=MORNING, reason=KEEP_REASON), 0)),
+            loan(requested(attrs.evolve(LENT, kept_until=MORNING, request_reason=KEEP_REASON), 0)),
             True,
             "You keep it until",
         ),
-        (loan(KEPT, problem="offline", waiting_until=MORNING), False, "has not reached the cluster"),
+        (loan(KEPT, problem="offline", undelivered_keep_end=MORNING), False, "has not reached the cluster"),
         (loan(None), False, "--until has no effect"),
         (loan(requested(JOINED, 0)), False, "--until has no effect"),
     ],
@@ -100,7 +103,7 @@ def test_until_succeeds_only_if_the_node_has_it(state: Loan, ok: bool, last: str
 def test_cancel_says_what_it_has_done() -> None:
     assert "no longer keep" in answer_to_cancel(loan(KEPT), loan(CLOSED)).lines[0]
     assert "no effect" in answer_to_cancel(loan(CLOSED), loan(CLOSED)).lines[0]
-    assert not answer_to_cancel(loan(KEPT), loan(KEPT, waiting_until=NOW, problem="offline")).ok
+    assert not answer_to_cancel(loan(KEPT), loan(KEPT, undelivered_keep_end=NOW, problem="offline")).ok
 
 
 def test_owner_keeps_the_host_for_at_most_a_week() -> None:
@@ -115,14 +118,22 @@ def test_wrong_clock_of_the_host_moves_no_end(behind: int, stored: str) -> None:
         return node_state(body, NOW + timedelta(seconds=behind), NOW)
 
     written = keep_patch(read(), MORNING, NOW)["metadata"]["annotations"]
-    assert written == {names.KEPT_UNTIL: f"2027-03-24T{stored}:00Z"}
+    assert written == {names.KEPT_UNTIL_ANNOTATION: f"2027-03-24T{stored}:00Z"}
     assert read(**written).kept_until == MORNING
 
 
 @pytest.mark.parametrize("text", ["", "soon", "-1", "9" * 30, "9999-12-31T23:59:59Z", "0001-01-01T00:00:00Z"])
 @pytest.mark.parametrize("behind", [-3000, 3000])
 def test_any_mark_on_the_node_has_a_status(text: str, behind: int) -> None:
-    marks = dict.fromkeys((names.KEPT_UNTIL, names.WANTED_UNTIL, names.AWAY_FOR, names.AWAKE_UNTIL), text)
+    marks = dict.fromkeys(
+        (
+            names.KEPT_UNTIL_ANNOTATION,
+            names.WANTED_UNTIL_ANNOTATION,
+            names.AWAY_FOR_ANNOTATION,
+            names.AWAKE_UNTIL_ANNOTATION,
+        ),
+        text,
+    )
     body = {"metadata": {"uid": "u", "resourceVersion": "1", "annotations": marks, "labels": marks}}
     node = node_state(body, NOW + timedelta(seconds=behind), NOW)
     assert list(status_lines(loan(node), AgentConfig()))
@@ -145,7 +156,7 @@ def test_any_mark_on_the_node_has_a_status(text: str, behind: int) -> None:
 )
 def test_hold_lasts_only_if_the_node_cannot_get_the_end(node, waiting, refusals: int, reason) -> None:
     match = Match(reason=KEEP_REASON, at=NOW, uptime=0, uid="u") if node is JOINED else None
-    found = with_keeping(match, node, waiting, NOW, refusals)
+    found = match_considering_keep(match, node, waiting, NOW, refusals)
     assert (found and found.reason.partition(":")[0]) == reason
 
 
@@ -153,11 +164,13 @@ def test_hold_lasts_only_if_the_node_cannot_get_the_end(node, waiting, refusals:
 @pytest.mark.parametrize("wrong_at_request", [False, True])
 def test_step_of_the_clock_reverses_no_request(step: int, wrong_at_request: bool) -> None:
     asked, now = (NOW + step * HOUR, NOW + HOUR) if wrong_at_request else (NOW, NOW + (step + 1) * HOUR)
-    node = attrs.evolve(CLOSED, skew=NOW + HOUR - now)
+    node = attrs.evolve(CLOSED, clock_skew=NOW + HOUR - now)
     keep = Keep(asked + 3 * HOUR, 3 * 3600, uptime=100)
     assert keep.unwritten_end(node, now, 3700) == now + 2 * HOUR
     assert keep.unwritten_end(node, now, 100 + 4 * 3600) < now, "it ends by the boot clock"
-    assert all(Keep(CANCELLED, 0, uptime).unwritten_end(node, now, 3700) <= now for uptime in (100, None))
+    assert all(
+        Keep(CANCELLED_KEEP_END, 0, uptime).unwritten_end(node, now, 3700) <= now for uptime in (100, None)
+    )
     rebooted = attrs.evolve(keep, uptime=None).unwritten_end(node, now, 5)
     assert rebooted <= now + 3 * HOUR
     assert wrong_at_request or rebooted == now + 2 * HOUR
@@ -166,7 +179,7 @@ def test_step_of_the_clock_reverses_no_request(step: int, wrong_at_request: bool
 def test_only_another_plain_node_gets_the_end_again() -> None:
     keep, new = keep_on(KEPT), attrs.evolve(CLOSED, uid="new")
     assert keep.unwritten_end(new, NOW, 0) == keep.unwritten_end(None, NOW, 0) == MORNING
-    assert keep.unwritten_end(attrs.evolve(new, skew=HOUR), NOW, 0) == MORNING - HOUR
+    assert keep.unwritten_end(attrs.evolve(new, clock_skew=HOUR), NOW, 0) == MORNING - HOUR
     assert keep.unwritten_end(new, NOW - 999 * HOUR, 0) == NOW - (999 - 7 * 24) * HOUR
     for node, now in ((CLOSED, NOW), (attrs.evolve(JOINED, uid="new"), NOW), (new, MORNING)):
         assert keep.unwritten_end(node, now, 0) is None
@@ -175,9 +188,13 @@ def test_only_another_plain_node_gets_the_end_again() -> None:
 @pytest.mark.parametrize("kept", [False, True])
 @pytest.mark.parametrize("hold", [None, *RequestCause])
 @pytest.mark.parametrize("node", [CLOSED, ASKED, attrs.evolve(ASKED, wanted_until=None)])
-@pytest.mark.parametrize("signs", [(), (Sign.UNLOCKED,)])
+@pytest.mark.parametrize("signs", [(), (PresenceSign.UNLOCKED,)])
 def test_no_cause_hides_another(node, hold, kept: bool, signs) -> None:
-    state = loan(attrs.evolve(node, hold=hold, kept_until=MORNING if kept else None), away=60, signs=signs)
+    state = loan(
+        attrs.evolve(node, hold_cause=hold, kept_until=MORNING if kept else None),
+        owner_away_seconds=60,
+        presence_signs=signs,
+    )
     held = hold in {RequestCause.BY_HAND, RequestCause.PRESENCE}
     by_hand = answer_to_until(state) if kept else answer_to_cancel(loan(KEPT), state)
     for lines in (status_lines(state, AgentConfig()), answer_to_request(state).lines, by_hand.lines):
@@ -190,7 +207,9 @@ def test_no_cause_hides_another(node, hold, kept: bool, signs) -> None:
 
 def test_cancel_in_a_drain_names_the_coming_hold() -> None:
     for reason, held in (("process-match: java", True), (KEEP_REASON, False)):
-        lines = answer_to_cancel(loan(KEPT), loan(attrs.evolve(requested(LENT, 0), reason=reason))).lines
+        lines = answer_to_cancel(
+            loan(KEPT), loan(attrs.evolve(requested(LENT, 0), request_reason=reason))
+        ).lines
         assert ("will stay yours" in lines[-1], "may be lent" in lines[0]) == (held, not held)
 
 
@@ -199,7 +218,7 @@ def test_further_cause_moves_no_line() -> None:
         return list(status_lines(loan(node), AgentConfig(match_commands=("steam",)), source="a file"))
 
     for node in (KEPT, ASKED):
-        assert lines(attrs.evolve(node, hold=RequestCause.PRESENCE))[:-1] == lines(node)
+        assert lines(attrs.evolve(node, hold_cause=RequestCause.PRESENCE))[:-1] == lines(node)
 
 
 @pytest.mark.parametrize(
@@ -212,12 +231,12 @@ def test_further_cause_moves_no_line() -> None:
 )
 def test_any_copy_of_a_hold_has_a_cause(copy: str, cause: RequestCause) -> None:
     metadata = {"uid": "u", "resourceVersion": "1", "annotations": {names.RECLAIM_HOLD: copy}}
-    assert node_state({"metadata": metadata}).hold is cause
+    assert node_state({"metadata": metadata}).hold_cause is cause
 
 
 def test_request_has_an_effect_on_a_closed_node_with_pods() -> None:
     assert "work still runs" in next(status_lines(loan(BUSY), AgentConfig()))
-    assert not answer_to_request(loan(BUSY, undelivered=True)).ok
+    assert not answer_to_request(loan(BUSY, has_undelivered_request=True)).ok
     for state in (loan(requested(BUSY, 0)), loan(CLOSED, just_requested=True)):
         ok, lines = answer_to_request(state)
         assert (ok, "no effect" in " ".join(lines)) == (True, False)
@@ -242,7 +261,7 @@ def test_unanswered_request_is_not_reported_as_done(cordoned: bool) -> None:
     ("pods", "said"), [(ClosedPods.ENDING, "is ending"), (ClosedPods.STAYING, "stays, ")]
 )
 def test_work_that_no_request_ends_is_named(pods: ClosedPods, said: str) -> None:
-    for text in answers(loan(attrs.evolve(CLOSED, pods=pods, hold=RequestCause.PRESENCE))):
+    for text in answers(loan(attrs.evolve(CLOSED, pods=pods, hold_cause=RequestCause.PRESENCE))):
         assert ("work still runs" in text, said in text, "taken back" in text) == (True, True, False)
 
 
@@ -250,11 +269,15 @@ def test_work_that_no_request_ends_is_named(pods: ClosedPods, said: str) -> None
     ("labels", "annotations", "managed"),
     [
         ({}, {}, False),
-        ({names.CONSENT: "lab"}, {}, False),
-        ({names.AGENT_LABEL: "enabled"}, {names.CLAIMED_BY: "lab/a", names.LENT_SINCE: "x"}, False),
-        ({names.CONSENT: "la"}, {names.CLAIMED_BY: "lab/a", names.LENT_SINCE: "x"}, False),
-        ({names.CONSENT: "lab"}, {names.CLAIMED_BY: "lab/a", names.LENT_SINCE: "x"}, True),
-        ({}, {names.NODE_MACHINE: "a"}, True),
+        ({names.CONSENT_LABEL: "lab"}, {}, False),
+        (
+            {names.AGENT_LABEL: "enabled"},
+            {names.CLAIMED_BY_ANNOTATION: "lab/a", names.LENT_SINCE: "x"},
+            False,
+        ),
+        ({names.CONSENT_LABEL: "la"}, {names.CLAIMED_BY_ANNOTATION: "lab/a", names.LENT_SINCE: "x"}, False),
+        ({names.CONSENT_LABEL: "lab"}, {names.CLAIMED_BY_ANNOTATION: "lab/a", names.LENT_SINCE: "x"}, True),
+        ({}, {names.NODE_MACHINE_ANNOTATION: "a"}, True),
         ({names.AGENT_LABEL: "enabled"}, {}, True),
     ],
 )
@@ -271,18 +294,18 @@ def test_open_node_without_a_loan_blames_no_schedule(marks: dict) -> None:
 
 @pytest.mark.parametrize("labelled", [False, True])
 def test_machine_without_an_agent_may_ignore_requests(labelled: bool) -> None:
-    lines = answer_to_request(loan(requested(attrs.evolve(LENT, labelled=labelled), 0))).lines
+    lines = answer_to_request(loan(requested(attrs.evolve(LENT, has_agent_label=labelled), 0))).lines
     assert ("may ignore" in lines[-1]) is not labelled
 
 
 def test_authors_follow_the_clock_and_the_written_end() -> None:
-    node = attrs.evolve(KEPT, skew=HOUR)
+    node = attrs.evolve(KEPT, clock_skew=HOUR)
     waiting = Keep(MORNING, 13 * 3600, uptime=0, authors=((1, 0), (2, 3600)))
     for keep in (waiting, keep_on(node, waiting, written=True)):
-        assert keep.ends(node, NOW, 0.1) == {1: MORNING, 2: MORNING - HOUR}
-    assert overruling_author(waiting.ends(node, NOW, 0), NOW) == 1
+        assert keep.end_times_by_uid(node, NOW, 0.1) == {1: MORNING, 2: MORNING - HOUR}
+    assert uid_with_later_keep(waiting.end_times_by_uid(node, NOW, 0), NOW) == 1
 
 
 def test_refused_cancel_starts_no_lasting_hold() -> None:
     match = Match(reason=KEEP_REASON, at=NOW, uptime=0, uid="u")
-    assert with_keeping(match, LENT, CANCELLED, NOW, 2) == match
+    assert match_considering_keep(match, LENT, CANCELLED_KEEP_END, NOW, 2) == match

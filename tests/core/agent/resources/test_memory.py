@@ -47,7 +47,7 @@ def test_limit_never_makes_the_kubelet_report_pressure() -> None:
         for owner in range(0, size - 120, 7):
             pods = MemoryUsage(120 * MIB, active=owner % 90 * MIB)
             limit = pods_limit(Room(size * MIB, MemoryUsage((owner + 120) * MIB)), pods, limit)
-            assert limit - pods.held - pods.active > 100 * MIB
+            assert limit - pods.unreclaimable_bytes - pods.active > 100 * MIB
 
 
 def test_limit_stays_above_the_use_of_an_ended_pod() -> None:
@@ -63,14 +63,16 @@ def test_limit_stays_above_the_use_of_an_ended_pod() -> None:
 
 def test_mapped_file_takes_nothing_from_the_pods() -> None:
     room = host_room(meminfo(MemTotal=2979, MemAvailable=1490, Mapped=1400))
-    assert round(room.spare(MemoryUsage(120 * MIB)) / MIB) == 1490 - 298
+    assert round(room.bytes_pods_may_grow(MemoryUsage(120 * MIB)) / MIB) == 1490 - 298
 
 
 def test_owners_swap_is_the_owners_but_that_of_pods_is_not() -> None:
     before = host_room(meminfo(MemTotal=2000, MemAvailable=1264, SwapTotal=1024, SwapFree=1024))
     after = host_room(meminfo(MemTotal=2000, MemAvailable=1584, SwapTotal=1024, SwapFree=700, SwapCached=4))
-    assert before.spare(MemoryUsage(0)) == after.spare(MemoryUsage(0)) == 1008 * MIB
-    assert after.spare(MemoryUsage(0, swapped=320 * MIB)) == 1328 * MIB
+    assert (
+        before.bytes_pods_may_grow(MemoryUsage(0)) == after.bytes_pods_may_grow(MemoryUsage(0)) == 1008 * MIB
+    )
+    assert after.bytes_pods_may_grow(MemoryUsage(0, swapped=320 * MIB)) == 1328 * MIB
 
 
 def test_cache_of_zfs_is_free_down_to_its_minimum() -> None:
@@ -79,14 +81,17 @@ def test_cache_of_zfs_is_free_down_to_its_minimum() -> None:
         f"{name:<31} 4    {size * MIB}\n" for name, size in rows.items()
     )
     room = host_room(meminfo(MemTotal=16_000, MemAvailable=700), arcstats)
-    assert room.spare(MemoryUsage(0)) == (700 + 6000 - 1600) * MIB
+    assert room.bytes_pods_may_grow(MemoryUsage(0)) == (700 + 6000 - 1600) * MIB
     assert not bans_swap(room, MemoryUsage(0)), "it may not shrink in time"
     assert seconds_to_next_reading(room, MemoryUsage(0)) < 0.1
 
 
 def test_free_pages_of_the_gpu_are_free_but_not_at_once() -> None:
     room = host_room(meminfo(MemTotal=16_000, MemAvailable=700, GPUActive=2000, GPUReclaim=6000))
-    assert (room.spare(MemoryUsage(0)), room.available) == ((700 + 6000 - 1600) * MIB, 700 * MIB)
+    assert (room.bytes_pods_may_grow(MemoryUsage(0)), room.available) == (
+        (700 + 6000 - 1600) * MIB,
+        700 * MIB,
+    )
 
 
 def compressed(pool: int, in_pool: int, swapped: int = 6000) -> dict[str, Room]:
@@ -111,13 +116,15 @@ def test_only_the_owners_share_of_a_pool_is_given_back(subtests) -> None:
     ]:
         for kind, room in compressed(pool, in_pool).items():
             with subtests.test(case=case, kind=kind):
-                found = room.spare(MemoryUsage(0, swapped=of_pods * MIB))
+                found = room.bytes_pods_may_grow(MemoryUsage(0, swapped=of_pods * MIB))
                 assert (found, room.available) == (spare * MIB, 7600 * MIB)
 
 
 def test_limited_group_counts_its_zswap_once() -> None:
     usage = group_usage(5000 * MIB, f"zswap {1000 * MIB}\nzswapped {3000 * MIB}\n", 3000 * MIB)
-    assert Room(10_000 * MIB, usage).spare(MemoryUsage(0)) == (10_000 - 4000 - 3000 - 1000) * MIB
+    assert (
+        Room(10_000 * MIB, usage).bytes_pods_may_grow(MemoryUsage(0)) == (10_000 - 4000 - 3000 - 1000) * MIB
+    )
 
 
 def test_growth_into_a_shrinking_pool_is_a_move() -> None:

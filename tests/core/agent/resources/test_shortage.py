@@ -1,7 +1,7 @@
 """Which pods give way on a host of 3,000 MiB. Its reserve is 300 MiB, and a pod is named below 400."""
 
 from fivespot.core.agent.resources.memory import MIB, MemoryUsage, Room
-from fivespot.core.agent.resources.shortage import Shortage, give_way, is_tight
+from fivespot.core.agent.resources.shortage import Shortage, choose_pods_to_limit, is_tight
 
 NONE, OWN = Shortage(), {"plugin", "storage"}
 
@@ -12,9 +12,9 @@ def read(
     """Return the limits in MiB, and the shortage."""
     room, pods = Room(3000 * MIB, MemoryUsage((3000 - available) * MIB)), MemoryUsage(sum(mib.values()) * MIB)
     sizes = {uid: size * MIB for uid, size in mib.items()}
-    found = give_way(room, pods, sizes, OWN, before, now)
+    found = choose_pods_to_limit(room, pods, sizes, OWN, before, now)
     if not is_tight(room, pods, before):
-        assert give_way(room, pods, {}, OWN, before, now) == found
+        assert choose_pods_to_limit(room, pods, {}, OWN, before, now) == found
     return {uid: limit // MIB for uid, limit in found[0].items()}, found[1]
 
 
@@ -86,4 +86,4 @@ def test_owners_swap_ends_borrowers_but_no_own_pod() -> None:
         Room(3000 * MIB, MemoryUsage(1500 * MIB, swapped=2500 * MIB)),
         {"job": 200 * MIB, "plugin": 400 * MIB},
     )
-    assert list(give_way(room, MemoryUsage(600 * MIB), sizes, OWN, NONE, 0)[0]) == ["job"]
+    assert list(choose_pods_to_limit(room, MemoryUsage(600 * MIB), sizes, OWN, NONE, 0)[0]) == ["job"]

@@ -25,7 +25,7 @@ from tests.agent.stepped import HostClocks
 from tests.core.agent.owner.test_presence import CLOSED, NOW
 
 HOUR = timedelta(hours=1)
-LENT = attrs.evolve(CLOSED, closed=False, lent_since="x", lent_for=3600)
+LENT = attrs.evolve(CLOSED, closed=False, lent_since="x", lent_seconds=3600)
 JOINED = attrs.evolve(CLOSED, uid="new", closed=False)
 STEAM = AgentConfig(match_commands=("steam",))
 CONFLICT, REFUSED, OUTAGE = (CallFailed("desk-7", it, it.name) for it in CallFailure)
@@ -80,7 +80,7 @@ class Steps:
 
     @property
     def call(self):
-        return self.state.sync.call
+        return self.state.sync.call_in_flight
 
     @property
     def next_sync_in(self) -> float:

@@ -15,7 +15,7 @@ from fivespot.core.agent.events import (
     ScanFinished,
     ShortageRead,
 )
-from fivespot.core.agent.owner.keeping import CANCELLED
+from fivespot.core.agent.owner.keeping import CANCELLED_KEEP_END
 from fivespot.core.protocol.features import UNLOCK
 from fivespot.core.protocol.heartbeat import Heartbeat
 from fivespot.core.protocol.pods import ClosedPods
@@ -61,7 +61,7 @@ def test_only_a_lent_node_learns_of_a_shortage() -> None:
     assert words(agent, ASKED) == ["owner-first", "away-for"]
 
 
-@pytest.mark.parametrize("marks", [{"labelled": False}, {"requested": True}])
+@pytest.mark.parametrize("marks", [{"has_agent_label": False}, {"has_reclaim_request": True}])
 def test_unlabelled_or_requested_node_gets_none(marks: dict) -> None:
     assert words(Steps().answer(LENT).scan(), attrs.evolve(LENT, **marks)) is None
 
@@ -98,7 +98,7 @@ def away(node=ASKED) -> Steps:
 
 def test_node_that_lacks_a_cancel_gets_none() -> None:
     kept = attrs.evolve(LENT, kept_until=NOW - HOUR)
-    agent = Steps().answer(kept).scan().send(KeepRequested(CANCELLED, ROOT))
+    agent = Steps().answer(kept).scan().send(KeepRequested(CANCELLED_KEEP_END, ROOT))
     assert agent.answer(kept, REFUSED).take(WriteHeartbeat) == []
 
 
@@ -129,7 +129,7 @@ def test_away_is_withdrawn_without_a_scan() -> None:
     agent = away().answer(ASKED)
     said = agent.call.heartbeat
     node = attrs.evolve(ASKED, heartbeat=said)
-    assert Steps().answer(node).call.heartbeat == attrs.evolve(said, answer=None)
+    assert Steps().answer(node).call.heartbeat == attrs.evolve(said, owner_report=None)
     assert Steps().answer(attrs.evolve(ASKED, heartbeat=Heartbeat(digest="old"))).call is None
     agent.answer(node)
     for _ in range(4):

@@ -54,8 +54,13 @@ def test_lock_is_only_for_a_loan_or_a_timer(subtests: pytest.Subtests) -> None:
         ("a Machine", Steps(), JOINED, True),
         ("a timer", Steps(), attrs.evolve(CLOSED, recheck_at=MORNING), True),
         ("closed", Steps(), CLOSED, False),
-        ("no heartbeats are read", Steps(), attrs.evolve(LENT, labelled=False), False),
-        ("another host's", Steps(host=HostIdentity(boot_id="other")), attrs.evolve(LENT, wake_at=NOW), False),
+        ("no heartbeats are read", Steps(), attrs.evolve(LENT, has_agent_label=False), False),
+        (
+            "another host's",
+            Steps(expected_identity=HostIdentity(boot_id="other")),
+            attrs.evolve(LENT, wake_at=NOW),
+            False,
+        ),
         ("a single run", Steps(once=True), LENT, False),
     ):
         with subtests.test(name):
@@ -117,7 +122,7 @@ def test_closed_node_is_not_lent_to_a_host_that_stops() -> None:
     node = attrs.evolve(ASKED, heartbeat=agent.call.heartbeat)
     said = agent.answer(node).send(SLEEP).answer(node).call.heartbeat
     assert (node.heartbeat.is_away, said.is_away, said.host_stops) == (True, False, False)
-    assert [agent.wait(9).scan().loan.away for _ in range(3)] == [0, 0, 0]
+    assert [agent.wait(9).scan().loan.owner_away_seconds for _ in range(3)] == [0, 0, 0]
 
 
 def test_refused_lock_is_logged_once_and_tried_each_minute() -> None:
@@ -143,8 +148,8 @@ def timer_at_suspend(agent: Steps, signal: StopAnnounced = SLEEP) -> timedelta |
         assert agent.take(SetDelayLock) == [], "the timer is not set yet"
         agent.send(TimerAnswered())
     assert agent.take(SetDelayLock) == RELEASED
-    ahead = agent.loan.alarm and timedelta(
-        minutes=round((agent.loan.alarm - agent.clock.now).total_seconds() / 60)
+    ahead = agent.loan.wake_alarm_at and timedelta(
+        minutes=round((agent.loan.wake_alarm_at - agent.clock.now).total_seconds() / 60)
     )
     agent.send(DelayLockAnswered(), StopEnded(), DelayLockAnswered()).take(SetDelayLock)
     if agent.take(SetTimer):

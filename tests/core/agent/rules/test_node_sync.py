@@ -25,17 +25,17 @@ from fivespot.core.agent.events import (
     Tick,
 )
 from fivespot.core.agent.node import HostIdentity
-from fivespot.core.agent.owner.presence import Sign
+from fivespot.core.agent.owner.presence import PresenceSign
 from fivespot.core.agent.rules.requests import expects_request
 from fivespot.core.agent.rules.triggers import load_limit
-from fivespot.core.agent.view import is_fresh, loan_of, was_requested
+from fivespot.core.agent.view import has_synced_since, loan_of, was_requested
 from fivespot.core.protocol.features import UNLOCK
 from fivespot.core.protocol.pods import ClosedPods
 from tests.core.agent.owner.test_presence import CLOSED, NOW
 from tests.core.agent.rules.steps import CONFLICT, HOUR, JOINED, LENT, OUTAGE, REFUSED, Steps
 
 JAVA = Matched("java", "/bin/java")
-REQUESTED = attrs.evolve(LENT, requested=True, reason="java")
+REQUESTED = attrs.evolve(LENT, has_reclaim_request=True, request_reason="java")
 
 
 def test_dry_run_calls_no_server() -> None:
@@ -56,7 +56,7 @@ def test_error_lasts_until_the_request_is_written() -> None:
 
 @pytest.mark.parametrize(("failure", "fresh"), [(CONFLICT, False), (OUTAGE, True)])
 def test_user_waits_for_the_retry_after_a_conflict(failure, fresh: bool) -> None:
-    assert is_fresh(Steps().send(JAVA).answer(LENT, failure).state, 0) is fresh
+    assert has_synced_since(Steps().send(JAVA).answer(LENT, failure).state, 0) is fresh
 
 
 def test_match_during_a_read_gets_a_read_of_its_own() -> None:
@@ -65,11 +65,11 @@ def test_match_during_a_read_gets_a_read_of_its_own() -> None:
 
 
 def test_match_after_a_boot_is_retried_soon() -> None:
-    assert Steps(host=HostIdentity(boot_id="new")).send(JAVA).answer(LENT).next_sync_in == 0.1
+    assert Steps(expected_identity=HostIdentity(boot_id="new")).send(JAVA).answer(LENT).next_sync_in == 0.1
 
 
 @pytest.mark.parametrize(
-    ("node", "own"), [(REQUESTED, True), (LENT, False), (attrs.evolve(REQUESTED, reason="x"), False)]
+    ("node", "own"), [(REQUESTED, True), (LENT, False), (attrs.evolve(REQUESTED, request_reason="x"), False)]
 )
 def test_request_with_a_lost_response_is_counted_once(node, own: bool) -> None:
     agent = Steps().answer(LENT).send(JAVA).answer(OUTAGE, node, node)
@@ -81,7 +81,7 @@ def test_request_with_a_lost_response_is_counted_once(node, own: bool) -> None:
 def test_owner_sees_the_cause_of_the_request() -> None:
     agent = Steps().answer(LENT).send(JAVA, Matched("later"))
     assert agent.loan.match.executable == "/bin/java"
-    assert Steps(waiting=agent.state.requests.waiting).loan.match.reason == "java"
+    assert Steps(waiting=agent.state.requests.waiting_matches).loan.match.reason == "java"
     assert agent.answer(REQUESTED, REQUESTED).send(Matched("later")).loan.match.reason == "java"
     assert agent.answer(CLOSED).send(Matched("by day")).loan.match.reason == "by day"
     agent.answer(OUTAGE).wait(7200).send(JAVA).answer(OUTAGE, LENT, REQUESTED)
@@ -91,7 +91,7 @@ def test_owner_sees_the_cause_of_the_request() -> None:
 def test_host_outside_a_cluster_has_no_deleted_node() -> None:
     not_joined = NodeMissing("desk-7", "no kubeconfig")
     agent = Steps(while_labelled=True).answer(not_joined).scan()
-    assert (agent.loan.absence, agent.take(FindKubernetes)) == ("no kubeconfig", [])
+    assert (agent.loan.why_no_node, agent.take(FindKubernetes)) == ("no kubeconfig", [])
     assert not expects_request(agent.state)
     agent.answer(NodeMissing("desk-7"), not_joined).scan().scan()
     assert len(agent.take(FindKubernetes)) == 1
@@ -106,7 +106,7 @@ def test_single_run_leaves_no_lock_and_no_timer() -> None:
 
 def test_first_and_latest_match_wait() -> None:
     agent = Steps().send(*map(Matched, "abcd"))
-    assert [it.reason for it in agent.state.requests.waiting] == ["a", "d"]
+    assert [it.reason for it in agent.state.requests.waiting_matches] == ["a", "d"]
 
 
 def test_suspend_counts_for_the_age_of_a_match() -> None:
@@ -123,14 +123,19 @@ def test_name_follows_the_credentials() -> None:
 
 def test_other_hosts_node_counts_for_nothing() -> None:
     node = attrs.evolve(LENT, awake_until=NOW + HOUR, wake_at=NOW + HOUR, load_limit=1)
-    agent = Steps(host=HostIdentity(boot_id="other")).answer(node).scan().answer(node)
+    agent = Steps(expected_identity=HostIdentity(boot_id="other")).answer(node).scan().answer(node)
     assert (agent.call, agent.take(SleepCall | SetTimer), load_limit(agent.state)) == (None, [], None)
     assert ("bootID" in agent.loan.problem, agent.loan.node) == (True, node)
 
 
 def test_match_does_not_wait_for_another_hosts_kubelet() -> None:
     other = attrs.evolve(LENT, identity=HostIdentity(machine_id="other"))
-    assert not Steps(host=HostIdentity(machine_id="ours")).send(JAVA).answer(other).loan.undelivered
+    assert (
+        not Steps(expected_identity=HostIdentity(machine_id="ours"))
+        .send(JAVA)
+        .answer(other)
+        .loan.has_undelivered_request
+    )
 
 
 def test_match_counts_for_a_node_that_was_new_before_it() -> None:
@@ -139,15 +144,24 @@ def test_match_counts_for_a_node_that_was_new_before_it() -> None:
 
 
 def test_each_match_waits_ten_minutes_for_the_kubelet() -> None:
-    agent = Steps(host=HostIdentity(boot_id="new")).send(JAVA).answer(LENT).wait(500).answer(LENT)
+    agent = (
+        Steps(expected_identity=HostIdentity(boot_id="new")).send(JAVA).answer(LENT).wait(500).answer(LENT)
+    )
     agent.send(Matched("later")).answer(LENT)
-    assert [agent.wait(it).answer(LENT, LENT).loan.undelivered for it in (500, 110)] == [True, False]
+    assert [agent.wait(it).answer(LENT, LENT).loan.has_undelivered_request for it in (500, 110)] == [
+        True,
+        False,
+    ]
 
 
 @pytest.mark.parametrize(("pods", "waits"), [(None, False), (ClosedPods.STOPPABLE, True)])
 def test_match_waits_for_the_kubelet_only_beside_pods(pods, waits: bool) -> None:
-    agent = Steps(host=HostIdentity(boot_id="new")).send(JAVA).answer(attrs.evolve(CLOSED, pods=pods))
-    assert agent.loan.undelivered is waits
+    agent = (
+        Steps(expected_identity=HostIdentity(boot_id="new"))
+        .send(JAVA)
+        .answer(attrs.evolve(CLOSED, pods=pods))
+    )
+    assert agent.loan.has_undelivered_request is waits
 
 
 @pytest.mark.parametrize(
@@ -186,21 +200,23 @@ def test_request_of_another_is_not_counted_later() -> None:
 
 
 def test_match_belongs_to_the_loan_of_the_last_read() -> None:
-    young = attrs.evolve(LENT, lent_for=0)
+    young = attrs.evolve(LENT, lent_seconds=0)
     agent = Steps().answer(young).send(JAVA).answer(OUTAGE).wait(60).answer(young)
     assert isinstance(agent.call, WriteRequest)
 
 
 def test_unlocked_desktop_replaces_no_waiting_match() -> None:
     agent = Steps(AgentConfig(triggers=(UNLOCK,))).answer(attrs.evolve(CLOSED, pods=ClosedPods.STOPPABLE))
-    agent.send(JAVA, HostChecked(desktop=Desktop("", Sign.UNLOCKED)))
-    assert [it.reason for it in agent.state.requests.waiting] == ["java"]
+    agent.send(JAVA, HostChecked(desktop=Desktop("", PresenceSign.UNLOCKED)))
+    assert [it.reason for it in agent.state.requests.waiting_matches] == ["java"]
 
 
 def test_label_counts_before_the_kubelet_has_reported() -> None:
-    agent = Steps(host=HostIdentity(boot_id="new"), while_labelled=True)
+    agent = Steps(expected_identity=HostIdentity(boot_id="new"), while_labelled=True)
     agent.answer(NodeMissing("desk-7")).scan().answer(LENT).scan()
-    assert agent.answer(attrs.evolve(LENT, labelled=False)).scan().take(Exit) == [Exit(is_removed=True)]
+    assert agent.answer(attrs.evolve(LENT, has_agent_label=False)).scan().take(Exit) == [
+        Exit(is_removed=True)
+    ]
 
 
 def test_agent_searches_for_kubernetes_every_five_seconds() -> None:

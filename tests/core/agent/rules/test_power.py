@@ -66,7 +66,9 @@ def test_wrong_clock_of_the_host_renews_no_lease() -> None:
     agent = locked(attrs.evolve(LENT, awake_until=NOW + 9 * HOUR))
     agent.clock.advance(7200)
     assert (
-        agent.answer(attrs.evolve(LENT, awake_until=NOW + 8 * HOUR, skew=HOUR)).send(PowerRead()).loan.sleep
+        agent.answer(attrs.evolve(LENT, awake_until=NOW + 8 * HOUR, clock_skew=HOUR))
+        .send(PowerRead())
+        .loan.sleep
         is Sleep.EXPIRED
     )
 
@@ -91,10 +93,10 @@ def test_host_that_no_timer_has_woken_is_not_suspended(kept: bool) -> None:
 def test_timer_is_set_by_one_call_at_a_time() -> None:
     first, second = (attrs.evolve(CLOSED, wake_at=NOW + it * HOUR) for it in (1, 2))
     agent = Steps().answer(first, second)
-    assert (len(agent.take(SetTimer)), agent.loan.alarm) == (1, None)
+    assert (len(agent.take(SetTimer)), agent.loan.wake_alarm_at) == (1, None)
     agent.send(TimerAnswered(), TimerAnswered()).wait(60)
     agent.answer(attrs.evolve(second, wake_at=second.wake_at + HOUR / 3600))
-    assert agent.take(SetTimer) == [SetTimer(agent.loan.alarm)]
+    assert agent.take(SetTimer) == [SetTimer(agent.loan.wake_alarm_at)]
 
 
 def test_retries_of_the_timer_become_rare() -> None:
@@ -111,14 +113,18 @@ def test_request_before_the_window_ends_the_wait() -> None:
 
 
 def test_request_on_a_closed_node_with_pods_ends_the_wait() -> None:
-    node = attrs.evolve(CLOSED, wake_at=NOW, requested=True, pods=ClosedPods.STOPPABLE)
+    node = attrs.evolve(CLOSED, wake_at=NOW, has_reclaim_request=True, pods=ClosedPods.STOPPABLE)
     assert Steps().scan().answer(node).take(SleepCall) == []
 
 
-@pytest.mark.parametrize("marks", [{"requested": True}, {"closed": True, "pods": ClosedPods.STOPPABLE}])
+@pytest.mark.parametrize(
+    "marks", [{"has_reclaim_request": True}, {"closed": True, "pods": ClosedPods.STOPPABLE}]
+)
 def test_only_an_unrequested_loan_asks_for_the_lock(marks: dict) -> None:
     assert heartbeat_part(Steps().answer(attrs.evolve(AWAKE, **marks)).state).words == ""
-    assert heartbeat_part(Steps(host=HostIdentity(boot_id="other")).answer(AWAKE).state).words == ""
+    assert (
+        heartbeat_part(Steps(expected_identity=HostIdentity(boot_id="other")).answer(AWAKE).state).words == ""
+    )
 
 
 def test_refused_suspend_is_reported_and_tried_again() -> None:

@@ -15,7 +15,7 @@ from fivespot.core.agent.events import (
     Unlocked,
 )
 from fivespot.core.agent.node import HostIdentity
-from fivespot.core.agent.owner.presence import Sign
+from fivespot.core.agent.owner.presence import PresenceSign
 from fivespot.core.agent.rules.scans import scan_result
 from fivespot.core.agent.view import status_of
 from fivespot.core.protocol.features import UNLOCK
@@ -28,23 +28,26 @@ JAVA = 'match_commands = ["java"]'
 
 def test_each_arming_needs_a_whole_scan(subtests: pytest.Subtests) -> None:
     for name, between in (
-        ("a request", attrs.evolve(LENT, requested=True)),
+        ("a request", attrs.evolve(LENT, has_reclaim_request=True)),
         ("no Node", NodeMissing("desk-7")),
     ):
         with subtests.test(name):
             agent = Steps().answer(LENT).scan().answer(between, LENT).send(HostChecked(), HostChecked())
-            assert agent.take(BeginScan) == [BeginScan(STEAM, whole=True, again=True)] * 2
+            assert (
+                agent.take(BeginScan)
+                == [BeginScan(STEAM, reads_all_processes=True, reports_known_matches=True)] * 2
+            )
             assert scan_result(agent.state, agent.clock()) is None, "that scan has not ended"
 
 
 def test_lost_events_need_a_whole_scan() -> None:
-    assert Steps().send(ExecsLost()).take(BeginScan) == [BeginScan(STEAM, whole=True)]
+    assert Steps().send(ExecsLost()).take(BeginScan) == [BeginScan(STEAM, reads_all_processes=True)]
 
 
 @pytest.mark.parametrize(
     ("event", "is_away"),
     [
-        (ScanFinished(hidden="hidepid"), False),
+        (ScanFinished(why_incomplete="hidepid"), False),
         (Unlocked("unlock"), False),
         (ConfigRead(AgentConfig(triggers=(UNLOCK,))), True),
     ],
@@ -52,23 +55,23 @@ def test_lost_events_need_a_whole_scan() -> None:
 def test_event_between_checks_ends_the_absence(event, is_away: bool) -> None:
     locked = Desktop("", None)
     agent = Steps(AgentConfig(triggers=(UNLOCK,))).scan(desktop=locked).wait(1).scan(desktop=locked)
-    assert (agent.send(event).loan.away > 0) is is_away
+    assert (agent.send(event).loan.owner_away_seconds > 0) is is_away
 
 
-@pytest.mark.parametrize("sign", [None, Sign.UNKNOWN])
+@pytest.mark.parametrize("sign", [None, PresenceSign.UNKNOWN])
 def test_desktop_that_is_not_in_use_ends_no_loan(sign) -> None:
     agent = Steps(AgentConfig(triggers=(UNLOCK,))).answer(attrs.evolve(LENT, away_for=ASKED.away_for))
-    assert not agent.scan(desktop=Desktop("", sign)).loan.undelivered
+    assert not agent.scan(desktop=Desktop("", sign)).loan.has_undelivered_request
 
 
 def test_list_is_stored_only_when_it_changes() -> None:
-    listed = attrs.evolve(CLOSED, config=JAVA)
+    listed = attrs.evolve(CLOSED, config_text=JAVA)
     assert Steps(JAVA).answer(listed).take(StoreList) == []
     assert Steps(JAVA).answer(CLOSED, CLOSED).take(StoreList) == [StoreList("")]
 
 
 def test_stored_list_has_the_keys_that_older_agents_skip() -> None:
-    listed = attrs.evolve(CLOSED, config="# For agents that know this key: on_unlock = true")
+    listed = attrs.evolve(CLOSED, config_text="# For agents that know this key: on_unlock = true")
     assert Steps("").answer(listed).take(StoreList) == [StoreList("on_unlock = true")]
 
 
@@ -78,7 +81,9 @@ def test_agent_without_a_list_is_not_ready() -> None:
 
 @pytest.mark.parametrize(("listed", "source"), [(STEAM, "a file"), (JAVA, "the ScheduledMachine")])
 def test_status_names_the_source_and_the_nodes_trigger(listed, source: str) -> None:
-    agent = Steps(listed).answer(attrs.evolve(CLOSED, config=JAVA, load_limit=1)).scan(processor_times={})
+    agent = (
+        Steps(listed).answer(attrs.evolve(CLOSED, config_text=JAVA, load_limit=1)).scan(processor_times={})
+    )
     text = " ".join(status_of(agent.state, agent.clock(), agent.loan))
     assert (f"its list from {source}" in text, "A high load of your programs gives" in text) == (True, True)
 
@@ -89,32 +94,34 @@ def test_scan_and_load_from_before_a_suspend_do_not_count() -> None:
         agent.wait(9).scan(processor_times={})
     agent.clock.advance(60, asleep=True)
     assert scan_result(agent.state, agent.clock()) is None
-    assert agent.scan(processor_times={}).loan.signs == {Sign.UNKNOWN}
+    assert agent.scan(processor_times={}).loan.presence_signs == {PresenceSign.UNKNOWN}
 
 
 def test_failed_reading_starts_a_new_window_of_the_load() -> None:
     agent = Steps().answer(attrs.evolve(CLOSED, load_limit=1))
     for _ in range(5):
         agent.wait(9).scan(processor_times={})
-    assert agent.scan(load_problem="no group").scan(processor_times={}).loan.signs == {Sign.UNKNOWN}
+    assert agent.scan(load_problem="no group").scan(processor_times={}).loan.presence_signs == {
+        PresenceSign.UNKNOWN
+    }
 
 
 def test_problem_of_a_reading_comes_and_goes() -> None:
-    agent = Steps().scan().send(ScanFinished(hidden="hidepid")).scan()
+    agent = Steps().scan().send(ScanFinished(why_incomplete="hidepid")).scan()
     assert agent.problems("processes") == ["", "hidepid", ""]
-    assert agent.scan(unread_arguments="NFS").scan().problems("arguments") == ["NFS", ""]
+    assert agent.scan(why_arguments_unread="NFS").scan().problems("arguments") == ["NFS", ""]
     assert agent.scan(desktop=Desktop("no bus")).problems("logind") == [""], "the list has no onUnlock"
 
 
 def test_list_without_a_program_is_not_stored() -> None:
-    empty = attrs.evolve(CLOSED, config="match_commands = []")
+    empty = attrs.evolve(CLOSED, config_text="match_commands = []")
     assert Steps(JAVA).answer(empty).take(StoreList) == [StoreList("")]
 
 
 def test_other_hosts_node_changes_no_list_and_no_trigger() -> None:
-    node = attrs.evolve(CLOSED, config=JAVA, pods=ClosedPods.STOPPABLE)
-    agent = Steps("on_load = true", host=HostIdentity(boot_id="other")).answer(node).scan()
-    assert (agent.take(StoreList), agent.loan.signs) == ([], {Sign.UNKNOWN})
+    node = attrs.evolve(CLOSED, config_text=JAVA, pods=ClosedPods.STOPPABLE)
+    agent = Steps("on_load = true", expected_identity=HostIdentity(boot_id="other")).answer(node).scan()
+    assert (agent.take(StoreList), agent.loan.presence_signs) == ([], {PresenceSign.UNKNOWN})
 
 
 def test_closed_node_needs_a_whole_scan_only_for_its_pods() -> None:
@@ -135,7 +142,7 @@ def test_scan_counts_until_the_next_is_overdue() -> None:
 def test_suspend_or_hang_ends_the_absence_at_once(seconds: float, asleep: bool, is_away: bool) -> None:
     agent = Steps().scan().wait(1).scan()
     agent.clock.advance(seconds, asleep=asleep)
-    assert (agent.loan.away > 0) is is_away
+    assert (agent.loan.owner_away_seconds > 0) is is_away
 
 
 def test_new_agent_does_not_hang_on_an_old_host() -> None:

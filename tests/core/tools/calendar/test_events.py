@@ -30,7 +30,7 @@ def event(start: str, end: str, name: str = "freeze") -> CalendarEvent:
 
 
 def calendar(*events: CalendarEvent, active: bool, zone: ZoneInfo = LONDON) -> EventCalendar:
-    return EventCalendar(events=events, zone=zone, first=FIRST, last=LAST, active=active)
+    return EventCalendar(events=events, zone=zone, first=FIRST, last=LAST, is_open_during_events=active)
 
 
 def overrides_of(events: EventCalendar) -> list[dict[str, Any]]:
@@ -40,7 +40,7 @@ def overrides_of(events: EventCalendar) -> list[dict[str, Any]]:
 
 
 def drift(spec: dict[str, Any], events: EventCalendar) -> list[Mismatch]:
-    return differences(TIME_BASED, spec, events.open(), events.known())
+    return differences(TIME_BASED, spec, events.open_intervals(), events.covered_interval())
 
 
 def closed(*events: CalendarEvent) -> list[dict[str, Any]]:
@@ -236,7 +236,7 @@ def test_events_around_clock_changes_are_exact_or_refused(
             zone=where,
             first=first,
             last=last,
-            active=active,
+            is_open_during_events=active,
         )
         try:
             spec = spec_of_events(events)

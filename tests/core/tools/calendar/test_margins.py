@@ -49,9 +49,9 @@ def test_clock_that_skips_midnight_needs_no_override(name):
 
 def test_margins_of_the_days_beside_the_range_count():
     after = around_sessions(EXCHANGE, Margins(after=timedelta(hours=9)), active=False)
-    assert after.open()[0][0] == datetime.combine(FIRST, time(1, 30), LONDON)
+    assert after.open_intervals()[0][0] == datetime.combine(FIRST, time(1, 30), LONDON)
     before = around_sessions(EXCHANGE, Margins(before=timedelta(hours=9)), active=False)
-    assert before.open()[-1][1] == datetime.combine(LAST, time(23), LONDON)
+    assert before.open_intervals()[-1][1] == datetime.combine(LAST, time(23), LONDON)
 
 
 @pytest.mark.parametrize("seconds", [30, -60, 86_460])

@@ -5,12 +5,18 @@ from datetime import date, timedelta
 import pytest
 
 from fivespot.core import Fleet, InvalidSpec
-from fivespot.core.names import CALENDAR, CALENDAR_DAYS, CALENDAR_DURING, CALENDAR_MARGINS, CALENDAR_SOURCE
+from fivespot.core.names import (
+    CALENDAR_ANNOTATION,
+    CALENDAR_DAYS,
+    CALENDAR_DURING,
+    CALENDAR_MARGINS,
+    CALENDAR_SOURCE,
+)
 from fivespot.core.tools.calendar.margins import Margins
 from fivespot.core.tools.calendar.origin import CalendarOrigin, origin_of
 from tests.support import builders
 
-MADE = {CALENDAR: "term.ics", CALENDAR_DAYS: "1970-01-01/2199-12-31"}
+MADE = {CALENDAR_ANNOTATION: "term.ics", CALENDAR_DAYS: "1970-01-01/2199-12-31"}
 DAYS = date(1970, 1, 1), date(2199, 12, 31)
 
 

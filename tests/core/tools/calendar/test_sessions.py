@@ -51,7 +51,7 @@ def calendar(
 
 
 def drift(spec: dict[str, Any], made: SessionCalendar) -> list[Mismatch]:
-    return differences(CAPITAL_MARKETS, spec, made.open(), made.known())
+    return differences(CAPITAL_MARKETS, spec, made.open_intervals(), made.covered_interval())
 
 
 def usual(zone: Any = LONDON) -> dict[date, tuple[Interval, ...]]:

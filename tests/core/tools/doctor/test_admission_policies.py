@@ -5,12 +5,17 @@ from typing import Any
 import pytest
 import yaml
 
-from fivespot.core.tools.doctor.admission import IN_CHILD, IN_MANAGEMENT, enforcement, partly_installed
+from fivespot.core.tools.doctor.admission import (
+    CHILD_CLUSTER_POLICIES,
+    MANAGEMENT_CLUSTER_POLICIES,
+    check_enforcement,
+    partly_installed,
+)
 from fivespot.core.tools.doctor.checks import CheckLevel
 from tests.cli.running import ROOT
 from tests.support.builders import changed
 
-SHIPPED = (*IN_MANAGEMENT, *IN_CHILD)
+SHIPPED = (*MANAGEMENT_CLUSTER_POLICIES, *CHILD_CLUSTER_POLICIES)
 POLICY, BINDING = "ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding"
 OBJECTS = {
     (each["kind"], each["metadata"]["name"]): each
@@ -23,7 +28,7 @@ def warnings(objects: dict[tuple[str, str], Any]) -> list[str]:
     kinds = (
         [each for each in objects.values() if each and each["kind"] == kind] for kind in (POLICY, BINDING)
     )
-    return [each.message for each in enforcement(SHIPPED, *kinds) if each.level is not CheckLevel.OK]
+    return [each.message for each in check_enforcement(SHIPPED, *kinds) if each.level is not CheckLevel.OK]
 
 
 def test_every_shipped_policy_is_checked() -> None:
@@ -56,19 +61,22 @@ def test_policy_that_refuses_nothing_is_one_warning(subtests: pytest.Subtests) -
 
 
 def test_policy_of_an_earlier_release_is_one_warning() -> None:
-    policy = (POLICY, IN_CHILD[0].name)
+    policy = (POLICY, CHILD_CLUSTER_POLICIES[0].name)
     variables = [each for each in OBJECTS[policy]["spec"]["variables"] if "Controller" not in each["name"]]
     (found,) = warnings(OBJECTS | {policy: changed(OBJECTS[policy], {"spec.variables": variables})})
     assert "is outdated: it does not guard 5spot.finos.org/reclaim-hold" in found
 
 
 def test_one_part_shows_that_a_policy_is_wanted() -> None:
-    (policy,) = IN_CHILD
+    (policy,) = CHILD_CLUSTER_POLICIES
     assert (
-        partly_installed(IN_CHILD, [each for (_, name), each in OBJECTS.items() if name != policy.name]) == []
+        partly_installed(
+            CHILD_CLUSTER_POLICIES, [each for (_, name), each in OBJECTS.items() if name != policy.name]
+        )
+        == []
     )
     for kind in (POLICY, BINDING):
-        assert partly_installed(IN_CHILD, [OBJECTS[kind, policy.name]]) == [policy]
+        assert partly_installed(CHILD_CLUSTER_POLICIES, [OBJECTS[kind, policy.name]]) == [policy]
 
 
 def test_renamed_policy_and_binding_count() -> None:

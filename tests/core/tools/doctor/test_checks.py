@@ -132,7 +132,8 @@ def test_missing_paused_or_deleting_cluster_is_reported() -> None:
         ("elsewhere", "gone"): Present(ClusterView()),
     }
     found = {
-        finding.subject: (finding.level, finding.message) for finding in checks.clusters(machines, known)
+        finding.subject: (finding.level, finding.message)
+        for finding in checks.check_clusters(machines, known)
     }
     assert found == {
         "Cluster floor/gone": (CheckLevel.FAILED, "does not exist, but 1 machine refers to it"),
@@ -143,7 +144,9 @@ def test_missing_paused_or_deleting_cluster_is_reported() -> None:
 
 
 def test_healthy_clusters_are_counted() -> None:
-    found = list(checks.clusters([machine(), machine("desk-2")], {("floor", "grid"): Present(ClusterView())}))
+    found = list(
+        checks.check_clusters([machine(), machine("desk-2")], {("floor", "grid"): Present(ClusterView())})
+    )
     assert found == [ok("Clusters", "1 in use")]
 
 
@@ -158,11 +161,11 @@ def capi(name: str, age: float, phase: str) -> Any:
 
 def test_machines_without_a_phase_show_a_stopped_cluster_api() -> None:
     seen = [capi("a", 3600, "Running"), capi("b", 121, ""), capi("c", 119, "")]
-    found = checks.cluster_api_acts(seen, NOW)
+    found = checks.check_cluster_api_runs(seen, NOW)
     assert found.level is CheckLevel.FAILED
     assert found.message == "1 Machine has had no phase for minutes, for example floor/b"
-    assert checks.cluster_api_acts([seen[0], seen[2]], NOW).level is CheckLevel.OK
-    assert checks.cluster_api_acts([], NOW) == ok(
+    assert checks.check_cluster_api_runs([seen[0], seen[2]], NOW).level is CheckLevel.OK
+    assert checks.check_cluster_api_runs([], NOW) == ok(
         "Cluster API", "not checked: no Machine of 5-Spot has a phase yet"
     )
 
@@ -170,9 +173,9 @@ def test_machines_without_a_phase_show_a_stopped_cluster_api() -> None:
 def test_crd_without_a_contract_label_is_a_failure() -> None:
     name = "remotemachines.infrastructure.cluster.x-k8s.io"
     labels = {"cluster.x-k8s.io/v1beta2": "v1beta1", "other": "x"}
-    assert checks.contract({"metadata": {"name": name, "labels": labels}}) is None
+    assert checks.check_contract_label({"metadata": {"name": name, "labels": labels}}) is None
     for none in ({}, {"labels": None}, {"labels": {"cluster.x-k8s.io/provider": "k0smotron"}}):
-        found = checks.contract({"metadata": {"name": name, **none}})
+        found = checks.check_contract_label({"metadata": {"name": name, **none}})
         assert found is not None
         assert (found.level, found.subject) == (CheckLevel.FAILED, name)
 
@@ -220,4 +223,4 @@ def test_missing_kind_is_a_failure_only_if_needed() -> None:
 
 
 def test_empty_cluster_name_is_reported_only_as_invalid_spec() -> None:
-    assert list(checks.clusters([machine("odd", clusterName="")], {})) == []
+    assert list(checks.check_clusters([machine("odd", clusterName="")], {})) == []

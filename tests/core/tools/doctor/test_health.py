@@ -8,12 +8,12 @@ import yaml
 from fivespot.core.api.machine_status import SpecCheck
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_machine
-from fivespot.core.names import CONSENT
+from fivespot.core.names import CONSENT_LABEL
 from fivespot.core.tools.doctor.checks import CheckLevel
 from fivespot.core.tools.doctor.deployments import (
     Deployment,
+    check_placement,
     controller_account,
-    placement,
     read_deployment,
     replicas,
 )
@@ -88,13 +88,15 @@ def test_our_pods_are_named_if_no_node_takes_them(subtests: pytest.Subtests) -> 
         (taint("node.kubernetes.io/not-ready"), {}, ""),
         ({"spec.unschedulable": True}, {}, "server: cordoned"),
         ({}, {f"{pod}.nodeSelector": {"role": "infra"}}, "server: not selected"),
-        ({"metadata.labels": {CONSENT: "floor"}}, {}, "(desk, server: for lending)"),
+        ({"metadata.labels": {CONSENT_LABEL: "floor"}}, {}, "(desk, server: for lending)"),
     ]
     for of_server, of_pods, words in rows:
         with subtests.test(str((of_server, of_pods))):
             nodes = [{"metadata": {"name": "desk"}}, changed({"metadata": {"name": "server"}}, of_server)]
             both = [shipped("controller", of_pods), shipped("providers", of_pods)]
-            found = [(each.level, words in each.message) for each in placement(both, nodes, {"desk"}, "ns")]
+            found = [
+                (each.level, words in each.message) for each in check_placement(both, nodes, {"desk"}, "ns")
+            ]
             assert found == ([(CheckLevel.WARNING, True)] * 2 if words else [])
 
 

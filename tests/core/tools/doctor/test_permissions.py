@@ -10,16 +10,16 @@ import yaml
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.tools.doctor.permissions import (
-    AGENT_IN_CHILD,
+    CHILD_CLUSTER_RIGHTS,
     EVERY_KIND,
-    FOR_PLAIN_NODES,
-    IN_CHILD,
+    PLAIN_NODE_RIGHTS,
+    RIGHTS_TO_CONFIGURE_AGENTS,
     Right,
     controller,
     denials,
-    in_use,
     kubeconfig_roles,
-    on_nodes,
+    narrow_wildcard_rights,
+    node_cluster_rights,
 )
 from tests.faults.roles import DEPLOY, rights
 from tests.support.builders import reference, scheduled_machine
@@ -43,7 +43,10 @@ def granted(cluster: str) -> Iterator[Right]:
 
 @pytest.mark.parametrize(
     ("cluster", "listed"),
-    [("management", controller(DEFAULT_GROUPS)), ("child", IN_CHILD + AGENT_IN_CHILD)],
+    [
+        ("management", controller(DEFAULT_GROUPS)),
+        ("child", CHILD_CLUSTER_RIGHTS + RIGHTS_TO_CONFIGURE_AGENTS),
+    ],
 )
 def test_shipped_roles_grant_exactly_the_listed_rights(cluster: str, listed: tuple[Right, ...]) -> None:
     found = list(granted(cluster))
@@ -57,20 +60,23 @@ def test_own_cluster_grants_exactly_the_listed_rights() -> None:
         for rule in role.get("rules", ())
         for group, resource, verb in itertools.product(rule["apiGroups"], rule["resources"], rule["verbs"])
     ]
-    assert sorted(map(str, found)) == sorted(map(str, FOR_PLAIN_NODES + AGENT_IN_CHILD))
+    assert sorted(map(str, found)) == sorted(map(str, PLAIN_NODE_RIGHTS + RIGHTS_TO_CONFIGURE_AGENTS))
 
 
 def test_only_cluster_api_needs_to_delete_nodes() -> None:
     joining = scheduled_machine()
     plain = {**joining, "spec": {"schedule": reference(), "node": {"name": "desk-7"}}}
-    assert on_nodes([read_machine(plain), read_machine(joining)]) == IN_CHILD
-    assert set(IN_CHILD) ^ set(on_nodes([read_machine(plain)])) == {Right("", "nodes", "delete")}
+    assert node_cluster_rights([read_machine(plain), read_machine(joining)]) == CHILD_CLUSTER_RIGHTS
+    assert set(CHILD_CLUSTER_RIGHTS) ^ set(node_cluster_rights([read_machine(plain)])) == {
+        Right("", "nodes", "delete")
+    }
 
 
 def test_no_right_has_a_wildcard_verb() -> None:
-    assert {right.verb for right in (*controller(DEFAULT_GROUPS), *IN_CHILD, *AGENT_IN_CHILD)} <= {
-        *("get", "list", "watch", "create", "update", "patch", "delete")
-    }
+    assert {
+        right.verb
+        for right in (*controller(DEFAULT_GROUPS), *CHILD_CLUSTER_RIGHTS, *RIGHTS_TO_CONFIGURE_AGENTS)
+    } <= {*("get", "list", "watch", "create", "update", "patch", "delete")}
 
 
 def test_rights_on_a_group_are_checked_for_kinds_in_use() -> None:
@@ -78,7 +84,7 @@ def test_rights_on_a_group_are_checked_for_kinds_in_use() -> None:
     other = Right(group="k0smotron.io", resource=EVERY_KIND, verb="create")
     plain = Right(group="", resource="nodes", verb="list")
     kinds = [(PROVIDERS, "timebasedspotschedules"), (PROVIDERS, "manualspotschedules")]
-    assert in_use([every, other, plain], kinds, []) == [
+    assert narrow_wildcard_rights([every, other, plain], kinds, []) == [
         attrs.evolve(every, resource="manualspotschedules"),
         attrs.evolve(every, resource="timebasedspotschedules"),
         plain,
@@ -118,7 +124,9 @@ def test_missing_rights_on_one_resource_are_one_rule() -> None:
 
 
 def test_missing_optional_rights_name_their_loss() -> None:
-    assert [missing for missing, _ in denials(right for right in IN_CHILD if right.loss)] == [
+    assert [
+        missing for missing, _ in denials(right for right in CHILD_CLUSTER_RIGHTS if right.effect_if_denied)
+    ] == [
         "may not patch pods/status, so a Job counts a reclaim as its own failure",
         "may not create events.events.k8s.io, so authors get no Event about their ended pods",
         "may not get daemonsets.apps, so a pod can stay by naming a DaemonSet that does not exist",
@@ -129,7 +137,7 @@ def test_rights_on_secrets_are_checked_one_by_one() -> None:
     """Rights on Secrets may be granted by name, in a Role of each namespace."""
     listed = Right(group="", resource="secrets", verb="list")
     nodes = Right(group="", resource="nodes", verb="list")
-    assert in_use([listed, nodes], [], [("b", "grid-kubeconfig"), ("a", "own")]) == [
+    assert narrow_wildcard_rights([listed, nodes], [], [("b", "grid-kubeconfig"), ("a", "own")]) == [
         attrs.evolve(listed, namespace="a", name="own"),
         attrs.evolve(listed, namespace="b", name="grid-kubeconfig"),
         nodes,

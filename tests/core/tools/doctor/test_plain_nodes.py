@@ -10,16 +10,20 @@ from fivespot.adapters.files.installation import shipped_objects
 from fivespot.core import names
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_machine
-from fivespot.core.names import AGENT_TAINT, CLOSED_TAINT, CONSENT, LEAVING_TAINT
+from fivespot.core.names import AGENT_TAINT, CLOSED_TAINT, CONSENT_LABEL, LEAVING_TAINT
 from fivespot.core.tools.doctor.checks import CheckLevel
-from fivespot.core.tools.doctor.plain_nodes import agents, daemon_sets, own_pods
+from fivespot.core.tools.doctor.plain_nodes import (
+    check_daemon_sets,
+    check_own_pod_placement,
+    check_unconfirmed_agents,
+)
 from tests.support.builders import changed, scheduled_machine
 
 CLOSED, STUCK = "keep", "set"
 LENT = {"key": "lent", "value": "true", "effect": "NoSchedule"}
 ASLEEP = {"key": "node.kubernetes.io/unreachable", "effect": "NoSchedule"}
 DESK = {
-    "metadata": {"name": "desk-7", "labels": {"role": "desk", "gpus": "2", CONSENT: "default"}},
+    "metadata": {"name": "desk-7", "labels": {"role": "desk", "gpus": "2", CONSENT_LABEL: "default"}},
     "spec": {"taints": [LENT, ASLEEP, {"key": CLOSED_TAINT, "effect": "NoSchedule"}]},
 }
 NETWORK = {
@@ -69,7 +73,7 @@ def test_daemon_set_is_named_only_if_it_needs_a_change(subtests: pytest.Subtests
     ]
     for changes, fixes in rows:
         with subtests.test(str(changes)):
-            found = daemon_sets([changed(NETWORK, changes)], [DESK], "DaemonSets")
+            found = check_daemon_sets([changed(NETWORK, changes)], [DESK], "DaemonSets")
             warnings = [each for each in found if each.level is not CheckLevel.OK]
             assert [each.fix.split()[0] for each in warnings] == fixes
             assert all(each.message.endswith(": kube-system/network") for each in warnings)
@@ -93,7 +97,7 @@ def test_each_taint_of_ours_is_named_with_its_toleration(subtests: pytest.Subtes
         ({"nodeTaints": [team | {"effect": "PreferNoSchedule"}]}, {}, []),
         ({"nodeTaints": [LENT]}, {}, []),
         ({}, {"spec.taints": [team], **recorded}, ["team"]),
-        ({}, {"spec.taints": [LENT | {"key": names.LENT}]}, [names.LENT]),
+        ({}, {"spec.taints": [LENT | {"key": names.LENT_LABEL_AND_TAINT}]}, [names.LENT_LABEL_AND_TAINT]),
         ({"notice": "30m"}, {}, [LEAVING_TAINT]),
         ({"killIfCommands": ["steam"], "reclaim": {"requireAgent": True}}, {}, [AGENT_TAINT]),
         ({"notice": "30m", "nodeTaints": [team]}, {}, [LEAVING_TAINT, "team"]),
@@ -104,13 +108,13 @@ def test_each_taint_of_ours_is_named_with_its_toleration(subtests: pytest.Subtes
     for spec, of_node, keys in rows:
         with subtests.test(str((spec, of_node))):
             cluster = ([changed(DESK, of_node)], "DaemonSets", [lender(**spec)])
-            (found,) = daemon_sets([changed(NETWORK, {f"{POD}.tolerations": tolerated})], *cluster)
+            (found,) = check_daemon_sets([changed(NETWORK, {f"{POD}.tolerations": tolerated})], *cluster)
             assert (found.level is CheckLevel.WARNING, "kube-system/network" in found.message) == (
                 bool(keys),
             ) * 2
             assert re.findall(r"key: (\S+),", found.fix) == keys
             advised = [*tolerated, *({"key": key, "operator": "Exists"} for key in keys)]
-            (after,) = daemon_sets([changed(NETWORK, {f"{POD}.tolerations": advised})], *cluster)
+            (after,) = check_daemon_sets([changed(NETWORK, {f"{POD}.tolerations": advised})], *cluster)
             assert after.level is CheckLevel.OK
 
 
@@ -120,7 +124,7 @@ def test_our_own_daemon_set_needs_no_change(folder: str) -> None:
     (agent,) = (each for each in shipped_objects(folder) if each["kind"] == "DaemonSet")
     stored = changed(agent, {"spec.updateStrategy.type": "RollingUpdate", "status.desiredNumberScheduled": 3})
     desk = changed(DESK, {"metadata.labels": {names.AGENT_LABEL: names.AGENT_LABEL_VALUE}})
-    (found,) = daemon_sets([stored], [desk], "DaemonSets", [lender(notice="30m", nodeTaints=[LENT])])
+    (found,) = check_daemon_sets([stored], [desk], "DaemonSets", [lender(notice="30m", nodeTaints=[LENT])])
     assert found.message == "1 on 1 Node of spec.node, and none needs a change"
 
 
@@ -140,11 +144,11 @@ def test_open_node_without_a_heartbeat_gets_no_all_clear(
         {"phase": phase, "lentSince": "2026-03-02T19:00:00Z", "conditions": [ready]},
         killIfCommands=["steam"],
     )
-    assert [each.level for each in agents([lent])] == levels
+    assert [each.level for each in check_unconfirmed_agents([lent])] == levels
 
 
 def test_missing_nodes_get_no_all_clear() -> None:
-    assert daemon_sets([NETWORK], [], "DaemonSets") == []
+    assert check_daemon_sets([NETWORK], [], "DaemonSets") == []
 
 
 def test_only_our_pods_on_consenting_nodes_are_named() -> None:
@@ -153,9 +157,11 @@ def test_only_our_pods_on_consenting_nodes_are_named() -> None:
         {"metadata": {"name": name, "namespace": "ours", "labels": {"app": app}}, "spec": {"nodeName": node}}
         for name, (app, node) in placed.items()
     ]
-    (found,) = own_pods(pods, [DESK, {"metadata": {"name": "server"}}])
+    (found,) = check_own_pod_placement(pods, [DESK, {"metadata": {"name": "server"}}])
     assert (found.subject, found.fix) == ("Pod ours/a", "kubectl delete pod a -n ours")
-    assert own_pods(pods, [DESK], movable=False)[0].fix.startswith("first let another Node take it")
+    assert check_own_pod_placement(pods, [DESK], movable=False)[0].fix.startswith(
+        "first let another Node take it"
+    )
 
 
 def test_tolerations_are_advised_only_for_what_pods_need() -> None:
@@ -163,7 +169,7 @@ def test_tolerations_are_advised_only_for_what_pods_need() -> None:
         return changed(NETWORK, {"metadata.name": name, f"{POD}.volumes": [{"hostPath": {"path": path}}]})
 
     paths = {"cni": "/etc/cni/net.d", "csi": "/var/lib/k0s/kubelet/plugins_registry", "logs": "/var/log"}
-    needed, other = daemon_sets([mounting(*each) for each in paths.items()], [DESK], "DaemonSets")
+    needed, other = check_daemon_sets([mounting(*each) for each in paths.items()], [DESK], "DaemonSets")
     assert needed.message.endswith(": kube-system/cni, kube-system/csi")
     assert needed.fix.startswith("the pods of a host need them")
     assert (other.message.endswith(": kube-system/logs"), other.fix.startswith("keep them off")) == (
@@ -181,7 +187,7 @@ def test_tolerations_are_advised_only_for_what_pods_need() -> None:
 )
 def test_add_on_that_reboots_is_named_only_where_it_runs(name: str, pulled: str, remedy: str) -> None:
     add_on = changed(NETWORK, {"metadata.name": name, f"{POD}.containers": [{"image": pulled}]})
-    tainted = changed(DESK, {"spec.taints": [{"key": names.LENT, "effect": "NoSchedule"}]})
+    tainted = changed(DESK, {"spec.taints": [{"key": names.LENT_LABEL_AND_TAINT, "effect": "NoSchedule"}]})
     for changes, desk, warns in (
         ({}, DESK, True),
         (TOLERANT, tainted, True),
@@ -189,6 +195,6 @@ def test_add_on_that_reboots_is_named_only_where_it_runs(name: str, pulled: str,
         ({}, tainted, False),
         (TOLERANT | required(role("NotIn", "desk")), DESK, False),
     ):
-        (found,) = daemon_sets([changed(add_on, changes)], [desk], "DaemonSets")
+        (found,) = check_daemon_sets([changed(add_on, changes)], [desk], "DaemonSets")
         assert ("reboots a host" in found.message, remedy in found.fix) == (warns, warns)
         assert "toleration" not in found.fix

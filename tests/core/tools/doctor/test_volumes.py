@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from fivespot.core.tools.doctor.volumes import stranded, tied_volumes
+from fivespot.core.tools.doctor.volumes import tied_volume_warnings, tied_volumes
 from tests.support.builders import changed
 
 ZONES = {"desk-1": "office", "desk-2": "office", "desk-3": "lab", "server": "lab"}
@@ -23,7 +23,7 @@ def tied(*terms: dict[str, Any]) -> dict[str, Any]:
 
 def messages(*volumes: dict[str, Any], claims: tuple[dict[str, Any], ...] = ()) -> list[str]:
     found = tied_volumes([changed(VOLUME, each) for each in volumes], NODES, DESKS)
-    return [each.message for each in stranded(found, claims, "volumes")]
+    return [each.message for each in tied_volume_warnings(found, claims, "volumes")]
 
 
 AT_DESK = tied(on("host", "desk-1"))

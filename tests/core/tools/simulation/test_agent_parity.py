@@ -19,27 +19,27 @@ from tests.support.agent_host.network import Link
 
 SOON = NOW + timedelta(hours=1)
 LISTS = {
-    "a program": {names.AGENT_CONFIG: 'match_commands = ["java"]'},
-    "onUnlock": {names.AGENT_CONFIG: "on_unlock = true"},
-    "onLoad": {names.AGENT_CONFIG: "on_load = true", names.ON_LOAD: "500m"},
+    "a program": {names.AGENT_CONFIG_ANNOTATION: 'match_commands = ["java"]'},
+    "onUnlock": {names.AGENT_CONFIG_ANNOTATION: "on_unlock = true"},
+    "onLoad": {names.AGENT_CONFIG_ANNOTATION: "on_load = true", names.ON_LOAD_ANNOTATION: "500m"},
 }
 LOANS = {
     "lent": {names.LENT_SINCE: format_instant(NOW)},
     "closed": {},
-    **{f"has-pods: {pods.value}": {names.HAS_PODS: pods.value} for pods in ClosedPods},
+    **{f"has-pods: {pods.value}": {names.HAS_PODS_ANNOTATION: pods.value} for pods in ClosedPods},
 }
 QUESTIONS = {
     "no awayFor": {},
-    "not asked": {names.AWAY_FOR: "10s"},
-    "asked": {names.AWAY_FOR: "10s", names.WANTED_UNTIL: format_instant(SOON)},
+    "not asked": {names.AWAY_FOR_ANNOTATION: "10s"},
+    "asked": {names.AWAY_FOR_ANNOTATION: "10s", names.WANTED_UNTIL_ANNOTATION: format_instant(SOON)},
 }
 
 
 def node_with(annotations: dict[str, str]) -> NodeView:
     labels = {names.AGENT_LABEL: names.AGENT_LABEL_VALUE}
     if names.LENT_SINCE in annotations:
-        labels[names.AWAKE_UNTIL] = str(int(SOON.timestamp()))
-    annotations = {**annotations, names.WAKE_AT: format_instant(SOON)}
+        labels[names.AWAKE_UNTIL_ANNOTATION] = str(int(SOON.timestamp()))
+    annotations = {**annotations, names.WAKE_AT_ANNOTATION: format_instant(SOON)}
     return attrs.evolve(states.registered(), labels=labels, annotations=annotations)
 
 
@@ -59,14 +59,16 @@ def after_real_agent(node: NodeView, *, is_there: bool) -> NodeView:
 
 
 def after_imitation(node: NodeView, *, is_there: bool) -> NodeView:
-    config = AgentConfigView(uid="uid-config", node_uid=node.uid, text=node.annotations[names.AGENT_CONFIG])
-    owner = SimulatedOwner(presences=frozenset({0} if is_there else ()))
+    config = AgentConfigView(
+        uid="uid-config", node_uid=node.uid, text=node.annotations[names.AGENT_CONFIG_ANNOTATION]
+    )
+    owner = SimulatedOwner(ongoing_visit_ids=frozenset({0} if is_there else ()))
     return attrs.evolve(node, annotations={**node.annotations, **agent_writes(config, node, owner, NOW)})
 
 
 def written_on(node: NodeView) -> object:
     """Return the kind of the request; without one, the heartbeat."""
-    return node.annotations.get(names.RECLAIM_REASON, "").partition(":")[0] or keys.HEARTBEAT.on(node)
+    return node.annotations.get(names.RECLAIM_REASON, "").partition(":")[0] or keys.HEARTBEAT.value_on(node)
 
 
 def test_imitation_writes_what_the_agent_writes(subtests):

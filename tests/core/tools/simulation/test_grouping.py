@@ -8,7 +8,7 @@ import attrs
 import pytest
 
 from fivespot.core import Delays, Fleet, simulate
-from fivespot.core.names import OVERRIDE, PAUSED
+from fivespot.core.names import CAPI_PAUSED_ANNOTATION, OVERRIDE
 from fivespot.core.tools.simulation.script.reading import read_script
 from fivespot.core.tools.simulation.world import World
 from tests.cli.running import ROOT
@@ -85,7 +85,7 @@ def test_each_state_has_a_group_of_its_own():
         {"spec.schedule.name": "missing"},
         {"metadata.annotations": {OVERRIDE: "off until 2026-03-04T00:00:00Z"}},
         {"metadata.annotations": {OVERRIDE: "off until 2026-03-05T00:00:00Z"}},
-        {"metadata.annotations": {PAUSED: ""}},
+        {"metadata.annotations": {CAPI_PAUSED_ANNOTATION: ""}},
         {"status": {}},
         {"status.phase": "Pending", "status.ready": False},
     ]
@@ -98,7 +98,7 @@ def test_only_metadata_that_decides_splits_a_group():
     marks = {
         "a": {"labels": {"owner": "ann"}},
         "b": {"annotations": {"room": "7"}},
-        "c": {"annotations": {PAUSED: ""}},
+        "c": {"annotations": {CAPI_PAUSED_ANNOTATION: ""}},
     }
     machines = [
         builders.scheduled_machine(name) | {"metadata": {"name": name, **marks[name]}} for name in marks

@@ -5,7 +5,7 @@ from datetime import timedelta
 import pytest
 
 from fivespot.core import Fleet, simulate
-from fivespot.core.names import PAUSED
+from fivespot.core.names import CAPI_PAUSED_ANNOTATION
 from fivespot.core.tools.views.difference import compare
 from tests.core.tools.simulation.test_grouping import on_host
 from tests.support import builders
@@ -50,7 +50,9 @@ def test_paused_cluster_keeps_its_own_machines_out(name, lent):
     ]
 
 
-@pytest.mark.parametrize("annotations", [{}, {PAUSED: ""}], ids=["by its Cluster", "by an annotation"])
+@pytest.mark.parametrize(
+    "annotations", [{}, {CAPI_PAUSED_ANNOTATION: ""}], ids=["by its Cluster", "by an annotation"]
+)
 def test_pause_that_status_reports_lasts(annotations):
     machine = builders.changed(
         builders.scheduled_machine(clusterName="grid"), {"metadata.annotations": annotations}

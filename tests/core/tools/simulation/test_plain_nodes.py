@@ -8,7 +8,7 @@ import pytest
 from fivespot.core import Fleet, InvalidSpec, explain, simulate
 from fivespot.core.api import reasons
 from fivespot.core.decision.reading import read_machine
-from fivespot.core.names import FINALIZER, PAUSED
+from fivespot.core.names import CAPI_PAUSED_ANNOTATION, FINALIZER
 from fivespot.core.tools.fleet import Machine
 from fivespot.core.tools.simulation.prerequisites import missing_objects
 from tests.core.tools.simulation.test_grouping import checked, groups_of
@@ -132,9 +132,11 @@ def test_lent_machines_with_invalid_specs_close_their_own_nodes():
 
 
 def test_no_cluster_pauses_a_node_that_stays():
-    _, paused = stored([nights(), changed(plain_desk("desk-1"), {"metadata.annotations": {PAUSED: ""}})])
+    _, paused = stored(
+        [nights(), changed(plain_desk("desk-1"), {"metadata.annotations": {CAPI_PAUSED_ANNOTATION: ""}})]
+    )
     assert fleet_of(paused).machines[0].paused_by
-    del paused["metadata"]["annotations"][PAUSED]
+    del paused["metadata"]["annotations"][CAPI_PAUSED_ANNOTATION]
     assert not fleet_of(paused).machines[0].paused_by
 
 

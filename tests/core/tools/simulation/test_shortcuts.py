@@ -7,7 +7,7 @@ import pytest
 
 from fivespot.core import Delays, Fleet, simulate
 from fivespot.core.decision.reading import read_machine
-from fivespot.core.names import OVERRIDE, PAUSED
+from fivespot.core.names import CAPI_PAUSED_ANNOTATION, OVERRIDE
 from fivespot.core.tools.simulation.shortcuts import (
     FIELDS,
     SAME_FOR_EACH_MACHINE,
@@ -204,7 +204,7 @@ def test_only_a_known_annotation_of_ours_keeps_the_copies():
             read_machine(plain_desk("a") | {"metadata": {"name": "a", "annotations": {key: ""}}})
         )
 
-    assert [copied(key) for key in ("room", PAUSED, OVERRIDE, "5spot.finos.org/new")] == [
+    assert [copied(key) for key in ("room", CAPI_PAUSED_ANNOTATION, OVERRIDE, "5spot.finos.org/new")] == [
         True,
         True,
         False,

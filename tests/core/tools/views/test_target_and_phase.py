@@ -6,7 +6,7 @@ import pytest
 
 from fivespot.core import Fleet
 from fivespot.core.instant import format_instant
-from fivespot.core.names import OVERRIDE, PAUSED
+from fivespot.core.names import CAPI_PAUSED_ANNOTATION, OVERRIDE
 from fivespot.core.tools.views.attention import holdups, needs_attention
 from fivespot.core.tools.views.difference import compare
 from fivespot.core.tools.views.overview import of_cluster
@@ -22,10 +22,16 @@ EDITED = {"metadata.generation": 2}
 PAUSES: dict[str, tuple[list[Manifest], Manifest]] = {
     "Cluster grid": ([CLUSTER | {"spec": {"paused": True}}], {}),
     "its Machine": (
-        [CAPI | {"kind": "Machine", "metadata": {"name": "desk-01", "annotations": {PAUSED: ""}}}],
+        [
+            CAPI
+            | {
+                "kind": "Machine",
+                "metadata": {"name": "desk-01", "annotations": {CAPI_PAUSED_ANNOTATION: ""}},
+            }
+        ],
         {},
     ),
-    "the ScheduledMachine": ([], {"metadata.annotations": {PAUSED: ""}}),
+    "the ScheduledMachine": ([], {"metadata.annotations": {CAPI_PAUSED_ANNOTATION: ""}}),
 }
 
 
