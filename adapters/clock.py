@@ -26,10 +26,9 @@ class SystemClock:
     async def sleep_until(self, when: datetime | float) -> None:
         """Sleep until `now()` or `monotonic()` has reached `when`.
 
-        It sleeps in slices, because timers stop during a suspend, and do not notice when the wall clock is
-        set.
+        A datetime is compared with `now()`, and a float with `monotonic()`.
         """
-        # No event says that a clock was set.
+        # Poll: timers stop during a suspend, and no event tells them that the wall clock was set.
         while (left := seconds_until(self, when)) > 0:  # noqa: ASYNC110
             await asyncio.sleep(min(left, MAX_SLEEP_SECONDS))
 
@@ -46,7 +45,8 @@ class BootClock(SystemClock):
 
     def monotonic(self) -> float:
         """Return the seconds since the machine was started."""
-        # macOS has no CLOCK_BOOTTIME. Its CLOCK_MONOTONIC counts a sleep, unlike its `time.monotonic`.
+        # The result must include suspends. macOS has no CLOCK_BOOTTIME, but there CLOCK_MONOTONIC includes
+        # them, although `time.monotonic` does not.
         return time.clock_gettime(getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC))
 
 
@@ -59,10 +59,10 @@ class ClockRollback:
         """The latest instant at which monotonic time was 0. It moves only when the wall clock is set."""
 
     def now(self) -> datetime:
-        """Return the current instant, and remember the wall clock's offset from monotonic time.
+        """Return the current instant, and remember the latest origin seen so far.
 
-        `wait_until_set_back` compares with the largest such offset, to notice that the wall clock was set
-        back.
+        The origin is the wall-clock time at which monotonic time was 0. `wait_until_set_back` notices that
+        the wall clock was set back when the origin falls behind the remembered one.
         """
         now, origin = self._now_and_origin()
         if self._latest_origin is None or origin > self._latest_origin:
@@ -70,7 +70,7 @@ class ClockRollback:
         return now
 
     async def wait_until_set_back(self) -> None:
-        """Wait until the clock is set back after a call of `now`. This is noticed within SLICE seconds.
+        """Wait until the clock is set back after a call of `now`. It is checked every MAX_SLEEP_SECONDS.
 
         The caller then computes again what it has derived from earlier readings. A difference below MAX_SLEW
         is ignored.

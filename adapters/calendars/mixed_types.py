@@ -27,9 +27,10 @@ def unify_types(calendar: Any, zone: tzinfo) -> None:
     }
     for event in events:
         start = event["DTSTART"].dt
-        if "RECURRENCE-ID" in event:
+        if "RECURRENCE-ID" in event:  # the event overrides one occurrence of the series with its UID
             start = series_starts.get(event.get("UID"), start)
         if file_zone and isinstance(start, datetime) and start.tzname() == "UTC":
+            # `_unify_series` gives the zone of `start` to values without a zone. They need the file's zone.
             start = start.astimezone(file_zone)
         _unify_series(event, start, file_zone or zone)
 
@@ -62,19 +63,20 @@ def _unify_series(event: Any, start: date, home: tzinfo) -> None:
         return day_meant(at, home)
 
     for name in ("EXDATE", "RDATE", "RECURRENCE-ID"):
-        # An EXDATE that is a date excludes all occurrences of its day, but the iCalendar libraries also
-        # exclude one at that date's midnight in UTC. So keep a date only if one time cannot replace it.
+        # An EXDATE that is a date excludes all occurrences of its day. The iCalendar libraries wrongly also
+        # exclude an occurrence at that date's midnight in UTC, so a time is safer. But if occurrences begin
+        # at various times of day, no single time excludes them all, and the date has to stay.
         keeps_dates = name == "EXDATE" and has_other_times(event)
         type_to_convert = datetime if keeps_dates else date  # `date` includes its subclass `datetime`
         for line in property_values(event, name):
-            for value in getattr(line, "dts", [line]):
+            for value in getattr(line, "dts", [line]):  # EXDATE and RDATE have a list of values, `dts`
                 if isinstance(value.dt, type_to_convert):
                     value.dt = like_start(value.dt)
     for rule in property_values(event, "RRULE"):
         for until in rule.pop("UNTIL", []):
-            # Programs write the year 9999 for "no end", and no zone can shift its last day.
+            # Programs write the year 9999 for "no end". Drop such an UNTIL: a change of zone could overflow.
             if until.year < date.max.year:
-                last = like_start(until, time(23, 59, 59))
+                last = like_start(until, clock=time(23, 59, 59))
                 rule["UNTIL"] = [last.astimezone(UTC) if isinstance(last, datetime) else last]
 
 

@@ -60,7 +60,7 @@ def read_contents(
 ) -> Contents:
     """Return the objects of files, folders and `-` in order, the read errors, and the skipped files.
 
-    `seen` is called with each text, because a pipe cannot be read a second time.
+    `seen` is called with the text of each file. A caller that needs the texts cannot read a pipe again.
     """
     contents = Contents()
     for text in read_files(paths, kustomize=kustomize):
@@ -79,8 +79,8 @@ def _add_text(contents: Contents, text: Text, *, is_alone: bool) -> None:
     """Add the objects and problems of one text to `contents`, or record that the file is skipped.
 
     A file without an object of 5-Spot is skipped if it is a kustomization, another tool's file in a folder,
-    or empty. `is_alone` says that the text is the only input. An empty one is then not skipped, so that the
-    commands report it as an error.
+    or empty. `is_alone` says that the text is the command's only input. An empty file is then not recorded as
+    skipped, so that the command reports it as an error.
     """
     parts = [text.fault] if text.fault else list(_parse_objects(text))
     values = [part.value for part in parts if not isinstance(part, Problem)]
@@ -110,7 +110,9 @@ def _is_foreign(text: Text, values: list[Any], *, broken: bool) -> bool:
     """
     chart = is_in_chart(text.file)
     if broken:
+        # Latin-1 decodes any bytes, which is enough to search for the name of a kind.
         return not names_our_kind(text.content.decode("latin-1"), chart=chart)
+    # Outside a Helm chart, a file that has only Kubernetes objects is a manifest, even if none is ours.
     return chart or not all(map(is_object, values))
 
 

@@ -273,8 +273,7 @@ def _needs_agent(field: str, *, is_flag: bool = True) -> Rule:
     """Return the rule that `field` of spec.reclaim may be set only for a machine that has a node agent.
 
     A machine has an agent if it sets `killIfCommands` or a trigger. The rule is written twice: in CEL for the
-    CRD, and in Python for `lint`. `is_flag` marks a boolean field, for which false counts as not set. A
-    trigger is such a flag unless it has a value, which reaches the agent in an `annotation`.
+    CRD, and in Python for `lint`. `is_flag` marks a boolean field, for which false counts as not set.
     """
 
     def holds(spec: Mapping[str, Any]) -> bool:
@@ -286,6 +285,7 @@ def _needs_agent(field: str, *, is_flag: bool = True) -> Rule:
         has_field = f"has(self.reclaim.{name})"
         return f"{has_field} && self.reclaim.{name}" if is_flag else has_field
 
+    # A trigger with an `annotation` takes a value, as `onLoad` does. All other triggers are boolean flags.
     return Rule(
         cel=(
             f"!(has(self.reclaim) && {cel_is_set(field, is_flag=is_flag)}) || "
@@ -470,9 +470,10 @@ class ScheduledMachineSpec:
 
     @property
     def trigger_annotations(self) -> dict[str, str | None]:
-        """The value of each trigger with a value, such as `onLoad`, by its annotation; None if unset.
+        """The settings of the triggers that take a value, such as `onLoad`, by the key of their annotation.
 
-        The controller writes them on a plain Node, where its agent reads them. None removes the annotation.
+        The controller writes these annotations on a plain Node, where the agent reads them. A trigger that
+        is not set has the value None, which removes its annotation.
         """
         return {
             trigger.annotation: getattr(self.reclaim, trigger.key, None)

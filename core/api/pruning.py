@@ -29,6 +29,7 @@ def _pruned(schema: Schema, value: Any, *, keep_unknown: bool) -> Any:
             if item is None:
                 continue
             if name in known:
+                # A string has nothing to prune, so save the call.
                 kept[name] = (
                     item if isinstance(item, str) else _pruned(known[name], item, keep_unknown=keep_unknown)
                 )

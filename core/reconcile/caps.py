@@ -70,7 +70,7 @@ class UnderWay:
 class _Busy:
     """A machine that has a slot.
 
-    `ends` is when the slot expires, in monotonic time, because the wall clock may be set back. `until` is the
+    The slot expires by monotonic time, because the wall clock may be set back. `until` is the
     same time on the wall clock, from the machine's status; None until status has one.
     """
 
@@ -106,11 +106,11 @@ class _StageSlots:
         self.expired.pop(key, None)
         return self.busy.pop(key, None) is not None
 
-    def grant_free_slots(self, now: float, ends: float) -> list[str]:
-        """Expire old slots to join or drain, and grant the free ones until the monotonic time `ends`.
+    def grant_free_slots(self, now: float, expires_at: float) -> list[str]:
+        """Expire old slots to join or drain, and grant the free slots. Both times are monotonic.
 
-        Return the keys of the machines to requeue: those that got a slot, and those that have just asked and
-        now have to wait, so that their status can say so.
+        A new slot lasts until `expires_at`. Return the keys of the machines to requeue: those that got a
+        slot, and those that have just asked and now have to wait, so that their status can say so.
         """
         expired_keys = [key for key, busy in self.busy.items() if busy.expires_at_monotonic <= now]
         for key in expired_keys:
@@ -118,16 +118,17 @@ class _StageSlots:
         without_slot = {**self.waiting, **self.asking}
         granted = admit(without_slot.values(), (busy.claim for busy in self.busy.values()), self.caps)
         for key in granted:
-            self.busy[key] = _Busy(without_slot.pop(key), ends)
+            self.busy[key] = _Busy(without_slot.pop(key), expires_at_monotonic=expires_at)
         newly_waiting = [key for key in self.asking if key in without_slot]
         self.waiting = without_slot
         self.asking = {}
         return [*granted, *newly_waiting]
 
     def occupy(self, claim: Claim, until: datetime, now: float, wall_now: datetime) -> bool:
-        """Let a machine hold a slot until the time in its status. Return whether that slot is new.
+        """Give a machine a slot that lasts until `until`, the deadline in its status.
 
-        A slot that has already expired is not renewed. `now` is monotonic.
+        Return whether the slot is new. A slot with this deadline that has already expired is not renewed.
+        `now` is monotonic; `wall_now` is the same time on the wall clock.
         """
         busy = self.busy.get(claim.key)
         if busy is not None and busy.until == until:  # the same slot; only the machine's claim may differ
@@ -164,8 +165,9 @@ class SlotTable:
     def ask(self, stage: Stage, machine: MachineView, *, failed: bool = False) -> Slot | None:
         """Request one of the limited slots to join or to drain (`stage`) for a machine.
 
-        Return GRANTED, WAITING, or None until the next `grant_free_slots` hands out the free slots. A stage
-        without a limit is always granted. If the machine's last try has `failed`, other machines come first.
+        Return GRANTED or WAITING; None for a new request, which the next `grant_free_slots` decides. A stage
+        without a limit is always granted. `failed` says that the machine's last try to join has failed, which
+        puts it at the end of the queue.
         """
         table = self._tables.get(stage)
         if table is None:
@@ -226,9 +228,9 @@ class SlotTable:
         The caller requeues these machines. `now` is monotonic.
         """
         self.changed = False
-        # A new slot lasts as long as a usual join, until `seen` finds the real deadline in the status.
-        ends = now + self._policy.usual_join.total_seconds()
-        return [key for table in self._tables.values() for key in table.grant_free_slots(now, ends)]
+        # A new slot lasts as long as a usual join, until `self.seen` reads the real deadline in the status.
+        expires_at = now + self._policy.usual_join.total_seconds()
+        return [key for table in self._tables.values() for key in table.grant_free_slots(now, expires_at)]
 
     def next_expiry(self) -> float | None:
         """Return when the next slot expires in a stage that has waiting machines; None if there is none.
@@ -245,7 +247,8 @@ class SlotTable:
 def claim_of(machine: MachineView, *, failed: bool = False) -> Claim:
     """Return a machine's place in the queue for slots to join or drain: its cluster, priority and age.
 
-    A machine whose last try has failed comes last. `failed` says so even if status does not.
+    A machine comes last if its last try to join has failed. That is so if its status counts failed joins, or
+    if the caller knows of a failure and passes `failed`.
     """
     meta = machine.metadata
     spec = machine.spec
@@ -262,8 +265,8 @@ def claim_of(machine: MachineView, *, failed: bool = False) -> Claim:
 def _cluster_of(machine: MachineView) -> Cluster:
     """Return the namespace and name that identify a machine's cluster, for the limits per cluster.
 
-    For a plain Node, the name is that of its kubeconfig Secret. Both are empty in the controller's own
-    cluster.
+    For a plain Node, the name is that of its kubeconfig Secret. Namespace and name are empty for the
+    controller's own cluster.
     """
     intent = machine.intent
     if intent.in_own_cluster:
@@ -295,10 +298,10 @@ def admit(waiting: Iterable[Claim], under_way: Iterable[Claim], caps: Caps) -> t
 
 
 def stage_begun_by(stored: ScheduledMachineStatus, decision: Decision) -> Stage | None:
-    """Return whether a decision would begin a join or a graceful drain, and so needs a slot; else None.
+    """Return the stage that a decision would begin, a join or a graceful drain; None if it begins neither.
 
-    `stored` is the status before the decision. Slots limit how many machines join or drain at once. An
-    emergency removal never waits for one.
+    `stored` is the status before the decision. A stage needs a slot, which limits how many machines join or
+    drain at once. An emergency removal never waits for a slot.
     """
     actions = actions_in(decision.groups)
     if any(isinstance(action, Create) and action.role is Role.MACHINE for action in actions):
@@ -311,9 +314,9 @@ def stage_begun_by(stored: ScheduledMachineStatus, decision: Decision) -> Stage 
 
 
 def under_way(status: ScheduledMachineStatus, policy: Policy) -> UnderWay | None:
-    """Return whether the status shows a join or a drain in progress, and until when it holds a slot.
+    """Return the join or drain that the status shows in progress, with the time at which its slot expires.
 
-    Slots limit how many machines join or drain at once. Return None if the machine needs none.
+    Slots limit how many machines join or drain at once. Return None if the machine is doing neither.
     """
     shutdown = status.shutdown
     join = status.provisioning

@@ -117,10 +117,10 @@ class _Previewer:
         label = object_label(document.body)
         manifest = as_manifest(document.body)
         current = self._stored[label]() if label in self._stored else None
-        last = None if current is None else last_applied(current)
+        last = None if current is None else last_applied(current)  # the manifest of the last apply
         if current is not None and not self._flags.server_side:
-            # Without a last-applied annotation, a client-side apply removes no field.
             if last is None:
+                # No last-applied annotation is recorded, so a client-side apply removes no field.
                 self.preview.unrecorded.append(document)
             if not changes(current, apply_patch(last, manifest)):
                 return ""
@@ -133,9 +133,10 @@ class _Previewer:
             response = await _dry_run(self._gateway, manifest, last, self._flags, exists=current is not None)
         except (ApiError, KindNotServed) as error:
             return self._add_failure(document, permission, error)
+        # A real server-side apply also takes over the fields of an earlier client-side apply, and removes
+        # those that the manifest lacks. The dry run does not, so `after_takeover` removes them here.
         result = after_takeover(response, last, manifest) if self._flags.server_side else response
         self.preview.answers[label] = as_manifest(result)
-        # A server-side apply also removes the fields of an earlier client-side apply. The dry run does not.
         takeover_changes_spec = result.get("spec") != response.get("spec")
         return _CLIENT_SIDE_APPLY_TEXT if takeover_changes_spec else ""
 
@@ -160,7 +161,7 @@ class _Previewer:
 def _is_machine_or_provider(document: Document) -> bool:
     """Return whether a document is a machine or a provider, and has a kind, a name and a namespace.
 
-    `Fleet` reports the documents without a name.
+    A document without a name needs no error here, because loading the `Fleet` reports it.
     """
     body = document.body
     meta = body.get("metadata")
@@ -191,9 +192,9 @@ async def _dry_run(
 
 
 def _refusal(error: ApiError | KindNotServed) -> str:
-    """Return why the apply itself would fail; empty if only the dry run has failed."""
+    """Return why the real apply would fail, given a dry run's error; empty if it might succeed."""
     if isinstance(error, KindNotServed) or not error.request.writes:
-        return ""
+        return ""  # the lookup of the kind has failed, so the dry run was never sent
     if isinstance(error, Conflict):
         return f"{error.message}; name its manager with --field-manager, or add --force-conflicts"
     if not isinstance(error, Invalid | Forbidden):

@@ -66,8 +66,9 @@ async def read_machines(
         UnknownMachine: a named machine does not exist, or several namespaces have one of that name.
         ApiError: a request failed.
     """
-    keys = selection.full_names(gateway.namespace)
+    keys = selection.full_names(gateway.namespace)  # empty if the selection names no machine
     if keys and all("/" in key for key in keys):
+        # Each name has its namespace, so get the machines one by one, and apply the label selector locally.
         fleet = _decode_machines(
             [await _get_machine(gateway, key, by_patch=by_patch) for key in keys], allowed, seen
         )
@@ -76,13 +77,14 @@ async def read_machines(
     fleet = _decode_machines(listed.each(), allowed, seen)
     if not keys:
         return fleet
+    # Some name lacks its namespace, so look the names up in the list. Two names may mean the same machine.
     named = [one_called(fleet, key) for key in keys]
     distinct = {machine.key: machine for machine in named}
     return Fleet(machines=tuple(distinct.values()))
 
 
 async def read_other_machines(gateway: Gateway, namespaces: Iterable[str], allowed: AllowedGroups) -> Fleet:
-    """Return the machines of all namespaces but these. Raise ApiError if the request fails."""
+    """Return the machines outside `namespaces`. Raise ApiError if the request fails."""
     others = ",".join(f"metadata.namespace!={each}" for each in namespaces)
     return _decode_machines((await gateway.list(MACHINES, field_selector=others)).each(), allowed)
 
@@ -119,18 +121,19 @@ async def patch_machine(
 ) -> MachineView:
     """Patch a field of a machine, in a way that Flux does not undo. Return the patched machine.
 
-    `stored` is the object as it was read. `patch` is a merge patch that has the change, and may have more.
-
-    If the field has the wanted value already, but only from managers whose fields Flux removes, first take
-    ownership of it. Also record the applied values that the change replaces in an annotation, so that the
-    next command can warn about them.
+    `stored` is the machine's raw object, as it was read. `patch` is the merge patch to send, if that has to
+    change more than `change.patch` does.
     """
     meta = machine.metadata
     patch = patch or change.patch
     if needs_ownership(stored, change):
+        # The field has the wanted value already, but only kubectl owns it, and Flux removes such fields.
+        # A patch with the same value would not make us an owner, so take ownership first.
         identity = {"metadata": {"namespace": meta.namespace, "name": meta.name, "uid": meta.uid}}
         await gateway.own_fields(MACHINES, merged(change.patch, identity), change.manager)
     if evidence := replaced_values_annotation(stored, change):
+        # Record the values that tools such as Flux had set for the field, so that the next command can still
+        # warn that their manifests set it.
         annotations = mapping_field(mapping_field(patch, "metadata"), "annotations")
         patch = {**patch, "metadata": {"annotations": {**annotations, **evidence}}}
     return read_machine(
@@ -228,6 +231,7 @@ def _provider(resource: Resource, body: Object) -> Provider:
         api_version=resource.api_version,
         namespace=meta.get("namespace", ""),
         name=meta["name"],
-        # Without a status, `explain` would compute an answer that no machine of the cluster has got.
+        # For a provider without `status`, `explain` computes an answer from the spec. The cluster's machines
+        # have not got that answer, so the default is an empty status, which means no answer.
         body={"status": {}, **body},
     )

@@ -136,23 +136,24 @@ class AgentIdentity:
     def needs_lineage(self) -> bool:
         """Whether a process's ancestors must be read to tell if it is a child of the agent.
 
-        That is unnecessary if the agent has a cgroup of its own.
+        That is unnecessary if the agent has a cgroup of its own, and impossible if the agent has no pid in
+        the process namespace that it reads (`pid` is 0).
         """
         return self.pid != 0 and self.cgroup is None
 
 
-def exclusive_cgroup(own: bytes, first: bytes) -> bytes | None:
+def exclusive_cgroup(own: bytes, of_pid_1: bytes) -> bytes | None:
     """Return the text of the agent's cgroup if only the agent is in it; None for a login session or the root.
 
     Each process in such a cgroup is the agent's, and never counts as a program of the owner.
 
     Args:
         own: the text of /proc/self/cgroup.
-        first: the text of /proc/1/cgroup. If a path in it begins with `/..`, the agent has a cgroup namespace
-            of its own.
+        of_pid_1: the text of /proc/1/cgroup. If a path in it begins with `/..`, the agent has a cgroup
+            namespace of its own.
     """
     is_agents_unit = UNIT in _path_components(own)
-    has_own_namespace = any(line.partition(b"/")[2].startswith(b"..") for line in first.split(b"\n"))
+    has_own_namespace = any(line.partition(b"/")[2].startswith(b"..") for line in of_pid_1.split(b"\n"))
     return own if is_agents_unit or is_pod_cgroup(own) or has_own_namespace else None
 
 
@@ -198,8 +199,7 @@ def is_agent(facts: ProcessFacts, itself: AgentIdentity) -> bool:
     """Whether a process belongs to the agent, and so never counts as the owner's.
 
     That is the agent itself, its threads, ancestors and descendants, and all that share its cgroup or
-    executable. Other commands, such as `5spot-agent status`, may run in a Python that the owner uses too. So
-    they are recognized by the argument `-X5spot-agent`, or by their process name.
+    executable. The agent's other commands, such as `5spot-agent status`, belong to it too.
     """
     if (facts.pid, facts.started) in itself.family:
         return True
@@ -211,4 +211,6 @@ def is_agent(facts: ProcessFacts, itself: AgentIdentity) -> bool:
         return True
     if itself.exe is not None and facts.exe == itself.exe:
         return True
+    # The agent's other commands may run in a Python that the owner uses too, so the executable does not
+    # identify them. The argument `-X5spot-agent` or the process name does.
     return facts.argv[1:2] == (b"-X" + NAME,) or facts.comm == NAME

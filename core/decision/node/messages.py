@@ -131,11 +131,11 @@ def agent_outdated(node: str) -> str:
 def agent_ignores(node: str, feature: AgentFeature) -> str:
     """Warn that the agent's heartbeat does not mention a feature that the spec asks for.
 
-    The agent is too old, or, for a trigger in its configuration, has a file of its own that lacks the
-    trigger.
+    Either the agent is too old, or it reads a local configuration file that lacks the trigger.
     """
     too_old = f"too old for {feature.path} and needs an upgrade"
-    # A trigger with an annotation reaches the agent on the Node, so a file of its own cannot be the cause.
+    # The local file can be the cause only for a trigger that is set in the configuration. A trigger with an
+    # `annotation` is not: the agent reads it from the Node.
     if not isinstance(feature, Trigger) or feature.annotation:
         return f"the node agent on Node {node} is {too_old}"
     return (
@@ -168,9 +168,9 @@ def _join_watched(spec: ScheduledMachineSpec, programs: str, triggers: Sequence[
 def _effect_of_missing_agent(spec: ScheduledMachineSpec, *, lent: bool) -> str:
     """Return the part of a message that says what the consequences of a missing agent are."""
     triggers = _join_watched(spec, "the owner's programs", events_of(spec.triggers))
-    waits = not lent and spec.reclaim is not None and spec.reclaim.away_for is not None
+    opening_needs_agent = not lent and spec.reclaim is not None and spec.reclaim.away_for is not None
     risk = f"{triggers} may not give the host back"
-    return f"the Node does not open, and {risk}" if waits else risk
+    return f"the Node does not open, and {risk}" if opening_needs_agent else risk
 
 
 def _silent_agent_advice(spec: ScheduledMachineSpec) -> str:

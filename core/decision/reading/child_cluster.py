@@ -51,7 +51,7 @@ def read_node(document: Mapping[str, Any]) -> NodeView:
         system_uuid=text_of(mapping_field(status, "nodeInfo"), "systemUUID"),
         kubelet_version=text_of(mapping_field(status, "nodeInfo"), "kubeletVersion"),
         deleting=metadata.deleting,
-        requested_at=requested_at(mapping_field(document, "metadata")),
+        requested_at=requested_at(mapping_field(document, "metadata")),  # the time of a reclaim request
         ready=ready == "True",
         ready_changed_at=instant_or_none(condition_in(status, "Ready").get("lastTransitionTime")),
         reachable=ready != "Unknown",
@@ -97,9 +97,10 @@ def read_pod(document: Mapping[str, Any]) -> PodView:
     grace = spec.get("terminationGracePeriodSeconds")
     claims = [_claim_name(volume, metadata.name) for volume in entries(spec, "volumes")]
     owner = next((owner for owner in metadata.owners if owner.controller), None)
-    # Cluster API ignores the case and one hyphen (drainLabelFilter in its drain/filters.go).
+    # In this label's value, Cluster API ignores upper and lower case, and the hyphen of `wait-completed`
+    # (drainLabelFilter in its drain/filters.go).
     drain_label = metadata.labels.get(names.CAPI_DRAIN_LABEL, "").lower()
-    placed = bypassed_scheduler(mapping_field(document, "metadata"))
+    placed = bypassed_scheduler(mapping_field(document, "metadata"))  # its creator has set `nodeName`
     bound_at = instant_or_none(condition_in(status, "PodScheduled").get("lastTransitionTime"))
     deletion_grace = mapping_field(document, "metadata").get("deletionGracePeriodSeconds")
     return PodView(
@@ -111,7 +112,7 @@ def read_pod(document: Mapping[str, Any]) -> PodView:
         placed=placed,
         daemon=owner is not None and owner.kind == "DaemonSet",
         forced=deletion_grace in (0, 1),
-        shortened=deletion_grace == CUT_GRACE,
+        shortened=deletion_grace == CUT_GRACE,  # the value to which we cut a long grace period
         unreachable_seconds=_unreachable_seconds(spec),
         kept_by_finalizer=deletion_grace == 0 and bool(metadata.finalizers),
         skips_drain=drain_label == "skip",

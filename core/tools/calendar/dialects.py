@@ -21,8 +21,10 @@ def day_meant(at: date, home: tzinfo) -> date:
     if at.tzname() != "UTC":
         return at.date()
     ends_day = _ends_day(at)
+    # The author's midnight at the start of the day, or with `ends_day` at its end, expressed in UTC.
     midnight = at.replace(second=0) + (_MINUTE if ends_day else timedelta())
     fits_no_zone = midnight.minute % 15 != 0  # zones differ by quarters of an hour
+    # Zones on both sides of the date line, such as UTC-10 and UTC+14, have midnight at the same instant.
     fits_two_zones = _DATE_LINE[0] <= midnight.time() <= _DATE_LINE[1]
     if fits_no_zone or fits_two_zones:
         return at.astimezone(home).date()
@@ -34,7 +36,8 @@ def day_meant(at: date, home: tzinfo) -> date:
 def end_meant(at: date, home: tzinfo) -> date:
     """Return the exclusive end date of an all-day event whose end may be written as a time.
 
-    Calendar programs write midnight, or the minute before. `home` is the schedule's time zone.
+    Calendar programs write the midnight after the last day, or 23:59 of the last day. In the second case, the
+    exclusive end is the next day. `home` is the schedule's time zone.
     """
     return day_meant(at, home) + timedelta(days=1 if _ends_day(at) else 0)
 

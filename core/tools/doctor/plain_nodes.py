@@ -46,11 +46,13 @@ def check_daemon_sets(
 ) -> list[CheckResult]:
     """Warn of DaemonSets that our taints keep off lent Nodes, that reboot them, or whose rollout can stall.
 
-    `found` are the DaemonSets of a cluster, and `nodes` are its Nodes that `machines` lend.
+    `found` are the DaemonSets of a cluster, and `nodes` are its Nodes that `machines` lend. `subject` is the
+    heading of the results.
     """
     specs = {machine.intent.node_name: machine.spec for machine in machines}
     lent_nodes = [_with_taints_split(node, specs.get(name_of(node))) for node in nodes]
     on_lent_nodes: list[Object] = []
+    # Names of DaemonSets, by the keys of the taints that keep them off, and by whether pods need them.
     kept_off: dict[tuple[frozenset[str], bool], list[str]] = {}
     findings = []
     for daemon_set in found:
@@ -68,6 +70,7 @@ def check_daemon_sets(
             if keys <= _TEMPORARY_TAINTS or _is_misscheduled(daemon_set)
         ]
         if add_on := rebooter(daemon_set):
+            # An add-on that reboots hosts should be kept off lent Nodes, so warn only if it reaches one.
             if reached_nodes:
                 findings.append(_reboot_warning(subject, name, add_on, reached_nodes))
             continue
@@ -110,16 +113,16 @@ def check_own_pod_placement(
 ) -> list[CheckResult]:
     """Return a warning for each pod of the controller or the providers on a Node that consents to be lent.
 
-    A node affinity does not move a pod that runs there already. `movable` says that another Node would take
-    the pods; otherwise deleting them would stop 5-Spot.
+    Their node affinity avoids such Nodes, but does not move a pod that runs there already. So the fix is to
+    delete the pod. `movable` says that another Node would take it; otherwise the deletion would stop 5-Spot.
     """
-    first = "" if movable else "first let another Node take it; then: "
+    step_before = "" if movable else "first let another Node take it; then: "
     consenting = {node["metadata"]["name"] for node in nodes if CONSENT_LABEL in labels_of(node)}
     return [
         warning(
             f"Pod {name_of(pod)}",
             f"is on Node {node}, which consents to be lent: 5-Spot would end its own pod",
-            f"{first}kubectl delete pod {pod['metadata']['name']} -n {pod['metadata']['namespace']}",
+            f"{step_before}kubectl delete pod {pod['metadata']['name']} -n {pod['metadata']['namespace']}",
         )
         for pod in pods
         if labels_of(pod).get("app") in APPS and (node := pod["spec"].get("nodeName")) in consenting
@@ -136,7 +139,7 @@ def check_unconfirmed_agents(machines: Iterable[MachineView]) -> list[CheckResul
     reason_by_closed_node = {
         each.intent.node_name: _agent_reason(each) for each in with_agent if not is_lent(each.status)
     }
-    unconfirmed = {"", reasons.AGENT_STARTING}
+    unconfirmed = {"", reasons.AGENT_STARTING}  # "": the machine has no condition AgentReady
     if names := [name for name, reason in reason_by_closed_node.items() if reason in unconfirmed]:
         asked = ", or while awayFor asks it" if any(each.intent.away_for for each in with_agent) else ""
         text = f"not checked on {join_first_names(names)}: it reports only while lent{asked}"
@@ -175,6 +178,7 @@ def _with_taints_split(node: Object, spec: ScheduledMachineSpec | None) -> _Lent
             ours.add(Barrier(LEAVING_TAINT))
         if spec.reclaim is not None and spec.reclaim.require_agent:
             ours.add(Barrier(AGENT_TAINT))
+    # An annotation of the Node records the taints that the controller has applied.
     recorded = applied_taints(node["metadata"].get("annotations") or {})
     our_keys = {LENT_LABEL_AND_TAINT, *_TEMPORARY_TAINTS, *(each.key for each in recorded)}
     present = set(blocking_taints(node))
@@ -252,6 +256,6 @@ def _rolls_one_by_one(daemon_set: Object) -> bool:
     pods = daemon_set.get("status", {}).get("desiredNumberScheduled", 0)
     budgets = (
         math.ceil(int(limit[:-1]) * pods / 100) if isinstance(limit, str) else limit
-        for limit in strategy.get("rollingUpdate", {}).values()
+        for limit in strategy.get("rollingUpdate", {}).values()  # each is a number, or a text such as "10%"
     )
     return strategy["type"] == "RollingUpdate" and pods > 1 and max(budgets, default=1) <= 1

@@ -33,12 +33,12 @@ _NEVER_SHARED: Final = re.compile(
 
 
 def label_cells(row: SheetRow, label_columns: Sequence[str]) -> list[tuple[str, str]]:
-    """Return key and raw text of each label in a spreadsheet row. Of two with one key, the last counts.
+    """Return key and raw text of each label in a spreadsheet row. For a repeated key, the last counts.
 
     The labels come from the `label_columns`, and then from the `key=value` pairs in the column `labels`.
     """
     pairs = [(label_key(name), row.cells[name]) for name in label_columns if name in row.cells]
-    with contextlib.suppress(ValueError):  # reported with the other refused cells
+    with contextlib.suppress(ValueError):  # a malformed cell is reported elsewhere, with all refused cells
         pairs += label_pairs(row.cells.get("labels", "")).items()
     return pairs
 
@@ -46,7 +46,8 @@ def label_cells(row: SheetRow, label_columns: Sequence[str]) -> list[tuple[str, 
 def is_label(text: str) -> bool:
     """Return whether a cell's text becomes a label value.
 
-    Placeholders such as `#N/A` do not. A plain word such as `none` does, since it may be meant as a value.
+    All texts do, except placeholders such as `#N/A`. A placeholder of letters only, such as `none`, does
+    become a value, since it may be meant as one.
     """
     return not is_placeholder(text) or (text.isascii() and text.isalpha())
 
@@ -77,7 +78,7 @@ def without_host_metadata(
     * the sheet has a column for its key: each row supplies its own value, or none with an empty cell;
     * its key is in `keys`, the values of `--label`: each Node supplies its own value.
 
-    The notes say what is not copied, and which labels are.
+    The notes say what is not copied, which removed pairs the spec still contains, and which labels are kept.
     """
     replaced_keys = {key for row in rows for key, _ in label_cells(row, label_columns)}.union(keys)
     columns = filled_columns(rows)
@@ -98,6 +99,7 @@ def without_host_metadata(
                 pairs_to_report.add(f"{key}={value}")
     remedy = "; set labels with --label or the column labels" if rows else ""
     notes = [f"not copied: {join_first_names(pairs_to_report, 20)}{remedy}"] if pairs_to_report else []
+    # A removed pair may remain in the spec as text, such as in a kubelet's `--node-labels`.
     spec = str(machine["spec"])
     if still_in_spec := [
         pair for pair in removed_pairs if re.search(rf"\b{re.escape(pair)}(?![\w.-])", spec)
@@ -118,13 +120,15 @@ def _describes_only_its_host(
 ) -> bool:
     """Whether a label or annotation of the template machine describes only its host, and must not be copied.
 
-    That is so if its key names a place, a person or a GitOps tool, the sheet has a column for it, its value
-    is the machine's name or host, or another machine of the file differs in it. `path` leads to it in the
-    manifest.
+    `path` leads to the label or annotation in the manifest. `columns` are the sheet's filled columns.
     """
+    key = path[-1]
+    key_without_prefix = key.rpartition("/")[2]
     return (
-        _NEVER_SHARED.fullmatch(path[-1]) is not None
-        or column_name(path[-1].rpartition("/")[2]) in set(columns).difference(COLUMNS)
-        or value in pattern.identity
+        _NEVER_SHARED.fullmatch(key) is not None  # the key names a place, a person or a GitOps tool
+        # The sheet has a column for the key, other than the standard `COLUMNS`.
+        or column_name(key_without_prefix) in set(columns).difference(COLUMNS)
+        or value in pattern.identity  # the value is the machine's name or host
+        # Another machine in the template's file has another value, or none.
         or any(value_at(other, *path) != value for other in pattern.others)
     )

@@ -73,8 +73,8 @@ class FakeCluster:
     def observe(self, provider: Known[ProviderView], same_host: str = "") -> Observation:
         """Return everything about the machine, read at one instant.
 
-        The caller supplies what lies outside this in-memory cluster: the machine's provider, and in
-        `same_host` `namespace/name` of another machine with its host.
+        The caller supplies what lies outside this in-memory cluster. `provider` is the machine's provider.
+        `same_host` is `namespace/name` of another machine that has the same host; empty if there is none.
         """
         return Observation(
             machine=self.machine,
@@ -151,12 +151,11 @@ class FakeCluster:
             setattr(self, _ATTRIBUTE_OF_ROLE[action.role], read(document))
 
     def _delete(self, action: act.Delete, now: datetime) -> None:
-        """Delete an object if its uid matches. A Machine is only marked, until Cluster API's `remove`."""
+        """Delete an object if its uid matches. A Machine is only marked as deleting, until `self.remove`."""
         existing = getattr(self, _ATTRIBUTE_OF_ROLE[action.role])
         if existing is None or existing.metadata.uid != action.target.uid:
             return
-        # Without its Machine, nothing delays the deletion of a dependent.
-        remaining = None
+        remaining = None  # a bootstrap or infrastructure object disappears at once
         if action.role is act.Role.MACHINE:
             remaining = _with_metadata(existing, deleting_since=existing.metadata.deleting_since or now)
         setattr(self, _ATTRIBUTE_OF_ROLE[action.role], remaining)
@@ -169,7 +168,11 @@ class FakeCluster:
             self.capi = _with_metadata(self.capi, labels=labelled, annotations=annotated)
 
     def _adopt(self, action: act.AdoptOwner) -> None:
-        """Give an object's owner reference this machine's uid; with `undo`, remove that reference."""
+        """Correct an object's owner reference to this machine, whose uid is outdated after a restore.
+
+        The reference is found by the machine's name. With `action.undo`, remove the reference that has the
+        machine's uid instead.
+        """
         machine = self.machine.metadata
         existing = getattr(self, _ATTRIBUTE_OF_ROLE[action.role])
         if existing is not None:
@@ -191,6 +194,7 @@ class FakeCluster:
         match action:
             case act.Cordon():
                 annotated = {**annotations, CORDONED_BY: action.mark}
+                # A cordoned Node loses the labels that say for how many more hours it is lent.
                 labels = _merged(self.node.labels, HOUR_LABELS_REMOVAL)
                 self.node = attrs.evolve(self.node, unschedulable=True, annotations=annotated, labels=labels)
             case act.Uncordon():
@@ -204,8 +208,8 @@ class FakeCluster:
                 self.node = attrs.evolve(self.node, labels=_merged(self.node.labels, action.labels))
             case act.LabelNode():
                 labels = _merged(self.node.labels, action.labels)
-                listed = _merged(annotations, action.annotations)
-                self.node = attrs.evolve(self.node, labels=labels, annotations=listed)
+                annotated = _merged(annotations, action.annotations)
+                self.node = attrs.evolve(self.node, labels=labels, annotations=annotated)
             case act.WriteAgentConfig():
                 self.agent_config = AgentConfigView(
                     uid=action.node_uid,
@@ -296,7 +300,8 @@ def cluster_from_status(machine: MachineView, cluster: ClusterView | None, now: 
     spec = machine.spec
     if status.machine_ref is None or spec is None:
         return fake
-    for create in creations(machine.metadata, spec, machine.made_of, "v1beta2"):
+    # Create the bootstrap object, the infrastructure object and the Machine. `made_of` digests the spec.
+    for create in creations(machine.metadata, spec, machine.made_of, capi_version="v1beta2"):
         fake.perform(create, now)
     uid = status.machine_ref.uid or ""
     if fake.capi is not None:
@@ -311,6 +316,7 @@ def cluster_from_status(machine: MachineView, cluster: ClusterView | None, now: 
 def _concerns_agent(action: act.Action) -> bool:
     """Whether the action changes something that the simulated node agent reacts to."""
     if isinstance(action, act.SetLabels):
+        # Despite its name, this key is also used as a label, which the simulated agent reads.
         return AWAKE_UNTIL_ANNOTATION in action.labels
     return isinstance(action, act.ChangeNode | act.WriteAgentConfig)
 
@@ -321,7 +327,7 @@ def _with_metadata(view: V, **changes: Any) -> V:
 
 
 def _as_known(value: Any) -> Any:
-    """Return an object as a part of an observation: Present, or for None, Absent as after a live read."""
+    """Wrap an object for an observation: Present, or if it is None, Absent as confirmed by a live read."""
     return Present(value) if value is not None else _CONFIRMED_ABSENT
 
 

@@ -50,10 +50,15 @@ def needs_attention(fleet: Fleet, now: datetime) -> tuple[CheckResult, ...]:
 def holdups(fleet: Fleet, now: datetime) -> tuple[CheckResult, ...]:
     """Return check results for machines that do not follow their target, and for overdue schedules.
 
-    `5spot explain` shows them, because its result may then differ from what happens in the cluster.
+    `5spot explain` shows these results, because its forecast may then differ from what the cluster does.
     """
     needed = _needed_providers(fleet)
-    answering_now = {key: each for key, each in needed.items() if verdict_of(each, key[1]).resolved}
+    answering_now = {
+        (namespace, reference): provider
+        for (namespace, reference), provider in needed.items()
+        if verdict_of(provider, reference).resolved
+    }
+    # A provider that has an answer, but does not pass the check, has an overdue schedule.
     overdue = (each for each in checks.providers(answering_now, now) if each.level is not CheckLevel.OK)
     subjects = (fleet_health.OUTDATED_STATUS_SUBJECT, reasons.LENT_TOO_LONG, reasons.PAUSED)
     problems = fleet_health.problems(fleet.machines, needed, now)
@@ -65,6 +70,7 @@ def _needed_providers(fleet: Fleet) -> checks.Providers:
     views: dict[object, Known[ProviderView]] = {
         each.key: Present(simulated_provider_of(each).view) for each in fleet.providers
     }
+    # For a provider kind that the user may not list, the fleet has a problem whose `object` is that kind.
     unreadable = {problem.object for problem in fleet.problems}
     needed: dict[checks.ProviderKey, Known[ProviderView]] = {}
     for machine in fleet.machines:
@@ -78,16 +84,17 @@ def _needed_providers(fleet: Fleet) -> checks.Providers:
 def _unresolved_reasons(machines: Sequence[MachineView]) -> set[str | None]:
     """Return the reasons that the machines' statuses give for a provider without an answer.
 
-    The caller skips them, because its own check of the providers reports the same problems.
+    `needs_attention` does not report these reasons for machines, because `checks.providers` reports them.
     """
     verdicts = (each.status.spot_schedule for each in machines)
     unresolved = {verdict.reason for verdict in verdicts if verdict and not verdict.resolved}
-    # That check misses a provider that the user can read but the controller cannot, so do not skip this one.
+    # `checks.providers` misses a provider that the user can read but the controller cannot. So the machines
+    # must still report PROVIDER_UNREADABLE.
     return unresolved - {reasons.PROVIDER_UNREADABLE}
 
 
 def _level_of_reason(reason: str) -> CheckLevel:
-    """Return whether a condition's reason counts as a failure or as a warning."""
+    """Return the level, such as failure or warning, at which a condition's reason is reported."""
     return checks.level_of(reasons.row_of(reason).severity)
 
 
@@ -104,12 +111,13 @@ def _invalid_specs(machines: Sequence[MachineView]) -> Iterator[CheckResult]:
 
 
 def _awaiting_release(machines: Sequence[MachineView]) -> Iterator[CheckResult]:
-    """Yield the findings for the reclaims that only a person can end."""
+    """Yield check results for the machines that stay out after a reclaim until a person releases them."""
     remarks = [
         remark_on(machine, fleet_health.HELD, f"stays out until it is released: {hold.reason}")
         for machine in machines
         if (hold := fleet_health.awaiting_release(machine))
     ]
+    # A statement combines the remarks on one or more machines.
     for each in limited_statements(remarks, fleet_health.HELD):
         message = sentence(each, glue=" ")
         fix = commands_per_namespace(each.machines, release_command)

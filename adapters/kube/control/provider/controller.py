@@ -225,8 +225,10 @@ class ProviderController:
                 self._transitions.remove(*of)
         else:
             self._known[key] = new
-            self._transitions.labels(*of)  # a counter that begins at 1 has no rate
+            # Create the counter at 0. Prometheus' `rate` would miss the first transition if it began at 1.
+            self._transitions.labels(*of)
             self._loop.enqueue([key])
+        # `logic` is the parsed spec. `_read` reuses that object while the spec is unchanged.
         if old is None or new is None or old.logic is not new.logic:
             self._members.spec_changed(*of)
 
@@ -285,7 +287,7 @@ class ProviderController:
             if sent.status == stored:  # the write whose response was lost has been applied
                 del self._unconfirmed[key]
                 self._report(key, meta, status_before, sent)
-        made = compute_publication(
+        publication = compute_publication(
             known.logic,
             self._members.members_in(meta.namespace),
             meta.generation,
@@ -294,14 +296,14 @@ class ProviderController:
             query_history=self._queries.history(key),
             clock_trusted_from=self._trusted_from,
         )
-        if made.status != stored:
+        if publication.status != stored:
             rewrites = self._rewrites.setdefault(key, Rewrites())
-            begun = self._clock.monotonic()
-            if (due := rewrites.next_write(stored, begun)) > begun:
+            now = self._clock.monotonic()
+            if (due := rewrites.next_write(stored, now)) > now:  # another program keeps replacing the status
                 return Result(Progress.WAITING, requeue_times=(due,))
             patch = {
                 "metadata": {"resourceVersion": meta.resource_version},
-                "status": encode(made.status, nulls=True),
+                "status": encode(publication.status, nulls=True),
             }
             try:
                 body = await self._gateway.merge_patch(
@@ -315,23 +317,23 @@ class ProviderController:
             except (NotFound, Conflict) as error:
                 if isinstance(error, NotFound) and error.kind_not_served:
                     raise
-                return Result(Progress.OUTDATED)
+                return Result(Progress.OUTDATED)  # the provider has changed or is gone, so the cache is stale
             except Unavailable as error:
                 if error.outcome_unknown:
-                    self._unconfirmed[key] = (stored, made)
+                    self._unconfirmed[key] = (stored, publication)
                 raise
             self._unconfirmed.pop(key, None)
-            self._watches.feed(self._stream, body)
-            rewrites.wrote(key, stored, made.status, self._clock.monotonic())
-            self._report(key, meta, stored, made)
-        return Result(requeue_times=() if made.wake_at is None else (made.wake_at,))
+            self._watches.feed(self._stream, body)  # update the cache without waiting for the watch event
+            rewrites.wrote(key, stored, publication.status, self._clock.monotonic())
+            self._report(key, meta, stored, publication)
+        return Result(requeue_times=() if publication.wake_at is None else (publication.wake_at,))
 
-    def _report(self, key: str, meta: Metadata, stored: ProviderStatus, made: Publication) -> None:
+    def _report(self, key: str, meta: Metadata, stored: ProviderStatus, publication: Publication) -> None:
         """Report a written status as Events, metrics and a log line; `stored` is the status before it."""
-        for event in made.events:
+        for event in publication.events:
             self._loop.events.record(meta, self._kind.api_version, self._kind.name, event)
-        if made.status.active is not stored.active:
-            if is_transition(stored, made.status):
+        if publication.status.active is not stored.active:
+            if is_transition(stored, publication.status):
                 self._transitions.labels(meta.namespace, meta.name).inc()
-            answer = "active" if made.status.active else "inactive"
+            answer = "active" if publication.status.active else "inactive"
             _LOG.info("%s", answer, extra={"kind": self._kind.name, "schedule": key})

@@ -25,7 +25,10 @@ from fivespot.core.names import FIELD_MANAGER, SKIP_REMEDIATION
 
 
 def replace_displaced(context: CapiContext, capi: CapiMachineView) -> Plan | None:
-    """Replace a Machine if another RemoteMachine has installed its host. The new one waits for the host."""
+    """Replace a Machine whose host has been installed by a RemoteMachine other than ours; else return None.
+
+    The Machine that replaces it waits until the host is free.
+    """
     if not (other_remote_machine := displaced_by(context)):
         return None
     text = messages.replacing_displaced(capi.metadata.name, other_remote_machine)
@@ -37,6 +40,7 @@ def replace_outdated(context: CapiContext, capi: CapiMachineView) -> Plan | None
 
     The user has corrected an address or a version: without this, the wrong host would join.
     """
+    # `made_of` has digests of the current spec; an annotation has those from the Machine's creation.
     fields = changed_spec_fields(context.machine.made_of, capi.metadata.annotations)
     if not fields or _may_have_joined(context, capi) or context.paused_by is not None:
         return None
@@ -54,11 +58,11 @@ def replace_incomplete(context: CapiContext, capi: CapiMachineView) -> Plan | No
     if not missing or _may_have_joined(context, capi) or context.paused_by is not None:
         return None
     if context.foreign_roles or context.machine.spec is None:
-        return None  # no new Machine could be created
+        return None  # no new Machine could be created: a name is taken, or the spec is invalid
     proven_missing = [part for part, absence in missing.items() if absence.live]
     if not proven_missing:
         return read_live_first(*missing)
-    role = Role[proven_missing[0].name]
+    role = Role[proven_missing[0].name]  # BOOTSTRAP or INFRASTRUCTURE: `Part` and `Role` share these names
     text = messages.replacing_incomplete(capi.metadata.name, role.value)
     return _replace(context, capi, _keep_and_report(context, capi, reasons.PROVISIONING, text), at_once=True)
 
@@ -76,7 +80,8 @@ def replace_unhealthy(context: CapiContext, capi: CapiMachineView) -> Plan | Non
     name = capi.metadata.name
     stored = context.status.provisioning
     # `provisioning.startedAt` is set only for a Machine whose Node was never Ready.
-    if had_node(context, capi) and (stored is None or stored.started_at is None):
+    is_still_joining = stored is not None and stored.started_at is not None
+    if had_node(context, capi) and not is_still_joining:
         text = messages.replacing_unhealthy(name, capi.unhealthy)
         return _replace(
             context, capi, _keep_and_report(context, capi, reasons.MACHINE_UNHEALTHY, text), at_once=True
@@ -109,10 +114,11 @@ def _may_have_joined(context: CapiContext, capi: CapiMachineView) -> bool:
     created = capi.metadata.created_at or context.now
     stalled = context.now >= add_clamped(created, context.policy.stalled_after)
     if not capi.provider_id and not capi.node_name and (stalled or failure_of(context, capi)):
-        # If there is a Node, the kubelet of an earlier Machine has registered it.
+        # This Machine is stuck before its host was set up. Any Node is left over from an earlier Machine.
         return False
-    # `context.node` is Unknown if the Node cannot be read, or if it was read but a provider id is missing.
-    # In the first case, a Node may exist once the Machine has a provider id.
+    # `context.obs.node` is the Node as it was read; `context.node` is the Node that belongs to this Machine.
+    # `context.node` is Unknown if a Node was read, but a provider id to match it by is missing. It is also
+    # Unknown if the read failed; then a Node may exist once the Machine has a provider id.
     node_was_read = isinstance(context.obs.node, Present)
     node_may_exist = node_was_read or bool(capi.provider_id)
     return had_node(context, capi) or (isinstance(context.node, Unknown) and node_may_exist)
@@ -132,12 +138,13 @@ def _keep_and_report(
 def _replace(context: CapiContext, capi: CapiMachineView, plan: Plan, *, at_once: bool) -> Plan:
     """Extend a plan by the next step of a replacement: record it in status, wait, then remove the Machine.
 
-    The wait doubles with each attempt. With `at_once`, there is no wait.
+    The wait doubles with each attempt. With `at_once`, there is no wait. While reconciliation is paused,
+    the plan is returned unchanged.
     """
     stored = context.status.provisioning or Provisioning()
     if context.paused_by is not None:
         return plan
-    if stored.replacing != capi.metadata.uid or stored.not_before is None:
+    if stored.replacing != capi.metadata.uid or stored.not_before is None:  # not recorded in status yet
         return _record_replacement(context, capi, plan, stored, at_once=at_once)
     plan = attrs.evolve(plan, provisioning=stored)
     if not at_once and context.now < stored.not_before:
@@ -145,8 +152,8 @@ def _replace(context: CapiContext, capi: CapiMachineView, plan: Plan, *, at_once
     if isinstance(context.obs.host_users, Unknown):
         # It is unknown whether another machine uses this host, which the deletion would reset. So wait.
         return attrs.evolve(plan, remedy_if_stalled=RUN_DOCTOR)
-    # Without a Node there is nothing to drain, so delete the Machine now. For an unhealthy Machine, the
-    # cache is proof enough: if the Node does exist, Cluster API drains it.
+    # Without a Node there is nothing to drain, so delete the Machine now. `gone` needs a live read. For an
+    # unhealthy Machine, absence from the cache is enough: if the Node does exist, Cluster API drains it.
     if gone(context.node) or (capi.unhealthy and isinstance(context.node, Absent)):
         deletion = required(Delete(role=Role.MACHINE, target=reference(capi)))
         return attrs.evolve(plan, groups=(*plan.groups, deletion))
@@ -156,7 +163,11 @@ def _replace(context: CapiContext, capi: CapiMachineView, plan: Plan, *, at_once
 def _record_replacement(
     context: CapiContext, capi: CapiMachineView, plan: Plan, stored: Provisioning, *, at_once: bool
 ) -> Plan:
-    """Extend a plan, so that `status.provisioning` says which Machine is replaced, and when."""
+    """Extend a plan, so that `status.provisioning` says which Machine is replaced, and when.
+
+    `stored` is the current `status.provisioning`. With `at_once`, the replacement is due now. Otherwise it
+    counts as another attempt, and is due after a back-off.
+    """
     entry = Provisioning(attempt=stored.attempt, replacing=capi.metadata.uid, not_before=context.now)
     if at_once:
         return attrs.evolve(plan, provisioning=entry)
