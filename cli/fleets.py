@@ -21,9 +21,9 @@ PATH: Final = click.Path(allow_dash=True, readable=False)
 """The click type of a path, for shell completion. `load_documents` reports a path that cannot be read."""
 _KUSTOMIZE: Final = "fivespot.kustomize"
 """Key in `click.Context.meta`: `-k` was given."""
-_ADVICE: Final = "fivespot.advice"
+_DEFERRED_NOTES: Final = "fivespot.advice"
 """Key in `click.Context.meta`: the lines that `defer_skip_notes` holds back."""
-_UNREAD: Final = "fivespot.unread"
+_READER_WARNINGS: Final = "fivespot.unread"
 """Key in `click.Context.meta`: the result of `reader_warnings`."""
 
 
@@ -110,18 +110,18 @@ def defer_skip_notes() -> Iterator[None]:
     They then follow the command's warnings.
     """
     meta = click.get_current_context().meta
-    meta[_ADVICE] = []
+    meta[_DEFERRED_NOTES] = []
     try:
         yield
     finally:
-        echo_remarks(meta.pop(_ADVICE))
+        echo_remarks(meta.pop(_DEFERRED_NOTES))
 
 
-def _echo_advice(text: str) -> None:
+def _echo_skip_note(text: str) -> None:
     """Print a note on standard error; inside `defer_skip_notes`, hold it back until that block ends."""
     ctx = click.get_current_context(silent=True)
-    if ctx is not None and _ADVICE in ctx.meta:
-        ctx.meta[_ADVICE].append(text)
+    if ctx is not None and _DEFERRED_NOTES in ctx.meta:
+        ctx.meta[_DEFERRED_NOTES].append(text)
     else:
         echo_remarks([text])
 
@@ -131,8 +131,9 @@ def load_documents(
 ) -> tuple[list["Document"], list["Problem"]]:
     """Read manifests; return the objects of all kinds, and the problems with what cannot be read.
 
-    Skipped files are named on standard error. `on_text` is called with the text of each file. The warnings
-    are also kept for `reader_warnings`. If the command has got `-k`, folders are built with kustomize.
+    Print warnings about files that were not read and kustomizations that were not applied, and keep them for
+    `reader_warnings`. Print a note about files that are no manifests. `on_text` is called with the text of
+    each file. If the command has got `-k`, folders are built with kustomize.
     """
     from fivespot.adapters.files.fleet import read_contents  # noqa: PLC0415 - the YAML reader is only needed here
 
@@ -149,10 +150,10 @@ def load_documents(
         )
     echo_remarks(warnings=warnings)
     if ctx is not None:
-        ctx.meta[_UNREAD] = (*reader_warnings(), *warnings)
+        ctx.meta[_READER_WARNINGS] = (*reader_warnings(), *warnings)
     if files := contents.skipped_files:
         count = count_with_noun(len(files), "file that is no manifest", "files that are no manifests")
-        _echo_advice(f"skipped {count}: {join_first_names(files)}")
+        _echo_skip_note(f"skipped {count}: {join_first_names(files)}")
     return contents.documents, contents.problems
 
 
@@ -161,7 +162,7 @@ def reader_warnings() -> tuple[str, ...]:
 
     `5spot diff` repeats them in its markdown and JSON, whose readers do not see standard error.
     """
-    return tuple(click.get_current_context().meta.get(_UNREAD, ()))
+    return tuple(click.get_current_context().meta.get(_READER_WARNINGS, ()))
 
 
 def load_fleet(
@@ -172,7 +173,8 @@ def load_fleet(
     Args:
         paths: files, folders, or `-` for standard input.
         allowed: the API groups whose kinds machines may use; None for the defaults.
-        scope: the namespace that the command will select. A warning names the objects without a namespace.
+        scope: the value of the command's `-n`, if any. It only serves to warn that `-n` does not select the
+            objects that have no namespace.
     """
     from fivespot.adapters.files.collector import without_garbage_collection  # noqa: PLC0415
     from fivespot.core.api.allowed import DEFAULT_GROUPS  # noqa: PLC0415 - not for --help
@@ -183,10 +185,10 @@ def load_fleet(
         documents, problems = load_documents(paths)
         fleet = Fleet.from_documents(documents, problems, allowed or DEFAULT_GROUPS)
         echo_remarks(warnings=missing_namespace_warnings(documents, scope))
-        del documents  # or the next garbage collection would search them
+        del documents  # free them now, so that the next garbage collection need not scan them
     if fleet.skipped:
         counts = ", ".join(f"{count} {kind}" for kind, count in fleet.skipped.items())
-        _echo_advice(f"skipped objects of other kinds: {counts}")
+        _echo_skip_note(f"skipped objects of other kinds: {counts}")
     return fleet
 
 

@@ -61,6 +61,7 @@ def target_of(world: ApiWorld, info: RequestInfo) -> ApiTarget:
     kind = world.kinds.find(info.group, info.version, info.resource)
     if kind is None or (info.namespace and not kind.namespaced):
         raise world.kinds.unknown_path(info.group)
+    # Only a collection can span all namespaces. The path of a single object needs its namespace.
     if kind.namespaced and not info.namespace and not info.collection:
         raise world.kinds.unknown_path(info.group)
     needs_collection = info.verb in ("list", "watch", "create") and not info.subresource
@@ -93,7 +94,7 @@ def perform(world: ApiWorld, info: RequestInfo, content: Content) -> tuple[int, 
         Refused, NotServed: the request fails.
         NotUnderstood: the server does not support the request.
     """
-    if info.is_document:
+    if info.is_document:  # a document about the server, such as /version
         if info.verb != "get":
             raise NotUnderstood(f"{info.verb} of {info.resource}")
         return 200, discovery.document(world.kinds, info.resource)
@@ -102,6 +103,7 @@ def perform(world: ApiWorld, info: RequestInfo, content: Content) -> tuple[int, 
         raise Refused(
             413, "RequestEntityTooLarge", f"Request entity too large: limit is {_MAX_BODY_BYTES}", {}
         )
+    # An eviction is the only subresource that can be created, and it allows no other verb.
     if info.subresource and info.verb in ("create", "delete"):
         if info.subresource != "eviction" or info.verb != "create":
             raise method_not_allowed()
@@ -179,6 +181,7 @@ def _patch_function(target: ApiTarget, content: Content) -> Callable[[Object], O
     """
     is_strategic = content.type == _STRATEGIC and not target.kind.custom
     if content.type not in _PATCHES and not is_strategic:
+        # A real server words this error differently for custom and for built-in kinds.
         if target.kind.custom:
             raise unsupported_media_type(_PATCHES)
         raise Refused(415, "UnsupportedMediaType", "415: Unsupported Media Type", {})

@@ -131,16 +131,17 @@ def _create(world: ApiWorld, target: ApiTarget, item: Object, *, dry_run: bool =
     With `dry_run`, nothing is stored.
     """
     kind = target.kind
-    _admit(world, target)
+    _check_namespace_and_crd(world, target)
     metadata = {key: value for key, value in item["metadata"].items() if key not in SERVER_SET_METADATA}
     metadata.pop("resourceVersion", None)
     if kind.generation:
         metadata["generation"] = 1
     metadata |= {"uid": str(UUID(secrets.token_hex(16))), "creationTimestamp": world.now()}
     item = {**item, "metadata": metadata}
-    if target.version in kind.status and not kind.created_with_status:
+    has_status_subresource = target.version in kind.status
+    if has_status_subresource and not kind.created_with_status:
         item.pop("status", None)
-    if metadata.get("name"):
+    if metadata.get("name"):  # the defaults need a name; `validation.check` refuses an object without a name
         item = validation.with_defaults(kind, item)
     validation.check(kind, item)
     schemas.check(kind, target.version, item, world.validate)
@@ -155,7 +156,7 @@ def _create(world: ApiWorld, target: ApiTarget, item: Object, *, dry_run: bool =
     return stored
 
 
-def _admit(world: ApiWorld, target: ApiTarget) -> None:
+def _check_namespace_and_crd(world: ApiWorld, target: ApiTarget) -> None:
     """Refuse a new object if its namespace is missing, or if its namespace or definition is being deleted."""
     kind = target.kind
     if kind.namespaced:

@@ -18,7 +18,8 @@ def as_utf8(data: bytes, encoding: str = "utf-8") -> bytes:
     """Return a text as UTF-8, without a byte order mark, and with LF at the end of every line.
 
     Raises:
-        UnicodeDecodeError: its `object` has all lines before the fault.
+        UnicodeDecodeError: `data` is not in `encoding`. The error's `object` begins with all the text before
+            the fault, and `start` and `end` are positions in it.
     """
     with io.BytesIO() as output:
         try:
@@ -27,6 +28,7 @@ def as_utf8(data: bytes, encoding: str = "utf-8") -> bytes:
                 text = piece.removeprefix("\ufeff") if is_at_start else piece
                 output.write(text.encode())
         except UnicodeDecodeError as error:
+            # The error describes only the piece that failed. Put the earlier pieces before it.
             error.object = output.getvalue() + error.object
             error.start += output.tell()
             error.end += output.tell()

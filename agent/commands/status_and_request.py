@@ -107,5 +107,6 @@ def _ask_agent_and_exit(path: Path, question: bytes, procfs: Procfs) -> None:
             lines += ["It is probably lent: Kubernetes runs on it.", LAST_RESORT]
         else:
             lines += ["It is probably not lent: Kubernetes was not found among its programs."]
+    # For `status`, a failure is also the answer that the user has asked for, so it goes to standard output.
     click.echo("\n".join(lines), err=not ok and question != STATUS)
     sys.exit(0 if ok else 1)

@@ -47,7 +47,7 @@ def as_lines(
         *_notice_facts(explained.notice, instant),
         *_removal_facts(explained.stored.shutdown, instant),
         *_reclaim_facts(explained, instant),
-        *(("" if number else "node agent", text) for number, text in enumerate(_agent_lines(explained))),
+        *(("node agent" if index == 0 else "", text) for index, text in enumerate(_agent_lines(explained))),
         ("last window", last_window),
     ]
     yield from aligned_lines([(label, text) for label, text in facts if text], indent="  ")
@@ -82,13 +82,13 @@ def _state_facts(explained: Explanation, instant: Callable[[datetime], str]) -> 
     if explained.node_report != explained.waiting:  # else the line `controller` would repeat it
         yield "", explained.node_report
     yield "provider", _provider_text(explained)
-    tree = explained.tree
+    tree = explained.tree  # the provider and its members; `as_lines` prints a tree with members in full
     if tree and explained.verdict.resolved and not tree.members:
         yield "", tree.why
     if explained.since is not None:
         yield "", f"since {instant(explained.since)}"
     yield "last answer", _last_answer(explained)
-    rule_end = explained.decides_until
+    rule_end = explained.decides_until  # when the rule that sets the target now ends or changes
     yield "next", _next_change(explained, instant(rule_end) if rule_end else None)
     if explained.kept_until and explained.kept_until != rule_end:
         yield "owner", f"keeps the Node closed until {instant(explained.kept_until)}"
@@ -159,7 +159,8 @@ def _next_change(explained: Explanation, rule_end: str | None) -> str:
             return "nothing: its Cluster is being deleted"
         case Decider.OWNER:
             away = "when the node agent reports that the owner is away"
-            away += "" if explained.agent_report else "; that needs no command"
+            agent_has_problem = bool(explained.agent_report)
+            away += "" if agent_has_problem else "; that needs no command"
             return f"the owner's request ends {rule_end}" if rule_end else away
         case Decider.OVERRIDE:
             removed = f"when the annotation {OVERRIDE} is removed"
@@ -181,18 +182,21 @@ def _next_by_provider(explained: Explanation, provider: str, when: str | None) -
         return f"unknown: {provider} announces no change"
     if explained.target.up:
         return f"down {when}"
+    # `decides_until` is the provider's next change. `until` is later if the owner keeps the host beyond it.
     owner_keeps_host_longer = explained.until != explained.decides_until
     return f"{provider} turns active {when}" if owner_keeps_host_longer else f"up {when}"
 
 
-def _ways_to_release(explained: Explanation, hold_end: str | None) -> str:
+def _ways_to_release(explained: Explanation, end_time: str | None) -> str:
     """Return the ways in which the hold after a reclaim can end, such as by a time or a command.
 
-    `hold_end` is the formatted time at which the hold ends by itself; None if no such time is known.
+    `end_time` is the formatted time at which the hold ends by itself; None if no such time is known.
     """
     namespace, _, name = explained.machine.partition("/")
-    when = ", ".join(filter(None, ("at the next window" if explained.rejoin else None, hold_end)))
-    ways = (explained.hold_ends, when, f"with: {release_command(namespace, name)}")
+    by_owner = explained.hold_ends  # in words: what the owner can do to end the hold
+    by_time = ", ".join(filter(None, ("at the next window" if explained.rejoin else None, end_time)))
+    by_command = f"with: {release_command(namespace, name)}"
+    ways = (by_owner, by_time, by_command)
     return f"released {', or '.join(filter(None, ways))}"
 
 
@@ -247,11 +251,12 @@ def _reclaim_facts(explained: Explanation, instant: Callable[[datetime], str]) -
     empty label continues the line above.
     """
     reclaim = explained.stored.reclaim
-    kept = "kept closed" if explained.node else "kept out of the cluster"
+    is_plain_node = bool(explained.node)
+    hold_text = "kept closed" if is_plain_node else "kept out of the cluster"
     if reclaim is None or reclaim.state is None:
         return
-    state = "in progress" if reclaim.state is ReclaimState.IN_PROGRESS else kept
-    # With --at, the stored hold may have ended by then.
+    state = "in progress" if reclaim.state is ReclaimState.IN_PROGRESS else hold_text
+    # The stored hold may end before the instant that --at asks about.
     applies = any(step.decides for step in explained.steps if step.decider is Decider.RECLAIM)
     yield "reclaim", f"{state if applies else 'has ended'}: {reclaim.reason or 'no reason given'}"
     if reclaim.observed_at is not None:

@@ -10,8 +10,8 @@ from fivespot.core.arguments import require_type
 from fivespot.core.tools.simulation.results import Run
 from fivespot.core.tools.views.overview import of_run
 
-_ABOVE_ROWS: Final = 640
-_ROW: Final = 52
+_HEIGHT_ABOVE_ROWS: Final = 640
+_ROW_HEIGHT: Final = 52
 """Heights in pixels. A frame does not grow with its content."""
 _MOST_ROWS: Final = 8
 
@@ -40,12 +40,12 @@ def page_of_run(run: Run, timezone: str | None) -> Page:
     """Return the HTML page of a simulation. It shows only the machines that are in `run.machines`."""
     require_type("run", run, Run, "a Run, as `simulate` returns it")
     require_type("timezone", timezone, str | None, "the name of a time zone, such as Europe/London")
-    kept = {story.key for story in run.machines}
-    fleet = attrs.evolve(run.fleet, machines=tuple(it for it in run.fleet.machines if it.key in kept))
+    shown_keys = {machine.key for machine in run.machines}
+    fleet = attrs.evolve(run.fleet, machines=tuple(it for it in run.fleet.machines if it.key in shown_keys))
     # Show the manifests that could not be simulated, so that the page is not mistaken for the whole fleet.
     refused = [f"not simulated: {problem}" for problem in run.problems[:_MOST_ROWS]]
     if len(run.problems) > _MOST_ROWS:
         refused.append("run.problems has more")
     overview = of_run(fleet, attrs.evolve(run, warnings=(*refused, *run.warnings)))
     rows = min(len(overview.groups) + len(overview.warnings), _MOST_ROWS)
-    return Page(html=page_of(overview, timezone), height=_ABOVE_ROWS + _ROW * rows)
+    return Page(html=page_of(overview, timezone), height=_HEIGHT_ABOVE_ROWS + _ROW_HEIGHT * rows)

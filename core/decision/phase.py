@@ -72,7 +72,8 @@ _PHASES: Final[Mapping[Goal, Mapping[Existence, Phase]]] = {
 def phase_of(goal: Goal, state: Existence | None, stored: str | None) -> str | None:
     """Return the new `status.phase`.
 
-    It stays as stored if the state is not known. With any goal, a step that keeps failing gives FAILING.
+    If `state` is None, which means unknown, return the `stored` phase. The state FAILING gives the phase
+    Error with every goal.
     """
     if state is None:
         return stored

@@ -63,7 +63,9 @@ class QueryError(FivespotError):
 
     def __init__(self, reason: str, message: str, detail: str = "") -> None:
         """Take reason and message for the schedule's condition Ready, and the server's words as `detail`."""
-        self.result = QueryResult(None, reason, message, one_line(detail, _DETAIL_LENGTH))
+        self.result = QueryResult(
+            active=None, reason=reason, message=message, detail=one_line(detail, _DETAIL_LENGTH)
+        )
         super().__init__(self.result.text)
 
 
@@ -95,9 +97,10 @@ def add_result(history: QueryHistory | None, result: QueryResult, at: float) -> 
     The history says for how long the result has been the same, for `spec.for`. The first failure after an
     answer is only counted, so that one lost request does not make the schedule lose its answer.
     """
+    has_failed = result.active is None
     if history is None:
-        return QueryHistory(result=result, since=at, until=at, failures=int(result.active is None))
-    failures = history.failures + 1 if result.active is None else 0
+        return QueryHistory(result=result, since=at, until=at, failures=int(has_failed))
+    failures = history.failures + 1 if has_failed else 0
     is_first_failure = failures == 1
     if is_first_failure:
         return attrs.evolve(history, failures=failures)
@@ -109,7 +112,9 @@ def add_result(history: QueryHistory | None, result: QueryResult, at: float) -> 
 
 def no_server_failure(query: Query) -> QueryResult:
     """Return the failure to publish for a query if the provider runs without `--prometheus-url`."""
-    return QueryResult(None, reasons.PROMETHEUS_NOT_CONFIGURED, query.own_server.refusal() or _NO_SERVER)
+    # A schedule that names its own server or credentials gets a message on why they are not used.
+    message = query.own_server.refusal() or _NO_SERVER
+    return QueryResult(active=None, reason=reasons.PROMETHEUS_NOT_CONFIGURED, message=message)
 
 
 def next_delay(query: Query, history: QueryHistory, jitter: float) -> float:

@@ -49,15 +49,15 @@ class Repeats:
         """
         if self.times < MAX_IMMEDIATE_REPEATS:
             return now
-        doublings = min(self.times - MAX_IMMEDIATE_REPEATS, 10)
+        doublings = min(self.times - MAX_IMMEDIATE_REPEATS, 10)  # the limit prevents an overflow
         delay = min(2.0**doublings, longest)
         return max(now, self.last_written_at + delay)
 
     def wrote(self, now: float, *, undone: bool) -> None:
         """Record a successful write, for the back-off against a program that keeps undoing it.
 
-        `undone` says that it repeats our last write, and raises the count. Any other write resets the count,
-        and so does a long pause.
+        `undone` says that the other program has undone our last write, and that this write repeats it. Such
+        a write raises the count in `times`. Any other write resets the count, and so does a long pause.
         """
         recent_times = self.times if now - self.last_written_at < _FORGET_AFTER else 0
         self.times = recent_times + 1 if undone else 0
@@ -124,9 +124,9 @@ class NodeHistory:
     def waits_until(self, action: NodeWrite, changes: Changes, now: float, *, urgent: bool) -> float | None:
         """Return until when to delay a Node write that another program keeps undoing; None to write now.
 
-        Without the delay, the two would flood the API server. An `urgent` write, for a reclaim or the kill
-        switch, waits at most a second. A delay also starts or extends the failure that `report` returns for
-        the status. Times are monotonic.
+        Without the delay, the controller and that program would flood the API server. An `urgent` write, for
+        a reclaim or the kill switch, waits at most a second. A delay also starts or extends the failure that
+        `report` returns for the status. Times are monotonic.
         """
         keys = _most_important_keys(changes)
         longest_delay = _LONGEST_URGENT_DELAY if urgent else _LONGEST_DELAY
@@ -136,10 +136,12 @@ class NodeHistory:
         write_at = min(each.next_write_at(now, longest_delay) for each in repeats)
         if write_at <= now:
             return None
-        if self.report(now, urgent=urgent) is None:
+        is_already_reported = self.report(now, urgent=urgent) is not None
+        if not is_already_reported:
             self._report = StepFailed(action, "Undone", _undone_message(keys), retry_after=write_at - now)
             self._report_is_urgent = urgent
             self._report_until = write_at
+        # The report outlasts the delayed write, so that the status does not flap between two repeats.
         self._report_until = max(self._report_until, write_at + _CALM_AFTER)
         return write_at
 

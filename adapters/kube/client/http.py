@@ -193,6 +193,7 @@ class Transport:
             headers={"Accept": JSON, "Content-Type": content_type},
             timeout=aiohttp.ClientTimeout(total=None, connect=CONNECT_TIMEOUT, sock_read=SILENCE_TIMEOUT),
         )
+        # A fence says how long this process may still write as the leader. A read needs no leadership.
         fence = self._fence if request.writes else unfenced
         await self._wait_for_turn()
         slot = nullcontext() if self._slots is None else self._slots.slot(request)
@@ -278,7 +279,7 @@ class Transport:
         async def attempt() -> aiohttp.ClientResponse:
             """Send one of the hedged attempts. Before a write, check again that this process leads."""
             if request.writes:
-                self._fence()
+                self._fence()  # raises LeadershipLost
             return await stack.enter_async_context(send())
 
         return await hedged(attempt)
@@ -312,9 +313,10 @@ class Transport:
 
 @asynccontextmanager
 async def _time_limit(fence: Fence) -> AsyncIterator[None]:
-    """End the block with TimeoutError after DEADLINE, or when the leadership ends.
+    """End the block with TimeoutError after REQUEST_TIMEOUT, or earlier if the leadership ends.
 
-    Each renewal of the Lease extends the time: a webhook may take longer than one renewal lasts.
+    `fence` returns the seconds of leadership that are left, or raises LeadershipLost. It is called again
+    after those seconds, because the Lease may have been renewed. So a write can wait for a slow webhook.
     """
     loop = asyncio.get_running_loop()
     timer: asyncio.TimerHandle

@@ -53,8 +53,8 @@ class ReverseIndex(Generic[K, T]):
             self._keys_by_thing[thing] = dict.fromkeys((*keys, key))
 
     def _remove(self, thing: T, key: K) -> None:
-        """Record that a key no longer refers to a thing. Drop the thing with its last key."""
-        keys = self._keys_by_thing[thing]
+        """Record that a key no longer refers to a thing. If no other key does, forget the thing."""
+        keys = self._keys_by_thing[thing]  # a tuple with a single key, or a dict that serves as a set
         if isinstance(keys, dict) and len(keys) > 1:
             del keys[key]
         else:

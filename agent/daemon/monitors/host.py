@@ -29,11 +29,11 @@ class HostMonitor:
         """Return the state of the host as an event: listed programs, sessions and load.
 
         This runs once a second. It also starts to follow logind if `onUnlock` needs that, and passes the Node
-        to the monitor of `ownerFirst`.
+        to the memory monitor, which serves `ownerFirst` during a loan.
         """
         if needs_sessions(state):
             self.sessions.start()
-        self.memory.check(state.node)  # for `ownerFirst`
+        self.memory.check(state.node)
         times = None
         load_problem = ""
         if load_limit(state) is not None:
@@ -41,7 +41,7 @@ class HostMonitor:
                 times = self.processor_times()
             except FivespotError as error:
                 load_problem = str(error)
-        file = state.settings.while_exists
+        file = state.settings.while_exists  # the agent uninstalls itself when this file is gone
         return HostChecked(
             program_runs=programs.any_runs(),
             why_arguments_unread=programs.problem,

@@ -21,7 +21,7 @@ _SILENT_LOCKERS: Final = (
     ("sway", "swaylock", None),
     ("i3", "i3lock", "xss-lock"),
 )
-_REPORTING: Final = frozenset({GNOME, "plasmashell", "light-locker", "xss-lock"})
+_LOCK_REPORTERS: Final = frozenset({GNOME, "plasmashell", "light-locker", "xss-lock"})
 REMOTE_DESKTOPS: Final = {
     "Xtigervnc": "TigerVNC",
     "Xvnc": "VNC",
@@ -140,6 +140,7 @@ def _owner_warnings(desk: Desk) -> Iterator[str]:
     node = desk.node
     if node is None:
         return
+    # With `awayFor`, a hold that the owner's presence has caused ends by itself, so it needs no warning.
     absence_ends_hold = node.hold_cause is RequestCause.PRESENCE and desk.waits_for_absence
     if node.is_kept(desk.now):
         yield "the owner keeps this host, so it is not lent; `5spot-agent request --cancel` ends that"
@@ -161,10 +162,11 @@ def _session_warnings(desk: Desk) -> Iterator[str]:
         if desk.waits_for_absence
         else "an unlock does not give the host back"
     )
+    # These screen lockers do not report their lock to logind, unless a second program does it for them.
     silent_lockers = [
         locker
-        for process, locker, helper in _SILENT_LOCKERS
-        if process in desk.programs and helper not in desk.programs
+        for process, locker, reporter in _SILENT_LOCKERS
+        if process in desk.programs and reporter not in desk.programs
     ]
     for session in desk.sessions:
         may_be_in_use = sign_of_use(session, desk.sessions) is not None
@@ -189,7 +191,7 @@ def _session_warnings(desk: Desk) -> Iterator[str]:
             continue
         elif silent_lockers:
             yield f"{silent_lockers[0]} does not tell logind of its lock, so {consequence}; {_PAGE}"
-        elif not _REPORTING.intersection(desk.programs):
+        elif not _LOCK_REPORTERS.intersection(desk.programs):
             yield (
                 f"{desktop} reports no lock now; lock it, and repeat this command over SSH: "
                 f"if this warning stays, {consequence}; {_PAGE}"
@@ -228,11 +230,13 @@ def _sleep_warnings(desk: Desk) -> Iterator[str]:
             yield f"GNOME's settings of uid {uid} cannot be read, so its idle times are unknown; use sudo"
         elif times.suspend is not None and not node.wants_timer:
             is_greeter = not any(session.uid == uid and session.is_of_person for session in desk.sessions)
-            # The owner's absence begins with the screen lock, unless no lock is waited for.
+            # With `onUnlock`, a person counts as away only from the screen lock on. Otherwise, and at the
+            # login screen, the absence counts from the last input: after 0 seconds.
             waits_for_lock = desk.on_unlock and not is_greeter
             lock_after = times.lock if waits_for_lock else 0
             yield from _idle_suspend_warnings(node, times.suspend, lock_after)
-    if desk.why_sleep_is_needed is not None and (node.wants_timer or lock_end(node)):
+    is_asked_to_stay_awake = lock_end(node) is not None
+    if desk.why_sleep_is_needed is not None and (node.wants_timer or is_asked_to_stay_awake):
         yield f"the host is not kept awake now, because {NEEDED_BECAUSE[desk.why_sleep_is_needed]}"
     if desk.autosuspend_ignores_lock and (node.wants_timer or node.awake_until is not None):
         yield (
@@ -242,7 +246,7 @@ def _sleep_warnings(desk: Desk) -> Iterator[str]:
         )
     if node.wants_timer and not desk.has_alarm_clock:
         yield f"the kernel has no alarm clock in /sys/class/rtc, so {WAKE_UP.path} cannot end a suspend"
-    elif not desk.has_timer:
+    elif not desk.has_timer:  # `has_timer` is also True if no timer is needed
         yield f"systemd has no timer for {WAKE_UP.path}; check that the agent runs, and read its log"
 
 
@@ -250,12 +254,14 @@ def _idle_suspend_warnings(node: NodeState, suspend_after: int, lock_after: int 
     """Yield the warnings about GNOME's idle suspend, for a host without a wake-up timer.
 
     GNOME suspends the host after `suspend_after` seconds without input, and locks the screen after
-    `lock_after` (None: never). The absence that `awayFor` demands begins with that lock.
+    `lock_after` (None: never). The absence that `awayFor` demands begins with that lock; if it needs no
+    lock, `lock_after` is 0.
     """
     it_suspends = f"GNOME suspends this host after {_duration_text(suspend_after)} without input"
-    if not node.closed and node.awake_until is None:
+    is_lent_without_keep_awake = not node.closed and node.awake_until is None
+    if is_lent_without_keep_awake:
         yield f"{it_suspends}, also under its pods; set {KEEP_AWAKE.path}"
-    if node.is_plain:
+    if node.is_plain:  # `wakeUp` is for a Node that stays registered between loans
         yield f"{it_suspends}, and the Node names no time to wake it for a loan; set {WAKE_UP.path}"
     if node.away_for is not None and lock_after is not None:
         lent_after = lock_after + needed_absence(node.away_for.seconds)

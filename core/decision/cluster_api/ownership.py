@@ -56,10 +56,9 @@ def is_in_other_cluster(capi: CapiMachineView, machine: MachineView) -> bool:
 
 
 def foreign_roles(obs: Observation) -> tuple[Role, ...]:
-    """Return the roles of the objects that have the machine's name, and are not ours.
+    """Return which of CAPI Machine, bootstrap and infrastructure object exist, but are not ours.
 
-    An object to which the CAPI Machine refers is ours exactly if that Machine is. Otherwise we could delete
-    the infrastructure object of a Machine that a user has taken over, which would stop its host.
+    Such an object has the name that we would use, but does not belong to this ScheduledMachine.
     """
     machine = obs.machine
     status = obs.machine.status
@@ -74,6 +73,8 @@ def foreign_roles(obs: Observation) -> tuple[Role, ...]:
             continue
         kind_and_name = (view.kind, view.metadata.name)
         if ref_in_machine is not None and (ref_in_machine.kind, ref_in_machine.name) == kind_and_name:
+            # The object belongs to the Machine. If a user has taken over the Machine, we must not delete its
+            # infrastructure object, because that would stop the host.
             ours = Role.MACHINE not in foreign
         else:
             ours = is_ours(view.metadata, machine.metadata, ref_in_status)
@@ -102,8 +103,9 @@ def adoptions(
 ) -> tuple[AdoptOwner, ...]:
     """Return the actions that correct the owner references of our objects, or with `undo` remove them.
 
-    After a restore, the ScheduledMachine has a new uid, and the garbage collector would delete objects with
-    the old one. `undo` serves `--cascade=orphan`. `host` is the infrastructure object.
+    After a restore from a backup, the ScheduledMachine has a new uid, and the garbage collector would delete
+    objects that refer to the old uid. `undo` is for a deletion with `--cascade=orphan`, which the objects
+    must survive. `host` is the infrastructure object.
     """
     actions = []
     for role, known in ((Role.MACHINE, capi), (Role.INFRASTRUCTURE, host), (Role.BOOTSTRAP, bootstrap)):
@@ -119,9 +121,13 @@ def adoptions(
 
 
 def _needs_owner(metadata: Metadata, machine: Metadata) -> bool:
-    """Whether an object needs the ScheduledMachine as its owner, or the owner's new uid after a restore."""
+    """Whether an object's owner reference to the ScheduledMachine must be added, or must get a new uid.
+
+    The ScheduledMachine has a new uid after a restore from a backup.
+    """
     owner = owned_by(metadata, machine)
     if owner is None:
-        # During a deletion, a missing owner means `--cascade=orphan`: Kubernetes must not delete the object.
+        # If the ScheduledMachine is being deleted, `--cascade=orphan` has removed the reference. Adding it
+        # again would make Kubernetes delete the object.
         return has_no_controller(metadata) and not machine.deleting
     return owner.uid != machine.uid and bool(machine.uid)

@@ -123,7 +123,10 @@ def _verdict_of_status(provider: ProviderView, name: str) -> Verdict:
 
 
 def _why_not_ready(status: Mapping[str, Any]) -> str | None:
-    """Return why the provider is not Ready, which may be empty; None if it may be Ready."""
+    """Return why the provider is not Ready; None if its condition Ready is True or missing.
+
+    The text is empty if the condition has neither reason nor message.
+    """
     conditions = status.get("conditions")
     if conditions is None:
         return None
@@ -213,19 +216,20 @@ def spot_schedule(
     stored = stored or _NO_STORED_ANSWER
     if verdict.active is None:
         return _status_without_answer(verdict, stored, now, begun=begun)
-    name = reference.label if reference is not None else None
-    changes = _unannounced_changes(verdict, stored, name, now, due)
+    provider_name = reference.label if reference is not None else None
+    changes = _unannounced_changes(verdict, stored, provider_name, now, due)
     if _is_unsteady(stored, changes, now, window):
-        return _unsteady_status(verdict, stored, changes, name, window)
-    return _steady_status(verdict, stored, changes, name, now)
+        return _unsteady_status(verdict, stored, changes, provider_name, window)
+    return _steady_status(verdict, stored, changes, provider_name, now)
 
 
 def _status_without_answer(
     verdict: Verdict, stored: SpotScheduleStatus, now: datetime, *, begun: bool
 ) -> SpotScheduleStatus:
-    """Return `status.spotSchedule` while the provider has no usable answer: status keeps the last one.
+    """Return `status.spotSchedule` while the provider has no usable answer. It keeps the last answer.
 
-    `begun` says that a loan has begun which status does not record yet. So the last answer was active.
+    `begun` says that a loan has begun which status does not record yet. Such a loan proves that the last
+    answer was active, even if the stored answer is inactive.
     """
     if begun and stored.active is False:
         stored = attrs.evolve(stored, active=True)
@@ -243,18 +247,18 @@ def _steady_status(
     verdict: Verdict,
     stored: SpotScheduleStatus,
     changes: tuple[datetime, ...],
-    name: str | None,
+    provider_name: str | None,
     now: datetime,
 ) -> SpotScheduleStatus:
     """Return `status.spotSchedule` for an answer that does not flap; `stored` if it has this answer already.
 
-    `changes` has the times of the recent unannounced changes, and `name` is the present provider.
+    `changes` has the times of the recent unannounced changes.
     """
     was_steady = stored.ignored_answer is None
     says_the_same = (stored.active, stored.message, stored.held_from) == (
         verdict.active,
         verdict.message,
-        name,
+        provider_name,
     )
     if stored.resolved and was_steady and says_the_same:
         return stored
@@ -264,9 +268,11 @@ def _steady_status(
         active=verdict.active,
         reason=verdict.reason,
         message=verdict.message,
-        held_from=name,
+        held_from=provider_name,
         last_transition_time=now if has_flipped else stored.last_transition_time,
+        # When flapping has just ended, the count of changes starts again.
         changed_at=changes if was_steady and changes else None,
+        # The next change of the answer compares this generation, to detect an edit of the provider.
         generation=verdict.generation if has_flipped else stored.generation,
     )
 
@@ -278,20 +284,26 @@ _NO_STORED_ANSWER: Final = SpotScheduleStatus()
 
 
 def _unannounced_changes(
-    verdict: Verdict, stored: SpotScheduleStatus, name: str | None, now: datetime, due: datetime | None
+    verdict: Verdict,
+    stored: SpotScheduleStatus,
+    provider_name: str | None,
+    now: datetime,
+    due: datetime | None,
 ) -> tuple[datetime, ...]:
     """Return the times of the provider's last three unannounced changes of its answer.
 
-    These times show whether the answer flaps. A change that was announced, or that follows an edit, empties
-    the list. `name` is the present provider, and `due` the time for which it has announced a change.
+    These times show whether the answer flaps. A change that was announced, or that follows an edit of the
+    provider or of `spec.schedule`, empties the list. `due` is the time for which the provider has announced
+    a change.
     """
     has_new_generation = stored.generation not in (None, verdict.generation)
-    is_other_provider = stored.held_from not in (None, name)
+    is_other_provider = stored.held_from not in (None, provider_name)  # `held_from` gave the stored answer
     was_edited = has_new_generation or is_other_provider
     was_unsteady = stored.ignored_answer is not None
     if was_edited and was_unsteady:
         return ()  # an edit ends the flapping, even if the answer is the same
     earlier_changes = stored.changed_at or ()
+    # During flapping, the provider's real answer is in `ignored_answer`, and `active` may differ from it.
     last_answer = stored.ignored_answer if was_unsteady else stored.active
     has_answer_changed = last_answer is not None and last_answer is not verdict.active
     if not has_answer_changed:
@@ -315,13 +327,14 @@ def _is_unsteady(
 ) -> bool:
     """Whether the provider's answer is flapping.
 
-    That begins with the third change within `window`, and ends after a whole `window` without a change.
+    Flapping begins with the third change within `window`, and ends after a whole `window` without a change.
+    `changes` has the times of the recent unannounced changes. A `window` of zero turns the detection off.
     """
     if not changes or not window:
         return False
     was_unsteady = stored.ignored_answer is not None
     if was_unsteady:
-        # With `abs`, the flapping also ends if the clock was set back, so that the change is far ahead.
+        # If the clock was set back, the last change may be far in the future. `abs` ends the flapping then.
         return abs(now - changes[-1]) < window
     has_just_changed = changes != stored.changed_at
     return (
@@ -335,7 +348,7 @@ def _unsteady_status(
     verdict: Verdict,
     stored: SpotScheduleStatus,
     changes: tuple[datetime, ...],
-    name: str | None,
+    provider_name: str | None,
     window: timedelta,
 ) -> SpotScheduleStatus:
     """Return `status.spotSchedule` for a flapping answer: it can end a loan, but not begin one (ADR/0034).
@@ -350,7 +363,7 @@ def _unsteady_status(
         active=active,
         last_transition_time=stored.last_transition_time if active is stored.active else changes[-1],
         reason=reasons.PROVIDER_UNSTEADY,
-        message=messages.provider_unsteady(name, minutes),
+        message=messages.provider_unsteady(provider_name, minutes),
         ignored_answer=verdict.active,
         changed_at=changes,
     )
@@ -384,10 +397,11 @@ class Effective:
 def effective_answer(
     verdict: Verdict, schedule_status: SpotScheduleStatus, *, machine_exists: bool
 ) -> Effective:
-    """Return the provider's answer, else the one held in `schedule_status`, the new `status.spotSchedule`.
+    """Return the answer that counts: the provider's present answer, else the held answer.
 
-    Without either, keep the machine if it exists. A fleet that is restored from a backup has no status, and
-    perhaps no provider yet: its machines must keep running.
+    `schedule_status` is the new `status.spotSchedule`, which has the held answer. Without any answer, the
+    result is active if the machine exists. A fleet that is restored from a backup has no status, and perhaps
+    no provider yet: its machines must keep running.
     """
     if verdict.active is not None and schedule_status.active is verdict.active:
         return Effective(active=verdict.active, decider=Decider.PROVIDER, text=verdict.message)

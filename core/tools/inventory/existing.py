@@ -86,12 +86,13 @@ def replaced_fields(manifest: Manifest, stored: Manifest) -> list[str]:
 
     An apply keeps the fields that a patch has set, such as a kill switch.
     """
-    # Flux and Helm leave no record of their manifest. It may have had any field but the switches.
+    # An apply removes the fields that only the last applied manifest has. Flux and Helm do not record that
+    # manifest, so assume that it had every stored field except `killSwitch` and `enabled`.
     last = last_applied(stored) or {
         "spec": {key: value for key, value in (stored.get("spec") or {}).items() if key not in SWITCHES}
     }
-    spec = merged(stored, apply_patch(last, manifest)).get("spec")
-    return differing_fields({**manifest, "spec": spec}, stored)
+    spec_after_apply = merged(stored, apply_patch(last, manifest)).get("spec")
+    return differing_fields({**manifest, "spec": spec_after_apply}, stored)
 
 
 def provider_spec_text(provider: Manifest) -> str:
@@ -122,7 +123,10 @@ def references_of(body: Manifest) -> Iterator[Key]:
 
 
 def full_spec(body: Manifest) -> Manifest:
-    """Return the spec in a canonical form, which is the same with and without the server's defaults."""
+    """Return the spec in a canonical form, which is the same with and without the server's defaults.
+
+    An invalid spec, or the spec of an unknown kind, is returned as it is.
+    """
     kind = kind_of(body["apiVersion"], body["kind"])
     spec = body.get("spec") or {}
     if kind is None:

@@ -5,22 +5,28 @@ from typing import Final
 
 _NOT_CODE: Final = re.compile(r"""\"(?:\\.|[^\"\\])*\"|'(?:\\.|[^'\\])*'|`[^`]*`|\{[^}]*\}|\#[^\n]*""")
 """Strings, label matchers and comments."""
-_FILTER: Final = re.compile(r"([<>]=|[<>](?!=)|==|!=)(?!\s*bool\b)(?:\s*([0-9]+(?:\.[0-9]+)?)\b)?")
+_COMPARISON_WITHOUT_BOOL: Final = re.compile(
+    r"([<>]=|[<>](?!=)|==|!=)(?!\s*bool\b)(?:\s*([0-9]+(?:\.[0-9]+)?)\b)?"
+)
 _COUNTING: Final = re.compile(
     r"\b(?:count|group|absent|count_over_time)\s*(?:(?:by|without)\s*\([^()]*\)\s*)?$"
 )
 _SET_OPERATOR: Final = re.compile(r"\b(?:and|or|unless)\b")
-_FALLBACK: Final = re.compile(r"\bor\b[^<>=]*$")
+_OR_FALLBACK: Final = re.compile(r"\bor\b[^<>=]*$")
 
 
 def query_advice(query: str, *, hold_if_empty: bool) -> str | None:
-    """Return a warning if a comparison without `bool` makes the query answer wrongly; else None."""
-    code = _NOT_CODE.sub(" ", query)
-    if hold_if_empty and (match := _FILTER.search(code)) and not _FALLBACK.search(code):
+    """Return a warning if a comparison without `bool` makes the query answer wrongly; else None.
+
+    `hold_if_empty` means `onEmpty: Hold`: the schedule keeps its last answer if the query returns nothing.
+    A query that ends in a fallback, such as `or vector(0)`, always returns something.
+    """
+    code = _NOT_CODE.sub(" ", query)  # without strings, label matchers and comments
+    if hold_if_empty and (match := _COMPARISON_WITHOUT_BOOL.search(code)) and not _OR_FALLBACK.search(code):
         operator = match[1]
         effect = "returns nothing when it is false, so with onEmpty: Hold the machines never leave"
-    elif keeps := comparison_that_keeps_zero(query):
-        operator = keeps
+    elif zero_operator := comparison_that_keeps_zero(query):
+        operator = zero_operator
         effect = "can return the value 0, which counts as false"
     else:
         return None
@@ -40,7 +46,8 @@ def comparison_that_keeps_zero(query: str) -> str | None:
 
     Without `bool`, a true comparison returns the sample's value, and the provider reads a 0 as false.
     """
-    for match in _FILTER.finditer(_without_counts(_NOT_CODE.sub(" ", query))):
+    code = _NOT_CODE.sub(" ", query)  # without strings, label matchers and comments
+    for match in _COMPARISON_WITHOUT_BOOL.finditer(_without_counts(code)):
         operator = match[1]
         number = float(match[2]) if match[2] else None
         may_equal_zero = number is None or number == 0  # None: the right side is not a literal number
@@ -57,16 +64,17 @@ def comparison_that_keeps_zero(query: str) -> str | None:
 def _without_counts(code: str) -> str:
     """Return the PromQL without the arguments of functions such as `count`, which ignore sample values.
 
-    A comparison in them is right as it is: `bool` would change the count.
+    A comparison in such an argument is meant to filter series. It needs no `bool`, which would change the
+    count.
     """
     kept = ""
-    depth_in_count = 0
+    open_parentheses = 0  # within the call of a counting function; 0 outside it
     for part in re.split("([()])", code):
-        if part == "(" and (depth_in_count or _COUNTING.search(kept)):
-            depth_in_count += 1
-        elif depth_in_count:
+        if part == "(" and (open_parentheses or _COUNTING.search(kept)):
+            open_parentheses += 1
+        elif open_parentheses:
             if part == ")":
-                depth_in_count -= 1
+                open_parentheses -= 1
         else:
             kept += part
     return kept

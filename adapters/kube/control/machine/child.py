@@ -41,8 +41,10 @@ class Child:
         return self.watches.reflector(NODES)
 
     def named(self, name: str) -> Known[NodeView]:
-        """Return the cached Node of this name; Absent also while there is no cache of Nodes."""
-        return cached_view(nodes, None, name) if (nodes := self.nodes) is not None else Absent()
+        """Return the cached Node of this name; Absent if the cache lacks it, or there is no cache yet."""
+        if (nodes := self.nodes) is None:
+            return Absent()
+        return cached_view(nodes, namespace=None, name=name)
 
     def matching(self, *lookup_keys: str) -> list[NodeView]:
         """Return the cached Nodes that have one of these index keys.
@@ -73,9 +75,9 @@ class Child:
         return attrs.evolve(found, why=found.why + self.remedy(fault))
 
     def remedy(self, fault: FivespotError | None) -> str:
-        """Return the command that grants a permission missing in the controller's own cluster; else empty.
+        """Return how to grant the permission that RBAC has denied, as a suffix for the message of `fault`.
 
-        The text is appended to the fault's message.
+        The text is empty for any other fault, and if this is not the controller's own cluster.
         """
         # RBAC's message always has these words. Any other 403 comes from an admission plugin.
         denied = isinstance(fault, Forbidden) and f'cannot {fault.request.verb} resource "' in fault.message
@@ -88,14 +90,14 @@ class Child:
         await self.authors.close()
         await self.gateway.close()
 
-    async def retire(self, written: Callable[[], Awaitable[None]]) -> None:
+    async def retire(self, wait_for_writes: Callable[[], Awaitable[None]]) -> None:
         """Close a connection that is no longer needed, but let its requests in flight finish.
 
-        A cancelled request may still have been applied. The watches stop at once. `written` waits for the end
-        of the running writes to this cluster.
+        Cancelling a write would leave it unknown whether the server has applied it. Only the watches stop at
+        once. `wait_for_writes` returns when the running writes to this cluster have ended.
         """
         await self.watches.close()
-        await written()
+        await wait_for_writes()
         await self.daemon_sets.close()
         await self.authors.close()
         await self.gateway.close_when_idle()

@@ -52,8 +52,8 @@ class OtherInstallations:
     async def stand_by(self) -> None:
         """Wait until no other installation of 5-Spot leads, and warn about one that does.
 
-        The leader election does not prevent that, because each installation has a Lease in its own namespace.
-        Two leaders would rewrite each other's statuses.
+        Two leaders would rewrite each other's statuses. The leader election does not prevent a second
+        leader, because each installation has a Lease in its own namespace.
         """
         while True:
             try:
@@ -69,9 +69,10 @@ class OtherInstallations:
             await self._clock.sleep_until(self._clock.monotonic() + self._poll_seconds)
 
     async def refuse_second(self) -> None:
-        """Check again after this process has acquired its Lease.
+        """Refuse to lead if another installation leads. Call this after acquiring our own Lease.
 
-        If two installations start at the same time, at least one of them sees the other now.
+        Two installations that start at the same time may both pass `stand_by`. At least one of them sees the
+        other's Lease here.
 
         Raises:
             LeadershipLost: another installation leads.
