@@ -31,8 +31,8 @@ def exchange_calendar(
 ) -> ExchangeCalendar:
     """Return the sessions of an exchange from `first` to `last`, both included.
 
-    `beside` is a margin before and after that range. The result's `sessions` also has the days of the margin
-    that the package knows; a closed one has no intervals.
+    `beside` is a margin before and after that range. The result's `sessions` also has the days of the margin,
+    as far as the package exchange_calendars has data. A closed day in the margin has an empty entry.
 
     Raises:
         NoExchanges: the package is not installed.
@@ -66,13 +66,13 @@ def exchange_calendar(
 
 
 def _widest_calendar(
-    package: Any, name: str, first: date, last: date, beside: timedelta
+    package: Any, name: str, first: date, last: date, margin: timedelta
 ) -> tuple[Any, date, date]:
-    """Return an exchange's calendar and its range: `first` to `last`, widened by `beside` where possible.
+    """Return an exchange's calendar and its range: `first` to `last`, widened by `margin` where possible.
 
     The range cannot always be widened, because the data of some exchanges end with a year.
     """
-    for start, end in ((first - beside, last + beside), (first - beside, last), (first, last + beside)):
+    for start, end in ((first - margin, last + margin), (first - margin, last), (first, last + margin)):
         with suppress(ValueError):
             return package.get_calendar(name, start=start.isoformat(), end=end.isoformat()), start, end
     return package.get_calendar(name, start=first.isoformat(), end=last.isoformat()), first, last

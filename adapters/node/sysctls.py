@@ -38,6 +38,7 @@ class Sysctls:
         The service calls this periodically, which also records the original values. Raise FivespotError if
         the kernel refuses a value.
         """
+        # Assume that pods run, so that only the end of the kubelet causes a restore.
         return self._apply(is_stopping=False, pods_run=True)
 
     def restore(self, *, pods_run: bool) -> Values:
@@ -53,8 +54,8 @@ class Sysctls:
     def _apply(self, *, is_stopping: bool, pods_run: bool) -> Values:
         """Record the sysctls' original values once a kubelet has changed them, and restore them after a loan.
 
-        Nothing is restored while `pods_run` is true and a kubelet runs. If the service `is_stopping`, the
-        stored originals are dropped. Return the written values.
+        Return the written values. Nothing is restored while a kubelet runs, unless `pods_run` is False. With
+        `is_stopping`, the service is about to end, so no originals stay stored for a later restore.
         """
         current = self._read_current()
         originals = self._originals.values
@@ -62,16 +63,18 @@ class Sysctls:
         has_kubelet_values = current == OF_KUBELET
         if not has_kubelet_values:
             if not originals:
+                # No restore is pending, so these are the owner's values.
                 self._values_before_kubelet = current
         elif current != self._last_reading and self._are_writable():
-            # A kubelet has just set its values. The boot values count only if no earlier ones were seen.
+            # A kubelet has just set its values. The original of each sysctl is the stored one, else the value
+            # that was read before the kubelet's change, else the value after a boot.
             originals = {**self._boot_values(), **self._values_before_kubelet, **originals}
         self._last_reading = current
         if not originals:
             return {}
         planned = sysctl_changes(current, originals, lent=pods_run and self._kubelet_runs())
         if is_stopping:
-            planned = Changes(planned.writes, {})
+            planned = Changes(writes=planned.writes, originals={})
         written = self._originals.apply(planned, lambda key, value: self._files[key].write_text(str(value)))
         self._last_reading = {**current, **written}
         return written
@@ -85,7 +88,7 @@ class Sysctls:
         return all(os.access(file, os.W_OK) for file in self._files.values())
 
     def _kubelet_runs(self) -> bool:
-        # Reading all processes is slow, so remember the kubelet's.
+        # Reading all processes is slow, so the path of the kubelet's `stat` file is remembered.
         if not is_kubelet(kernel_text(self._kubelet_stat_path)):
             files = (f"{folder}/stat" for folder in (self._root / "proc").glob("[0-9]*"))
             self._kubelet_stat_path = next((file for file in files if is_kubelet(kernel_text(file))), "")
@@ -97,7 +100,7 @@ class Sysctls:
         files = {file.name: file for name in _FOLDERS for file in (root / name).glob("sysctl.d/*.conf")}
         ordered = [files[name] for name in sorted(files)]
         if "99-sysctl.conf" not in files:
-            # On most distributions, 99-sysctl.conf is a link to this file, which is then listed already.
+            # Usually 99-sysctl.conf is a link to /etc/sysctl.conf. Without that link, add the file here.
             ordered.append(root / "etc/sysctl.conf")
         return configured(
             kernel_text(root / f"boot/config-{os.uname().release}"),

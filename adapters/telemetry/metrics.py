@@ -193,7 +193,7 @@ class Metrics:
         start_at_zero(self._queries, (ANSWERED, FAILED))
 
     def expect_machine(self, machine: MachineView) -> None:
-        """Create at 0 the series for a machine's namespace and kind of schedule, also in a standby.
+        """Start the series for a machine's namespace and kind of schedule at 0, even without leadership.
 
         Otherwise Prometheus' `increase()` would miss their first event.
         """
@@ -207,7 +207,7 @@ class Metrics:
             start_at_zero(self._unsteady, [namespace], [kind])
 
     def expect_watch(self, kind: str) -> None:
-        """Create at 0 the series of a kind's watch restarts, so that `increase()` sees the first one."""
+        """Start the series of a kind's watch restarts at 0, so that `increase()` sees the first restart."""
         start_at_zero(self._restarts, [kind], label_values.WATCH_ENDS)
 
     def add_gauges(self, *states: State) -> None:

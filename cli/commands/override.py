@@ -133,6 +133,7 @@ def command(
         """
         async with await cluster.connect(announce=True) as gateway:
             with progress("reading machines"):
+                # `by_patch` reads with an empty patch, for users who may patch machines but not get them.
                 fleet, stored = await chosen_machines(gateway, selection, by_patch=not dry_run)
                 end = await _override_end(gateway, fleet, until) if until is not None else None
             override = None if clear else Override(active=state == "on", until=end)
@@ -147,7 +148,8 @@ def command(
 
     fleet, stored, outcomes = asyncio.run(run())
     first = outcomes.results[0]
-    if dry_run and output == "text" and not many and first.result != "failed":
+    prints_patch = dry_run and output == "text" and not many and first.result != "failed"
+    if prints_patch:
         from fivespot.cli.deprecated.override import echo_patch  # noqa: PLC0415 - not for --help
 
         echo_patch(fleet.machines[0].view, first.details["patch"])
@@ -192,7 +194,8 @@ async def replace_override(
 ) -> MachineResult:
     """Replace the override of a machine. None removes the override.
 
-    The first release of 5-Spot overrode a machine by pointing it at extra schedules. This is undone, too.
+    The first release of 5-Spot overrode a machine by pointing its `spec.schedule` at extra schedules. If the
+    machine has such an override, the original `spec.schedule` is restored, and the extra schedules deleted.
 
     `many` means that the command changes several machines. The machine then keeps an `off` that lasts
     longer than the new `off`. `stored` is the machine's object as the API server returned it; its
@@ -210,25 +213,27 @@ async def replace_override(
         note = f"keeps its longer override '{old}'; to shorten it, name only this machine"
     else:
         note = _replacement_note(old, override, dry_run=dry_run)
-    undo = await deprecated.find_undo(gateway, machine)
-    if undo.problem:
+    legacy_undo = await deprecated.find_undo(gateway, machine)
+    if legacy_undo.problem:
         if override is None:
-            raise FivespotError(f"nothing was changed: {undo.problem}")
-        echo_remarks(warnings=[undo.problem])
-    patch, is_changed = override_patch(machine, override, undo.schedule)
+            raise FivespotError(f"nothing was changed: {legacy_undo.problem}")
+        echo_remarks(warnings=[legacy_undo.problem])
+    patch, is_changed = override_patch(machine, override, legacy_undo.schedule)
     key = machine.metadata.key
     change = override_change(override)
     stored = stored or {}
+    # Even with the same value, the field may need our field manager, or Flux would remove the field.
     is_changed |= needs_ownership(stored, change)
     if dry_run:
-        for kind, meta in undo.deletions:
+        for kind, meta in legacy_undo.deletions:
             click.echo(f"would delete {kind.name}/{meta.name}", err=True)
     else:
         await patch_machine(gateway, machine, stored, change, patch)
-        await deprecated.delete_schedules(gateway, undo)
+        await deprecated.delete_schedules(gateway, legacy_undo)
     result_text = functools.partial(
-        _result_text, machine, override, undo.schedule or machine.intent.schedule, dry_run=dry_run
+        _result_text, machine, override, legacy_undo.schedule or machine.intent.schedule, dry_run=dry_run
     )
+    # If another tool will undo an `off`, the warning advises a command whose effect lasts.
     alternative = ""
     if override and not override.active:
         alternative = lasting_keep_out_advice(stored, "NAME" if many else key)
@@ -240,7 +245,7 @@ async def replace_override(
         details={"patch": patch},
         note=note,
         warning=warning,
-        text_if_blocked=result_text(is_blocked=True),
+        text_if_blocked=result_text(is_blocked=True),  # shown if an outage keeps the override from working
     )
 
 
@@ -263,8 +268,8 @@ def _result_text(
 ) -> str:
     """Return the result message: which override applies now, until when, and whether a rule outranks it.
 
-    `schedule` decides without the override. `is_blocked` selects the text for an outage, in which no
-    controller can act on the override.
+    `schedule` is the schedule that decides once no override applies. `is_blocked` selects the text for an
+    outage, in which no controller can act on the override.
     """
     decides = (
         f"{schedule.label if schedule is not None else 'its provider'} decides{stronger_rule_text(machine)}"
@@ -274,7 +279,10 @@ def _result_text(
     if is_blocked:
         return f"{'would have' if dry_run else 'has'} the override '{override}', but that has no effect now"
     end = format_instant(override.until) if override.until else "the override is removed (--clear)"
-    place = ("in the cluster", "open") if override.active else ("out of the cluster", "closed")
-    kept = f"{'would be' if dry_run else 'is'} kept {text_for_way_of_lending(machine, *place)}"
+    with_capi, with_plain_node = (
+        ("in the cluster", "open") if override.active else ("out of the cluster", "closed")
+    )
+    place = text_for_way_of_lending(machine, with_capi, with_plain_node)
+    kept = f"{'would be' if dry_run else 'is'} kept {place}"
     owner_caveat = owner_first(machine) if override.active else ""
     return f"{kept} until {end}; then {decides}{owner_caveat}"

@@ -132,7 +132,7 @@ def in_pod() -> bool:
 def _port(given: int | None, in_a_pod: int) -> int | None:
     """Return the port to listen on, or None to serve nothing. `given` is the option; 0 turns it off.
 
-    The default, `in_a_pod`, applies only in a pod: elsewhere, two processes may share a machine.
+    The default, `in_a_pod`, applies only in a pod: elsewhere, two processes could want the same port.
     """
     if given is None:
         return in_a_pod if in_pod() else None

@@ -401,7 +401,10 @@ class Decision:
 
     @property
     def only_annotates(self) -> bool:
-        """Whether the actions only annotate the Machine. Deprecated: use `intent` to order the writes."""
+        """Whether the actions only annotate the Machine.
+
+        Deprecated: the field `intent` says whether the status must be stored before the actions.
+        """
         return all(isinstance(action, AnnotateMachine) for action in actions_in(self.groups))
 
 

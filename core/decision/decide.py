@@ -81,13 +81,18 @@ def decide(observation: Observation, now: datetime, policy: Policy = DEFAULT_POL
             return decision
     plan = way.plan_for(context)
     if isinstance(plan, Decision):
+        # Something has to be stored before a plan can be made.
         return plan
     if plan.parts_to_read:
+        # The caller reads these parts live, and then calls `decide` again.
         return Decision(status=context.status, confirm=plan.parts_to_read)
-    plan = _with_named_pods_ended(context, plan)
-    if not plan.nothing_exists and way.tends_node(context):
-        # Taint the Node before the deletions, or the scheduler would bind the new pods to it again.
-        plan = with_pods_ended(context, with_upkeep(context, plan))
+    plan = _with_memory_deletions(context, plan)
+    is_fully_removed = plan.nothing_exists
+    if not is_fully_removed and way.tends_node(context):
+        plan = with_upkeep(context, plan)
+        # Delete the pods of a host that sleeps, shuts down or is unreachable. The upkeep must taint the Node
+        # first, or the scheduler would bind the replacement pods to the same Node.
+        plan = with_pods_ended(context, plan)
     return _with_hold_copied(context, _to_decision(way, context, plan))
 
 
@@ -111,7 +116,8 @@ def _take_ownership(context: ReconcileContext) -> Decision | None:
     A wrong owner reference is urgent: the garbage collector deletes an object if no owner has that uid.
     """
     groups = _ownership_groups(context)
-    # A write that keeps failing must not block the plan. So `_to_decision` retries it together with the plan.
+    # If these writes kept failing, a decision with nothing else would block the plan for ever. So after a
+    # failure, `_to_decision` retries them together with the plan's actions.
     last_reconcile_failed = context.obs.failure is not None
     if not groups or last_reconcile_failed:
         return None
@@ -121,8 +127,8 @@ def _take_ownership(context: ReconcileContext) -> Decision | None:
 def _restore_hold(context: ReconcileContext) -> Decision | None:
     """Return a decision that restores a hold to status from its copy in an annotation; None if not needed.
 
-    A restore from a backup and `clusterctl move` drop status. Without the hold, a reclaimed host would join
-    again.
+    Status is lost when a backup is restored, and in `clusterctl move`. Without the hold, a reclaimed host
+    would join again.
     """
     hold = restored_hold(context)
     if hold is None or _copy_must_wait(context):
@@ -136,6 +142,7 @@ def _remove_released_copy(context: ReconcileContext) -> Decision | None:
     The annotation is a copy of the hold. It is removed before the hold leaves status: `_restore_hold` would
     otherwise bring the hold back.
     """
+    # After a failure the plan goes ahead, so that a write that keeps failing cannot block it.
     last_reconcile_failed = context.obs.failure is not None
     if not has_outdated_copy(context) or last_reconcile_failed or _copy_must_wait(context):
         return None
@@ -146,7 +153,7 @@ _BEFORE_THE_PLAN: Final = (_skip_if_let_go, _take_ownership, _restore_hold, _rem
 """The first step that returns a decision ends the reconcile. If none does, the plan decides."""
 
 
-def _with_named_pods_ended(context: ReconcileContext, plan: Plan) -> Plan:
+def _with_memory_deletions(context: ReconcileContext, plan: Plan) -> Plan:
     """Extend a plan by the deletion of the pods whose memory the owner needs, even during a drain.
 
     The node agent names these pods in its heartbeat.
@@ -156,7 +163,7 @@ def _with_named_pods_ended(context: ReconcileContext, plan: Plan) -> Plan:
 
 
 def _with_hold_copied(context: ReconcileContext, decision: Decision) -> Decision:
-    """Extend a decision by the update of the hold's annotation, but only if it leaves status unchanged.
+    """Add the actions that copy the hold to its annotation, unless the decision changes status.
 
     The annotation and the status would be written with the same resourceVersion, so one write would conflict.
     """
@@ -179,32 +186,38 @@ def _copy_must_wait(context: ReconcileContext) -> bool:
 
 
 def _to_decision(way: Way[Any], context: ReconcileContext, plan: Plan) -> Decision:
-    """Turn a plan into a Decision: add the new status, the Events, and the time to requeue."""
+    """Turn a plan into a Decision: add the new status, the Events, and the time to requeue.
+
+    `Decision.intent` says whether the status must be stored before the actions.
+    """
     if not plan.write_status:
-        # The plan creates objects. The next reconcile sees them, and reports.
-        wake_at = _next_requeue_at(context, plan, (verdicts.stale_until(context.verdict, context.now),))
+        # The plan creates objects. The next reconcile sees them, and writes the status.
+        stale_answer_reported_at = verdicts.stale_until(context.verdict, context.now)
+        wake_at = _next_requeue_at(context, plan, other_times=(stale_answer_reported_at,))
         return Decision(status=context.status, intent=False, groups=plan.groups, wake_at=wake_at)
     findings = way.findings_of(context, plan)
     reported = report(context, plan, findings)
-    is_about_to_vanish = (
-        plan.nothing_exists and context.machine.metadata.deleting and context.obs.failure is None
-    )
+    last_reconcile_failed = context.obs.failure is not None
+    is_fully_removed = plan.nothing_exists
+    # A ScheduledMachine that is about to vanish normally needs no further status or Events.
+    is_about_to_vanish = is_fully_removed and context.machine.metadata.deleting and not last_reconcile_failed
     needs_last_status = is_about_to_vanish and _last_status_matters(context, reported)
     skips_write = is_about_to_vanish and not needs_last_status
     status = context.status if skips_write else reported.status
     # After a failed reconcile, `_take_ownership` returns no decision. So its actions go before the plan's.
-    ownership_retries = _ownership_groups(context) if context.obs.failure is not None else ()
+    ownership_retries = _ownership_groups(context) if last_reconcile_failed else ()
     stores_status_first = needs_last_status or _must_store_status_first(
         context, plan, status, reported.events
     )
+    spec_dry_run_at = findings.check_at
     return Decision(
         status=status,
         intent=stores_status_first,
         groups=ownership_retries + plan.groups,
         events=() if skips_write else reported.events,
-        wake_at=_next_requeue_at(context, plan, (*reported.requeue_times, findings.check_at)),
+        wake_at=_next_requeue_at(context, plan, other_times=(*reported.requeue_times, spec_dry_run_at)),
         late_at=reported.late_at,
-        check_spec=findings.check_at is not None and findings.check_at <= context.now,
+        check_spec=spec_dry_run_at is not None and spec_dry_run_at <= context.now,
     )
 
 
@@ -221,16 +234,17 @@ def _must_store_status_first(
 ) -> bool:
     """Whether the new status must be stored before the plan's actions.
 
-    It must if a controller that takes over after a crash needs it, or if it comes with a warning that users
-    must not miss. The result is also True without actions, and after a failed reconcile. Any other status
-    only reports, and must not delay the actions.
+    That is so if a controller that takes over after a crash needs the status, or if `events` has a warning
+    that users must not miss. The result is also True without actions, and after a failed reconcile. Any other
+    status only informs users, and must not delay the actions.
     """
     last_reconcile_failed = context.obs.failure is not None
     if not plan.groups or last_reconcile_failed:
         return True
     if context.machine.intent.kill_switch:
-        # The actions wait only for facts that a crash would lose. The next controller can see the kill switch
-        # in the spec, and emit its Event. It cannot see that our taint was removed, once that is set again.
+        # A kill switch is urgent, so its actions wait only for facts that a crash would lose. Its own Event
+        # is no such fact: the next controller sees the kill switch in the spec.
+        # Once the actions have set our taint again, only this Event shows that the taint had been removed.
         restores_taint = any(event.reason == CLOSED_TAINT_REMOVED for event in events)
         return restores_taint or _UNRECOVERABLE_FIELDS(context.status) != _UNRECOVERABLE_FIELDS(status)
     # LENT_TOO_LONG is exempt: the removal is late already, and must not also wait for this warning.
@@ -244,13 +258,15 @@ def _must_store_status_first(
 
 def _successor_needs(stored: ScheduledMachineStatus, new: ScheduledMachineStatus) -> bool:
     """Whether a controller that takes over after a crash needs the new status to decide correctly."""
-    # The plain comparison comes first because it is cheaper.
-    if stored.shutdown != new.shutdown and _essentials(stored.shutdown) != _essentials(new.shutdown):
+    # The direct comparison only saves time: it avoids two copies if `shutdown` is unchanged.
+    if stored.shutdown != new.shutdown and (
+        _without_reporting_fields(stored.shutdown) != _without_reporting_fields(new.shutdown)
+    ):
         return True
     return _RELIED_ON_FIELDS(stored) != _RELIED_ON_FIELDS(new)
 
 
-def _essentials(shutdown: Shutdown | None) -> Shutdown | None:
+def _without_reporting_fields(shutdown: Shutdown | None) -> Shutdown | None:
     """Return `shutdown` without the fields that only report, for a comparison.
 
     The number of pods becomes 0 or 1: it only matters whether there were pods to stop.
@@ -266,12 +282,13 @@ def _next_requeue_at(
 ) -> datetime | None:
     """Return the next instant at which time alone could change the decision; None for never.
 
-    The machine is requeued then. Some waits apply to every plan, such as a hold or an override.
+    The machine is requeued then. The candidates are the plan's times, the caller's `other_times`, and the
+    times that apply to every plan, such as the end of a hold or an override.
     """
     override = context.facts.override
     host = context.facts.owner_need.host
-    # Pods that return after each eviction are evicted again at `evicted_at`. That time moves with any change
-    # of the wall clock.
+    # Pods that return after each eviction are evicted again at `evicted_at`, a time in the future.
+    # `clock_set_by` corrects that time by any jump of the wall clock during the removal.
     next_evictions = [
         add_clamped(pods.evicted_at, context.obs.clock_set_by) for pods in context.obs.returning
     ]
@@ -284,7 +301,7 @@ def _next_requeue_at(
         hold_until(context.machine) if context.status.reclaim is not None else None,
         override.until if isinstance(override, Override) else None,
         host.kept_until,
-        host.check_at,
+        host.check_at,  # `wanted-until` needs renewal, or it or the agent's reply expires
     )
     return min([at for at in candidates if at is not None and at > context.now], default=None)
 

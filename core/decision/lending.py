@@ -53,8 +53,9 @@ def decided_by_override(status: ScheduledMachineStatus) -> bool:
 def may_lack_record(status: ScheduledMachineStatus) -> bool:
     """Whether status may have missed the start of a loan that the schedule caused.
 
-    That is possible if status records no loan, no removal, and no deciding override. If the caller then finds
-    a loan, it concludes that the provider was active. A loan that an override caused would not prove that.
+    That is possible if status records no loan and no removal. If the caller then finds a loan, it concludes
+    that the provider's answer was active. The result is False if an override decided the target, because such
+    a loan says nothing about the provider.
     """
     return not (is_lent(status) or status.shutdown is not None or decided_by_override(status))
 
@@ -75,15 +76,18 @@ def is_switched_off(machine: MachineView) -> bool:
 def is_reclaimed(machine: MachineView, node: NodeView) -> bool:
     """Whether a reclaim is in progress, or the Node of a lent host has a request that will start one.
 
-    The controller lists the Node's pods for a reclaim. It has to begin at the request, because the first
-    status of the reclaim already records whether there are pods.
+    While this is true, the controller lists the Node's pods. The listing must start as soon as the request is
+    seen, because the first status of the reclaim already records whether there are pods.
     """
     status = machine.status
     return reclaims.in_progress(status.reclaim) or (is_lent(status) and reclaims.is_requested(machine, node))
 
 
 def must_leave_now(status: ScheduledMachineStatus, *, asked: bool) -> bool:
-    """Whether a removal skips the drain. `asked`: the kill switch or a new request applies to the host."""
+    """Whether a removal skips the drain.
+
+    `asked` says whether the kill switch or a new request of the owner applies to the host.
+    """
     if asked or reclaims.in_progress(status.reclaim):
         return True
     return status.shutdown is not None and status.shutdown.manner is Manner.NOW
@@ -92,7 +96,7 @@ def must_leave_now(status: ScheduledMachineStatus, *, asked: bool) -> bool:
 def owner_waits(machine: MachineView, node: NodeView | None) -> bool:
     """Whether no pod may run on the host: the kill switch, a request, a reclaim or a hold applies.
 
-    It does not matter whether the host is lent. The result needs no call of `decide`.
+    It does not matter whether the host is lent.
     """
     record = machine.status.reclaim
     reclaimed = reclaims.in_progress(record) or reclaims.held(record) or reclaims.is_requested(machine, node)

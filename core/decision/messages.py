@@ -40,7 +40,7 @@ def host_in_use(host: str, other: str, kind: str = "ScheduledMachine") -> str:
 
 
 def host_reclaimed(host: str, other: str) -> str:
-    """Say that a machine cannot join, because `other` has the same host, and a reclaim keeps it out."""
+    """Say that a machine cannot join, because the owner has reclaimed its host from the machine `other`."""
     return (
         f"waiting for host {host}: its owner has reclaimed it from ScheduledMachine {other}; "
         "release that machine first"

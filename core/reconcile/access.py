@@ -15,11 +15,12 @@ def needs_access(machine: MachineView, node: NodeView | None, *, created: bool) 
     """Return whether a machine still has a host to give back, or a Node to clean up.
 
     If so, the controller keeps its connection to the machine's cluster after the kubeconfig Secret is lost. A
-    closed plain Node counts: the deletion of a namespace may take the Secret before it reaches the machine.
+    closed plain Node also needs that connection, for its clean-up: when a namespace is deleted, Kubernetes
+    may delete the Secret before the ScheduledMachine.
 
     Args:
         machine: the ScheduledMachine.
         node: the machine's Node from the cache, if the machine may touch it.
-        created: whether its CAPI Machine exists. Status may lag.
+        created: whether the CAPI Machine exists, even if status does not record it yet.
     """
     return node is not None or created or is_lent(machine.status)

@@ -80,9 +80,9 @@ def histories(
 
     Args:
         fleet: the machines, read from a cluster or from an export with statuses.
-        at: when the objects were read. The default is the last write that any of their records shows.
-        led_until: if there is no leader at `at`, when the last leader stopped. The time since then counts as
-            unknown.
+        at: when the machines were read. The default is the time of the newest write to any machine's record.
+        led_until: when the last leader among the controllers stopped; None if there is a leader at `at`. The
+            time since `led_until` counts as unknown.
     """
     require_type("fleet", fleet, Fleet, "a Fleet")
     views = sorted((each.view for each in fleet.machines), key=lambda each: natural_order(each.metadata.key))
@@ -113,6 +113,7 @@ def history_of(machine: MachineView, at: datetime | None, outage: Unseen | None 
     now = at.replace(microsecond=0)
     up_to_now = with_stretches(record, stretches_since(record, machine.status.conditions, now, outage))
     last_window = up_to_now.windows[-1] if up_to_now.windows else None
+    # An entry with `unwatched` time is a gap in the record, and no window.
     reaches_now = (
         last_window is not None and last_window.end == up_to_now.counted_until and not last_window.unwatched
     )
@@ -170,9 +171,10 @@ def worst_first(found: Iterable[MachineHistory]) -> list[MachineHistory]:
 
 
 def lost_windows(machines: Iterable[MachineView], now: datetime) -> Iterator[CheckResult]:
-    """Yield a warning for each fault that has cost hosts their last window.
+    """Yield a warning for each reason of a fault for which hosts have lost their last window.
 
-    Machines whose window is still open are skipped: their conditions name the present fault.
+    Only a window that has ended recently counts. If the window is still open, the machine's conditions name
+    the present fault.
     """
     keys_by_reason: dict[str, list[str]] = {}
     for machine in machines:

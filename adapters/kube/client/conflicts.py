@@ -14,7 +14,10 @@ TRIES: Final = 10
 async def despite_conflicts(
     client: Operations, resource: Resource, body: Object, change: Callable[[Object], Awaitable[T]]
 ) -> T:
-    """Return `change(body)`. After a Conflict, try again with a new read; the last of `TRIES` raises it."""
+    """Return the result of `change(body)`. After a Conflict, read the object again, and retry.
+
+    If all `TRIES` attempts end in a Conflict, the last Conflict is raised.
+    """
     for _ in range(TRIES - 1):
         try:
             return await change(body)

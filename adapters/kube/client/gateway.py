@@ -84,8 +84,8 @@ class Gateway(Operations):
     ) -> None:
         """Set up the connection to one API server, and four ways to send requests through it.
 
-        The gateway itself sends ordinary requests. `reserved` has its own slots, for urgent work. `aside` has
-        no limit on requests in flight. `unfenced` has none either, and writes without leadership.
+        The gateway itself sends ordinary requests. `reserved` has its own slots, for urgent work. `aside` and
+        `unfenced` have no limit on requests in flight. Only `unfenced` may write without leadership.
 
         Args:
             credentials: the account's credentials, which may be renewed.
@@ -117,7 +117,6 @@ class Gateway(Operations):
         self.reserved = Operations(
             Transport(self._send, slots=reserved, fence=self._fence, urgent=True, **shared)
         )
-        # Discovery uses the reserved slots, because urgent work may wait for its answer.
         ordinary = Transport(
             self._send,
             slots=InFlight(in_flight),
@@ -125,8 +124,9 @@ class Gateway(Operations):
             fence=self._fence,
             **shared,
         )
+        # Discovery uses the resolver of `reserved`, because urgent work may wait for the response.
         super().__init__(ordinary, self.reserved.resolver)
-        # For writes that urgent work can do without: if they hang, they hold none of its slots.
+        # `aside` sends the optional writes of urgent work. If such a write hangs, it takes no reserved slot.
         aside = Transport(self._send, slots=None, fence=self._fence, **shared)
         self.aside = Operations(aside, self.resolver)
         self.unfenced = Operations(Transport(self._send, slots=None, **shared), self.resolver)
@@ -153,17 +153,19 @@ class Gateway(Operations):
         """
         path = str(kubeconfig) if kubeconfig else None
         pod = in_cluster(service_account)
-        first = find_context(path, ContextChoice(context, acting_as, groups), pod)
-        # `kubectl config use-context` must not lead a running command to another cluster.
-        pinned_choice = ContextChoice(first.name, acting_as, groups)
+        initial_context = find_context(path, ContextChoice(context, acting_as, groups), pod)
+        # A reload names this context, so that `kubectl config use-context` cannot lead a running command to
+        # another cluster.
+        pinned_choice = ContextChoice(initial_context.name, acting_as, groups)
 
         async def reload() -> Credentials:
-            """Load the credentials of the first context again, from the pod's files or the kubeconfig."""
-            if pod and not first.name:
+            """Load the credentials of the initial context again, from the pod's files or the kubeconfig."""
+            # The context of a pod's service account has no name.
+            if pod and not initial_context.name:
                 return await Credentials.load(pod_context(pod, pinned_choice))
-            return await Credentials.load(find_context(path, pinned_choice, None))
+            return await Credentials.load(find_context(path, pinned_choice, pod=None))
 
-        credentials = NewestCredentials(await Credentials.load(first), reload)
+        credentials = NewestCredentials(await Credentials.load(initial_context), reload)
         return cls(credentials, in_flight=in_flight, bound=ANSWER_BYTES)
 
     @classmethod
@@ -351,7 +353,7 @@ class _Connection:
 
     @contextlib.asynccontextmanager
     async def use(self) -> AsyncIterator[aiohttp.ClientSession]:
-        """Yield the session. `retire` does not close it before the block ends."""
+        """Yield the session. `close_when_idle` does not close it before the block ends."""
         if self._session.closed:
             raise aiohttp.ClientConnectionError("the gateway is closed")
         self._requests_in_flight += 1
@@ -371,11 +373,13 @@ class _Connection:
     async def close(self) -> None:
         """Close now, without waiting for the server to end its TLS sessions."""
         await self._session.close()
-        # After cancelling, asyncio waits up to 30 s for close_notify, which a frozen server never sends.
+        # After a cancelled request, asyncio waits up to 30 s for the TLS message close_notify, which a frozen
+        # server never sends. Shutting the sockets down ends that wait.
         lingering = [sock for sock in self._sockets if sock.fileno() >= 0]
         for sock in lingering:
             with contextlib.suppress(OSError):
                 sock.shutdown(socket.SHUT_RDWR)
+        # Give the event loop a few turns to close the sockets. A closed socket has the `fileno` -1.
         for _ in range(_TURNS_TO_CLOSE):
             if all(sock.fileno() < 0 for sock in lingering):
                 return
@@ -442,7 +446,8 @@ async def _send_without_retry(
     try:
         return await handler(request)
     except aiohttp.ClientConnectorError:
+        # This subclass of ClientOSError means that no connection was made. aiohttp does not retry it.
         raise
     except (aiohttp.ClientOSError, aiohttp.ServerDisconnectedError) as error:
-        # aiohttp repeats PUT and DELETE after exactly these two errors.
+        # aiohttp repeats PUT and DELETE after exactly these two errors, so raise another type.
         raise aiohttp.ClientConnectionError(str(error)) from error

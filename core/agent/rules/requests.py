@@ -33,7 +33,10 @@ def on_unlocked(state: AgentState, event: Unlocked, clocks: Clocks) -> StepResul
 
 
 def on_host_checked(state: AgentState, _event: HostChecked, clocks: Clocks) -> StepResult:
-    """Request the host if pods may run and a trigger shows the owner, such as an unlocked desktop."""
+    """Request the host if pods may run and a trigger, such as an unlocked desktop, still applies.
+
+    Do nothing if another cause for a request already waits for its delivery.
+    """
     if state.request_would_end_pods and not state.requests.waiting_matches:
         for trigger in trigger_states(state).values():
             if trigger.lasting_reason:
@@ -52,7 +55,10 @@ def on_host_requested(state: AgentState, event: HostRequested, clocks: Clocks) -
 
 
 def on_keep_requested(state: AgentState, event: KeepRequested, clocks: Clocks) -> StepResult:
-    """Request the host for `request --until`. A Node of Cluster API cannot be kept, but it is given back."""
+    """Request the host for `5spot-agent request --until`, unless a time in the past cancels the keep.
+
+    With Cluster API, the host is given back too, but it does not stay out until the named time.
+    """
     is_cancellation = event.until <= clocks.now
     if is_cancellation:
         return StepResult(state)
@@ -60,7 +66,10 @@ def on_keep_requested(state: AgentState, event: KeepRequested, clocks: Clocks) -
 
 
 def on_node_read(state: AgentState, event: NodeRead, clocks: Clocks) -> StepResult:
-    """Log our last request if the Node now has it, even if the response to the write was lost."""
+    """Check whether the agent's last write of a request has reached the Node; if so, log and record it.
+
+    The read of the Node shows that even if the response to the write was lost.
+    """
     sent = state.requests.unconfirmed_match
     if sent is None:
         return StepResult(state)
@@ -77,8 +86,8 @@ def on_node_read(state: AgentState, event: NodeRead, clocks: Clocks) -> StepResu
 def expects_request(state: AgentState) -> bool:
     """Whether a matching program may lead to a reclaim request now.
 
-    That is so if a request would end pods (`request_would_end_pods`), or if the Node is still unknown.
-    Otherwise the watcher reports the program again at its next scan.
+    That is so if a request would end pods, or if the agent does not know yet whether it has a Node. If the
+    result is False, the process watcher reports the program again at its next scan.
     """
     return state.request_would_end_pods or _last_known_loan_id(state) is None
 
@@ -86,8 +95,8 @@ def expects_request(state: AgentState) -> bool:
 def due_request(state: AgentState, clocks: Clocks) -> Match | None:
     """Return the cause for which the present sync requests the host; None if the Node needs no request.
 
-    That is the first waiting cause (match) from a time at which the host was lent, or else a loan during the
-    owner's keep.
+    The cause (a Match) is the first waiting one that arose while the host was lent. If no such cause waits,
+    but the host is lent during the owner's keep, the keep is the cause.
     """
     node = state.node
     if node is None or node.has_reclaim_request:
@@ -96,9 +105,9 @@ def due_request(state: AgentState, clocks: Clocks) -> Match | None:
         match for match in state.sync.matches if was_lent_at_match(match, node, clocks.uptime)
     )
     first_match = next(matches_during_loan, None)
-    return match_considering_keep(
-        first_match, node, undelivered_end(state, clocks), clocks.now, state.keep_state.refusals
-    )
+    unwritten_keep_end = undelivered_end(state, clocks)
+    refused_keep_writes = state.keep_state.refusals
+    return match_considering_keep(first_match, node, unwritten_keep_end, clocks.now, refused_keep_writes)
 
 
 def without_handled_matches(state: AgentState) -> AgentState:
@@ -114,8 +123,8 @@ def _with_match(state: AgentState, reason: str, clocks: Clocks, executable: str 
     """Return the state with a new cause to request the host (a match), and an urgent sync to deliver it.
 
     The match is added even if the Node was idle at its last read: a loan may have begun since.
-    Only the first and the latest match wait. `shown`, the cause that `status` names, stays while an earlier
-    request is pending.
+    Of the undelivered matches, only the first and the latest are stored. `5spot-agent status` shows the new
+    match, unless an earlier request is still pending.
     """
     requests = state.requests
     match = Match(
@@ -136,10 +145,10 @@ def _with_match(state: AgentState, reason: str, clocks: Clocks, executable: str 
 
 
 def _last_known_loan_id(state: AgentState) -> str | None:
-    """Return the loan's id at the last read of the Node; empty without a loan or a Node, None if unknown.
+    """Return the id of the loan that the Node had at its last read.
 
-    It is stored with each cause to request the host, so that a cause from before a loan does not end that
-    loan.
+    The result is "" if there was no loan, or if the agent knows that it has no Node. It is None if the Node
+    is still unknown. Each match stores this id, so that a match from before a loan does not end that loan.
     """
     known = state.known_node
     if known.node is not None:

@@ -32,8 +32,8 @@ _INFRASTRUCTURE: Final = "infrastructureSpec"
 def made_of(spec: ScheduledMachineSpec) -> str:
     """Return digests of the spec fields that a Machine is created from, and that cannot be updated on it.
 
-    The created objects have them in an annotation, which shows whether the spec was edited since. The objects
-    themselves do not show it, because providers add defaults to them.
+    The created objects store these digests in an annotation, which shows whether the spec was edited since.
+    A comparison of the objects with the spec would not show that, because CAPI providers add defaults.
     """
     fields = (
         (_CLUSTER, spec.cluster_name),
@@ -45,15 +45,14 @@ def made_of(spec: ScheduledMachineSpec) -> str:
     return " ".join(f"{name}={_digest(value)}" for name, value in fields)
 
 
-def spec_digest(spec: ScheduledMachineSpec, origin: str) -> str:
+def spec_digest(spec: ScheduledMachineSpec, field_digests: str) -> str:
     """Return one digest of all user input to the bootstrap object, infrastructure object and Machine.
 
-    `origin` is the result of `made_of`.
-
-    When the digest changes, the spec needs a new dry run.
+    When this digest changes, the spec needs a new dry run. `field_digests` covers the spec fields that cannot
+    be updated on these objects. The labels and annotations of `spec.machineTemplate` are added here.
     """
     template = spec.machine_template or EmbeddedMetadata()
-    return sys.intern(_digest([origin, template.labels, template.annotations]))
+    return sys.intern(_digest([field_digests, template.labels, template.annotations]))
 
 
 def _content(embedded: EmbeddedTemplate) -> list[Any]:
@@ -94,27 +93,27 @@ def host_in(fields: Mapping[str, Any]) -> str:
     return sys.intern(f"{address.lower().rstrip('.')}:{port}")
 
 
-def changed_spec_fields(wanted: str, annotations: Mapping[str, str]) -> tuple[str, ...]:
+def changed_spec_fields(present_digests: str, annotations: Mapping[str, str]) -> tuple[str, ...]:
     """Return the names of the spec fields that have changed since an object was created.
 
-    `wanted` is `made_of` of the present spec. The result is empty if the object's `annotations` lack
-    `created-from`.
+    `present_digests` lists the fields of the present spec as `field=digest`; it is empty for an invalid spec.
+    The object's annotation `created-from` has the same list from its creation. The result is empty if either
+    list is missing.
     """
-    origin = annotations.get(names.CREATED_FROM_ANNOTATION)
-    if not wanted or not origin or origin == wanted:
+    digests_at_creation = annotations.get(names.CREATED_FROM_ANNOTATION)
+    if not present_digests or not digests_at_creation or digests_at_creation == present_digests:
         return ()
-    return _changed_fields(wanted, origin)
+    return _changed_fields(present_digests, digests_at_creation)
 
 
 @functools.lru_cache(maxsize=256)
-def _changed_fields(wanted: str, origin: str) -> tuple[str, ...]:
+def _changed_fields(present_digests: str, digests_at_creation: str) -> tuple[str, ...]:
     """Return the fields whose digests differ between two lists of `field=digest`.
 
-    `wanted` is that of the present spec, and `origin` that from which an object was created. A field that
-    `origin` lacks counts as unchanged.
+    A field that `digests_at_creation` lacks counts as unchanged.
     """
-    before = _parse_digests(origin)
-    now = _parse_digests(wanted)
+    before = _parse_digests(digests_at_creation)
+    now = _parse_digests(present_digests)
     return tuple(name for name, digest in now.items() if before.get(name, digest) != digest)
 
 
@@ -125,17 +124,23 @@ def _parse_digests(text: str) -> dict[str, str]:
 
 
 def creations(
-    machine: Metadata, spec: ScheduledMachineSpec, origin: str, capi_version: str, *, strict: bool = True
+    machine: Metadata,
+    spec: ScheduledMachineSpec,
+    field_digests: str,
+    capi_version: str,
+    *,
+    strict: bool = True,
 ) -> tuple[Create, Create, Create]:
     """Return the actions that create bootstrap, infrastructure and Machine, in this order.
 
-    `origin` has the digests of `made_of`. `strict` applies to the two objects whose fields the user writes.
+    `field_digests` lists the spec fields as `field=digest`. The objects store it, to reveal a later edit of
+    the spec. With `strict`, the API server refuses unknown fields in the bootstrap and infrastructure object.
     """
     bootstrap = _dependent_manifest(
-        machine, spec, spec.bootstrap_spec, _digests_for_dependent(origin, _BOOTSTRAP)
+        machine, spec, spec.bootstrap_spec, _digests_for_dependent(field_digests, _BOOTSTRAP)
     )
     infrastructure = _dependent_manifest(
-        machine, spec, spec.infrastructure_spec, _digests_for_dependent(origin, _INFRASTRUCTURE)
+        machine, spec, spec.infrastructure_spec, _digests_for_dependent(field_digests, _INFRASTRUCTURE)
     )
     return (
         Create(role=Role.BOOTSTRAP, name=machine.name, manifest=bootstrap, strict=strict),
@@ -143,19 +148,21 @@ def creations(
         Create(
             role=Role.MACHINE,
             name=machine.name,
-            manifest=_machine_manifest(machine, spec, capi_version, origin),
+            manifest=_machine_manifest(machine, spec, capi_version, field_digests),
         ),
     )
 
 
-def _digests_for_dependent(origin: str, field: str) -> str:
-    """Return the digests for a bootstrap or infrastructure object: its own field and the Cluster's name.
+def _digests_for_dependent(field_digests: str, field: str) -> str:
+    """Return the digests that a bootstrap or infrastructure object stores: of `field` and the Cluster's name.
 
-    `origin` has the digests of all spec fields, as `field=digest`. With only these two, an edit of another
-    field does not make the object outdated.
+    `field` is the spec field with the object's template. `field_digests` lists all spec fields as
+    `field=digest`. The other digests are left out, so that edits of their fields do not outdate the object.
     """
     return " ".join(
-        f"{name}={digest}" for name, digest in _parse_digests(origin).items() if name in (_CLUSTER, field)
+        f"{name}={digest}"
+        for name, digest in _parse_digests(field_digests).items()
+        if name in (_CLUSTER, field)
     )
 
 
@@ -164,20 +171,20 @@ def _metadata(
     spec: ScheduledMachineSpec,
     labels: Mapping[str, str],
     annotations: Mapping[str, str],
-    origin: str,
+    field_digests: str,
     *,
     controller: bool,
 ) -> dict[str, Any]:
     """Return the metadata of an object that is created for a machine, with the marks that make it ours.
 
-    `origin` has the digests of the spec fields that it is made from, which later reveal an edit. `controller`
-    says whether the ScheduledMachine is its controller, or only an owner.
+    `field_digests` has the digests of the spec fields that the object is made from, to reveal a later edit.
+    `controller` says whether the owner reference marks the ScheduledMachine as the object's controller.
     """
     return {
         "name": machine.name,
         "namespace": machine.namespace,
         "labels": {**labels, names.MACHINE_LABEL: machine.name, names.CLUSTER_LABEL: spec.cluster_name},
-        "annotations": {**annotations, names.CREATED_FROM_ANNOTATION: origin},
+        "annotations": {**annotations, names.CREATED_FROM_ANNOTATION: field_digests},
         "ownerReferences": [owner_reference(machine, controller=controller)],
     }
 
@@ -195,17 +202,18 @@ def owner_reference(machine: Metadata, *, controller: bool) -> dict[str, Any]:
 
 
 def _dependent_manifest(
-    machine: Metadata, spec: ScheduledMachineSpec, embedded: EmbeddedTemplate, origin: str
+    machine: Metadata, spec: ScheduledMachineSpec, embedded: EmbeddedTemplate, field_digests: str
 ) -> dict[str, Any]:
     """Return the manifest of a bootstrap or infrastructure object.
 
-    `embedded` is its template in the spec. `origin` has the digests of the spec fields that it is made from.
+    `embedded` is the object's template in the spec. `field_digests` has the digests of the spec fields that
+    the object is made from.
     """
     meta = embedded.metadata
     return {
         "apiVersion": embedded.api_version,
         "kind": embedded.kind,
-        "metadata": _metadata(machine, spec, meta.labels, meta.annotations, origin, controller=False),
+        "metadata": _metadata(machine, spec, meta.labels, meta.annotations, field_digests, controller=False),
         "spec": unpacked(embedded.spec),
     }
 
@@ -219,11 +227,11 @@ def template_keys(template: EmbeddedMetadata) -> str:
 
 
 def _machine_manifest(
-    machine: Metadata, spec: ScheduledMachineSpec, capi_version: str, origin: str
+    machine: Metadata, spec: ScheduledMachineSpec, capi_version: str, field_digests: str
 ) -> dict[str, Any]:
     """Return the manifest of the CAPI Machine.
 
-    `origin` has the digests of the spec fields that it is made from, which later reveal an edit.
+    `field_digests` has the digests of the spec fields that the Machine is made from, to reveal a later edit.
     """
     template = spec.machine_template
     labels = template.labels if template else {}
@@ -241,13 +249,13 @@ def _machine_manifest(
     return {
         "apiVersion": f"{names.CAPI_GROUP}/{capi_version}",
         "kind": "Machine",
-        "metadata": _metadata(machine, spec, labels, annotations, origin, controller=True),
+        "metadata": _metadata(machine, spec, labels, annotations, field_digests, controller=True),
         "spec": body,
     }
 
 
 def _reference(machine: Metadata, embedded: EmbeddedTemplate, capi_version: str) -> dict[str, str]:
-    """Return a reference to a dependent: by group in v1beta2, by version and namespace in v1beta1."""
+    """Return the Machine's reference to its bootstrap or infrastructure object, in `capi_version`'s form."""
     if capi_version == V1BETA1:
         return {
             "apiVersion": embedded.api_version,
@@ -259,7 +267,8 @@ def _reference(machine: Metadata, embedded: EmbeddedTemplate, capi_version: str)
 
 
 def _timeouts(spec: ScheduledMachineSpec, capi_version: str) -> dict[str, Any]:
-    """Return the Machine's time-outs. For Cluster API, 0 or none means unlimited, so our 0 becomes 1 s."""
+    """Return the time-out fields of the Machine's spec."""
+    # Cluster API reads a time-out of 0 as unlimited, so 0 in our spec becomes 1 second.
     removal_seconds = max(1, spec.graceful_shutdown_timeout.seconds)
     drain_seconds = min(max(1, spec.node_drain_timeout.seconds), removal_seconds)
     if capi_version == V1BETA1:

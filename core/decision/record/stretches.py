@@ -56,13 +56,14 @@ def stretches_since(
     """
     if outage is not None and (ended_at := _end_of(outage, record)) is not None:
         yield from _until_end_of_outage(record, outage, min(ended_at, now))
-        outage = None
-    lost_at = _lost_sight_at(record, conditions, now, outage)
-    if lost_at is None:
+        outage = None  # this outage is over and counted
+    outage_start = _outage_start(record, conditions, now, outage)
+    if outage_start is None:
         yield from _with_controller(record, now, present)
     else:
-        yield Stretch(lost_at, state_of(record))
-        yield from _without_controller(record, lost_at, now, present or SeenNow(_UNWATCHED))
+        yield Stretch(outage_start, state_of(record))
+        # Outside a reconcile, the present use is not known, which `_UNWATCHED` stands for.
+        yield from _without_controller(record, outage_start, now, present or SeenNow(_UNWATCHED))
 
 
 def _is_after(at: datetime | None, other: datetime) -> bool:
@@ -76,10 +77,10 @@ def _begin_of(outage: Unseen, record: MachineRecord) -> datetime:
 
 
 def _end_of(outage: Unseen, record: MachineRecord) -> datetime | None:
-    """Return when an outage ended because a new leader found the stored status still correct; else None.
+    """Return when an outage ended: when a new leader checked the stored status and found it still correct.
 
-    Also return None if the leader checked after the schedule's announced change. Its cache may still have had
-    the provider's previous answer, so the check proves nothing.
+    Return None if there was no such check, or if it came after the schedule's announced change. The leader's
+    cache may then still have had the provider's previous answer, so the check proves nothing.
     """
     changes_at = record.offer_changes_at
     if outage.until is None or (changes_at is not None and outage.until > changes_at):
@@ -88,7 +89,11 @@ def _end_of(outage: Unseen, record: MachineRecord) -> datetime | None:
 
 
 def _was_lent_throughout(record: MachineRecord, since: datetime, ready_changed_at: datetime | None) -> bool:
-    """Whether a Node that is still open after an outage was lent before it, and has stayed Ready."""
+    """Whether the record says that the host was lent, and its Node stayed Ready in the outage from `since`.
+
+    `ready_changed_at` is the last transition of the Node's condition `Ready`. The caller has to know that the
+    Node is still open.
+    """
     return state_of(record) == _LENT and not _is_after(ready_changed_at, since + _MAX_GAP_WITHOUT_OUTAGE)
 
 
@@ -107,25 +112,25 @@ def _until_end_of_outage(record: MachineRecord, outage: Unseen, ended_at: dateti
         yield Stretch(ended_at, _UNKNOWN)
 
 
-def _lost_sight_at(
+def _outage_start(
     record: MachineRecord, conditions: tuple[Condition, ...], now: datetime, outage: Unseen | None
 ) -> datetime | None:
     """Return since when no controller has updated the record; None if there was no such outage.
 
-    The signs are a known `outage`, an announced change of the schedule that the record has missed, and
-    `conditions` that are newer than the record.
+    Three signs show an outage, and the earliest counts: a known `outage`, an announced change of the schedule
+    that the record has missed, and `conditions` that are newer than the record.
     """
-    signs = []
+    possible_starts = []
     if outage is not None:
-        signs.append(_begin_of(outage, record))
+        possible_starts.append(_begin_of(outage, record))
     changes_at = record.offer_changes_at
     if changes_at is not None and now - changes_at > _MAX_STATUS_WRITE_DELAY:
-        signs.append(max(changes_at, record.counted_until))
+        possible_starts.append(max(changes_at, record.counted_until))
     if _has_newer_condition(record, conditions, now):
-        signs.append(record.counted_until)
-    lost_at = min(signs, default=now)
-    is_long_enough_for_outage = now - lost_at > _MAX_GAP_WITHOUT_OUTAGE
-    return lost_at if is_long_enough_for_outage else None
+        possible_starts.append(record.counted_until)
+    outage_start = min(possible_starts, default=now)
+    is_long_enough_for_outage = now - outage_start > _MAX_GAP_WITHOUT_OUTAGE
+    return outage_start if is_long_enough_for_outage else None
 
 
 def _has_newer_condition(record: MachineRecord, conditions: tuple[Condition, ...], now: datetime) -> bool:
@@ -148,6 +153,7 @@ def _with_controller(record: MachineRecord, now: datetime, present: SeenNow | No
     """
     before = state_of(record)
     answered_at = present.answered_at if present is not None else None
+    # A change of the answer counts only if it is recent, and newer than the record.
     earliest = max(record.counted_until, now - TRANSITION_OVERDUE_AFTER)
     if present is None or answered_at is None or not earliest < answered_at < now:
         yield Stretch(now, before)
@@ -163,37 +169,42 @@ def _with_controller(record: MachineRecord, now: datetime, present: SeenNow | No
 
 
 def _without_controller(
-    record: MachineRecord, lost_at: datetime, now: datetime, present: SeenNow
+    record: MachineRecord, outage_start: datetime, now: datetime, present: SeenNow
 ) -> Iterator[Stretch]:
-    """Yield the stretches from `lost_at` to `now`, a time in which no controller was running.
+    """Yield the stretches from `outage_start` to `now`, a time in which no controller was running.
 
-    Whether the host was offered is known only until the schedule's announced change, and since the provider's
-    last change. The time in between counts as unwatched. Offered time counts as lent if the same loan went on
-    throughout, and else as unknown.
+    The stored offer is known to last until the schedule's announced change. The `present` offer is known
+    since the provider last changed its answer. The time in between is `_UNWATCHED`: the host may or may not
+    have been offered. Time in which the host was offered is `_LENT` if the same loan went on throughout, and
+    else `_UNKNOWN`. A Stretch names only its end.
     """
     before = state_of(record)
     after = present.state
-    was_lent = present.has_stayed_open and _was_lent_throughout(record, lost_at, present.ready_changed_at)
+    was_lent = present.has_stayed_open and _was_lent_throughout(
+        record, outage_start, present.ready_changed_at
+    )
     while_offered = _LENT if was_lent else _UNKNOWN
     first_use = while_offered if before.is_offered else before
     last_use = while_offered if after.is_offered else after
-    changes_at = record.offer_changes_at
-    answered_at = present.answered_at if _is_after(present.answered_at, lost_at) else None
+    announced_at = record.offer_changes_at
+    answer_changed_at = present.answered_at if _is_after(present.answered_at, outage_start) else None
     has_offer_changed = before.is_offered != after.is_offered
-    if changes_at is not None and changes_at <= now:
-        yield Stretch(changes_at, first_use)
-        if answered_at is not None and answered_at - changes_at > _MAX_GAP_WITHOUT_OUTAGE:
-            yield Stretch(min(answered_at, now), _UNWATCHED)
+    if announced_at is not None and announced_at <= now:
+        yield Stretch(announced_at, first_use)
+        if answer_changed_at is not None and answer_changed_at - announced_at > _MAX_GAP_WITHOUT_OUTAGE:
+            # The answer last changed well after the announced time, and perhaps also in between.
+            yield Stretch(min(answer_changed_at, now), _UNWATCHED)
         elif not has_offer_changed:
-            # The announced change is not visible, so the answer may have changed back at any time.
+            # The offer is the same despite the announced change, so it may have changed back at any time.
             yield Stretch(now, _UNWATCHED)
-        yield Stretch(now, last_use)
+        yield Stretch(now, last_use)  # empty if the previous stretch already ends at `now`
     elif after == _UNWATCHED:
-        # The present use is not known. Only a change announced for later shows that the offer is the same.
-        yield Stretch(now, first_use if changes_at is not None else _UNWATCHED)
-    elif answered_at is not None:
+        # The present use is not known. If a change is announced for later, the stored offer still lasts.
+        yield Stretch(now, first_use if announced_at is not None else _UNWATCHED)
+    elif answer_changed_at is not None:
         # The answer has changed without an announcement, and perhaps more than once.
-        yield Stretch(min(answered_at, now), _UNWATCHED)
+        yield Stretch(min(answer_changed_at, now), _UNWATCHED)
         yield Stretch(now, last_use)
     else:
+        # No time of a change is known. So if the offer has changed, that may have happened at any time.
         yield Stretch(now, _UNWATCHED if has_offer_changed else first_use)

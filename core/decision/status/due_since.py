@@ -18,10 +18,10 @@ from fivespot.core.decision.want.verdict import is_punctual
 
 
 def unwanted_since(context: ReconcileContext) -> datetime | None:
-    """Return since when the machine has not been wanted, if status still says that it is; else None.
+    """Return since when the machine should no longer be lent, if the condition Scheduled is still True.
 
-    That is the time of the earliest cause of a graceful removal. The result is also None if that time is
-    unknown.
+    That is the time of the earliest cause of a graceful removal. Return None if the stored condition is not
+    True, or if no such time is known.
     """
     scheduled = condition(context.status.conditions, reasons.SCHEDULED)
     machine = context.machine
@@ -44,11 +44,10 @@ def unwanted_since(context: ReconcileContext) -> datetime | None:
 
 
 def urgent_since(context: ReconcileContext) -> datetime | None:
-    """Return when a kill switch or a reclaim request was written that status does not show yet.
+    """Return the time of a kill switch or a reclaim request that status does not show yet.
 
-    Return None if there is none, or if its time is unknown.
-
-    The deadline for the host's return counts from then, also if the controller was down.
+    The deadline for the host's return counts from that time, even if the controller was down. Return None if
+    status already shows an urgent removal, if neither cause applies, or if the time is unknown.
     """
     machine = context.machine
     status = context.status
@@ -58,6 +57,7 @@ def urgent_since(context: ReconcileContext) -> datetime | None:
     has_unseen_edit = machine.metadata.generation != status.observed_generation
     killed_at = None
     if context.obs.host_killed_by:
+        # The kill switch of another machine with the same host is on.
         killed_at = context.obs.host_killed_at
     elif has_unseen_edit and machine.intent.kill_switch:
         killed_at = machine.edited_at
@@ -71,8 +71,8 @@ def _earliest_within_loan(context: ReconcileContext, *times: datetime | None) ->
     """Return the earliest of `times` that lies within the loan that status records; None if none does.
 
     `times` say when the causes of a removal arose. A cause from before this loan must not make the host
-    overdue. Like `context.now_on_removal_clock`, the result leaves out jumps of the wall clock during the
-    removal.
+    overdue. If the wall clock has jumped during the removal, that jump (`clock_set_by`) is subtracted from
+    the result.
     """
     status = context.status
     scheduled = condition(context.status.conditions, reasons.SCHEDULED)
@@ -95,12 +95,14 @@ def _schedule_and_override_ended_at(context: ReconcileContext) -> datetime | Non
     if context.schedule.active or status.spot_schedule is None:
         return None
     was_already_inactive = status.spot_schedule.active is False
+    # When the provider and the override each stopped wanting the machine; None for an unknown time.
     ends = [] if was_already_inactive else [_provider_closed_at(context)]
     if isinstance(override, Override) and override.active:
         status_has_end = override.until is not None and override.until == status.next_transition
         ends.append(override.until)
         if decided_by_override(status) and not status_has_end:
-            # A user may have set `until` to a time in the past. The override then ended only at that edit.
+            # Status does not know this `until`, so a user may have just set it to a time in the past. The
+            # override then ended only at that edit.
             ends.append(context.machine.edited_at)
     elif decided_by_override(status):
         # The override that decided is gone or no longer `on`. A removed annotation leaves no timestamp.
@@ -132,12 +134,13 @@ def _provider_closed_at(context: ReconcileContext) -> datetime | None:
     is_our_provider = is_punctual(reference)
     provider_was_edited = stored.generation != verdict.generation
     if provider_was_edited:
-        # As `last_transition`, our providers publish the time of their status write. Other providers may
-        # compute a time from the new spec that lies before the edit.
+        # After an edit, `last_transition` is safe for 5-Spot's own providers: it is the time at which they
+        # wrote their status. Another provider may compute it from the new spec, and so name a time before
+        # the edit. Such a time is used only if it is not before the announced end.
         is_not_early = announced_end is not None and closed_at >= announced_end
         return verdict.last_transition if is_our_provider or is_not_early else None
-    # After its own outage, our provider publishes the change late, so an earlier announced end counts. A
-    # composite is the exception: an edit of one of its members may have moved the end.
+    # If one of 5-Spot's own providers was down, it publishes the change late. So the announced end counts if
+    # it is earlier. A composite schedule is the exception: an edit of a member may have moved the end.
     ends_as_announced = is_our_provider and reference.kind != COMPOSITE.name
     if ends_as_announced and announced_end is not None and announced_end >= opened_at:
         return min(closed_at, announced_end)

@@ -31,9 +31,10 @@ class Pruned:
     stored: ScheduledMachineStatus
 
     def restore(self, status: ScheduledMachineStatus) -> ScheduledMachineStatus:
-        """Return `status` with the dropped values put back. A field that has changed since then is kept.
+        """Return `status` with the values put back that the API server dropped at the last write.
 
         A CRD that is older than the controller makes the API server drop new fields, which a removal needs.
+        A field that has changed in `status` since that write keeps its new value.
         """
         lost: dict[str, Any] = {}
         for field in attrs.fields(ScheduledMachineStatus):
