@@ -11,6 +11,7 @@ def office_encoding(data: bytes) -> str:
     if is_marked_utf16(data):
         return "utf-16"
     if b"\0" in data[:2]:
+        # UTF-16 without a mark: the zero byte of the first ASCII character shows the byte order.
         return "utf-16-le" if data[0] else "utf-16-be"
     try:
         data.decode()

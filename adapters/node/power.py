@@ -11,7 +11,7 @@ _PLUGS: Final = frozenset({"DP", "DVI", "HDMI", "USB", "VGA"})
 
 
 def power_supplies(devices: Path = DEVICES) -> Iterator[dict[str, str]]:
-    """Yield the attributes of each supply that `is_on_battery` needs, as far as it has them."""
+    """Yield, for each power supply, the sysfs attributes that `is_on_battery` needs. Skip missing ones."""
     for supply in devices.glob("power_supply/*"):
         found = {}
         for name in ("type", "scope", "status", "online", "capacity"):
@@ -31,7 +31,7 @@ def has_monitor(devices: Path = DEVICES) -> bool:
     With such a monitor, closing the lid may not suspend the host.
     """
     for connector in devices.glob("drm/card*-*"):
-        plug = connector.name.split("-")[1]
+        plug = connector.name.split("-")[1]  # such as HDMI in card0-HDMI-A-1
         with suppress(OSError):
             if plug in _PLUGS and (connector / "status").read_bytes() == b"connected\n":
                 return True

@@ -8,23 +8,23 @@ from fivespot.core.agent.resources.own_pods import OwnPods, own_pods_in
 
 
 def read_own_pods(path: Path) -> OwnPods:
-    """Return the Node's own pods; none if the file is missing or damaged.
+    """Return the Node's own (DaemonSet and static) pods; no pods if the file is missing or damaged.
 
     The agent writes this file, so that `owner-first` can tell these pods from those that borrow the host,
     which give up their memory first.
     """
-    return read_state(path, _own_pods, "each pod counts as a borrower's until the next list") or OwnPods()
+    loss = "each pod counts as a borrower's until the next list"
+    return read_state(path, _own_pods, loss=loss) or OwnPods()
 
 
 def read_shortage(path: Path) -> str:
     """Return the shortage report of `owner-first` for the heartbeat; empty if it is missing or damaged."""
-    return (
-        read_state(path, lambda it: it.decode("ascii"), "the cluster may not learn of a lack of memory") or ""
-    )
+    loss = "the cluster may not learn of a lack of memory"
+    return read_state(path, lambda content: content.decode("ascii"), loss=loss) or ""
 
 
 def _own_pods(content: bytes) -> OwnPods:
-    """Parse the file with the Node's own pods. Wrong types raise an error, so it counts as damaged."""
+    """Parse the file of the Node's own pods. Raise for a wrong type, so that the file counts as damaged."""
     for uid in require_type(json.loads(content)["uids"], list):
         require_type(uid, str)
     return own_pods_in(content.decode())

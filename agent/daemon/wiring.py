@@ -92,8 +92,9 @@ class Daemon:
             settings,
             around.clocks(),
             node_name=client.name,
+            # Without a list file, the program list comes from the Node. Start with its stored copy.
             listed=read_copy(around.files.list_copy) if list_file is None else list_file.load(),
-            waiting=around.files.read_matches(),
+            waiting=around.files.read_matches(),  # matched programs that the last run has stored
             keep=None if settings.dry_run else around.files.read_keep(),
         )
         self.store = StateStore(initial.state, self._enqueue, around.clocks)
@@ -129,9 +130,9 @@ class Daemon:
     def run_once(self) -> None:
         """For `run --once`: read the Node, match the programs that run now, and deliver the request."""
         self._start_clock()
-        self._sync()
+        self._sync()  # reads the Node
         self.watcher.scan_once()
-        self._sync()
+        self._sync()  # delivers the request, if the scan found a program
         self.flush()
 
     def flush(self) -> None:
@@ -144,7 +145,7 @@ class Daemon:
         Thread(target=send_ticks, args=(self.store, self._ticks), name="clock", daemon=True).start()
 
     def _sync(self) -> None:
-        """Read the Node and write what is due, and wait for the result. A dry run has no cluster."""
+        """Make the agent read the Node and send its pending writes; wait for both. Skipped in a dry run."""
         if not self.store.state.settings.dry_run:
             self.store.send_and_sync(StatusAsked(), _SYNC_TIMEOUT)
 

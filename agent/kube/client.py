@@ -67,8 +67,8 @@ class ApiClient:
         """Send a request, and return what `decode` makes of the response.
 
         The connection stays open after a success or a conflict. Any other failure closes it, so that the next
-        request reads the credentials again. If the server is unavailable, that request tries the fallback
-        kubeconfig.
+        request reads the credentials again. If the server is unavailable, the next request uses the fallback
+        kubeconfig, if the credentials name one.
 
         Args:
             request: the verb and the resource, for error messages.
@@ -88,7 +88,7 @@ class ApiClient:
             response = connection.ask(path, patch)
             if response.status != _OK:
                 content = _error_body(response.read())
-                # The server works. A new connection would delay the next try.
+                # After a conflict the server is known to work, and a new connection would delay the retry.
                 keep_connection = response.status == _CONFLICT
                 raise error_of(request, response.status, content, response.headers.get("Retry-After"))
             result = decode(response)
@@ -96,6 +96,7 @@ class ApiClient:
         except Unavailable:
             self._fallback = access.fallback
             raise
+        # A network error, or a body that `decode` cannot read, also counts as an unavailable server.
         except (OSError, HTTPException, ValueError, LookupError, TypeError, AttributeError) as error:
             self._fallback = access.fallback
             raise Unavailable(
@@ -107,7 +108,10 @@ class ApiClient:
         return result
 
     def _current_access(self) -> Access:
-        """Return the credentials for the next request: the fallback after a failure, new ones if outdated."""
+        """Return the credentials for the next request. Read them again if their files have changed.
+
+        After a server was unavailable, use the kubeconfig `_fallback` instead, if it is set and usable.
+        """
         if self._access is not None and self._access.outdated():
             self.close()
         fallback = self._fallback
@@ -143,7 +147,7 @@ class NodeClient(ApiClient):
         self.name = name or _host_name()
 
     def current_name(self) -> str:
-        """Update and return `name`: as given, else that in the kubelet's certificate, or the host name.
+        """Set and return the Node's `name`: the given name, else the kubelet certificate's, else the host's.
 
         Raises:
             NoAccess: there are no credentials.
@@ -210,6 +214,7 @@ class NodeClient(ApiClient):
         """
         request = ApiRequest(verb, "nodes", name=self.name)
         if self._connection is not None and self._connection.sock is not None:
+            # After a suspend, the open connection is dead without any sign, so give it a short timeout.
             self._connection.sock.settimeout(_OPEN_SECONDS)
             try:
                 return self.request(request, path, _node, patch)

@@ -91,11 +91,13 @@ def command(
             machine = one_called(fleet, selection.full_names()[0])
         except UnknownMachine as error:
             raise click.BadParameter(str(error), param_hint="'MACHINE'") from error
+        # Files do not say when they were exported, so take the time of the last write that they show.
         read_at = last_write(fleet) if paths else current_time()
         sharing_host = [other for other in fleet.sharing_host(machine) if other is not machine]
         fleet = attrs.evolve(fleet, machines=(machine,))
         when = instant_of(at, "--at", fleet, display_tz=display_tz) if at is not None else current_time()
-        # A cluster's own answers need no computation, and its conditions say what is wrong with them.
+        # These warnings are about computed answers. In a cluster without --at, the stored answers are used,
+        # and the providers' conditions report any problem.
         if paths or at is not None:
             echo_remarks(warnings=provider_warnings(fleet, through=when))
         echo_remarks(warnings=past_warnings(fleet, when, current_time()))
@@ -110,12 +112,13 @@ def command(
         echo_json(as_json(explained) | {"warnings": warnings} | window)
     else:
         timezone = display_tz or explained.timezone
-        # Scripts may parse the lines of earlier releases, so a pipe gets this line only for a lost window.
+        # Scripts may expect the output of earlier releases, which had no line about the last window. So a
+        # pipe gets that line only if a fault kept the host from being lent in that window.
         shows_window = sys.stdout.isatty() or lost_in_a_row(history) > 0
         last_window = last_window_line(history, timezone) if shows_window else ""
         lines = list(as_lines(explained, timezone, warnings, last_window))
         if _first_line_scrolls_away(lines):
-            lines += ["", lines[0]]  # the result
+            lines += ["", lines[0]]  # repeat the first line, which has the result
         click.echo("\n".join(lines))
 
 
@@ -130,14 +133,17 @@ def _warnings_of_files(machine: Machine) -> list[str]:
 
 
 def _warnings_of_cluster(machine: Machine, fleet: Fleet, obstacles: Obstacles) -> list[str]:
+    """Return the warnings for a machine that was read from a cluster: why it may not follow its schedule."""
     findings = (*obstacles.outages.findings, *holdups(fleet, current_time()))
     warnings = [one_line(f"{finding.subject}: {finding.message}") for finding in findings]
     if outage := node_outage(machine.view):
+        # `outage.warning` is a sentence without a subject; "it" is the machine.
         warnings.append(one_line(f"it {outage.warning}"))
     return warnings
 
 
 def _first_line_scrolls_away(lines: Sequence[str]) -> bool:
+    """Whether the output is a terminal, and the wrapped lines and the next prompt do not fit on it."""
     width, height = shutil.get_terminal_size()
     # A prompt may take two rows.
     return sys.stdout.isatty() and sum(len(wrap_into_rows(line, width)) for line in lines) > height - 2

@@ -35,13 +35,18 @@ def print_machines(options: InitOptions, cluster: ClusterAccess, node_arguments:
     `node_arguments` are the values of `--nodes`: names, or label selectors. Each Node gets a copy of
     `options.pattern`, the template machine, without the labels that describe only the template's own host.
     """
+    # `has_programs` is about programs from a sheet, and `--nodes` reads no sheet.
     require_agent(options.pattern, has_programs=False, programs_hint="--program NAME")
-    pattern, label_notes = without_host_metadata(options.pattern, (), (), options.labels)
-    unprotected = warning("these hosts stay lent while their owners work; add --program NAME or --on-unlock")
+    pattern, label_notes = without_host_metadata(
+        options.pattern, rows=(), label_columns=(), keys=options.labels
+    )
+    no_agent_warning = warning(
+        "these hosts stay lent while their owners work; add --program NAME or --on-unlock"
+    )
     notes = [
         *options.notes,
         *label_notes,
-        *(plain_node_notes(pattern.machine, has_programs=False) or [unprotected]),
+        *(plain_node_notes(pattern.machine, has_programs=False) or [no_agent_warning]),
     ]
     output, notes = asyncio.run(
         _manifests_and_notes(attrs.evolve(options, pattern=pattern, notes=notes), cluster, node_arguments)
@@ -71,22 +76,24 @@ async def _manifests_and_notes(
             existing, access_notes = await _read_existing(gateway, namespace, options)
             output = _manifests_to_print(options, attrs.evolve(wanted, machines=machines), nodes, existing)
             printed_hosts = set(map(host_of, output.machines))
-            with_machine = set(map(host_of, stored_machines(output.machines, existing)))
+            hosts_with_stored_machine = set(map(host_of, stored_machines(output.machines, existing)))
             nodes = [node for node in nodes if node.name in printed_hosts]
             # Only a Node without a stored machine has its first drain ahead, so only its pods are read.
-            new_nodes = [node for node in nodes if node.name not in with_machine]
+            new_nodes = [node for node in nodes if node.name not in hosts_with_stored_machine]
             pods = await read_pods(gateway, new_nodes)
     heading = f"{count_with_noun(len(nodes), 'machine')} in namespace {namespace}"
     selection_notes = [*choice_notes, *refusal_notes, *label_notes, *access_notes, *output.notes]
     if not nodes:
         return output, [heading, *selection_notes]
+    # The summary describes the template's schedule, so omit it if the machines follow a stored schedule.
+    # With `awayFor`, an open Node is drained at once, because no agent has reported its owner as away yet.
     return output, [
         heading if output.follows_stored else f"{heading} {options.pattern.summary}",
         *drain_notes(new_nodes, pods, at_once=waits_for_owner(options.pattern.machine)),
         *options.notes,
         *selection_notes,
         *node_list.system_notes(node.name for node in nodes),
-        *consent_notes(nodes, namespace, with_machine=with_machine),
+        *consent_notes(nodes, namespace, with_machine=hosts_with_stored_machine),
     ]
 
 
@@ -95,8 +102,7 @@ def _manifests_to_print(
 ) -> Output:
     """Return the manifests to print: all with `--overwrite`, else those that change no stored object.
 
-    `wanted` has a machine for each of `nodes`, and their schedules. `options.stock` is set if the schedule is
-    the built-in one; a stored schedule of the same name is then used instead.
+    `wanted` has a machine for each of `nodes`, and their schedules. `existing` has the stored objects.
     """
     if options.overwrite:
         namespace = wanted.machines[0]["metadata"]["namespace"]
@@ -104,6 +110,7 @@ def _manifests_to_print(
             [*wanted.providers, *wanted.machines], {namespace: existing}, namespace, options.stock
         )
     if options.stock is not None:
+        # The schedule is the built-in (stock) one. Prefer a schedule of that name in the machines' namespace.
         wanted = with_stored_schedule(wanted, options.stock, existing.here)
     if wanted.follows_stored:
         # The machines use a stored schedule. The output only adds to the cluster, so it omits that schedule.
@@ -116,8 +123,9 @@ async def _read_existing(
 ) -> tuple[Existing, list[str]]:
     """Return the stored machines and schedules of the cluster, and warnings.
 
-    If the user may not read them, raise FivespotError; with `--overwrite`, return a warning instead.
-    `5spot init --nodes` needs them, so that an apply of its output replaces nothing unnoticed.
+    `5spot init --nodes` needs these objects, so that an apply of its output replaces nothing unnoticed.
+    If the user may not list them, raise FivespotError. With `--overwrite`, return a warning instead, and
+    only the stored schedules that have the name of a new schedule.
     """
     from fivespot.adapters.kube.client.errors import Forbidden  # noqa: PLC0415 - not for --help
     from fivespot.adapters.kube.client.existing import read_existing  # noqa: PLC0415

@@ -35,11 +35,12 @@ async def play(
     """
     for event in events:
         await clock.sleep_until(event.at)
+        namespace_and_name = event.target[1:]  # without the kind
         try:
             if event.verb is Verb.RECLAIM:
-                report(await actions.start_program(event.target[1:]))
+                report(await actions.start_program(namespace_and_name))
             elif event.verb is Verb.RELEASE:
-                report(await actions.release(event.target[1:]))
+                report(await actions.release(namespace_and_name))
             else:
                 report(await actions.toggle_provider(event.target))
         except FivespotError as error:

@@ -178,7 +178,7 @@ def _reason_row(name: str) -> _ReasonRow:
 def _routine_term(row: _ReasonRow) -> tuple[str, str]:
     """Shorten the table row of a reason without a remedy to name and meaning, for a bullet list.
 
-    Remarks after the severity "routine", such as the type of its Event, move behind the meaning.
+    Text after the word "routine" in `row.severity`, such as the Event's type, is appended to the meaning.
     """
     return row.name.strip("`"), row.meaning + row.severity.removeprefix("routine")
 
@@ -262,7 +262,7 @@ def _rows_with_references(
 
 
 def _earlier_place(seen: _Seen, content: object, section: str, path: str) -> str:
-    """Return a reference to where the page first showed `content`. If that is here, only record it."""
+    """Return a reference to where the page first showed `content`; if new, record it and return no text."""
     first_section, first_path = seen.setdefault(content, (section, path))
     if first_section != section:
         return f"`{first_path}` of [{first_section}](#{first_section.lower()})"
@@ -279,9 +279,9 @@ def _rows_by_path(root: str, schema: Schema, parent: Schema | None) -> dict[str,
     rows = {}
     for path, node in walk(schema, root):
         if path == root and not _rule_phrases(node):
-            continue
+            continue  # the root gets a row only to show its own rules
         if path.endswith("[]") and (root == "status" or node.type is not Type.OBJECT):
-            continue  # the row of its list describes it
+            continue  # `[]` marks a list's items; the row of the list describes these
         phrases = _rule_phrases(node)
         phrases += [_rule_text(rule) for rule_path, rule in rules_with_paths if rule_path == path]
         rows[path] = _FieldRow(
@@ -297,7 +297,7 @@ def _rows_by_path(root: str, schema: Schema, parent: Schema | None) -> dict[str,
 def _required_paths(path: str, schema: Schema) -> Iterator[str]:
     """Yield the paths of the fields below `path` that a manifest must set."""
     for below, node in walk(schema, path):
-        # The API server fills in defaults, so these fields may be left out.
+        # The API server fills in defaults, so a manifest need not set a required field with a default.
         yield from (f"{below}.{name}" for name in node.required if node.properties[name].default is None)
 
 

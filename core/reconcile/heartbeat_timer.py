@@ -40,7 +40,7 @@ class HeartbeatTimer:
         if self._unread_since is not None:
             outage_seconds = monotonic - self._unread_since
             self._heartbeat_seen_at += outage_seconds
-            self._first_at = None
+            self._first_at = None  # `repeated_for` starts again after an outage
             self._unread_since = None
         view = value_of(node)
         is_new = self._record_heartbeat(view, monotonic)
@@ -75,14 +75,15 @@ class HeartbeatTimer:
         return self._renewed
 
     def _repeated_for(self, node: NodeView | None, *, arrived: bool) -> timedelta:
-        """Return for how long the agent's new heartbeats have failed to mention the same triggers.
+        """Return for how long the set of triggers that the agent's heartbeats omit has stayed the same.
 
-        An agent that omits a trigger for long does not support it. The time restarts when the annotations
-        that configure the agent change. `arrived` says that the heartbeat is new in this observation.
+        A heartbeat lists the triggers that the agent watches. If a trigger stays omitted for long, the agent
+        does not support it. The time restarts when the annotations that configure the agent (`setup`) change.
+        `arrived` says that the heartbeat is new in this observation.
         """
         setup = tuple(map(node.annotations.get, _TRIGGER_ANNOTATIONS)) if node else ()
         ignored = ignored_triggers(TRIGGERS, node) if node else ()
-        # `_first_at` and `_heartbeat_seen_at` are when the first and the latest of these heartbeats arrived.
+        # `_first_at` and `_heartbeat_seen_at` are when the first and the latest heartbeat with that set came.
         if setup != self._setup:
             self._first_at = None
         elif arrived and (self._first_at is None or ignored != self._ignored):

@@ -49,12 +49,13 @@ def compile_local_timeline(spec: ScheduleSpec) -> Line:
         """Return the weekly pattern under the override with this index, and an early close in seconds."""
         override = None if override_index is None else spec.overrides[override_index]
         if override is not None and override.windows is not None:
+            # The override's windows apply on all seven weekdays, and early closes do not clip them.
             segments = tuple(map(segment_of, override.windows))
             return _clipped_week((segments,) * 7, override, early_close=None)
         return _clipped_week(usual, override, early_close)
 
     def week_on(day: int) -> Week:
-        """Return the weekly pattern that applies on `day`, in days since 1970; NEVER on a closed date."""
+        """Return the weekly pattern that applies on `day`, in days since 1970; inactive if closed."""
         if not valid.first <= day <= valid.last:
             return NEVER_ACTIVE_WEEK
         position = _index_containing(override_days, day)
@@ -143,9 +144,9 @@ def _merged(ranges: Iterable[tuple[int, int]]) -> Segments:
 
 
 def _days_of_change(special: Iterable[Days]) -> list[int]:
-    """Return the days on which a schedule's rule may change, ascending, from BEGINNING.
+    """Return the days on which a schedule's rule may change, ascending, beginning with EARLIEST_DAY.
 
-    These are the first day of each `special` range, such as a holiday, and the day after its last.
+    The others are the first day of each `special` range, such as a holiday, and the day after its last.
     """
     changes = {EARLIEST_DAY}
     for days in special:

@@ -64,7 +64,7 @@ class Origin:
         """Return a decoded value of this file as a Document, or a Problem if it is no mapping.
 
         `place` is the value's path in a Kubernetes List, such as `items[0]`, or empty for a whole document.
-        With it, errors in the item's fields get the right line.
+        Errors in an item's fields need `place` to get the right line.
         """
         if not isinstance(value, Mapping):
             remedy = "an object is a mapping with apiVersion, kind and metadata"
@@ -193,7 +193,7 @@ class Machine:
         return ClusterView(paused=True) if self._reports_pause() else None
 
     def _reports_pause(self) -> bool:
-        """Whether the status says that another object pauses the machine."""
+        """Whether status reports a pause that comes from the Cluster or the Machine, not from this object."""
         ready = condition(self.view.status.conditions, reasons.READY)
         return ready is not None and ready.reason == reasons.PAUSED and not self._has_pause_annotation()
 
@@ -212,13 +212,14 @@ class Machine:
         namespace = self.view.metadata.namespace
         machine_ref = self.view.status.machine_ref
         cluster = pauses.clusters.get((namespace, self.view.intent.cluster_name))
-        machine_paused: bool | None = False
+        machine_paused: bool | None = False  # of Cluster API's Machine; None means unknown
         if machine_ref is not None:
             machine_paused = pauses.machines.get((namespace, machine_ref.name), self.machine_paused)
         if cluster is None:  # the Cluster was not read
             if machine_ref is None or machine_paused is self.machine_paused:
                 return self  # `pauses` has nothing new
-            # If the Machine was paused, `self.cluster` may be marked as paused only because of that.
+            # The Machine's pause state has changed. If the Machine was paused before, `self.cluster` may be
+            # marked as paused only because of that, so start from a Cluster that is not paused.
             cluster = ClusterView() if self.machine_paused else self.cluster
         elif machine_paused is None:
             # The Machine was not read. A pause in status that the Cluster does not explain is the Machine's.
@@ -229,7 +230,7 @@ class Machine:
 
     @property
     def paused_by(self) -> str:
-        """What pauses the machine, for a message; empty if nothing is known to."""
+        """What pauses the machine, for a message; empty if no pause is known."""
         if self._has_pause_annotation():
             return f"the annotation {CAPI_PAUSED_ANNOTATION} on the ScheduledMachine"
         of_machine = f"the annotation {CAPI_PAUSED_ANNOTATION} on its Machine"
@@ -253,7 +254,7 @@ class Machine:
 
     @property
     def labels(self) -> dict[str, str]:
-        """A copy of `metadata.labels`. Machines with equal labels share the original."""
+        """A copy of `metadata.labels`. The original must not change: machines with equal labels share it."""
         return dict(self.view.metadata.labels)
 
     @property
@@ -265,7 +266,7 @@ class Machine:
     def host_key(self) -> tuple[str, str]:
         """The namespace and the host, by which machines with the same host are recognised.
 
-        The namespace is empty for a Node of the controller's own cluster, since all namespaces share those.
+        The namespace is empty for a Node of the controller's own cluster: all namespaces share its Nodes.
         """
         namespace = "" if self.view.intent.in_own_cluster else self.view.metadata.namespace
         return namespace, self.view.host
@@ -475,7 +476,7 @@ class _Reader:
         normalized = {**body, "metadata": {**body["metadata"], "namespace": namespace}}
         status = body.get("status")
         if status and status.get("phase") not in _PHASES:
-            # Like every other invalid field of status, it counts as absent.
+            # An unknown phase counts as absent, like every other invalid field of status.
             normalized["status"] = {**status, "phase": None}
         try:
             view = read_machine(normalized, kind=scheduled_machine(self.allowed), admitted=True)

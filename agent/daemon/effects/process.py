@@ -13,7 +13,6 @@ def log_or_exit(telemetry: Telemetry, action: Log | SetProblem | Exit) -> None:
     """Write a log line, set a problem for /readyz, or end the process.
 
     One thread does all of these, so that the reason for an exit is logged before the exit.
-    SIGUSR1 makes the agent exit with the status on which its systemd unit uninstalls it.
     """
     match action:
         case Log():
@@ -23,9 +22,10 @@ def log_or_exit(telemetry: Telemetry, action: Log | SetProblem | Exit) -> None:
         case SetProblem():
             telemetry.set_problem(action.part, action.text, level=action.level)
         case Exit(is_removed=True):
+            # On SIGUSR1, the agent exits with the status that tells its systemd unit to uninstall it.
             os.kill(os.getpid(), signal.SIGUSR1)
         case Exit():
-            # A signal handler needs the main thread, which hangs.
+            # This exit is for a main thread that hangs. That thread cannot run a signal handler.
             os._exit(1)
 
 
@@ -33,14 +33,14 @@ class KubernetesSearch:
     """Finds a process of a kubelet or a pod. While the one found last still runs, it reads no other."""
 
     def __init__(self, procfs: Procfs) -> None:
-        """Prepare to search /proc for a kubelet or a pod. The process in `_last` is tried first."""
+        """Prepare to search /proc for a kubelet or a pod. Each search tries the previous result first."""
         self._procfs = procfs
         self._last: NamedProcess | None = None
 
     def perform(self, _action: FindKubernetes) -> KubernetesSearched:
         """Search for a kubelet or a pod, and return the result as an event.
 
-        After its host has left the cluster, the agent removes itself only when there is none.
+        After its host has left the cluster, the agent uninstalls itself only when neither runs any more.
         """
         self._last = self._procfs.kubernetes_process(self._last)
         if self._last is None:

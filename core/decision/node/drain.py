@@ -90,9 +90,9 @@ def drain_of(
     `deadline` is the end of the drain. A longer grace period of a pod is shortened to end by then, because it
     cannot be shortened after the pod began to terminate. None shortens nothing.
 
-    `known_blocked` is the stored `blocked_by`. A pod stays in it until it terminates, because a controller
-    that has just started has not tried to evict it yet. Pods that are `returning` are evicted at growing
-    intervals.
+    `known_blocked` is the stored `blocked_by`. A pod stays listed until it terminates, because 5-Spot's
+    controller forgets the refused evictions (`blocked`) when it restarts. `returning` has the pod controllers
+    that replace evicted pods on this Node; their pods are evicted at growing intervals.
     """
     leaving = [pod for pod in pods if not pod.skips_drain and (has_to_go(pod) or _is_ending(pod))]
     # On a Node whose kubelet stopped reporting, nothing ends a terminating pod.
@@ -117,7 +117,8 @@ def drain_of(
 def _grace_limit_seconds(node: NodeView, deadline: datetime | None, now: datetime) -> int | None:
     """Return the longest grace period that an eviction may grant; None for no limit."""
     if not node.reachable:
-        # The kubelet starts the grace period only when the host is back, and then its owner needs it.
+        # The kubelet starts the grace period only when the host is reachable again. By then the owner
+        # needs the host, so grant the minimum.
         return 1
     if deadline is None:
         return None
@@ -130,7 +131,7 @@ def _blocked_by_entries(
 ) -> tuple[str, ...]:
     """Return `namespace/name: budget` for each pod whose eviction a PodDisruptionBudget blocks.
 
-    `stored` has the entries in status. They stay until their pods terminate.
+    `stored` has the entries that status lists now. Such an entry is kept until its pod begins to terminate.
     """
     stored_by_pod = {entry.partition(": ")[0]: entry for entry in stored}
     budget_by_uid = {entry.uid: entry.by for entry in blocked}
@@ -158,8 +159,9 @@ def forced_deletions(
 ) -> list[DeletePod]:
     """Return the deletions that stop all pods at once.
 
-    No label exempts a pod. Pods that have come back more than once are skipped during their back-off, which
-    ends at `evicted_at`.
+    Labels that exempt a pod from a graceful drain do not apply. `returning` has the pod controllers (owners)
+    that have replaced a pod on this Node. From the second replacement on, a controller's pods are skipped
+    until its back-off ends at `evicted_at`, to prevent a tight loop of deletions.
     """
     owners_in_back_off = {entry.owner for entry in returning if entry.times > 1 and now < entry.evicted_at}
     return [
@@ -170,7 +172,11 @@ def forced_deletions(
 
 
 def unstoppable_pods(pods: Sequence[PodView]) -> tuple[str, ...]:
-    """Return the pods that a reclaim cannot stop. A kubelet does not shorten a running grace period."""
+    """Return the names of the unfinished pods that a reclaim cannot stop, as many as status may list.
+
+    These are DaemonSet pods, mirror pods, and pods that already terminate with a normal grace period (not
+    `forced`). A kubelet does not shorten a grace period that has begun.
+    """
     left = [
         pod
         for pod in pods
@@ -196,7 +202,8 @@ def forced_deletion(pod: PodView, node: NodeView) -> DeletePod:
 def confirmed_deletion(pod: PodView) -> DeletePod:
     """Return a deletion with a grace period of 1 second, so the pod stays until its kubelet confirms the end.
 
-    So no replacement pod runs beside it, even if the host is cut off from the network.
+    The grace period 0 would remove the pod from the API at once. Its replacement could then start while its
+    containers still run, as on a host that is cut off from the network.
     """
     return DeletePod(namespace=pod.namespace, name=pod.name, uid=pod.uid, grace_seconds=1)
 
@@ -251,6 +258,7 @@ class DrainHistory:
             evicted_uids=evicted_owners,
             returning=tuple(returning.values()),
             volumes=self.volumes or any(pod.claims for pod in pods),
+            # A pod is `placed` if its creator has set its `nodeName`, which bypasses the scheduler.
             placed=self.placed or any(pod.placed and has_to_go(pod) and not pod.skips_drain for pod in pods),
         )
 

@@ -34,21 +34,22 @@ EMPTY_HOST_REPORT: Final = HostReport()
 
 
 def last_report(machine: MachineView, now: datetime) -> HostReport:
-    """Return the last known report, rebuilt from status, for a Node that cannot be read."""
+    """Rebuild from status the last known report about the host's owner, for a Node that cannot be read."""
     kept_until = stored_kept_until(machine)
     if kept_until is not None and now >= kept_until:
         kept_until = None
     intent = machine.intent
     waits_for_owner = intent.away_for is not None and machine.status.decided_by == Decider.OWNER.value
-    why = messages.unknown(intent.node_name) if waits_for_owner else ""
-    return HostReport(kept_until=kept_until, waiting=why)
+    presence_unknown_text = messages.unknown(intent.node_name) if waits_for_owner else ""
+    return HostReport(kept_until=kept_until, waiting=presence_unknown_text)
 
 
 def stored_kept_until(machine: MachineView) -> datetime | None:
     """Return the end of the owner's `request --until` according to status; None without one.
 
-    Normally this is `status.keptUntil`. Release 0.4.0 lacked that field, and used `nextTransition` while the
-    keep decided the target. So for a plain Node without `keptUntil`, look for the signs of such a keep.
+    Normally this is `status.keptUntil`. Release 0.4.0 lacked that field: while a keep held the machine out,
+    it stored the keep's end in `nextTransition`. So for a plain Node without `keptUntil`, return
+    `nextTransition` if the reclaim record or the condition Scheduled shows a keep.
     """
     status = machine.status
     if status.kept_until is not None or not machine.intent.node_name:

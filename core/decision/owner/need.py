@@ -45,7 +45,7 @@ class OwnerNeed(NamedTuple):
 
     @property
     def reason(self) -> str:
-        """The reason for a condition while the owner has the host without a hold: a keep, else presence."""
+        """A condition's `reason` if no hold applies: the owner keeps the host, or else is not yet away."""
         return reasons.KEPT_BY_OWNER if self.keep_cause else reasons.WAITING_FOR_OWNER
 
 
@@ -76,6 +76,7 @@ def loan_after_keep(
     if is_active:
         is_still_active = changes_at is None or at < changes_at
         return at if is_still_active else None
+    # An inactive schedule is known to be active only at the moment of its next change.
     begins_as_schedule_opens = at == changes_at
     return at if begins_as_schedule_opens else None
 
@@ -94,8 +95,8 @@ def need_of(machine: MachineView, host: HostReport, requested: Request | None, n
     if (until := host.kept_until) is not None:
         keeping = OwnerCause(messages.kept(intent.node_name, until), Ends(at=until))
     if intent.away_for is not None and (keeping or host.waiting):
-        # During a keep, the controller does not ask the agent whether the owner is away. So use the general
-        # text: the wait for the owner's absence is still to come.
+        # `host.waiting` says why `awayFor` keeps the Node closed now. During a keep, the controller does not
+        # ask the agent whether the owner is away, so say only that the Node will open when the owner is away.
         text = messages.opens_when_away(intent.away_for.text) if keeping else host.waiting
         presence = OwnerCause(text, Ends(after_owner_away_for=intent.away_for))
     return OwnerNeed(reclaim, keeping, presence, host)
@@ -106,8 +107,8 @@ def stored_need(machine: MachineView, now: datetime) -> OwnerNeed:
 
     With `awayFor`, the owner counts as present: only the Node can show that the owner is away.
 
-    The commands use it to explain why a host stays out.
+    The commands use the result to explain why a host stays out.
     """
     away_for = machine.intent.away_for
     waiting = messages.opens_when_away(away_for.text) if away_for else ""
-    return need_of(machine, last_report(machine, now)._replace(waiting=waiting), None, now)
+    return need_of(machine, last_report(machine, now)._replace(waiting=waiting), requested=None, now=now)

@@ -131,6 +131,7 @@ def read_sheet(
         raise BadSheet(located(file, 0, f"it holds more than {MAX_BYTES // 2**20} MiB; split it"))
     lines = io.StringIO(_INVISIBLE.sub("", office_text(data)), newline=None).readlines()
     skipped, delimiter = _find_header(lines, file, mapped, kind)
+    # Read the header, and one row more than allowed, to notice a sheet that is too long.
     header_record, *records = islice(_records(lines, skipped, delimiter, file), MAX_ROWS + 2)
     if len(records) > MAX_ROWS:
         raise BadSheet(located(file, 0, f"it has more than {MAX_ROWS:,} rows; split it"))
@@ -149,8 +150,10 @@ def read_sheet(
         is_comment = record is not header_record and any(
             _is_comment(record.cell(index)) for index in comment_columns
         )
-        is_no_host = is_comment or record is header_record
-        if fault := _stray_quote_error(record, delimiter, len(header), is_host, is_no_host=is_no_host):
+        is_header_or_comment = is_comment or record is header_record
+        if fault := _stray_quote_error(
+            record, delimiter, len(header), is_host, is_header_or_comment=is_header_or_comment
+        ):
             raise BadSheet(located(file, record.line, fault))
         left_out[LeftOut.CONTINUED] += record.later_lines
         if is_comment:
@@ -182,7 +185,10 @@ def read_sheet(
 def _other_spellings(
     header: Sequence[str], mapped: Mapping[str, str], used: Collection[str], kind: SheetKind
 ) -> dict[str, str]:
-    """Return the heading of each optional column that the header has only in another spelling."""
+    """Return the heading of each optional column that the header has only in another spelling.
+
+    A heading is not taken if the caller reads a column of that name (`used`), or `--column` has `mapped` it.
+    """
     unused_headings = set(header).difference(used, mapped.values())
     headings = {}
     for column, spellings in SPELLINGS.items():
@@ -195,6 +201,7 @@ def _other_spellings(
 
 
 def _sheet_row(record: _Record, indexes: Mapping[str, int], width: int) -> SheetRow:
+    """Return a record as a row. `indexes` has each column's index; `width` is the header's cell count."""
     cells = {name: _decoded(cell) for name, index in indexes.items() if (cell := record.cell(index))}
     return SheetRow(line=record.line, cells=cells, surplus_cells=tuple(filter(None, record.cells[width:])))
 
@@ -203,8 +210,8 @@ def _column_indexes(header: Sequence[str], sources: Mapping[str, str]) -> dict[s
     """Return the index of each column by its name.
 
     `sources` has the heading under which each known column was found, such as `hostname` for `name`. A column
-    without a heading gets a name like `column_4`. If two columns have the same name, the one that loses it
-    gets a name like `owner (column 4)`.
+    without a heading gets a name like `column_4`. If two columns would have the same name, one keeps it,
+    and the other gets a name like `owner (column 4)`.
     """
     indexes = {name or f"column_{index + 1}": index for index, name in enumerate(header)}
     indexes |= {column: header.index(heading) for column, heading in sources.items()}
@@ -220,9 +227,8 @@ def _is_comment(cell: str) -> bool:
 def _comment_columns(records: Sequence[_Record], indexes: Mapping[str, int]) -> set[int]:
     """Return the indexes of the columns in which a comment mark, such as `#`, comments a row out.
 
-    These are the column of the name, and the first column. The first one is left out if it is no known column
-    and the mark is a part of its values: all rows have the mark, or each filled cell is a number such as
-    `#1042`.
+    These are the column `name` and column 0. Column 0 does not count if it is no known column and the mark is
+    a part of its values: all rows have the mark there, or each filled cell is a number such as `#1042`.
     """
     is_first_unknown = all(indexes.get(column) != 0 for column in COLUMNS)
     cells = [record.cell(0) for record in records]
@@ -232,19 +238,19 @@ def _comment_columns(records: Sequence[_Record], indexes: Mapping[str, int]) -> 
 
 
 def _stray_quote_error(
-    record: _Record, delimiter: str, width: int, is_host: _RowTest, *, is_no_host: bool
+    record: _Record, delimiter: str, width: int, is_host: _RowTest, *, is_header_or_comment: bool
 ) -> str:
     """Return an error message if two stray quotes, such as ditto marks, have joined rows or cells; else "".
 
     Such a file is valid CSV, so the parser reports nothing. Rows count as joined if several lines of the
     record look like rows without the quotes. `width` is the number of columns, and `is_host` tests one line.
-    `is_no_host` says that the record is the header or a comment; its first line then counts as a row.
+    With `is_header_or_comment`, the record's first line counts as a row without that test.
     """
     if record.later_lines:
         # A ditto mark is a quote that is alone in its cell, for "the same as above".
         is_ditto = re.search(f'(^|[{delimiter}]) *" *([{delimiter}]|$)', record.texts[0]) is not None
         is_row = [is_host(text.split(delimiter), is_ditto=is_ditto) for text in record.texts]
-        if is_no_host:
+        if is_header_or_comment:
             is_row[0] = True
         if sum(is_row) > 1:
             return (
@@ -260,29 +266,30 @@ def _stray_quote_error(
 def _row_test(indexes: Mapping[str, int], width: int, kind: SheetKind) -> _RowTest:
     """Return the test whether the cells of one line look like the row of a host.
 
-    It serves to find rows that a stray quote has joined. `indexes` has the index of each column, and `width`
-    is their number.
+    A CSV parser joins all lines between two stray quotes into one record; the test finds the rows in such a
+    record. `indexes` has the index of each column, and `width` is the number of columns.
     """
 
     def has_address(cells: Sequence[str], *, is_ditto: bool) -> bool:
         """Whether a line has a plausible address in the address column, and so looks like a host's row.
 
-        `is_ditto` says that a lone quote began the cell, so that weaker evidence is enough.
+        `is_ditto` says that the record's first line has a ditto mark: a lone `"` for "the same as above".
+        A stray quote is then likely, so weaker evidence is enough.
         """
         try:
             host = COLUMNS["address"].read(cells[indexes["address"]].strip(' "\n'))
         except (IndexError, ValueError):
             return False
-        if host.count(".") > 1 or ":" in host:
+        if host.count(".") > 1 or ":" in host:  # an IP address, or a full domain name
             return True
         # Words such as `excel` or `node.js` are valid host names, but may be the text of a real cell with
-        # several lines. So they count only after a lone quote.
+        # several lines. So they count only after a ditto mark, and a word without a dot only in a full row.
         return is_ditto and ("." in host or len(cells) >= width)
 
     def has_name(cells: Sequence[str], *, is_ditto: bool) -> bool:
         """Whether a line has a Node's name in the name column, and so looks like a host's row.
 
-        The line must also have all columns, unless a lone quote began the cell (`is_ditto`).
+        The line must also have all columns, unless the record's first line has a ditto mark (`is_ditto`).
         """
         name = "".join(cells[indexes["name"] : indexes["name"] + 1]).strip(' "\n')
         return _NODE_NAME.fullmatch(name) is not None and (is_ditto or len(cells) >= width)
@@ -332,14 +339,15 @@ def _decoded(cell: str) -> str:
 
 
 def _source_headings(header: Collection[str], mapped: Mapping[str, str], kind: SheetKind) -> dict[str, str]:
-    """Return the heading under which to read each required column, and each that `--column` has `mapped`.
+    """Return, by column, the heading to read: for the required columns, and for those in `mapped`.
 
-    Exports have their own headings, such as `hostname` for `name`; the best one in the header is taken. The
-    header may lack a returned heading.
+    `mapped` has the headings that the user chose with `--column`. Exports have their own headings, such as
+    `hostname` for `name`; the first known heading that the header has is taken. If the header has no known
+    heading for a required column, the column's own name is returned.
     """
     sources = {}
     for column, known in kind.required.items():
-        # In a report of Snipe-IT, Address is a street.
+        # In a report of the asset manager Snipe-IT, the heading Address means a street. So try it last.
         is_street = column == "address" and "asset_name" in header and "name" not in header
         headings = [*(other for other in known if other != column), column] if is_street else known
         sources[column] = next((heading for heading in headings if heading in header), column)
@@ -350,7 +358,7 @@ def _find_header(lines: list[str], file: str, mapped: Mapping[str, str], kind: S
     """Return the number of lines above the CSV header, and its delimiter.
 
     The header is the first line that has all required and `mapped` columns with one of the usual delimiters.
-    Without one, raise BadSheet, which shows the cells of the closest line.
+    Without such a line, raise BadSheet, which shows the cells of the line that is most like a header.
     """
     top = lines[:_HEADER_WITHIN]
     candidates: list[tuple[list[str], list[str]]] = []
@@ -379,7 +387,10 @@ def _find_header(lines: list[str], file: str, mapped: Mapping[str, str], kind: S
 def _no_header_message(
     missing: Sequence[str], cells: Sequence[str], mapped: Mapping[str, str], kind: SheetKind
 ) -> str:
-    """Return the error for a sheet whose closest line to a header has `cells`, and lacks `missing`."""
+    """Return the error message for a sheet without a header.
+
+    `cells` is the line that is most like a header, and `missing` has the columns that this line lacks.
+    """
     wanted = " and ".join(mapped.get(column, column) for column in dict.fromkeys([*kind.required, *missing]))
     found = f"; found {join_first_names([one_line(cell, 40) for cell in cells], 40)}" if cells else ""
     return (

@@ -41,8 +41,9 @@ def unknown_hours(
 def _advice(root: ScheduleReference, members: Members, at: datetime | None) -> str | None:
     """Return why the Node's label `hours-left` is unreliable under the provider `root`; else None.
 
-    The label needs a known end of the loan. A Prometheus query among the provider's members announces none,
-    and a third party's kind may not. `members` looks up providers, and `at` is the present.
+    The label needs a known end of the loan. A Prometheus query among the provider's members never announces
+    an end, and a third party's provider may not announce one. `members` looks up providers. `at` is the
+    present; if it is None, each time-based schedule is assumed to change again.
     """
 
     @functools.cache
@@ -63,7 +64,8 @@ def _advice(root: ScheduleReference, members: Members, at: datetime | None) -> s
         ends = (announces_end(member, active=member_answer) for member in logic.references)
         return any(ends) if one_is_enough else all(ends)
 
-    # timing.py has the warning for a query alone.
+    # If `root` itself is a query, timing.py warns. If its references form a cycle or are nested too deeply,
+    # it has no answer, and the recursive functions above must not run.
     if root.kind == PROMETHEUS.name or answer_if_badly_nested([root], members):
         return None
     query = min((it.label for it in below(root) if it.kind == PROMETHEUS.name), default=None)

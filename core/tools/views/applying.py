@@ -109,7 +109,7 @@ def stored_objects(fleet: Fleet) -> dict[str, Callable[[], Mapping[str, Any]]]:
 
 
 def applied_pauses(documents: Iterable[Document]) -> Pauses:
-    """Return the Clusters whose manifests set `spec.paused`. Other manifests do not change a pause."""
+    """Return the Clusters whose manifests set `spec.paused`. Any other manifest leaves a pause as it is."""
     pauses = Pauses()
     for body in (each.body for each in documents):
         spec = body.get("spec")
@@ -125,10 +125,13 @@ def applied_pauses(documents: Iterable[Document]) -> Pauses:
 
 
 def provider_spec(provider: Provider) -> object:
-    """Return the spec with its defaults, so that a manifest equals the stored object."""
+    """Return the provider's spec with its defaults, so that a manifest compares equal to its stored object.
+
+    A spec of an unknown kind, or one that cannot be decoded, is returned as it is.
+    """
     kind = kind_of(provider.api_version, provider.kind)
     spec = provider.body.get("spec") or {}
-    return decode_or(spec, kind.model, spec) if kind is not None else spec
+    return decode_or(spec, kind.model, default=spec) if kind is not None else spec
 
 
 def _refused_edits(new: Fleet, old_fleet: Fleet) -> Iterator[Problem]:
@@ -137,10 +140,12 @@ def _refused_edits(new: Fleet, old_fleet: Fleet) -> Iterator[Problem]:
     for machine in new.machines:
         old = machines.get(machine.key)
         if old is None or old.view.spec in (None, machine.view.spec):
-            continue
-        # Only a stored machine has a status. The rules of `spec.node` need none, so check manifests for them.
+            continue  # the machine is new, or its old spec is invalid or unchanged
         old_is_stored = bool(old.view.metadata.uid)
-        if old_is_stored or old.view.intent.node_name or machine.view.intent.node_name:
+        has_spec_node = bool(old.view.intent.node_name or machine.view.intent.node_name)
+        # The rules for a Cluster API machine depend on its status, which only a stored machine has. The rules
+        # for a machine with `spec.node` compare only the specs, so they also apply if `old` is a manifest.
+        if old_is_stored or has_spec_node:
             before = {**_manifest_of(old), "status": encode(old.view.status)}
             for error in problems_of_update(SCHEDULED_MACHINE, _manifest_of(machine), before):
                 yield machine.origin.problem(_label(machine), error)

@@ -43,9 +43,10 @@ class Slots:
         self._news = asyncio.Event()
 
     def ask(self, stage: Stage, machine: MachineView, *, failed: bool = False) -> Slot | None:
-        """Return whether the limit on simultaneous joins or drains (`stage`) lets a machine begin.
+        """Request a slot for a machine to join or to drain (`stage`), and return GRANTED or WAITING.
 
-        Return None if that is not decided yet; the machine is requeued when it is.
+        Return None for a new request: `run` decides it, and then requeues the machine. `failed` says that the
+        machine's last attempt failed, so other machines get a slot first.
         """
         slot = self._table.ask(stage, machine, failed=failed)
         self._notify()
@@ -54,7 +55,7 @@ class Slots:
     def seen(self, machine: MachineView) -> None:
         """Count a machine against the limits on simultaneous joins and drains, as its status shows.
 
-        Called for each change of the machine; see `SlotTable.seen`.
+        Called for each change of the machine, so a join or drain that began before a restart counts, too.
         """
         self._table.seen(machine, self._clock.monotonic(), self._clock.now())
         self._notify()
@@ -68,7 +69,7 @@ class Slots:
         self._notify()
 
     def refused(self, key: str) -> None:
-        """Free the slot of a machine that the API server refuses to create (`SlotTable.refused`)."""
+        """Free a machine's slot to join, because the request that was to begin its join has failed."""
         self._table.refused(key)
         self._notify()
 
@@ -76,7 +77,7 @@ class Slots:
         """Grant slots until cancelled: when the table has changed, and when a slot expires.
 
         A slot lets a machine begin to join or drain. Wait a moment before each round, so that machines that
-        ask together are served by priority. Requeue each machine that gets an answer.
+        ask together are served by priority. Requeue each machine that gets a slot or has to wait.
         """
         while True:
             expiry = self._table.next_expiry()
