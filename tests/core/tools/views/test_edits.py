@@ -141,6 +141,11 @@ def test_same_programs_in_other_words_lose_nothing() -> None:
     assert compare_protection(*fleets(*(plain_desk("desk", **it) for it in lists))) == ({}, False)
 
 
+def test_case_is_ignored_as_the_agent_ignores_it() -> None:
+    lists = programs("nocase:straße"), programs("nocase:STRASSE")
+    assert compare_protection(*fleets(*(plain_desk("desk", **it) for it in lists))) == ({}, False)
+
+
 def test_new_name_for_a_host_hides_no_loss() -> None:
     old = plain_desk("a", "pc", **programs("java"))
     assert list(compare_protection(*fleets(old, plain_desk("b", "pc")))[0]) == ["default/b"]
