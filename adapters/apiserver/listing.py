@@ -31,7 +31,7 @@ def page(world: ApiWorld, target: ApiTarget, query: Mapping[str, str]) -> Object
     selected: list[Object] = []
     metadata: Object = {"resourceVersion": str(snapshot.revision)}
     if kind.custom:
-        metadata["continue"] = ""
+        metadata["continue"] = ""  # the real server sends the empty field only for custom resources
     for position, ((namespace, name), item) in enumerate(candidates, 1):
         if is_selected(item):
             selected.append(item)
@@ -68,7 +68,7 @@ def _snapshot_to_list(store: ObjectStore, resource: str, continue_token: str | N
     if not continue_token:
         return _Snapshot(store.items(resource), store.revision)
     start, revision = _decode_token(continue_token)
-    if revision <= 0:
+    if revision <= 0:  # the token from the error below
         return _Snapshot(store.items(resource), store.revision, start)
     try:
         return _Snapshot(store.page(resource, revision), revision, start)

@@ -47,10 +47,11 @@ def not_yaml(error: yaml.MarkedYAMLError, text: bytes, line: int) -> Unreadable:
     context_row = error.context_mark.line if error.context_mark is not None else 0
     unclosed_quote = "quoted scalar" in context and "end of stream" in problem
     fault_row = error.problem_mark.line if error.problem_mark is not None else context_row
+    # PyYAML notices an unclosed quote, or a key without its colon, on a later line. Report where it begins.
     if unclosed_quote or "simple key" in context:
         fault_row = context_row
     excerpt_row, excerpt = _excerpt_up_to(text, fault_row)
-    # A missing bracket is noticed at the end of the text, behind empty lines.
+    # PyYAML reports a missing bracket at the very end of the text. Strip empty lines, to show one with text.
     up_to_fault = excerpt.rstrip()
     row_in_excerpt = up_to_fault.count("\n")
     faulty_text = up_to_fault.rpartition("\n")[2].strip(" ")
@@ -58,7 +59,7 @@ def not_yaml(error: yaml.MarkedYAMLError, text: bytes, line: int) -> Unreadable:
         remedy = "this is a template; render it first, for example with helm template"
     elif faulty_text.startswith("\t"):
         remedy = "indent with spaces; YAML does not allow tabs there"
-    elif space := re.search("(?m)(?:^ *-?|:)\xa0", up_to_fault):
+    elif space := re.search("(?m)(?:^ *-?|:)\xa0", up_to_fault):  # in the indentation, or after - or :
         row_in_excerpt = up_to_fault.count("\n", 0, space.start())
         faulty_text = space[0]
         remedy = "replace this no-break space with a plain space"
@@ -66,7 +67,7 @@ def not_yaml(error: yaml.MarkedYAMLError, text: bytes, line: int) -> Unreadable:
         remedy = "close the quote that opens here"
     elif "nesting depth" in problem:
         remedy = TOO_DEEP_REMEDY
-    elif "flow node" in context:
+    elif "flow node" in context:  # "flow" is YAML's word for the style with [ ] and { }
         remedy = "add the missing value, and close the bracket"
     elif "flow" in context:
         remedy = f"close the bracket of line {line + context_row}, or add the missing comma or colon"

@@ -99,6 +99,7 @@ def read_text(text: bytes) -> Iterator[tuple[Any, Source] | Unreadable]:
     """
     line = 1
     file = _File()
+    # Each separator contains one newline. The next document begins right after that newline.
     cuts = sorted(
         text.index(b"\n", match.start()) + 1
         for separator in _BETWEEN_DOCUMENTS
@@ -127,7 +128,7 @@ def _read_document(text: bytes, line: int, file: _File) -> tuple[Any, Source]:
         value = _try_json(text, line, file)
         if value is not None:
             return value, Source(line, json_text=text)
-    # PyYAML reads JSON, too: it knows the line of what `json` refuses.
+    # JSON that `json` has refused also goes to PyYAML, whose errors have the line of the fault.
     return _Document(text, line, file).read()
 
 
@@ -136,12 +137,14 @@ def _try_json(text: bytes, line: int, file: _File) -> Any:
 
     Raise Unreadable if an object in it has more than MAX_VALUES values.
     """
+    # Each value in a mapping or list follows a comma or an opening bracket, so count these characters.
     estimated_values = sum(map(text.count, b",[{"))
     if estimated_values > _json_budget(text):
         return None
     with suppress(ValueError, RecursionError):
         if len(text) > PIECE and not text.isascii():
-            # Check a large text first as Latin-1: that raises the same errors with a quarter of the memory.
+            # Parse a large text as Latin-1 first, only to find errors. Decoded from UTF-8, it may need four
+            # times the memory, which would be wasted on an invalid text.
             _read_json(text.decode("latin-1"))
         value = _read_json(text.decode())
         if estimated_values <= MAX_VALUES or not _has_huge_object(value):
@@ -153,10 +156,11 @@ def _try_json(text: bytes, line: int, file: _File) -> Any:
 
 
 def _json_budget(text: bytes) -> int:
-    """Return how many values `json` may read. Beyond that, PyYAML reads the text, and stops at the limit.
+    """Return the most values that the text may have for the module `json` to read it.
 
-    The limit protects the memory, because `json` cannot stop half way. A List gets MAX_VALUES for each `kind`
-    in it.
+    `json` cannot stop half way, so a larger text could exhaust the memory. PyYAML reads such a text instead,
+    and stops at the limit. A Kubernetes List may have MAX_VALUES for each of its objects, which are estimated
+    by counting `"kind"`.
     """
     objects = text.count(b'"kind"') if b'"items"' in text else 1
     return min(_MAX_JSON_VALUES, MAX_VALUES * max(1, objects))
@@ -172,6 +176,7 @@ def _has_huge_object(document: dict[str, Any]) -> bool:
     objects = [document]
     items = document.get("items")
     if isinstance(items, list):
+        # Items that are no Kubernetes objects count as values of the document itself.
         others = [item for item in items if not _is_listed_object(item)]
         objects = [{**document, "items": others}, *filter(_is_listed_object, items)]
     for root in objects:
@@ -258,8 +263,9 @@ class _Document:
     def _read_value(self, event: Any, row: int) -> tuple[Any, Layout]:
         """Read the YAML value that begins with a parser event. Return it, and the lines of its entries.
 
-        These lines count from `row`. An alias gives a copy of its anchor's value. While an anchored value is
-        being read, `_anchors` has its first event, which reveals a value that contains itself.
+        These lines count from `row`. An alias gives a copy of its anchor's value. Until an anchored value is
+        read to its end, `_anchors` has the value's first event in its place. An alias that finds this event
+        is therefore inside its own anchor, and is refused.
         """
         kind = event.__class__
         anchor = event.anchor
@@ -272,10 +278,11 @@ class _Document:
         layout: Layout = ()
         if kind is ScalarEvent:
             try:
-                value = scalar(event.value, event.tag, event.implicit[0])
+                is_plain = event.implicit[0]  # without quotes or a tag
+                value = scalar(event.value, event.tag, is_plain)
             except ValueError as error:
                 raise self._refused(event, event.value, str(error)) from error
-            if value is MERGE:
+            if value is MERGE:  # `<<` stays text here; `_read_mapping` does the merging
                 value = event.value
         elif len(self._path) >= MAX_DEPTH:
             raise self._too_deep(event)
@@ -289,8 +296,8 @@ class _Document:
     def _read_list(self, parent_row: int) -> tuple[list[Any], Layout]:
         """Read a YAML sequence to its end. Return the items, and their lines counted from line `parent_row`.
 
-        Each item counts against the limit of values. Each Kubernetes object in a List's `items` gives its
-        count back, so that a List may have many objects.
+        Each item counts against the document's limit of values. After a Kubernetes object in the `items` of a
+        List, the count is restored, so that the limit applies to each object and not to their sum.
         """
         items: list[Any] = []
         layout = []
@@ -316,12 +323,14 @@ class _Document:
         entry beyond the limit of values.
         """
         mapping: dict[str, Any] = {}
+        # For each key: the key, how many lines it is below `parent_row`, and the layout of its value.
         layout: dict[str, tuple[str, int, Layout]] = {}
         while (event := self._next_event()).__class__ is not MappingEndEvent:
             self._values_left -= 1
             if self._values_left < 0:
                 raise self._too_many(event)
             row = event.start_mark.line
+            # A mapping or list as the key leaves `key` None, which `_key_text` refuses.
             key = None
             if event.__class__ in (ScalarEvent, AliasEvent):
                 key, _ = self._read_value(event, row)
@@ -387,7 +396,7 @@ class _Document:
 
     def _too_deep(self, event: Any) -> Unreadable:
         """Return the error for a value that nests too deep or contains itself, without its long path."""
-        self._path.clear()  # It would fill the screen.
+        self._path.clear()  # The path would fill the screen.
         return self._refused(event, "...", f"{TOO_DEEP_REMEDY}; no value contains itself")
 
     def _malformed(self, event: Any, problem: str) -> Unreadable:

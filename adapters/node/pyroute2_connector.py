@@ -44,5 +44,5 @@ def _event(message: bytes) -> Event | None:
         return Exec(parsed["process_tgid"])
     if parsed["what"] == PROC_EVENT_COMM:
         return Renamed(parsed["process_pid"], parsed["comm"].encode())
-    # pyroute2 does not read the errno of an answer.
+    # PROC_EVENT_NONE is the kernel's acknowledgement. pyroute2 omits its errno, so our own decoder reads it.
     return proc_events.decode(message) if parsed["what"] == PROC_EVENT_NONE else None

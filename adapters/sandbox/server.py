@@ -40,7 +40,7 @@ class SandboxServer(ApiServer):
     async def _handle(self, request: web.BaseRequest) -> web.StreamResponse:
         """Handle a request, and put the sandbox's virtual time into the header `Date` of the response."""
         response = await super()._handle(request)
-        # A node agent translates the instants on its Node by this header.
+        # A node agent uses this header to convert the times on its Node from the server's clock to its own.
         response.headers["Date"] = format_datetime(self.world.time(), usegmt=True)
         return response
 
@@ -51,6 +51,7 @@ class SandboxServer(ApiServer):
 
         /version also has the virtual time, and self-reviews say that the user is an administrator who may do
         everything. If a real node agent asks for a Node, that is noted, so that the simulated agent skips it.
+        `user` is the authenticated user, if any, and `what` has the request's verb, resource and name.
         """
         if user and what.resource == "nodes" and request.headers.get("User-Agent") == NODE_AGENT:
             self.real_agents.add(what.name)

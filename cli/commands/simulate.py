@@ -209,8 +209,8 @@ def _refuse_beside_at(output: str) -> None:
 def _selected(whole: Fleet, selection: Selection) -> Fleet:
     """Return the part of the fleet that `--only`, `-n` and `-l` select.
 
-    End the command if a name is unknown, or if no machine is selected. Providers without machines are enough,
-    unless `-l` is given.
+    End the command if a name is unknown, or if no machine is selected. A selection that has only providers
+    is accepted, unless `-l` is given.
     """
     try:
         fleet = selection.of(whole)
@@ -230,6 +230,7 @@ def _selected_events(events: Sequence[ScriptEvent], fleet: Fleet) -> tuple[list[
     kept = []
     unselected = set()
     for event in events:
+        # `event.machine` is a machine's key. For an event of a provider it is None, and `target` is the key.
         if (event.machine or event.target) in selected:
             kept.append(event)
         else:

@@ -62,7 +62,7 @@ def print_rows(
     )
     if reading.nodes is not None:
         require_no_problems(
-            [*node_problems(sheet.rows, reading.nodes, reading.hosts_with_machine, file.name)], "printed"
+            [*node_problems(sheet.rows, reading.nodes, reading.hosts_with_machine, file.name)], done="printed"
         )
     if options.pattern.is_plain:
         node_label_keys = [key for key in options.labels if column_name(key) not in labels]
@@ -75,6 +75,7 @@ def print_rows(
     heading = count_with_noun(len(output.machines), "machine")
     with progress(f"writing {heading}"):
         echo_manifests([*output.providers, *output.machines], options.output)
+    # The summary describes the template's schedule, so omit it if the machines follow one from the cluster.
     if not output.follows_stored:
         heading += f" {options.pattern.summary}"
     echo_remarks([heading, *output.notes, *reading.notes, *options.notes, *notes])
@@ -101,14 +102,15 @@ def _read_plain_sheet(
     `mapped` has the headings that `--column` gives to columns. Fail with a usage error if the sheet looks
     like one for Cluster API, and the user may have forgotten `--cluster`.
     """
-    has_like = options.stock is None
+    has_like = options.stock is None  # whether the user gave `--like`
     names_node_column = bool(mapped.keys() & NODE_HEADINGS)
     mapped = {"name" if column in NODE_HEADINGS else column: heading for column, heading in mapped.items()}
     sheet, labels = _parse_sheet(options, file, mapped, PLAIN_NODE_SHEET, optional_labels=[_ROOM])
     if not has_like and not names_node_column:
         _refuse_sheet_for_cluster_api(sheet)
     filled = filled_columns(sheet.rows)
-    # Drop each `--label` that names no filled or mapped column: `_with_node_labels` copies it from the Nodes.
+    # A `--label` that names no filled or mapped column is the key of a Node label. It is dropped here, and
+    # `_with_node_labels` copies it from the Nodes. The column `room` is a label even without `--label`.
     labels = [name for name in (*labels, _ROOM) if name in filled or name in mapped]
     return sheet, _checked_labels(options.pattern, sheet, labels, mapped)
 
@@ -120,7 +122,12 @@ def _parse_sheet(
     kind: SheetKind,
     optional_labels: Sequence[str] = (),
 ) -> tuple[Sheet, list[str]]:
-    """Return the sheet, and the columns that `--label` and `--column` ask for as labels."""
+    """Parse the CSV file; return the sheet, and the columns that `--label` and `--column` ask for as labels.
+
+    `mapped` has the headings that `--column` gives to columns. A mapped column is a label unless it is a
+    standard column of this `kind` of sheet. The columns `optional_labels` are read too, but are not among the
+    returned labels.
+    """
     labels = [*map(column_name, options.labels), *(name for name in mapped if name not in kind.columns)]
     pattern_labels = map(column_name, options.pattern.machine["metadata"].get("labels", {}))
     used_columns = [*kind.columns, *labels, *pattern_labels, *optional_labels]
@@ -142,9 +149,10 @@ def _refuse_sheet_for_cluster_api(sheet: Sheet) -> None:
 def _checked_labels(
     pattern: FleetPattern, sheet: Sheet, labels: Sequence[str], mapped: Mapping[str, str]
 ) -> list[str]:
-    """Return `labels` and the columns that are named like a label of the pattern.
+    """Return the columns that become labels: `labels`, and those named like a label of the template machine.
 
-    Fail with a usage error if an option needs an agent that the machines would lack, or a label is empty.
+    Fail with a usage error if an option needs an agent that the machines would lack, or if a label's column
+    is empty. `mapped` has the headings that `--column` gives to columns.
     """
     labels = [*dict.fromkeys([*labels, *inherited_columns(pattern, sheet.rows)])]
     require_agent(pattern, has_programs=_has_programs(sheet), programs_hint="the column programs")
@@ -179,7 +187,8 @@ def _manifests_and_notes(
             programs=options.programs,
             allowed=options.allowed,
         )
-    require_no_problems(problems, "printed")
+    require_no_problems(problems, done="printed")
+    # For each column, the option whose value a cell would replace. `--like` gives every column a value.
     option_by_column = dict.fromkeys(sheet.kind.columns if given["like"] else (), "--like")
     if given["namespace"]:
         option_by_column["namespace"] = "--namespace"
@@ -194,7 +203,11 @@ def _manifests_and_notes(
 def _pattern_for_plain_nodes(
     options: InitOptions, sheet: Sheet, labels: Sequence[str], *, has_like: bool
 ) -> tuple[FleetPattern, list[str]]:
-    """Return the pattern to copy for each row, and notes on it and on the columns."""
+    """Return the template machine to copy for each row, and notes on it and on the columns.
+
+    `labels` are the columns that become labels. `has_like` says that the template is an existing machine from
+    `--like`, whose host-specific labels and annotations must not be copied.
+    """
     pattern = options.pattern
     notes: list[str] = []
     if has_like:
@@ -207,7 +220,11 @@ def _pattern_for_plain_nodes(
 def _pattern_for_cluster_api(
     options: InitOptions, sheet: Sheet, labels: Sequence[str], *, has_like: bool
 ) -> tuple[FleetPattern, list[str]]:
-    """Return the pattern to copy for each row, and notes on it and on the columns."""
+    """Return the template machine to copy for each row, and notes on it and on the columns.
+
+    `labels` are the columns that become labels. `has_like` says that the template is an existing machine from
+    `--like`, whose host-specific labels and annotations must not be copied.
+    """
     pattern = options.pattern
     notes = _memory_notes(pattern)
     if has_like:
@@ -255,15 +272,17 @@ def _in_namespaces(output: Output, default: str) -> Output:
 def _node_notes(machines: Sequence[Manifest], reading: ClusterReading, pattern: FleetPattern) -> list[str]:
     """Return notes on the pods that the first drain evicts, and the commands that set the consent label.
 
-    A Node is lent only with that label. Also warn of Nodes that are not registered.
+    A Node is lent only with that label. Also warn of Nodes that are not registered. `reading` is what was
+    read from the cluster, and `pattern` has the template of `machines`.
     """
     by_namespace = grouped(machines, lambda manifest: manifest["metadata"]["namespace"])
     hosts_by_namespace = {namespace: [*map(host_of, members)] for namespace, members in by_namespace.items()}
     nodes = reading.nodes
-    if nodes is None:
+    if nodes is None:  # the Nodes could not be read
         return unchecked_notes(hosts_by_namespace)
     with_machine = reading.hosts_with_machine
     new_nodes = [nodes[name] for name in map(host_of, machines) if name not in with_machine]
+    # A machine that waits for its owner's absence drains an open Node at once: no agent has reported yet.
     notes = drain_notes(new_nodes, reading.pods, at_once=waits_for_owner(pattern.machine))
     if unregistered := [name for name in map(host_of, machines) if name not in nodes]:
         notes.append(
@@ -293,8 +312,9 @@ def _copy_notes(pattern: FleetPattern) -> list[str]:
 
 
 def _memory_notes(pattern: FleetPattern) -> list[str]:
-    """Return notes on the owner's memory, such as that pods may take all of it if none is reserved.
+    """Return a note on how to install the agent for `ownerFirst`, if that field is set.
 
+    Otherwise, if the kubelet reserves no memory for the owner, return a note that pods may take all memory.
     `pattern` has the machine of Cluster API that `5spot init` copies for each host.
     """
     spec = pattern.machine["spec"]
@@ -317,7 +337,7 @@ def _require_labels(sheet: Sheet, labels: Sequence[str], mapped: Mapping[str, st
         if name not in filled:
             message = (
                 f"{mapped.get(name, name)!r}: no such column has a value; "
-                f"there are {join_first_names(filled, 20)}"
+                f"there are {join_first_names(filled, limit=20)}"
             )
             raise click.BadParameter(message, param_hint=option)
         first = column_by_key.setdefault(label_key(name), name)

@@ -22,6 +22,7 @@ from fivespot.core.zones import zone
 def print_run(run: Run, output: str, display_tz: str | None) -> None:
     """Print a simulation as `table`, `json` or `yaml`: each machine with its phase changes."""
     if output != "table":
+        # The machines are rendered separately, and inserted into the rest of the document.
         frame = as_json(attrs.evolve(run, machines=()))
         entries = _machine_texts(run, lambda story: entry_text(story_as_json(story), output))
         echo_with_machines(frame, entries, output)
@@ -56,7 +57,7 @@ def _machine_texts(run: Run, render: Callable[[MachineStory], str]) -> Iterator[
     machine's names.
     """
     for story, text in once_per_group(run.machines, run.groups, lambda group: render(group.representative)):
-        # In YAML, each placeholder is in quotes. So a name such as `007` or `no` needs no quoting of its own.
+        # Replacing the placeholders is safe in YAML: they are in quotes, so a name like `007` stays text.
         yield story.with_names(text)
 
 
@@ -89,7 +90,10 @@ def _story_as_lines(
     notice is the time before a removal in which the Node takes no new pods. `timezone` is the provider's;
     None if the manifests lack the provider.
     """
-    provider_label = f"{story.provider[0]}/{story.provider[2]}" if story.provider else "no provider"
+    provider_label = "no provider"
+    if story.provider:
+        kind, _namespace, name = story.provider
+        provider_label = f"{kind}/{name}"
     zone_label = f"({timezone})" if timezone is not None else "(not among the documents)"
     local = zone(display_tz or timezone or "UTC")
     rows = sorted([*_phase_rows(story, end, provider_label), *_notice_rows(story)], key=lambda row: row.at)
@@ -110,6 +114,11 @@ class _Row(NamedTuple):
 
 
 def _phase_rows(story: MachineStory, end: datetime, provider: str) -> Iterator[_Row]:
+    """Yield a table row for each phase of a machine, with its length and its cause.
+
+    The last phase lasts beyond `end`, the end of the simulation, so its length gets a `+`. `provider` is the
+    provider's name for the text of the cause.
+    """
     ends = [*(change.at for change in story.changes[1:]), end]
     for change, until in zip(story.changes, ends, strict=True):
         phase = change.after.value if change.after is not None else "gone"
@@ -118,6 +127,7 @@ def _phase_rows(story: MachineStory, end: datetime, provider: str) -> Iterator[_
 
 
 def _notice_rows(story: MachineStory) -> Iterator[_Row]:
+    """Yield a table row for each time before a removal in which the Node takes no new pods."""
     for notice in story.notices:
         length = format_duration(max(notice.leaves_at - notice.at, timedelta()))
         yield _Row(notice.at, "(notice)", length, "the Node takes no new pods")

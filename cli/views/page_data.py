@@ -62,6 +62,7 @@ class PageData:
             "start": self.seconds(overview.start),
             "end": self.seconds(overview.end),
             "ticks": list(self._ticks()),
+            # The time zone's UTC offsets, so that the page can show local times.
             "offsets": [(self.seconds(at), offset.total_seconds()) for at, offset in offsets(self._days)],
             "activities": NAMES_OF_STYLES,
             "groups": groups,
@@ -84,10 +85,10 @@ class PageData:
         causes = {period.cause for period in group.periods}
         indexes = {cause: self._shared_index(one_line(cause, _LONGEST_TEXT)) for cause in sorted(causes)}
         return {
-            "title": name_ranges(group.names, 2) or group.schedule,
+            "title": name_ranges(group.names, limit=2) or group.schedule,
             "namespace": group.namespace,
             "names": group.names,
-            "ranges": name_ranges(group.names, len(group.names)),
+            "ranges": name_ranges(group.names, limit=len(group.names)),
             "schedule": group.schedule,
             "hours": format_hours_number(group.hours),
             "periods": [self._period_index(period, indexes[period.cause]) for period in group.periods],
@@ -105,9 +106,10 @@ class PageData:
     def _explanation(self, group: Timeline, explained: Explanation | None) -> dict[str, Any]:
         """Return the panel that a click on a row of the page opens: why its machines are up or down.
 
-        `explained` is for the row's first machine; it is None for a schedule without machines. `steps` has
-        the rules by precedence, as indexes of shared values. `present` is the CSS class of the state that a
-        live cluster reports.
+        `explained` is the explanation of the row's first machine; it is None for a schedule without machines.
+        In the result, `steps` has the rules by precedence, as indexes of shared values. Each step has the
+        rule's name, its text, and whether it decides the target. `present` is the CSS class of the current
+        state; None unless the page shows a live cluster.
         """
         if explained is None:
             return {"why": "No machine follows this schedule.", "steps": []}
@@ -118,7 +120,7 @@ class PageData:
         has_several = len(group.names) > 1
         subject = f"For example, {first_name}" if has_several else first_name
         lines = [f"{subject} should be {wanted}."]
-        status = explained.stored
+        status = explained.stored  # the machine's status as the cluster stores it
         live = self._overview.live
         if live and status.phase:
             phase = f"{status.phase} for {first_name}" if has_several else status.phase

@@ -28,8 +28,9 @@ def json_schema(kind: Kind) -> dict[str, Any]:
 def _strict_schema(schema: Schema, crd_node: Mapping[str, Any], *, optional: bool = False) -> dict[str, Any]:
     """Convert a node of the CRD's schema to a JSON Schema that refuses unknown fields.
 
-    Kubernetes' extensions are removed, and so are the fields that the CRD lists only to refuse them. With
-    `optional`, null is accepted.
+    `schema` is our own description of a value, and `crd_node` is the OpenAPI form of the same value. The
+    `x-kubernetes-` keys are removed. So are the properties that only `crd_node` has: the CRD lists them only
+    to refuse them. With `optional`, null is accepted.
     """
     strict = {key: value for key, value in crd_node.items() if not key.startswith("x-kubernetes-")}
     if schema.type is Type.OBJECT:
@@ -43,7 +44,7 @@ def _strict_schema(schema: Schema, crd_node: Mapping[str, Any], *, optional: boo
         key = "items" if schema.type is Type.ARRAY else "additionalProperties"
         strict[key] = _strict_schema(schema.item, strict[key], optional=schema.type is Type.MAP)
     if optional:
-        # The API server drops a field that is null.
+        # Accept null, because the API server does not refuse a null field but drops it.
         strict["type"] = [strict["type"], "null"]
         if "enum" in strict:
             strict["enum"] = [*strict["enum"], None]

@@ -146,13 +146,13 @@ SCHEDULE_KINDS: Final = (TIME_BASED.name, CAPITAL_MARKETS.name)
 
 @functools.cache
 def scheduled_machine(allowed: AllowedGroups) -> Kind:
-    """Return the kind ScheduledMachine, with embedded objects of these groups allowed."""
+    """Return the kind ScheduledMachine, whose spec may embed objects of the `allowed` API groups."""
     return attrs.evolve(SCHEDULED_MACHINE, allowed=allowed)
 
 
 @functools.cache
 def kinds(allowed: AllowedGroups) -> tuple[Kind, ...]:
-    """Return all kinds, with embedded objects of these groups allowed."""
+    """Return all kinds of 5-Spot. A ScheduledMachine may embed objects of the `allowed` API groups."""
     return tuple(scheduled_machine(allowed) if kind is SCHEDULED_MACHINE else kind for kind in KINDS)
 
 
@@ -182,7 +182,7 @@ def crd(kind: Kind) -> dict[str, Any]:
     schema["properties"] = {
         "apiVersion": {"type": "string"},
         "kind": {"type": "string"},
-        # The fieldPath of a rule must exist in the schema, and one rule is about the name.
+        # A CEL validation rule has `metadata.name` as its `fieldPath`, so the schema must list that field.
         "metadata": {"type": "object", "properties": {"name": {"type": "string"}}},
         **schema["properties"],
     }

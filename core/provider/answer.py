@@ -142,7 +142,7 @@ class Logic(Protocol):
 
     @property
     def query(self) -> Query | None:
-        """The query to Prometheus, None if the kind needs none."""
+        """The query to Prometheus; None if this kind of provider does not use Prometheus."""
 
     def answer(self, now: datetime, inputs: Inputs) -> LogicAnswer:
         """Return the answer at `now` (UTC, whole seconds)."""
@@ -168,9 +168,8 @@ class StandaloneLogic(ABC):
     def predict(self, at: datetime, forecast: Outlook) -> Prediction | None:
         """Return the provider's answer at another instant, so that a composite can find its next change.
 
-        The prediction's `may_change_at` is the next instant at which the answer may change. A search of the
-        past would need the instant at which the answer began. That is unknown, so `may_change_at` is then
-        None.
+        In a search of the future, `may_change_at` is the next instant at which the answer may change. In a
+        search of the past it is None, because this logic does not know when its answer began.
         """
         answer = self.answer(at, Inputs(members=forecast.members))
         return Prediction(

@@ -50,8 +50,8 @@ class Forecast:
     def find_change_time(self, logic: Logic, active: bool) -> datetime | None:  # noqa: FBT001 - a value, not a flag
         """Return when the answer next changes from `active`. With `searches_past`: when it became `active`.
 
-        `logic` is the provider's compiled spec. The search jumps from one possible change (`edge`) to the
-        next, for a limited number of steps. Return None if there is no such change, or if it is unknown.
+        `logic` is the provider's compiled spec. The search jumps from one possible change to the next, for a
+        limited number of steps. Return None if there is no such change, or if it is unknown.
         """
         at = self.now
         instants_left = self._max_instants(logic)
@@ -63,7 +63,8 @@ class Forecast:
                 instants_left -= 1
                 if instants_left == 0:
                     return None
-                # An edge is the first second of an answer, so the earlier answer is one second before it.
+                # In a search of the past, `may_change_at` is the first second of the predicted answer.
+                # So the previous answer is found one second earlier.
                 at = prediction.may_change_at - _SECOND if self.searches_past else prediction.may_change_at
             changes_at = at + _SECOND if self.searches_past else at
         except OverflowError:
@@ -73,11 +74,14 @@ class Forecast:
         return changes_at if is_opposite and at != self.now else None
 
     def active_until(self, logic: Logic, change: datetime | None) -> datetime | None:
-        """Return until when a provider is sure to stay active, which may be `NO_END`; None if not even now.
+        """Return until when a provider is sure to stay active; None if it is not sure to be active now.
 
-        A composite publishes this as `activeAtLeastUntil`. The search jumps from one possible change (`edge`)
-        to the next, up to `change`, the predicted next transition. If `change` is None, the search ends
-        `_HORIZON` after the first edge. That is far enough: a member's change starts a new search.
+        A composite publishes the result, which may be `NO_END`, as `activeAtLeastUntil`. `logic` is the
+        provider's compiled spec, and `change` is its predicted next transition.
+
+        The search jumps from one possible change to the next, up to `change`. If `change` is None, it ends
+        `_HORIZON` after the first possible change. That is far enough, because the search runs again whenever
+        a member of the composite changes.
         """
         at = self.now
         search_end = change
@@ -98,7 +102,7 @@ class Forecast:
 
         Each instant costs one lookup for every provider below `logic`.
         """
-        # Cached lookups count, too. Otherwise a forecast would depend on which others have run before it.
+        # Count cached lookups, too. Otherwise the limit would depend on which forecasts have run earlier.
         lookups_per_instant = len(nesting_of(logic.references, self.members).providers) or 1
         return _MAX_LOOKUPS // lookups_per_instant
 
@@ -111,7 +115,7 @@ class Forecast:
         key = (reference.label, at, self.searches_past, self.only_announced)
         cache = self.members.shared_cache.predictions
         if key not in cache:
-            # Else the recursion would not end, or would overflow the stack.
+            # Check the nesting first: a cycle or a deep chain would overflow the stack in `logic.predict`.
             if answer_if_badly_nested([reference], self.members):
                 return Prediction(active=None)
             logic = self.members.logic_of(reference)
@@ -122,8 +126,9 @@ class Forecast:
     def _predict_from_status(self, reference: ScheduleReference, at: datetime) -> Prediction:
         """Predict a provider's answer at `at` from its published status, if its spec does not determine it.
 
-        With `only_announced`, an answer counts only up to its `activeAtLeastUntil` (`active_until`), if it
-        has one. An answer with neither that time nor a next transition is then unknown.
+        With `only_announced`, a provider that publishes `activeAtLeastUntil` (`verdict.active_until`) counts
+        as active before that time, and as unknown from then on. If it publishes neither that time nor a next
+        transition, its answer is unknown.
         """
         verdict = verdict_of(self.members.published_view_of(reference), reference)
         if verdict.active is None:
@@ -141,7 +146,8 @@ def _predict_past(at: datetime, last_transition: datetime | None, *, active: boo
     """Predict the answer at a past instant `at`, for a provider that answers `active` now.
 
     The answer has been `active` since `last_transition`. One second before that, it was the opposite. Earlier
-    answers are unknown.
+    answers are unknown. In this search of the past, `may_change_at` is the instant since which the predicted
+    answer has applied.
     """
     next_second = at + _SECOND
     if last_transition is None or at >= last_transition:

@@ -42,7 +42,7 @@ def urgency_of(
     Args:
         machine: the ScheduledMachine.
         node: the machine's Node, which may have a reclaim request.
-        changed: whether there is a known change.
+        changed: whether the machine is enqueued because of a known change, which precedes routine work.
         created: whether its CAPI Machine exists.
         released: whether Cluster API is freeing the host, so that only the clean-up is left.
         provider: the schedule that the machine refers to.
@@ -57,12 +57,14 @@ def urgency_of(
         return Urgency.REMOVAL
     if has_host and (_may_have_to_leave(machine, provider) or _host_is_stopping(node)):
         return Urgency.REMOVAL
-    # No host waits for the status write that only records a new Machine.
+    # If the CAPI Machine exists and the status does not say so yet, only a status write is left to do. No
+    # host waits for that write, so it is routine.
     only_status_lags = created and not is_lent(status)
     return Urgency.CHANGE if changed and not only_status_lags else Urgency.ROUTINE
 
 
 def _host_is_stopping(node: NodeView | None) -> bool:
+    """Whether the Node is still Ready, but its agent says that the host is about to sleep or shut down."""
     return node is not None and node.ready and announces_stop(node)
 
 
@@ -106,7 +108,8 @@ _SYNC_TIMEOUT_PER_MACHINE: Final = 0.01
 def sync_timeout(machines: int) -> float:
     """Return the seconds to wait for a watch or a child cluster to sync, in a fleet of this size.
 
-    After that time, the decision reports a fault. The first lists of 10,000 machines take half a minute.
+    After that time, the decision reports a fault. The timeout grows with the fleet, because listing the
+    objects of 10,000 machines at the start takes half a minute.
     """
     return max(_LEAST_SYNC_TIMEOUT, machines * _SYNC_TIMEOUT_PER_MACHINE)
 

@@ -51,11 +51,14 @@ _ACCOUNT: Final = {"name": CONTROLLER_ACCOUNT, "namespace": SYSTEM_NAMESPACE}
 
 
 def for_systemd(manifests: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
-    """Return the objects for a systemd service: those of a trial, all roles, and a Secret for its token.
+    """Return the cluster objects that the controller needs when it runs as a systemd service.
 
-    One process does the work of the controller and of the providers, so one account has the roles of both.
-    That account gets the providers' roles by copies of their bindings, named `*-systemd`. The originals stay
-    as in an installation with pods, so the service keeps its roles when Helm takes over the originals.
+    They are the objects that any controller outside the cluster needs (`for_trial`), all ServiceAccounts,
+    roles and bindings, and a Secret with the token of the controller's ServiceAccount.
+
+    The service also does the work of the providers, so the controller's account needs their roles. It gets
+    them through copies of the providers' bindings, named `*-systemd`. The original bindings are unchanged, so
+    a later Helm installation can adopt them without taking a role from the service.
     """
     objects = for_trial(manifests)
     subjects = [{"kind": "ServiceAccount", **_ACCOUNT}]

@@ -52,10 +52,12 @@ def ending_lines(processes: Sequence[HostProcess], enabled_service: str) -> list
     name `enabled_service`: the kubelet's unit that starts at a boot, or empty if there is none.
     """
     running_services = set(_services_with_kubelets(processes))
+    # A kubelet can also run inside another program's unit, such as containerd's, which must not be stopped.
     kubelet_services = {service for service in running_services if service.startswith(_KUBELET_UNIT_PREFIXES)}
-    groups = _groups_of_pods(processes)
-    # The host is in two clusters. One of them is the owner's own, and the agent cannot tell which.
-    if len(kubelet_services) > 1 or len(groups) > 1:
+    pod_cgroups = _cgroups_of_pods(processes)
+    # With several kubelets or cgroups of pods, the host is also in a cluster of its owner. The agent cannot
+    # tell which pods are the owner's, so it offers no commands.
+    if len(kubelet_services) > 1 or len(pod_cgroups) > 1:
         return []
     service = kubelet_services.pop() if kubelet_services else enabled_service
     if not service:
@@ -64,16 +66,16 @@ def ending_lines(processes: Sequence[HostProcess], enabled_service: str) -> list
         "Tell your IT department. When you no longer need the machine, restart it, or type:",
         f"  sudo systemctl start {service}",
     ]
-    if not groups and any(is_pod_cgroup(process.cgroup) for process in processes):
+    if not pod_cgroups and any(is_pod_cgroup(process.cgroup) for process in processes):
         # Pods run, but in no control group that is certainly the kubelet's. So there is no kill command to
         # offer, and stopping only the kubelet would end no pod.
         return [] if running_services else [f"{service} is stopped.", *undo]
-    if not groups and not running_services:
+    if not pod_cgroups and not running_services:
         return [f"{service} is stopped, and no pod runs, so the machine is yours.", *undo]
     return [
         "If the other people's work goes on, end it like this. Your own programs and containers stay:",
         f"  sudo systemctl stop {service}",
-        *(f"  {_kill_command(group)}" for group in groups),
+        *(f"  {_kill_command(group)}" for group in pod_cgroups),
         *undo,
     ]
 
@@ -82,16 +84,17 @@ def _kill_command(group: _Group) -> str:
     """Return the shell command with which the owner kills all processes in the control group of the pods."""
     if group.path.endswith(".slice"):
         return f"sudo systemctl kill --signal=KILL {group.path.rpartition('/')[2]}"
+    # The group is no systemd slice, so list the PIDs in it and in all groups below it.
     return f"grep -rh --include=cgroup.procs . {group.mount}{group.path} | xargs sudo kill -KILL"
 
 
 def _services_with_kubelets(processes: Sequence[HostProcess]) -> Iterator[str]:
-    """Yield the unit of each kubelet. One in a container, as with kind or k3d, has no unit of the host."""
+    """Yield the systemd unit of each kubelet. Skip a kubelet in a container, as with kind or k3d."""
     for process in processes:
         if not process.is_kubelet:
             continue
         paths = _paths_by_controller(process.cgroup)
-        path = paths.get("name=systemd", "/")
+        path = paths.get("name=systemd", "/")  # cgroup v1
         if path == "/":
             path = paths.get("", "")  # cgroup v2
         service = _SERVICE.fullmatch(path)
@@ -99,11 +102,12 @@ def _services_with_kubelets(processes: Sequence[HostProcess]) -> Iterator[str]:
             yield service[1]
 
 
-def _groups_of_pods(processes: Sequence[HostProcess]) -> list[_Group]:
-    """Return the groups that have all pods of the host's kubelet.
+def _cgroups_of_pods(processes: Sequence[HostProcess]) -> list[_Group]:
+    """Return the `kubepods` control groups, in which a kubelet of the host keeps all of its pods.
 
-    That is `kubepods`, also below a `cgroupRoot`. The owner's kind or minikube has such a group, too, but
-    below one with other processes, such as `system.slice` or `docker`.
+    Such a group is directly below the root, or below the kubelet's `cgroupRoot`. The owner's kind or minikube
+    has a `kubepods` group, too. That group is skipped: it is recognized by its top-level ancestor, such as
+    `system.slice` or `docker`, which also contains processes that are not pods.
     """
     pod_groups: set[_Group] = set()
     tops_with_other_processes: set[str] = set()
@@ -118,7 +122,10 @@ def _groups_of_pods(processes: Sequence[HostProcess]) -> list[_Group]:
 
 
 def _group_of(cgroup: bytes) -> _Group:
-    """Return the control group in a /proc/PID/cgroup: that of v1's memory controller, else that of v2."""
+    """Return a process's control group, given the text of its /proc/PID/cgroup.
+
+    With cgroup v1, this is the group of the memory controller. Otherwise it is the group of cgroup v2.
+    """
     paths = _paths_by_controller(cgroup)
     if "memory" in paths:
         return _Group(f"{_MOUNT}/memory", paths["memory"])

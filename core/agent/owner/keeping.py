@@ -64,27 +64,30 @@ class Keep:
     def unwritten_end(self, node: NodeState | None, now: datetime, uptime: float) -> datetime | None:
         """Return the end time that still has to be written to this Node; None if there is none.
 
-        The time is by the host's present clock. A time in the past means that the keep is cancelled.
+        The time is by the host's present clock. A time in the past means that the keep is cancelled. `node`
+        is None if the agent knows no Node, and `uptime` is the seconds since the boot.
         """
+        # Whatever the clocks say, the time left is at most the keep's original length.
         latest_end = now + min(timedelta(seconds=self.seconds), LONGEST_KEEP)
         end_if_cluster_time = add_clamped(self.until, -node.clock_skew) if node is not None else self.until
         was_written = bool(self.node_uid)
         if was_written:
-            # Write the keep again only to another plain Node. If the same Node lacks it, an administrator has
-            # removed it on purpose.
+            # A written keep is written again only if a new plain Node replaces the Node that got it. If the
+            # original Node lacks the keep, an administrator has removed it on purpose.
             lacks_keep = node is None or (node.is_plain and node.uid != self.node_uid)
             if lacks_keep and now < end_if_cluster_time:
                 return min(end_if_cluster_time, latest_end)
             return None
-        if self.uptime is None:
-            # The host has rebooted, which may have corrected its clock. So read `until` first as the host's
-            # time, then as the cluster's, and return the first result that is a plausible end.
+        if self.uptime is None:  # the host has rebooted since the owner asked for the keep
+            # The reboot may have corrected the host's clock. So try `until` first as a time of the host's
+            # clock, then as a time of the cluster's clock, and return the first plausible end.
             for end in (self.until, end_if_cluster_time):
                 if now < end <= latest_end:
                     return end
             return min(self.until, latest_end)
         # Count by the uptime, so that a change of the wall clock does not change the keep's length.
-        end_by_uptime = now + timedelta(seconds=self.uptime + self.seconds - uptime)
+        uptime_at_end = self.uptime + self.seconds
+        end_by_uptime = now + timedelta(seconds=uptime_at_end - uptime)
         clocks_agree = abs(end_by_uptime - self.until) < timedelta(seconds=1)
         return min(self.until if clocks_agree else end_by_uptime, latest_end)
 
@@ -93,21 +96,25 @@ def keep_of(ends: Mapping[int, datetime], now: datetime, uptime: float) -> Keep:
     """Return a keep, not yet written to a Node, that lasts until the latest of the users' end times.
 
     `ends` has these times by uid. If it is empty, the result cancels the keep. `uptime` is the seconds since
-    the boot. The keep stores it, and relative times, so that a change of the wall clock does not affect them.
+    the boot. The keep stores the uptime and its own length, so that a change of the wall clock does not make
+    it longer or shorter.
     """
     until = max(ends.values(), default=CANCELLED_KEEP_END)
+    # Each user's end is stored as the seconds before `until`.
     authors = tuple((uid, (until - end).total_seconds()) for uid, end in ends.items())
     return Keep(until, seconds=max((until - now).total_seconds(), 0), uptime=uptime, authors=authors)
 
 
 def keep_on(node: NodeState, before: Keep | None = None, *, written: bool = False) -> Keep | None:
-    """Return the keep in a Node's `kept-until` annotation; None without one.
+    """Return the keep in a Node's `kept-until` annotation; None if the Node has no such annotation.
 
     The annotation does not name the authors, the users who asked for the keep. They are taken from `before`,
-    the agent's own copy, if that copy has the same end or was just `written` to the Node.
+    the agent's own copy of the keep, if that copy has the same end. They are also taken if `written` says
+    that the agent has just written that copy to the Node.
     """
     if node.kept_until is None:
         return None
+    # `node.kept_until` is by the host's clock, but a written keep stores its end by the cluster's clock.
     until = add_clamped(node.kept_until, node.clock_skew)
     authors = before.authors if before and (written or before.until == until) else ()
     return Keep(until, node_uid=node.uid, authors=authors)
@@ -125,8 +132,8 @@ def why_not_until(until: datetime, now: datetime) -> str:
 def keep_patch(node: NodeState, until: datetime, now: datetime) -> dict[str, Any]:
     """Return the merge patch that sets the Node's `kept-until`, or removes it if `until` has passed.
 
-    `until` is by the host's clock. The server refuses the patch if the Node has changed: a loan may have
-    begun.
+    `until` is by the host's clock. The patch names the Node's resourceVersion, so the server refuses it if
+    the Node has changed since it was read. That matters because a loan may have begun in between.
     """
     value = format_instant((until + node.clock_skew).replace(microsecond=0)) if until > now else None
     return node_patch(node.uid, {KEPT_UNTIL_ANNOTATION: value}, node.resource_version)
@@ -138,17 +145,19 @@ def match_considering_keep(
     """Return the match for which to request this Node back, taking the owner's keep into account.
 
     A match is a cause for a request, such as a running program; None means that there is no cause. `waiting`
-    is the end of a keep that the Node does not have yet. `refusals` counts the refused writes of that end.
+    is the end of a keep that is not yet written to the Node; None if no keep waits. `refusals` counts how
+    often in a row the API server has refused that write.
     """
     is_kept = node.is_kept(now) if waiting is None else now < waiting
     if match is None:
         if not is_kept or node.is_closed_and_idle:
             return None
-        # The host is lent during a keep, as by an older controller that does not know `kept-until`.
+        # The host is lent in spite of the keep, for example by an older controller that ignores `kept-until`.
+        # So the keep itself is the cause for a request.
         match = Match(reason=KEEP_REASON, at=now, uptime=0, uid=node.loan_id)
     node_cannot_get_keep = not node.is_plain or (is_kept and refusals >= REFUSED_FOR_GOOD)
     if match.reason == KEEP_REASON and node_cannot_get_keep:
-        # Without `kept-until`, the hold for KEEP_REASON ends at once, so loans and requests would alternate
-        # without end. The hold for this other reason lasts.
+        # If the Node lacks `kept-until`, the controller ends a hold for KEEP_REASON at once and lends the
+        # host again, so loans and requests would alternate. A hold for `_UNRECORDED` does not end at once.
         return attrs.evolve(match, reason=_UNRECORDED)
     return match

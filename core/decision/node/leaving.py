@@ -29,11 +29,12 @@ def leaving(
 ) -> Plan:
     """Return the plan for one step of a removal, with these groups of actions.
 
-    In an urgent removal, `reason` is replaced by that of the reclaim or the kill switch.
+    `reason` and `message` describe the step in the status, and `remedy` is advice that ends the message. In
+    an urgent removal, `reason` is replaced by EmergencyReclaim or KillSwitchActivated.
 
-    `shutdown` is the new `status.shutdown`. The machine is requeued at its deadline, and at `wakes`; both are
-    on the clock of `context.now_on_removal_clock`. `reclaim` replaces `status.reclaim` if it is given, and
-    `remedy` is advice that ends the message.
+    `shutdown` is the new `status.shutdown`. `reclaim` replaces `status.reclaim` if it is given. The machine
+    is requeued at the shutdown's deadline, and at each time in `wakes`. These times ignore any change of the
+    wall clock since the removal began.
     """
     if context.target.manner is Manner.NOW:
         reason = (
@@ -52,6 +53,7 @@ def leaving(
         reclaim=reclaim if reclaim is not None else reclaim_record(context),
         last_node=last_node(context, node),
         node_ref=node_reference(context, node),
+        # The queue uses the wall clock, so add the amount by which that clock was changed.
         requeue_times=tuple(
             [
                 add_clamped(at, context.obs.clock_set_by)

@@ -45,7 +45,8 @@ def leave_notice_of(context: ReconcileContext) -> Notice | None:
     """Return when a wanted machine with `spec.notice` is expected to leave; None for all other machines.
 
     The Node's labels and the taint `leaving` follow from these times, so that pods can avoid a Node that
-    leaves soon. The end is the provider's announcement, extended or replaced by that of an override.
+    leaves soon. The provider announces the end. An override's `until` extends that end if the schedule is
+    active, and otherwise replaces it.
 
     `leaves_at` is the announced end. `stays_until` is only a lower bound: the machine stays at least so long.
     """
@@ -56,10 +57,11 @@ def leave_notice_of(context: ReconcileContext) -> Notice | None:
     leaves_at = announced_end(context.verdict, context.status)
     stays_until = context.verdict.active_until
     if target.decider is Decider.OVERRIDE:
-        if target.until is None:
+        if target.until is None:  # the override never ends
             return Notice(stays_until=NO_END)
         if context.schedule.active:
-            # The machine stays until the later of the window's and the override's end.
+            # The machine stays until the window or the override ends, whichever is later. If the provider
+            # names no time at all, the override's end is still a lower bound.
             if stays_until is not None:
                 stays_until = max(stays_until, target.until)
             elif leaves_at is None:
@@ -68,7 +70,8 @@ def leave_notice_of(context: ReconcileContext) -> Notice | None:
                 leaves_at = max(leaves_at, target.until)
         elif _opens_by(context, target.until):
             # A window opens before the override ends, so the machine may stay longer, and gets no taint.
-            # The provider announces the end of that window only after it has opened.
+            # The provider announces the end of that window only after it has opened, so until then the
+            # override's end is the only known end.
             return Notice(leaves_at=target.until)
         else:
             leaves_at = target.until
@@ -90,8 +93,8 @@ def _opens_by(context: ReconcileContext, at: datetime) -> bool:
 def notice_taints(notice: Notice | None, now: datetime, kept: Sequence[Taint]) -> tuple[NodeTaint, ...]:
     """Return the taint `leaving` if it is due, or if `kept` already has it; else no taint.
 
-    During a removal, `kept` has the taints that we have set on the Node; otherwise it is empty. So the Node
-    keeps the taint during its removal, in which the drain may have to wait.
+    During a removal, `kept` has the taints that the controller has set on the Node; otherwise it is empty.
+    So the taint stays on the Node throughout a removal, even while the drain has to wait.
     """
     due = notice is not None and notice.taint_at is not None and now >= notice.taint_at
     return (_TAINT,) if due or _has_leaving_taint(kept) else ()
@@ -113,7 +116,11 @@ def notice_events(
 
 
 def withdraw_notice(node: NodeView) -> tuple[Action, ...]:
-    """Return the action that removes the temporary taints from a Node that 5-Spot leaves."""
+    """Return the action that removes 5-Spot's temporary taints from a Node that it no longer manages.
+
+    The taints are also removed from the annotation that records them. Return no action if neither the Node's
+    taints nor that annotation has any of them.
+    """
     recorded = applied_taints(node.annotations)
     taint_keys = {taint.key for taint in recorded} | {taint.key for taint in node.taints}
     if taint_keys.isdisjoint(_TEMPORARY_TAINT_KEYS):

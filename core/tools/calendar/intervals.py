@@ -35,6 +35,7 @@ def gaps(intervals: Iterable[tuple[E, E]], start: E, end: E) -> list[tuple[E, E]
     The intervals must be merged, and lie within that range.
     """
     uncovered: list[tuple[E, E]] = []
+    # The empty interval at `end` makes the loop find the gap after the last real interval.
     for begins, ends in chain(intervals, [(end, end)]):
         if start < begins:
             uncovered.append((start, begins))

@@ -33,17 +33,17 @@ def registers_with_lent_taint(machine: Mapping[str, Any]) -> bool:
 def with_taint(machine: Mapping[str, Any]) -> Mapping[str, Any]:
     """Return a valid manifest with the taint of `5spot init --taint`, which marks a Node as lent.
 
-    Only pods that tolerate it run there. It is added to `nodeTaints`, and to the kubelet's own taints if
-    their place in the bootstrap spec is known.
+    Only pods that tolerate the taint run on such a Node. The taint is added to `nodeTaints`. It is also added
+    to the taints with which the kubelet registers, if `KUBELET_TAINTS` has their path in this kind of
+    bootstrap spec.
 
     Raises:
         FivespotError: the manifest has the taint with another value. A Node cannot have both.
     """
     spec = machine["spec"]
     for field in ("nodeTaints", "bootstrapSpec"):
-        if has_taint(spec.get(field), LENT_LABEL_AND_TAINT) and not has_taint(
-            spec.get(field), LENT_LABEL_AND_TAINT, LENT_VALUE
-        ):
+        has_key = has_taint(spec.get(field), LENT_LABEL_AND_TAINT)
+        if has_key and not has_taint(spec.get(field), LENT_LABEL_AND_TAINT, LENT_VALUE):
             raise FivespotError(
                 f"{machine['metadata']['name']}: "
                 f"spec.{field} has the taint {LENT_LABEL_AND_TAINT} with another value; "
@@ -58,11 +58,11 @@ def with_taint(machine: Mapping[str, Any]) -> Mapping[str, Any]:
         return machine
     path = f"{_BOOTSTRAP}.{KUBELET_TAINTS[kind]}"
     if (present := list_at(machine, path)) is None:
-        return machine
+        return machine  # a value on that path has the wrong type
     if kind == "K0sWorkerConfig":
         return with_value(machine, path, _k0s_arguments_with_taint(present))
     if _KUBELET_FLAG in str(spec["bootstrapSpec"]):
-        return machine  # the flag would replace the list
+        return machine  # `--register-with-taints` overrides the list at `path`, so adding to it is useless
     return with_value(machine, path, [*present, dict(_TAINT_OBJECT) if kind == "KubeadmConfig" else TAINT])
 
 
@@ -75,7 +75,8 @@ def taint_notes(machine: Mapping[str, Any]) -> list[str]:
         f"  tolerations: [{{key: {LENT_LABEL_AND_TAINT}, operator: Exists}}]",
         "CoreDNS does not tolerate the taint, so keep one worker without taints in the cluster",
     ]
-    # A plain Node gets its taints before it opens.
+    # Under Cluster API, a pod may be scheduled on a new Node before the controller taints it. A plain Node
+    # (`spec.node`) needs no such warning, because it gets its taints before it opens.
     if not registers_with_lent_taint(machine) and not machine["spec"].get("node"):
         kind = machine["spec"]["bootstrapSpec"]["kind"]
         notes.append(
@@ -88,9 +89,10 @@ def taint_notes(machine: Mapping[str, Any]) -> list[str]:
 
 
 def _k0s_arguments_with_taint(arguments: list[Any]) -> list[Any]:
-    """Return a k0s worker's arguments with the taint of a lent Node, in an existing flag's list if possible.
+    """Return a k0s worker's command-line arguments, with the taint of a lent Node added.
 
-    The kubelet's `--register-with-taints` is tried first, because it replaces `--taints` of k0s.
+    If an argument already lists taints, the taint joins that list. The kubelet's `--register-with-taints` is
+    preferred, because it overrides `--taints` of k0s.
     """
     for flag in (_KUBELET_FLAG, "taints"):
         for index, argument in enumerate(arguments):
@@ -99,5 +101,6 @@ def _k0s_arguments_with_taint(arguments: list[Any]) -> list[Any]:
             if flag_match := re.search(rf"--{flag}[= ][\"']?(?=\w)", argument):
                 merged = f"{argument[: flag_match.end()]}{TAINT},{argument[flag_match.end() :]}"
                 return [*arguments[:index], merged, *arguments[index + 1 :]]
-    # k0s adds up repeated flags, so this is also right after a flag with its value in the next argument.
+    # No flag was found that has its value in the same argument. Another `--taints` is safe even if that
+    # flag exists with its value in the next argument, because k0s combines repeated flags.
     return [*arguments, f"--taints={TAINT}"]

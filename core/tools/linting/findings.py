@@ -189,8 +189,8 @@ def _lint_schedules(fleet: Fleet, at: datetime | None) -> Iterator[Finding]:
 def _calendar_end_finding(provider: Provider, at: datetime) -> Finding | None:
     """Return the finding about a schedule whose calendar or holidays have run out by `at`, or soon will.
 
-    After that day, the schedule is never active, or knows no holidays. Return None if there is nothing to
-    report.
+    After the end of its calendar, a schedule is never active; that is a warning. A market whose list of
+    holidays has run out opens on holidays, too; that is a note. Return None if there is nothing to report.
     """
     field = "spec.holidays"
     level = Level.NOTE
@@ -232,15 +232,18 @@ def _lint_programs(fleet: Fleet) -> Iterator[Finding]:
 
 
 def _lint_references(fleet: Fleet) -> Iterator[Finding]:
-    """Yield a warning for each reference to a provider that is missing, or that abstains after `until`."""
+    """Yield a warning for each reference of a machine or a composite to a missing provider.
+
+    Also warn of a machine that refers directly to a manual schedule without an answer after its `until`.
+    """
     providers = {provider.key: provider for provider in fleet.providers}
     refused = {problem.object for problem in fleet.problems}
 
     @functools.cache
     def missing(key: tuple[str, str, str]) -> str | None:
-        """Return the warning for a provider that the files lack; None if they have it, even invalid."""
+        """Return the warning for a provider that the files lack; None if they have it, valid or not."""
         kind, namespace, name = key
-        # The label of a problem has no namespace if its document has none.
+        # `problem.object` omits the namespace if the refused document does not name a namespace.
         is_refused = f"{kind} {namespace}/{name}" in refused or f"{kind} {name}" in refused
         return None if key in providers or is_refused else _missing_provider_text(key, providers)
 
@@ -262,14 +265,16 @@ def _lint_references(fleet: Fleet) -> Iterator[Finding]:
 
 def _lint_shared_hosts(fleet: Fleet) -> Iterator[Finding]:
     """Yield a warning for each machine that names the same Node or address as another one."""
-    users: dict[tuple[str, str], list[Machine]] = {}
+    machines_by_host: dict[tuple[str, str], list[Machine]] = {}
     for machine in fleet.machines:
         view = machine.view
-        # Secrets of one name in two namespaces may lead to two clusters.
-        scope = view.metadata.namespace if view.intent.node_name and not view.intent.in_own_cluster else ""
+        # A Node of another cluster is reached through a kubeconfig Secret in the machine's namespace. Two
+        # namespaces may thus mean two clusters, so such Nodes are compared only within a namespace.
+        is_remote_node = view.intent.node_name and not view.intent.in_own_cluster
+        scope = view.metadata.namespace if is_remote_node else ""
         if view.host:
-            users.setdefault((view.host, scope), []).append(machine)
-    for (host, _), machines in users.items():
+            machines_by_host.setdefault((view.host, scope), []).append(machine)
+    for (host, _), machines in machines_by_host.items():
         if len(machines) == 1:
             continue
         for machine in machines:
@@ -295,7 +300,7 @@ def _lint_host_setup(fleet: Fleet) -> Iterator[Finding]:
     for machine in fleet.machines:
         if (spec := machine.view.spec) is None:
             continue
-        if spec.node is None:
+        if spec.node is None:  # a machine of Cluster API
             for pitfall in (*pitfalls(spec), *startup_taint_pitfalls(spec)):
                 yield _finding(machine, pitfall.field, pitfall.value, f"{pitfall.effect}; {pitfall.remedy}")
         if text := closed_taint_advice(spec):
@@ -311,15 +316,16 @@ def _lint_host_setup(fleet: Fleet) -> Iterator[Finding]:
 def _lint_timing(fleet: Fleet, providers: Providers, at: datetime | None) -> Iterator[Finding]:
     """Yield a finding for each `spec.notice` or `spec.reclaim.rejoin` that does not fit the schedule."""
     for machine, field, value, text in timing_pitfalls(fleet, providers, at):
-        # With `awayFor`, most holds end when the owner is away again. `rejoin` then rarely matters.
-        is_rare = field == "spec.reclaim.rejoin" and machine.view.intent.away_for is not None
-        yield _finding(machine, field, value, text, Level.NOTE if is_rare else Level.WARNING)
+        # With `awayFor`, most holds end when the owner is away again. A finding on `rejoin` is then a note.
+        rarely_matters = field == "spec.reclaim.rejoin" and machine.view.intent.away_for is not None
+        yield _finding(machine, field, value, text, Level.NOTE if rarely_matters else Level.WARNING)
+    # These providers may announce no end, so the Node's label `hours-left` can be missing or too high.
     for machine, value, text in unknown_hours(fleet, providers, at):
         yield _finding(machine, "spec.notice", value, text, Level.NOTE)
 
 
 def _lint_overrides(fleet: Fleet) -> Iterator[Finding]:
-    """Find overrides that the controller ignores, and those that replace a provider's answer."""
+    """Yield a warning for each invalid override annotation, and a note for each valid override."""
     for machine in fleet.machines:
         override = override_of(machine.view.metadata.annotations)
         if isinstance(override, InvalidSpec):
@@ -370,11 +376,11 @@ def _abstains(provider: Provider) -> bool:
 
 
 def _lint_providers(fleet: Fleet) -> Iterator[Finding]:
-    """Find providers without a reference, and those whose answer only their own controller can compute."""
+    """Yield a finding for each provider that nothing refers to, or whose kind 5-Spot cannot compute."""
     used = {machine.provider_key for machine in fleet.machines}
     used |= {key for _, _, key in _composite_members(fleet)}
     # An invalid machine or composite is missing from the fleet, but may refer to a provider that seems
-    # unused. The finding says so, or the user might delete that provider.
+    # unused. The finding then mentions this doubt, so that the user does not delete a needed provider.
     all_references_known = not any(
         problem.object.startswith((SCHEDULED_MACHINE.name, COMPOSITE.name)) for problem in fleet.problems
     )

@@ -35,7 +35,8 @@ def apply_patch(last: Any, manifest: Mapping[str, Any]) -> Any:
 
     It is the new manifest, with null for each field that only `last` has.
     """
-    # kubectl always sends annotations, because it adds one. So it never removes them as a whole.
+    # kubectl always adds its last-applied annotation, so its patch never has `annotations: null`. An empty
+    # mapping in place of missing annotations has the same effect here.
     meta = manifest["metadata"]
     return _with_removals(
         last, {**manifest, "metadata": {**meta, "annotations": meta.get("annotations") or {}}}
@@ -48,7 +49,7 @@ def _with_removals(last: Any, new: Any) -> Any:
         return new
     patch = dict.fromkeys(last.keys() - new.keys())
     for key, value in new.items():
-        # kubectl sends a null only once.
+        # kubectl does not send a null that the last manifest already had.
         is_repeated_null = value is None and key in last and last[key] is None
         if not is_repeated_null:
             patch[key] = _with_removals(last.get(key), value)
@@ -69,10 +70,12 @@ def changes(stored: Mapping[str, Any], patch: Mapping[str, Any]) -> bool:
 
 
 def after_takeover(answer: Mapping[str, Any], last: Any, manifest: Mapping[str, Any]) -> Any:
-    """Return the result of a server-side dry run, without the fields that only a client-side apply has set.
+    """Return the object as it will be after a server-side apply that follows a client-side apply.
 
-    kubectl takes these fields over and applies again, which removes them. A dry run lacks this second step.
-    `answer` is the server's response, and `last` is the manifest of the last client-side apply.
+    `answer` is the server's response to a dry run of `manifest`, and `last` is the manifest of the last
+    client-side apply. A real apply has a second step: kubectl takes ownership of the fields of `last` and
+    applies again, which removes the fields that `manifest` lacks. A dry run omits that step, so this function
+    removes those fields.
     """
     return merged(answer, _only_removals(apply_patch(last, manifest)))
 
