@@ -13,7 +13,7 @@ from collections.abc import Callable
 from types import CodeType
 from typing import Final
 
-_LATE: Final = ("encodings.idna", "encodings.utf_16", "encodings.utf_8_sig")
+_LAZY_CODECS: Final = ("encodings.idna", "encodings.utf_16", "encodings.utf_8_sig")
 """Python imports these at their first use, when the host may have removed them, and hides that error.
 
 Another failed import ends the agent, and systemd starts it with the new Python.
@@ -41,12 +41,12 @@ class _Importer(zipimport.zipimporter):
         """
         file = self.get_filename(fullname)
         source = self.get_data(file)
-        # The docstrings of the commands are their help.
+        # Level 2 drops docstrings. The commands get level 1, because their docstrings are their help.
         optimize_level = 1 if fullname.startswith(("fivespot.agent.commands.", "fivespot.agent.main")) else 2
         build = functools.partial(compile, source, file, "exec", dont_inherit=True, optimize=optimize_level)
         if not self.forks or len(source) < _LARGE:
             return build()
-        # The next module can reuse the memory of attrs' discarded classes and generated sources.
+        # Free the sources and discarded classes that attrs has left, so that this module reuses their memory.
         linecache.clearcache()
         gc.collect()
         return _compile_in_child(build) or build()
@@ -93,19 +93,21 @@ def start() -> None:
 def _run() -> None:
     """Run `5spot-agent run` from the archive. It loads no other command, to save memory.
 
-    Large modules are compiled in child processes, which is safe only before the first thread. The codecs in
-    `_LATE` are imported now, because an upgrade of the host's Python may remove them.
+    While `_Importer.forks` is set, child processes compile the large modules, so that the compiler's memory
+    does not stay with the agent. Forking is safe only before the first thread starts.
     """
     _Importer.forks = True
     import click  # noqa: PLC0415 - from the pinned file
 
-    # Import these three now, for 0.4 MB. A later import in a thread would also keep the compiler's memory.
+    # The agent may need these three modules later. Importing them now costs 0.4 MB. A later import would
+    # compile them in this process, which would then keep the compiler's memory as well.
     from fivespot.adapters.node import logind, sleep, wake_timer  # noqa: F401, PLC0415
     from fivespot.agent import exits  # noqa: PLC0415
     from fivespot.agent.commands import run  # noqa: PLC0415
 
     _Importer.forks = False
-    for module in _LATE:
+    # Import these codecs now, because an upgrade of the host's Python may remove them before their first use.
+    for module in _LAZY_CODECS:
         importlib.import_module(module)
     exits.execute(click.Group(commands=[run.command], context_settings=exits.SETTINGS))
 
@@ -117,7 +119,7 @@ def _pin_archive(path: str) -> None:
     """
     pinned = f"/proc/self/fd/{os.open(path, os.O_RDONLY)}"
     if not os.path.exists(pinned):  # noqa: PTH110
-        return
+        return  # without /proc, imports keep using the archive's path
     sys.path[0] = pinned
     sys.path_hooks.insert(0, _Importer)
     for package in ("fivespot", "fivespot.agent"):

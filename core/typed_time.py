@@ -93,13 +93,13 @@ class TypedTime:
 
         A zone in the text takes precedence.
         """
-        return self._resolve(now, now, ())
+        return self._resolve(now, after=now, zones=())
 
     def _resolve(self, now: datetime, after: datetime, zones: Collection[str]) -> datetime:
         """Return the UTC instant that the typed time means. Relative times count from `after`.
 
-        A text without its own zone is read in each of the schedules' `zones`, or without any in the operating
-        system's. Raise InvalidSpec if they give different instants.
+        A text without its own zone is read in each of the schedules' `zones`. Raise InvalidSpec if these
+        readings give different instants. If `zones` is empty, the operating system's zone is used.
         """
         now = require_aware(now)
         after = require_aware(after)
@@ -139,7 +139,11 @@ class TypedTime:
         )
 
     def _date_in_zone(self, place: tzinfo | None, now: datetime, after: datetime) -> date:
-        """Return the date that the text names, or else the first one on which it matches after `after`."""
+        """Return the date that the text means in the zone `place`.
+
+        If the text has only a weekday or a time of day, return the first date on which that time is later
+        than `after`. Words such as `tomorrow` count from `now`.
+        """
         if isinstance(self.day, date):
             return self.day
         if self.day is not None:  # a number of days, as for `tomorrow`
@@ -252,13 +256,15 @@ def _matched_zone(match: re.Match[str]) -> tzinfo:
     """Return the zone at the end of a time that the user typed: an offset, an IANA name, `Z` or `UTC`."""
     name = match["zone"]
     if name[0] in "+-":
-        # `08:00-17:00` and `2026-03-02-08:00` look like offsets, but hardly mean one.
+        # An offset needs a time of day: in `2026-03-02-08:00`, the user hardly means `-08:00` as a zone.
+        # A negative offset also needs a date, because `08:00-17:00` is probably a range of hours.
         if not match["hour"] or (name[0] == "-" and not match["date"]):
             raise InvalidSpec("", match.string, _WRITE_TIME)
         digits = name[1:].replace(":", "")
         offset = timedelta(hours=int(digits[:2]), minutes=int(digits[2:] or 0))
         return timezone(-offset if name[0] == "-" else offset)
     try:
-        return zone(name) if "/" in name else UTC
+        is_iana_name = "/" in name
+        return zone(name) if is_iana_name else UTC
     except InvalidSpec as error:
         raise InvalidSpec("", match.string, error.remedy) from None

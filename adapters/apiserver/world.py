@@ -93,6 +93,7 @@ class ApiWorld:
 
     def targets(self) -> Iterator[ApiTarget]:
         """Yield the kind, namespace and name of every stored object, each in one of its served versions."""
+        # Skip a kind that is stored as another one, such as the core Event: the two have the same label.
         kinds = {kind.label: kind for kind in self.kinds if not kind.stored_as}
         for label, (namespace, name) in self.store.everything():
             kind = kinds[label]
@@ -110,7 +111,7 @@ class ApiWorld:
 def as_client_reads(target: ApiTarget, item: Object) -> Object:
     """Return an object as a client reads it in the target's version."""
     if target.kind is CORE_EVENT:
-        item = core_event(item)
+        item = core_event(item)  # Events are stored in the form of events.k8s.io
     rest = {key: value for key, value in item.items() if key not in ("apiVersion", "kind")}
     return {"apiVersion": target.api_version, "kind": target.kind.kind, **rest}
 

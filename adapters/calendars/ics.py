@@ -88,11 +88,11 @@ def event_file(
 ) -> EventFile:
     """Read every occurrence that, with its margins, touches the days from `first` to `last`, both included.
 
-    All-day events and times without a zone are read in `zone`. If `zone` is None and the file has either of
-    them, the zone that the file names (`home`) is used; otherwise UTC.
+    All-day events and floating times (times without a zone) are read in `zone`. If `zone` is None, it
+    defaults to UTC, or to the zone that the file names (`home`) if the file has such events or times.
 
-    If the file has X-WR-TIMEZONE, times without a zone are in that zone instead. A series in UTC then recurs
-    at the same local time of that zone.
+    If the file has the property X-WR-TIMEZONE, floating times are read in that property's zone. A series that
+    is written in UTC then recurs at a fixed local time of that zone.
 
     Events marked as free time (TRANSP) count, because common calendar programs mark all-day events as free.
 
@@ -133,7 +133,8 @@ def event_file(
             unify_types(calendar, zone)
         refuse_too_many(calendars, ("VEVENT",), begin, end)
         unread = tuple(unread_parts(calendars))
-        # The packages search by the length of the event, but an occurrence may have its own, longer one.
+        # An occurrence with its own period may last longer than its event. The packages look back only by the
+        # event's length, so start the search earlier by the longest period.
         longest = max((period for calendar in calendars for period in periods(calendar)), default=_DAY)
         occurrences = sorted(
             _occurrence(parsed, zone, margins)
@@ -153,6 +154,7 @@ def event_file(
     ]
     not_cancelled = [occurrence for occurrence in occurrences if not occurrence.is_cancelled]
     lasting = [occurrence for occurrence in not_cancelled if occurrence.event.start < occurrence.event.end]
+    # A place is the position of an event in the file. An event without an occurrence is outside the range.
     used_places = {occurrence.place for occurrence in occurrences}
     unused_labels = [label for place, label in source.labels.items() if place not in used_places]
     read_by = " and ".join(f"{package} {version(package)}" for package in _PACKAGES)
@@ -199,10 +201,11 @@ def _occurrence(parsed: Any, zone: ZoneInfo, margins: Margins) -> _Occurrence:
     result's `place` identifies the occurrence's event in the file.
     """
     if isinstance(parsed.start, datetime):
-        exact = instant_meant(parsed.start, zone, time()), instant_meant(parsed.end, zone, time())
+        midnight = time()  # the time of day for an end that is only a date
+        exact = instant_meant(parsed.start, zone, midnight), instant_meant(parsed.end, zone, midnight)
         start, end = whole_minutes(*exact, zone)
     else:
-        # Some programs write the same date for the start and the end of one day.
+        # The end date is exclusive. But for a one-day event, some programs write the start date as the end.
         last_day = max(parsed.start, parsed.end - _DAY)
         exact = interval_of_days(parsed.start, last_day, zone)
         start, end = exact

@@ -23,14 +23,16 @@ VOLUME_RETRY: Final = 20.0
 
 
 def waits_for_volumes(machine: Object, node: Object) -> bool:
-    """Whether Cluster API keeps a deleted Machine's host, even if it does not drain the Node.
+    """Whether Cluster API delays the removal of a deleted Machine until its Node's volumes are detached.
 
-    The real one also reads VolumeAttachments, and ignores the volumes of pods that a drain leaves.
+    It waits even if it skips the drain, but not for an unreachable Node. Unlike this imitation, the real
+    Cluster API also reads VolumeAttachments, and ignores the volumes of pods that a drain does not evict.
     """
     status = node.get("status") or {}
     conditions = {entry["type"]: entry["status"] for entry in status.get("conditions") or ()}
     excluded = EXCLUDE_VOLUME_DETACH in (machine["metadata"].get("annotations") or {})
-    return not excluded and conditions.get("Ready") != "Unknown" and bool(status.get("volumesAttached"))
+    is_unreachable = conditions.get("Ready") == "Unknown"
+    return not excluded and not is_unreachable and bool(status.get("volumesAttached"))
 
 
 class ClusterApi(Worker):

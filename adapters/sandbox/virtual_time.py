@@ -130,7 +130,8 @@ class IdleSelector(selectors.DefaultSelector):
         os.sched_yield()
         if ready := super().select(0):
             return ready
-        if self.threads is not None and self.threads.borrowed_tokens:
+        is_thread_busy = self.threads is not None and self.threads.borrowed_tokens > 0
+        if is_thread_busy:
             return super().select(_THREAD_TIMEOUT)
         return self.idle(timeout)
 
@@ -139,7 +140,7 @@ class IdleSelector(selectors.DefaultSelector):
         until_deadline = self._clock.until_next()
         if until_deadline is None or self.speed == 0:
             return super().select(timeout)
-        if self.speed is None:
+        if self.speed is None:  # unlimited speed: jump to the deadline
             self._clock.advance(max(_MIN_ADVANCE_SECONDS, until_deadline))
             return []
         ready: list[tuple[selectors.SelectorKey, int]] = []
@@ -148,7 +149,8 @@ class IdleSelector(selectors.DefaultSelector):
             real_seconds = (until_deadline - lag) / self.speed
             wait_start = time.monotonic()
             ready = super().select(real_seconds if timeout is None else min(real_seconds, timeout))
-            # Add the whole wait to the lag: the limit in `_lag_seconds` is only for time spent on work.
+            # The clock stood still during this wait. Add all of it, without the limit of `_lag_seconds`,
+            # which is only meant for time spent on work.
             lag += (time.monotonic() - wait_start) * self.speed
         self._clock.advance(max(_MIN_ADVANCE_SECONDS, min(until_deadline, lag)))
         return ready
@@ -156,8 +158,9 @@ class IdleSelector(selectors.DefaultSelector):
     def _lag_seconds(self, speed: float) -> float:
         """Return the virtual seconds by which the clock lags behind real time multiplied by `speed`.
 
-        The clock pauses during work, and catches up afterwards. A lag beyond _CATCH_UP real seconds is
-        dropped, by moving the reference times `_real` and `_virtual`.
+        The clock pauses during work, and catches up afterwards. The lag is measured from `_real` and
+        `_virtual`, which are readings of the two clocks. A lag beyond `_MAX_LAG_REAL_SECONDS` is dropped, by
+        moving these readings.
         """
         now = time.monotonic()
         clock = self._clock.monotonic()
@@ -213,8 +216,8 @@ def run(
 ) -> T:
     """Run a coroutine in its own event loop, which advances the selector's clock.
 
-    The selector counts anyio's worker threads, so that the virtual clock waits for them. `loop` makes
-    another event loop than the default VirtualLoop.
+    The selector counts anyio's worker threads, so that the virtual clock waits for them. `loop` is a factory
+    for the event loop; by default, a plain VirtualLoop is created.
     """
 
     async def watched() -> T:

@@ -55,7 +55,7 @@ async def serving(
         code, text = answer(await ready(), verbose="verbose" in request.query)
         return web.Response(status=code, text=text)
 
-    # The manual of finos/5-spot has probes without the z.
+    # `/health` and `/ready` are aliases, because the manual of the project finos/5-spot uses those paths.
     health: dict[str, Handler] = {
         "/healthz": healthz,
         "/health": healthz,
@@ -87,6 +87,7 @@ async def _listen(stack: AsyncExitStack, address: str, port: int, paths: Mapping
     try:
         await site.start()
     except OSError as error:
+        # The advice is for the command line, where port 0 turns the server off.
         message = (
             f"cannot listen on {address} port {port}: {error.strerror}; choose another port, or 0 for none"
         )

@@ -94,12 +94,13 @@ def command(
     asyncio.run(run())
 
 
-def _describe_scope(selection: Selection, default: str) -> str:
+def _describe_scope(selection: Selection, default_namespace: str) -> str:
     """Describe the selection for the heading of the output, such as `namespace floor-2 with team=rates`."""
-    named = {key.rpartition("/")[0] for key in selection.full_names(default)}
-    scopes = named or {selection.scope(default) or ""}
-    noun = "namespaces" if len(scopes) > 1 else "namespace"
-    where = "all namespaces" if "" in scopes else f"{noun} {join_first_names(scopes)}"
+    namespaces_in_names = {key.rpartition("/")[0] for key in selection.full_names(default_namespace)}
+    namespaces = namespaces_in_names or {selection.scope(default_namespace) or ""}
+    covers_all = "" in namespaces
+    noun = "namespaces" if len(namespaces) > 1 else "namespace"
+    where = "all namespaces" if covers_all else f"{noun} {join_first_names(namespaces)}"
     return f"{where} with {selection.selector}" if selection.selector else where
 
 

@@ -105,12 +105,13 @@ async def _run_with_log(
     started_at = time.monotonic()
     end = add_clamped(options.start, options.length or _DAY)
     expected = simulate(manifests.fleet, start=options.start, end=end, delays=_DELAYS, script=options.script)
-    story = Story(_timezones(manifests.fleet))
-    phases = Phases(clock.now, story.add)
+    story = Story(_timezones(manifests.fleet))  # prints the changes of phase
+    phases = Phases(clock.now, story.add)  # records each machine's changes of phase
     async with sandbox(clock, manifests, options.kubeconfig, _DELAYS) as running:
         _print_introduction(running, options)
         phases.follow(running.cluster.server.world.store)
         stop = _stop_on_signals()
+        # `play` performs the events of the demo script, such as a reclaim, at their times.
         playing = play(
             options.script,
             Actions(running.gateway, clock),

@@ -16,21 +16,24 @@ T = TypeVar("T", bound=Hashable)
 
 
 def why_host_is_in_use(machine: MachineView, host: str, *, created: bool) -> str:
-    """Return why no other machine may have this machine's host now, as a message; empty if one may.
+    """Return why this machine keeps other machines off its host, as a message; empty if the host is free.
 
-    `created` says that its CAPI Machine exists or is being created, which status records only later.
+    `created` says that the machine's CAPI Machine exists or is being created. Status records that only later.
 
-    A bootstrap or infrastructure object alone does not take the host: without a Machine, it changes nothing
-    there. Also, two machines whose creates were interrupted before the Machine would block each other.
+    A bootstrap or infrastructure object without a CAPI Machine does not take the host, because it changes
+    nothing on the host. If it did, two machines that have each created only those would block each other.
     """
     name = machine.metadata.name
     status = machine.status
-    if is_let_go(machine) and not created:
+    is_finalized = is_let_go(machine)  # being deleted, and our finalizer is already removed
+    if is_finalized and not created:
         return ""
+    # An annotation has a copy of the hold, which counts even if a restore has dropped the status.
     is_reclaimed = has_copy(machine) or (status.reclaim is not None and status.reclaim.state is not None)
     if is_reclaimed:
         return messages.host_reclaimed(host, name)
-    has_host = created or is_lent(status) or status.return_deadline is not None
+    awaits_return = status.return_deadline is not None
+    has_host = created or is_lent(status) or awaits_return
     return messages.host_in_use(host, name) if has_host else ""
 
 
@@ -42,9 +45,9 @@ def shares_host(one: MachineView, other: MachineView) -> bool:
 def killed_by(machine: MachineView, known: Iterable[MachineView] = ()) -> str:
     """Return the name of another machine with the same host whose kill switch is on; else empty.
 
-    A kill switch keeps all machines of its host out. Commands use this for `Observation.host_killed_by`, with
-    the machines that they have read as `known`. If none of those has this host, the machine's status decides,
-    and the result is a placeholder instead of a name.
+    A kill switch keeps all machines of its host out. Commands use the result as `Observation.host_killed_by`.
+    `known` are the machines that the command has read. If no other machine in `known` has this host, the
+    status of `machine` decides, and the result is a placeholder instead of a name.
     """
     name = machine.metadata.name
     others = [other for other in known if shares_host(machine, other) and other.metadata.name != name]
@@ -53,7 +56,9 @@ def killed_by(machine: MachineView, known: Iterable[MachineView] = ()) -> str:
     status = machine.status
     status_is_current = status.observed_generation == machine.metadata.generation
     status_says_killed = status_is_current and status.decided_by == Decider.KILL_SWITCH.value
-    return "(see HostUnique)" if status_says_killed and not machine.intent.kill_switch else ""
+    is_killed_by_other = status_says_killed and not machine.intent.kill_switch
+    # The placeholder sends the user to the condition HostUnique, which reports a shared host.
+    return "(see HostUnique)" if is_killed_by_other else ""
 
 
 class Sharing(Generic[T]):
@@ -70,8 +75,8 @@ class Sharing(Generic[T]):
     def put(self, key: str, value: T | None) -> tuple[str, ...]:
         """Set the value of a key, such as the host of a machine; None removes it.
 
-        Return the keys for which `other` may now name a different key, so that the caller can requeue them.
-        `other` depends only on the first two keys of a value, in sorted order.
+        Return the keys for which the method `other` may now have a different result, so that the caller can
+        requeue them. That result depends only on the first two keys of a value, in sorted order.
         """
         old_value = self._value_by_key.pop(key, None)
         if value is not None:
@@ -132,13 +137,15 @@ class Hosts:
         enqueue: Callable[[Iterable[str]], None],
         installed: Callable[[MachineView], str] = lambda _: "",
     ) -> None:
+        """Start with empty indexes. `views` has the machines by key, and `enqueue` requeues keys."""
         self._views = views
-        self._exists = exists
+        self._has_capi_machine = exists
         self._enqueue = enqueue
-        self._installed = installed
-        self._sharing: Sharing[tuple[str, str]] = Sharing()
-        self._killed: Sharing[tuple[str, str]] = Sharing()
-        self._creating: set[str] = set()
+        self._installed_host_of = installed
+        # Both map a machine's key to (namespace, host). The second has only machines whose kill switch is on.
+        self._host_index: Sharing[tuple[str, str]] = Sharing()
+        self._killed_host_index: Sharing[tuple[str, str]] = Sharing()
+        self._creating: set[str] = set()  # the keys of the machines that have reserved their host
         # For each machine that has a host: the machines that wait for it, and the message that each got.
         self._waiting: dict[str, dict[str, str]] = {}
 
@@ -148,16 +155,16 @@ class Hosts:
         Requeue the machines that this affects: those that share its host or its kill switch, or wait for the
         host.
         """
-        # A host that is in use stays the machine's, even if its address is edited.
+        # While the machine uses its host, keep the indexed host, even if the address in the spec is edited.
         if not self._why_host_is_taken(key):
             self._index_host(key)
         # A restart of the controller loses the index, and the spec may have been edited during the loan. So
         # while the CAPI Machine exists, the address in its infrastructure object wins.
         view = self._views.get(key)
-        if view is not None and self._exists(view):
-            installed_host = self._installed(view)
+        if view is not None and self._has_capi_machine(view):
+            installed_host = self._installed_host_of(view)
             if installed_host:
-                self._enqueue(self._sharing.put(key, (view.metadata.namespace, installed_host)))
+                self._enqueue(self._host_index.put(key, (view.metadata.namespace, installed_host)))
         if key not in self._views:
             self._creating.discard(key)
         self._index_kill_switch(key)
@@ -165,11 +172,11 @@ class Hosts:
 
     def other_with_same_host(self, key: str) -> str:
         """Return the key of another machine with the same host; empty if there is none."""
-        return self._sharing.other(key)
+        return self._host_index.other(key)
 
     def keys_with(self, namespace: str, host: str) -> Sequence[str]:
         """Return the keys of the machines with this host."""
-        return self._sharing.keys_with((namespace, host))
+        return self._host_index.keys_with((namespace, host))
 
     def other_with_kill_switch(self, key: str) -> MachineView | None:
         """Return another machine with the same host whose kill switch is on.
@@ -177,7 +184,7 @@ class Hosts:
         That switch keeps the machine `key` out, too: the owner wants the host back, whichever machine lends
         it.
         """
-        killed_keys = self._killed.keys_with(self._sharing.get(key))
+        killed_keys = self._killed_host_index.keys_with(self._host_index.get(key))
         return next((self._views.get(other) for other in killed_keys if other != key), None)
 
     def with_kill_switch(self, view: MachineView) -> MachineView:
@@ -197,7 +204,7 @@ class Hosts:
         machine is requeued when that changes.
         """
         self._index_host(key)
-        for other in self._sharing.others(key):
+        for other in self._host_index.others(key):
             if why_taken := self._why_host_is_taken(other):
                 self._waiting.setdefault(other, {})[key] = why_taken
                 self.release(key)
@@ -214,7 +221,7 @@ class Hosts:
         self._requeue_waiting(key)
 
     def _index_host(self, key: str) -> None:
-        """File a machine under the host in its spec, and requeue the machines for which the sharing changes.
+        """Index a machine by the host in its spec. Requeue machines whose `other_with_same_host` may change.
 
         A machine that is gone, or is deleted and has lost our finalizer, has no host.
         """
@@ -222,7 +229,7 @@ class Hosts:
         host = None
         if view is not None and view.host and not is_let_go(view):
             host = (view.metadata.namespace, view.host)
-        self._enqueue(self._sharing.put(key, host))
+        self._enqueue(self._host_index.put(key, host))
 
     def _index_kill_switch(self, key: str) -> None:
         """Record whether a machine's kill switch is on for its host.
@@ -231,21 +238,24 @@ class Hosts:
         too.
         """
         view = self._views.get(key)
-        old_killed_host = self._killed.get(key)
-        killed_host = self._sharing.get(key) if view is not None and view.intent.kill_switch else None
+        old_killed_host = self._killed_host_index.get(key)
+        killed_host = self._host_index.get(key) if view is not None and view.intent.kill_switch else None
         if killed_host != old_killed_host:
-            self._killed.put(key, killed_host)
-            affected = (*self._sharing.keys_with(old_killed_host), *self._sharing.keys_with(killed_host))
+            self._killed_host_index.put(key, killed_host)
+            affected = (
+                *self._host_index.keys_with(old_killed_host),
+                *self._host_index.keys_with(killed_host),
+            )
             self._enqueue([other for other in affected if other != key])
 
     def _why_host_is_taken(self, key: str) -> str:
         """Return why this machine keeps other machines off its host, as a message; empty if it does not."""
         view = self._views.get(key)
-        namespace_and_host = self._sharing.get(key)
+        namespace_and_host = self._host_index.get(key)
         if view is None or namespace_and_host is None:
             return ""
         _, host = namespace_and_host
-        return why_host_is_in_use(view, host, created=key in self._creating or self._exists(view))
+        return why_host_is_in_use(view, host, created=key in self._creating or self._has_capi_machine(view))
 
     def _requeue_waiting(self, key: str) -> None:
         """Requeue the machines that wait for this machine's host, if the reason to wait has changed."""

@@ -26,11 +26,11 @@ _NODES_WITH_PODS: Final = 100
 async def read_existing(gateway: Gateway, namespace: str, providers: Sequence[Manifest]) -> Existing:
     """Return the cluster's objects that the manifests of `init`, with these `providers`, could affect.
 
-    These are the machines of all namespaces. In `namespace`, they also include the composites, the providers
-    of the same kinds, and those with the name of the first provider.
+    `here` has the machines and providers in `namespace` that `read_namespace` selects. `elsewhere` has the
+    machines of all other namespaces, or is None if the user may not list them.
 
     Raises:
-        Forbidden: the user may not list the machines of the namespace, or one of these kinds.
+        Forbidden: the user may not list the machines of `namespace`, or a kind that `providers` use.
         FivespotError: another request failed, or a kind is defined but not served.
     """
     here = await read_namespace(gateway, namespace, providers)
@@ -47,9 +47,12 @@ async def require_response(gateway: Gateway) -> None:
 
 
 async def read_all_machines(gateway: Gateway, fields: str | None = None) -> list[Object] | None:
-    """Return the machines of all namespaces; None if the user may not list them."""
+    """Return the machines of all namespaces that match the field selector `fields`.
+
+    Return None if the user may not list them.
+    """
     try:
-        return await _list_without_status(gateway, MACHINES, None, fields)
+        return await _list_without_status(gateway, MACHINES, namespace=None, fields=fields)
     except Forbidden:
         return None
 
@@ -57,21 +60,26 @@ async def read_all_machines(gateway: Gateway, fields: str | None = None) -> list
 async def read_namespace(gateway: Gateway, namespace: str, providers: Sequence[Manifest]) -> list[Object]:
     """Return the objects in `namespace` that the manifests of `5spot init` could replace or affect.
 
-    `providers` are the provider manifests that `init` prints. The result has the machines, the providers of
-    these kinds, the composite providers, and providers of other kinds with the first one's name. It raises
-    the same errors as `read_existing`.
+    `providers` are the provider manifests that `init` prints. The result has all machines, all composite
+    providers, and all providers of a kind that occurs in `providers`. It also has our providers of other
+    kinds that have the same name as `providers[0]`. The errors are those of `read_existing`.
     """
     objects = await _list_without_status(gateway, MACHINES, namespace)
     kinds = {each["kind"]: kind_of(each["apiVersion"], each["kind"]) for each in providers}
-    for name, own_kind in kinds.items():
+    for kind_name, known_kind in kinds.items():
         with contextlib.suppress(KindNotServed):
-            resource = resource_of(own_kind) if own_kind else await gateway.resolve(PROVIDER_GROUP, name)
+            if known_kind:
+                resource = resource_of(known_kind)
+            else:  # 5-Spot does not define this kind, so ask the API server for its resource
+                resource = await gateway.resolve(PROVIDER_GROUP, kind_name)
             objects += await _list_without_status(gateway, resource, namespace)
     if COMPOSITE.name not in kinds:
-        with contextlib.suppress(Forbidden):  # No composite is printed, so none is replaced.
+        # `init` prints no composite and so replaces none. The user therefore needs no right to list them.
+        with contextlib.suppress(Forbidden):
             objects += await _list_without_status(gateway, resource_of(COMPOSITE), namespace)
     namesakes = await read_namesakes(gateway, namespace, providers)
-    return objects + [each for each in namesakes if each["kind"] not in (*kinds, COMPOSITE.name)]
+    listed_kinds = (*kinds, COMPOSITE.name)
+    return objects + [each for each in namesakes if each["kind"] not in listed_kinds]
 
 
 async def read_namesakes(gateway: Gateway, namespace: str, providers: Sequence[Manifest]) -> list[Object]:
@@ -115,7 +123,7 @@ async def read_pods(gateway: Gateway, nodes: Sequence[NodeView]) -> dict[str, li
 async def _list_without_status(
     gateway: Gateway, resource: Resource, namespace: str | None, fields: str | None = None
 ) -> list[Object]:
-    """List the objects of a resource, without their status; none if its CRD is not installed.
+    """List the objects of a resource, without their status. The list is empty if the CRD is not installed.
 
     If the CRD exists but is not served yet, wait until it is: the user's next `kubectl apply` would fail
     before then. `fields` is a field selector.

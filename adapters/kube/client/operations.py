@@ -104,7 +104,8 @@ class Operations:
     ) -> ListResult:
         """Return all objects of a namespace, or of all namespaces, read page by page at one resourceVersion.
 
-        If the pages expire before the last one is read, the list starts again. The third try has no pages.
+        If the continue token expires before the last page is read, the list starts again. The third try asks
+        for all objects in one response.
 
         With `cached`, the server answers from its cache, which may lag behind. Otherwise a busy server first
         waits about 50 ms until its cache is current.
@@ -128,7 +129,7 @@ class Operations:
         A reflector compares it with its own version, to notice a restore of etcd.
         """
         request = ApiRequest("list", resource.label, namespace)
-        params: dict[str, str | int] = {**_selectors(None, field_selector), "limit": 1}
+        params: dict[str, str | int] = {**_selectors(label=None, field=field_selector), "limit": 1}
         response = await self._transport.send_once(request, "GET", resource.path(namespace), params=params)
         return _decode_page(request, resource, response).resource_version
 
@@ -145,9 +146,10 @@ class Operations:
     ) -> AsyncGenerator[WatchEvent, None]:
         """Yield the changes after `resource_version`, and bookmarks, until the server ends the watch.
 
-        `opened` is called when the server accepts the watch: the first event may come a minute later.
+        `opened` is called when the server accepts the watch, which may be a minute before the first event.
 
-        Close the iterator (`contextlib.aclosing`) when leaving it early. Watches do not count as in flight.
+        Close the iterator (`contextlib.aclosing`) when leaving it early. A watch does not count towards the
+        limit on requests in flight.
 
         Raises:
             Gone: the version is too old; list again.

@@ -28,7 +28,7 @@ _STALLED_AFTER = 2.0
 
 
 def namespace_of(key: str) -> str:
-    """Return the tenant of the key `namespace/name`."""
+    """Return the namespace of the key `namespace/name`."""
     return key.rpartition("/")[0]
 
 
@@ -122,6 +122,7 @@ class WorkQueue(Generic[K]):
         """
         while len(self._queue) and not self._closed:
             now = self._clock.monotonic()
+            # With no key in progress, the workers are not stalled, so the time to a stall counts from now.
             busy_since = self._last_regular_take_at if self.processing else now
             stalled_at = busy_since + _STALLED_AFTER
             if stalled_at <= now:
@@ -154,8 +155,8 @@ class WorkQueue(Generic[K]):
         """Wait for the next key; None if the queue is closed. No other worker gets this key before `done`.
 
         Keys that are less urgent than `min_urgency` are left to other workers, so that this one is free for
-        urgent keys. `min_busy_workers` is 0 for a regular worker. Otherwise the worker helps only while so
-        many others are busy (`Queue.take`).
+        urgent keys. `min_busy_workers` is 0 for a regular worker. Otherwise the worker helps only while that
+        many other workers are busy (`Queue.take`).
         """
         group = self._groups[min_urgency, min_busy_workers]
         async with group.lock:
@@ -176,8 +177,9 @@ class WorkQueue(Generic[K]):
             return None
         # A key whose time has just come has no entry in `_since`: it has not waited.
         self._waited(now - self._since.pop(key, now))
-        if min_urgency is Urgency.ROUTINE and not min_busy_workers:
-            self._last_regular_take_at = now
+        is_regular_worker = min_urgency is Urgency.ROUTINE and not min_busy_workers
+        if is_regular_worker:
+            self._last_regular_take_at = now  # `wait_until_quiet` detects a stall by this time
         if len(self._queue):
             self._wake_workers()
         else:

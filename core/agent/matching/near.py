@@ -62,7 +62,7 @@ class NearMisses:
         self._strict = Matcher(config)
         self._ignoring_case = Matcher(attrs.evolve(config, ignore_case=True))
         wanted = tuple(pattern for pattern in config.programs if not pattern.is_exception)
-        self._without_exclusions = Matcher(attrs.evolve(config, scope=Scope.ALL, programs=wanted))
+        self._with_pods_and_exceptions = Matcher(attrs.evolve(config, scope=Scope.ALL, programs=wanted))
         inexact = tuple(attrs.evolve(pattern, exact=False) for pattern in wanted)
         self._inexact = Matcher(attrs.evolve(config, programs=inexact))
         names = [
@@ -78,18 +78,21 @@ class NearMisses:
     def of(self, facts: ProcessFacts, itself: AgentIdentity = NO_AGENT_PROCESS) -> NearMiss | None:
         """Return the pattern that a process almost matches, and why it does not, for `5spot-agent match`.
 
-        Return None if it matches, or resembles no pattern. `itself` identifies the agent's own processes.
+        Return None if the process matches, or resembles no pattern. `itself` identifies the agent's own
+        processes.
         """
         result = self._strict.match(facts, itself)
         if result == Miss(Exclusion.POD):
             why = Nearness.POD if facts.in_pod else Nearness.POD_DESCENDANT
-            return self._near_miss_by(self._without_exclusions, facts, itself, why)
+            return self._near_miss_by(self._with_pods_and_exceptions, facts, itself, why)
         if result == Miss(Exclusion.SYSTEM_JOB):
+            # Every matcher excludes system jobs, so compare only the names and arguments.
             hit = self._strict.match_without_exclusions(facts)
             return NearMiss(hit.pattern, Nearness.SYSTEM_JOB) if hit else None
         if result == Miss(Exclusion.EXCEPTION):
-            return self._near_miss_by(self._without_exclusions, facts, itself, Nearness.EXCEPTION)
-        if result != MISS or is_agent(facts, itself):
+            return self._near_miss_by(self._with_pods_and_exceptions, facts, itself, Nearness.EXCEPTION)
+        only_patterns_missed = result == MISS  # not a hit, not undecided, and not excluded
+        if not only_patterns_missed or is_agent(facts, itself):
             return None
         return (
             self._near_miss_by(self._ignoring_case, facts, itself, Nearness.CASE)
@@ -108,7 +111,7 @@ class NearMisses:
         return NearMiss(result.pattern, why) if isinstance(result, Hit) else None
 
     def _by_truncated_comm(self, facts: ProcessFacts) -> NearMiss | None:
-        """Return a near miss if the process's `comm`, which the kernel cuts, begins a longer pattern."""
+        """Return a near miss if the process's `comm` is the start of a pattern too long for a `comm`."""
         for name in self._names_cut_in_comm:
             if name.encode()[:COMM_BYTES] == facts.comm:
                 return NearMiss(name, Nearness.TRUNCATED)
@@ -129,6 +132,7 @@ class NearMisses:
         """Return a near miss if the arguments of a launcher or a shell name a listed program."""
         exe, _ = names_of(facts)
         name = basename(exe)
+        # `mentions_only` is true if the real matcher skips the arguments, as it does for `sh -c COMMAND`.
         if is_launcher(name) or (interpreter(name) in INTERPRETERS and mentions_only(facts, exe)):
             pattern = next(self._strict.words_in(facts.argv[1:]), None)
             return NearMiss(pattern, Nearness.WRAPPER) if pattern else None

@@ -24,11 +24,11 @@ from fivespot.core.protocol.node_metadata import is_labelled
 
 
 def set_up_agent(context: ReconcileContext, node: NodeView) -> tuple[Action, ...]:
-    """Return the next change to the ConfigMap or the Node; none if both match the spec.
+    """Return the next actions on the agent's ConfigMap and on the Node; empty if both match the spec.
 
     The Node has the label that starts the agent, and an annotation with a copy of the configuration. One
-    request writes both, after the ConfigMap is right. So a new agent finds its ConfigMap, and during a
-    removal the label shows that a ConfigMap may be left.
+    request writes both, after the ConfigMap matches the spec. So a new agent finds its ConfigMap. And when
+    the agent is removed, the label stays until the ConfigMap is deleted, as a sign that this is still to do.
 
     If the ConfigMap cannot be read or written, the label stays as it is. The annotation is still written,
     because an agent that reads the annotation needs no ConfigMap.
@@ -54,7 +54,10 @@ def set_up_agent(context: ReconcileContext, node: NodeView) -> tuple[Action, ...
 
 
 def withdraw_agent_config(node: NodeView) -> tuple[LabelNode, ...]:
-    """Return the action that removes the annotation `agent-config` from a Node that 5-Spot gives up."""
+    """Return the action that removes the annotation `agent-config` from a Node that 5-Spot gives up.
+
+    The agent's label stays as it is.
+    """
     return _label_steps(node, agent=is_labelled(node.labels), config=None)
 
 
@@ -76,7 +79,10 @@ def _config_map_steps(
 
 
 def _label_steps(node: NodeView, *, agent: bool, config: str | None) -> tuple[LabelNode, ...]:
-    """Return the action that sets the agent's label and annotation on the Node; none if they match."""
+    """Return the action that sets the agent's label and annotation on the Node; empty if they match.
+
+    `agent` says whether the Node should have the label. `config` is the annotation's text; None removes it.
+    """
     if (is_labelled(node.labels), node.annotations.get(AGENT_CONFIG_ANNOTATION)) == (agent, config):
         return ()
     return (LabelNode(node=node.name, uid=node.uid, agent=agent, config=config),)
@@ -90,14 +96,16 @@ def agent_condition(context: ReconcileContext) -> ConditionState | None:
         return None
     failure = context.obs.failure
     config = context.obs.agent_config
-    if failure is not None and failure.of_agent:
-        remedy = messages.no_namespace(plain=spec.node is not None) if failure.reason == "NotFound" else ""
+    if failure is not None and failure.of_agent:  # a step that sets up the agent has failed
+        lacks_namespace = failure.reason == "NotFound"
+        remedy = messages.no_namespace(plain=spec.node is not None) if lacks_namespace else ""
         return ConditionState(
             "False", reasons.PATCH_FAILED, step_failed(failure.step, failure.message + remedy)
         )
     if isinstance(config, Unknown):
         return ConditionState("Unknown", config.reason, config.why)
     if pending := set_up_agent(context, node):
+        # "The list" is the program list in the Node's annotation.
         what = "label and the list" if isinstance(pending[0], LabelNode) else "ConfigMap"
         text = messages.setting_up_agent(what, wanted=spec.has_agent)
         return ConditionState("False", reasons.PROVISIONING, text)

@@ -72,7 +72,7 @@ class Ends:
 def ends_of_hold(machine: MachineView, reason: str | None) -> Ends:
     """Return the events that end the machine's hold, by the present spec.
 
-    `reason` is that of the reclaim request. It shows whether the owner's presence or a keep has caused it.
+    `reason` is that of the reclaim request. It shows whether the owner's presence or a keep caused the hold.
     """
     intent = machine.intent
     cause = cause_in(reason)
@@ -107,11 +107,13 @@ def is_hold_over(machine: MachineView, now: datetime) -> bool:
 
 
 def follow_host(machine: MachineView, host: HostReport, hold: Reclaim, now: datetime) -> Reclaim:
-    """Return the hold with `ownerDoneAt` set if the host reports that the owner's absence or keep ends it.
+    """Return the hold, with `ownerDoneAt` set if `host` reports the event that ends the hold.
 
-    The next reconcile finds that field in status, and releases the hold.
+    That event is the owner's absence, or the expiry of a keep. The next reconcile finds `ownerDoneAt` in
+    status, and releases the hold.
     """
     ends = ends_of_hold(machine, hold.reason)
     owner_has_left = ends.after_owner_away_for and host.is_owner_away
+    # A missing `kept_until` proves the end of the keep only if the Node was read.
     keep_has_ended = ends.when_keep_expires and host.is_read and host.kept_until is None
     return attrs.evolve(hold, owner_done_at=now) if owner_has_left or keep_has_ended else hold

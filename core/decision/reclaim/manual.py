@@ -68,8 +68,9 @@ def reclaimed(machine: MachineView) -> ReclaimedMachine | None:
         next_window=ends.at_next_window,
         ends=ends.ends_clause + keep_end_suffix,
         owner_condition_text=ends.owner_condition_text + keep_end_suffix,
+        # This field is for a keep that may outlast the hold. A keep that alone ends the hold cannot.
         kept_until=None if only_keep_ends_hold else kept_until,
-        release=format_instant(stored.observed_at),
+        release=format_instant(stored.observed_at),  # the annotation value that releases this hold
     )
 
 
@@ -81,10 +82,11 @@ def release_command(namespace: str, *names: str) -> str:
 def request_by_hand(machine: MachineView, text: str, at: datetime) -> dict[str, str]:
     """Return the Node annotations for an operator's reclaim request with the reason `text`.
 
-    On a plain Node, the reason is worded so that it cannot pass for the agent's: there, the reason decides
-    what ends the hold. With Cluster API it does not.
+    On a plain Node, the reason decides what ends the hold, so a `text` that looks like an agent's reason gets
+    a prefix. With Cluster API, `text` is used unchanged. `at` is the time of the request.
     """
-    return request_annotations(reason_by_hand(text) if machine.intent.node_name else text, at)
+    is_plain_node = bool(machine.intent.node_name)
+    return request_annotations(reason_by_hand(text) if is_plain_node else text, at)
 
 
 def node_to_ask(machine: MachineView) -> tuple[str, str]:

@@ -52,7 +52,8 @@ class MachineTrouble(NamedTuple):
 def trouble(reason: str, message: str, of_type: str = "") -> MachineTrouble:
     """Return a trouble with the severity that its reason has on this type of condition."""
     row = reasons.row_of(reason)
-    return MachineTrouble(row.on.get(of_type, row.severity), reason, message, of_type)
+    severity_by_condition_type = row.on  # the exceptions from the reason's usual severity
+    return MachineTrouble(severity_by_condition_type.get(of_type, row.severity), reason, message, of_type)
 
 
 def find_troubles(status: ScheduledMachineStatus, now: datetime) -> list[MachineTrouble]:
@@ -72,7 +73,7 @@ def as_wanted(phase: str | None, conditions: Mapping[str, Condition]) -> Conditi
 
     It is False with the first fault, Unknown while the machine is on its way, and True once it has arrived.
 
-    It follows from the phase and the new `conditions` alone, so it never causes a write of its own.
+    It follows from the phase and the new `conditions` alone, so it never causes an extra status write.
     """
     for each in _troubles_in_conditions(conditions.values()):
         if each.severity >= ReasonSeverity.FAULT and each.condition != reasons.AS_WANTED:
@@ -85,8 +86,10 @@ def as_wanted(phase: str | None, conditions: Mapping[str, Condition]) -> Conditi
         # Not True: a GitOps tool would then report success for a commit that adds killIfCommands, although
         # no agent is installed.
         return ConditionState("Unknown", agent.reason, agent.message)
-    # Progressing exists only while the controller waits. The phase may then still be that of the old status.
+    # The condition Progressing exists only while the controller waits. `phase` may then be out of date, so
+    # the machine does not count as arrived.
     has_arrived = has_arrived and reasons.PROGRESSING not in conditions
+    # A Node that should be closed has not arrived while it still has pods, or has lost its taint.
     undisturbed = conditions.get(reasons.NODE_UNDISTURBED)
     if undisturbed is not None and undisturbed.reason in _NOT_CLOSED:
         return ConditionState("Unknown", undisturbed.reason, undisturbed.message)
@@ -112,7 +115,8 @@ def needs_provider(conditions: Collection[Condition]) -> bool:
 def _troubles_in_conditions(conditions: Collection[Condition]) -> list[MachineTrouble]:
     """Return the troubles that the conditions report: an overdue host first, then causes before effects.
 
-    Routine reasons are left out. So is a fault of the provider while the machine is switched off.
+    Routine reasons are left out. So is a fault of the provider while the machine is disabled or has its kill
+    switch on.
     """
     unusual = [each for each in conditions if each.reason not in _ROUTINE and _may_be_trouble(each)]
     if not unusual:
@@ -126,8 +130,8 @@ def _troubles_in_conditions(conditions: Collection[Condition]) -> list[MachineTr
 def _may_be_trouble(each: Condition) -> bool:
     """Whether a condition may be reported as a trouble: it is ours, and does not repeat another one."""
     if each.type == reasons.AS_WANTED:
-        # AsWanted repeats the reason of another condition. If a later release has written an unknown reason,
-        # that condition may be of an unknown type too, and only AsWanted can report it.
+        # AsWanted repeats the reason of another condition, so it counts only if that reason is unknown. A
+        # later release has then written it, perhaps on a type of condition that this release ignores.
         return each.reason not in reasons.REASONS
     if each.type == reasons.PROGRESSING:
         # False means that a wait has stalled. True only repeats what the controller waits for.
@@ -136,7 +140,7 @@ def _may_be_trouble(each: Condition) -> bool:
 
 
 def _troubles_in_fields(status: ScheduledMachineStatus, now: datetime) -> Iterator[MachineTrouble]:
-    """Yield the troubles that follow from the other fields of status, such as an overdue return."""
+    """Yield the troubles that a condition's reason alone does not show, such as an overdue return."""
     deadline = due_back(status)
     if deadline is not None and deadline <= now:
         yield trouble(reasons.LENT_TOO_LONG, messages.lent_too_long(deadline, messages.STILL_LENT))
@@ -148,8 +152,9 @@ def _troubles_in_fields(status: ScheduledMachineStatus, now: datetime) -> Iterat
     # alert about the failed join does not end.
     if status.provisioning is not None and status.provisioning.attempt and is_joining(status):
         yield trouble(reasons.JOIN_RETRIED, messages.join_retried(status.message))
-    if agent := reports_owner_not_first(status):
-        yield trouble(reasons.OWNER_NOT_FIRST, agent.message)
+    # An old release reported an ineffective `ownerFirst` only in the message of the condition AgentReady.
+    if agent_ready := reports_owner_not_first(status):
+        yield trouble(reasons.OWNER_NOT_FIRST, agent_ready.message)
 
 
 def due_back(status: ScheduledMachineStatus) -> datetime | None:
@@ -165,7 +170,7 @@ def due_back(status: ScheduledMachineStatus) -> datetime | None:
 
 
 def _expected_end_of_loan(status: ScheduledMachineStatus) -> datetime | None:
-    """Return when the loan should end by a status without a `returnDeadline`; None if it has no end."""
+    """Return when the loan should end, for a status that has no `returnDeadline`; None if no end is known."""
     if status.shutdown is not None:
         # Old releases, which wrote no condition AsWanted, stored no returnDeadline. For their status, the
         # deadline of the removal counts instead.
@@ -176,7 +181,7 @@ def _expected_end_of_loan(status: ScheduledMachineStatus) -> datetime | None:
         return None
     schedule_status = status.spot_schedule
     active_since = schedule_status.last_transition_time if schedule_status is not None else None
-    # An end that lies before the provider's last change is an old announcement, which it has not removed.
+    # If the provider's answer has changed since the announced end, the announcement is out of date.
     if active_since is not None and active_since >= announced_end:
         return None
     return announced_end

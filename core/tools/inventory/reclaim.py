@@ -91,10 +91,10 @@ def owner_first_notes(machine: Mapping[str, Any]) -> list[str]:
 def _hold_notes(machine: Mapping[str, Any]) -> list[str]:
     """Return notes on when a reclaimed machine is lent again, and on which holds only a person can end."""
     reclaim = _reclaim_spec(machine)
-    rejoins = any(reclaim.get(key) for key in _REJOIN_FIELDS)
-    stays = f"stays out until `5spot reclaim release`, unless you add --rejoin {_NEXT_WINDOW}"
+    has_rejoin_rule = any(reclaim.get(key) for key in _REJOIN_FIELDS)
+    stays_out = f"stays out until `5spot reclaim release`, unless you add --rejoin {_NEXT_WINDOW}"
     if not waits_for_owner(machine):
-        return [] if rejoins else [f"a reclaimed machine {stays}"]
+        return [] if has_rejoin_rule else [f"a reclaimed machine {stays_out}"]
     opens = (
         "a Node opens, also after a reclaim, when its agent reports that the owner has been away for "
         f"{reclaim[AWAY_FOR.field]}; without an agent, it stays closed"
@@ -104,7 +104,7 @@ def _hold_notes(machine: Mapping[str, Any]) -> list[str]:
         notes.append(
             f"the owner is away while no listed program runs, even at the desk; {UNLOCK.option} changes that"
         )
-    by_hand = "follows the rule to rejoin instead" if rejoins else stays
+    by_hand = "follows the rule to rejoin instead" if has_rejoin_rule else stays_out
     notes.append(f"a machine that is reclaimed by hand {by_hand}")
     return notes
 

@@ -49,12 +49,12 @@ class SpecChecks:
     async def check(self, client: Operations, obs: Observation, now: datetime) -> SpecCheck:
         """Check by dry runs that the API server would create a machine's objects, and return the result.
 
-        If the single dry run of `sole_create_to_dry_run` is enough and passes, skip the dry runs of all three
-        objects.
+        For a new machine, a short check of the infrastructure object alone may be enough. If it is not
+        enough or fails, also check the bootstrap object and the CAPI Machine.
         """
         machine = obs.machine
-        first = sole_create_to_dry_run(obs)
-        if first is not None and await self._passes(client, machine.metadata.namespace, first):
+        sole_create = sole_create_to_dry_run(obs)  # None if a short check is not enough
+        if sole_create is not None and await self._passes(client, machine.metadata.namespace, sole_create):
             return passed_short_check(machine)
         return await dry_run(client, machine, obs.capi_version, now)
 
@@ -65,24 +65,28 @@ class SpecChecks:
         names have passed before, as they do for a fleet of similar machines.
         """
         if (names := field_names(create)) not in self._passed:
-            if await _try(client, namespace, create) is not None:
+            if await _dry_run_error(client, namespace, create) is not None:
                 return False
             self._passed.append(names)
         return True
 
 
 async def dry_run(client: Operations, machine: MachineView, capi_version: str, now: datetime) -> SpecCheck:
-    """Return whether the API server would create the objects of a machine. An invalid spec has none.
+    """Send the creates of a machine's three objects as dry runs, and return the result as a SpecCheck.
 
-    This sends the creations of its Machine, bootstrap and infrastructure objects as dry runs.
+    The objects are the CAPI Machine, and the bootstrap and infrastructure objects. For an invalid spec
+    (`machine.spec` is None), nothing is sent.
     """
     spec = machine.spec
+    # `made_of` has the digests of the spec's fields, which the objects get as an annotation.
     creates = creations(machine.metadata, spec, machine.made_of, capi_version) if spec is not None else ()
-    errors = await asyncio.gather(*(_try(client, machine.metadata.namespace, create) for create in creates))
+    errors = await asyncio.gather(
+        *(_dry_run_error(client, machine.metadata.namespace, create) for create in creates)
+    )
     return result_of(machine, [error for error in errors if error is not None], now)
 
 
-async def _try(client: Operations, namespace: str, create: Create) -> DryRunError | None:
+async def _dry_run_error(client: Operations, namespace: str, create: Create) -> DryRunError | None:
     """Send one creation as a dry run. Return its error; None if the server would accept the object."""
     try:
         async with asyncio.timeout(_DRY_RUN_TIMEOUT):
@@ -127,8 +131,8 @@ class LaterDryRuns:
     async def _work(self, check: Callable[[str], Awaitable[None]], min_busy_workers: int) -> None:
         """Run one worker: take machine keys from the queue, and make the dry run of each with `check`.
 
-        `min_busy_workers` is 0 for a regular worker. Otherwise the worker helps only while so many others are
-        busy.
+        `min_busy_workers` is 0 for a regular worker. Otherwise the worker helps only while that many other
+        workers are busy.
         """
         while (key := await self._queue.get(min_busy_workers=min_busy_workers)) is not None:
             await self._wait_for_turn()
