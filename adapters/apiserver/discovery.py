@@ -20,14 +20,14 @@ VERSION: Object = {
 
 
 def document(kinds: Kinds, path: str) -> Object:
-    """Return the discovery document at a path. Raise NotServed if there is none."""
+    """Return the discovery document at a path. Raise a 404 error if there is none."""
     match path.strip("/").split("/"):
         case ["version"]:
             return VERSION
         case ["openapi", "v3"]:
             return openapi.index(kinds)
         case ["openapi", "v3", "api", version]:
-            return openapi.document(kinds, "", version)
+            return openapi.document(kinds, "", version)  # "" is the core group
         case ["openapi", "v3", "apis", group, version]:
             return openapi.document(kinds, group, version)
         case ["api"]:
@@ -43,8 +43,8 @@ def document(kinds: Kinds, path: str) -> Object:
         case ["apis", group, version]:
             return _resources(kinds, group, version)
     if path.startswith("/api/"):
-        raise no_such_path()
-    raise NotServed
+        raise no_such_path()  # in the core group, the 404 is a Status
+    raise NotServed  # elsewhere, it is plain text
 
 
 def _group(name: str, versions: list[str]) -> Object:
@@ -72,7 +72,8 @@ def _entries(kind: ApiKind, version: str) -> list[Object]:
     names = {"shortNames": kind.short, "categories": kind.categories}
     listed = {key: list(value) for key, value in names.items() if value}
     entries: list[Object] = [{"name": kind.plural, **base, "verbs": _VERBS, **listed}]
-    if version in kind.status:
+    has_status_subresource = version in kind.status
+    if has_status_subresource:
         status = {"name": f"{kind.plural}/status", **base, "singularName": ""}
         entries.append({**status, "verbs": ["get", "patch", "update"]})
     if kind is POD:

@@ -31,8 +31,8 @@ def evict(world: ApiWorld, target: ApiTarget, body: Object) -> Object:
     if metadata.get("name") != target.name:
         raise bad_request("name in URL does not match name in Eviction object")
     pod = world.current(target)
-    may_run = pod["status"].get("phase") not in ("Pending", "Succeeded", "Failed")
-    if may_run and not pod["metadata"].get("deletionTimestamp"):
+    may_be_running = pod["status"].get("phase") not in ("Pending", "Succeeded", "Failed")
+    if may_be_running and not pod["metadata"].get("deletionTimestamp"):
         _charge_budget(world, target, pod)
     remove_pod(world, target, body.get("deleteOptions") or {})
     return {"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "code": 201}
@@ -75,7 +75,9 @@ def _use_disruption(world: ApiWorld, pod: ApiTarget, budget_key: Key, budget: Ob
     status = budget["status"]
     _, name = budget_key
     if status.get("observedGeneration", 0) < budget["metadata"]["generation"]:
-        raise budget_refused(f"The disruption budget {name} is still being processed by the server.", 10)
+        raise budget_refused(
+            f"The disruption budget {name} is still being processed by the server.", retry_after=10
+        )
     allowed = status.get("disruptionsAllowed", 0)
     if allowed <= 0:
         desired = status.get("desiredHealthy", 0)

@@ -20,7 +20,7 @@ class ListFile:
         return file_stamp(self._path) != self._stamp
 
     def load(self) -> AgentConfig:
-        """Return the list. Raise NothingToMatch without one, and UnusableConfig if it is refused."""
+        """Read the program list. Raise NothingToMatch if it is missing or empty, UnusableConfig if bad."""
         self._stamp = file_stamp(self._path)
         return load_armed(self._path)
 
@@ -29,8 +29,8 @@ def load_armed(path: str) -> AgentConfig:
     """Read a configuration file that has at least one program or trigger.
 
     Raises:
-        NothingToMatch: it has no pattern, or is not there.
-        UnusableConfig: it is refused.
+        NothingToMatch: the file is missing, or has neither a program nor a trigger.
+        UnusableConfig: the file is unreadable or invalid.
     """
     return parse_armed(read(path), path)
 
@@ -41,7 +41,7 @@ def load(path: str) -> AgentConfig:
 
 
 def read(path: str) -> bytes:
-    """Read the text of a configuration. Raise UnusableConfig if it is missing or unreadable."""
+    """Read a configuration file. Raise NothingToMatch if it is missing, UnusableConfig if unreadable."""
     try:
         with Path(path).open("rb") as file:
             return file.read(MAX_BYTES + 1)  # the extra byte lets the parser refuse a larger file
@@ -60,8 +60,8 @@ def parse_armed(data: bytes, path: str) -> AgentConfig:
     """Parse a configuration that has at least one program or trigger. `path` names it in errors.
 
     Raises:
-        NothingToMatch: it has no pattern.
-        UnusableConfig: it is refused.
+        NothingToMatch: it has neither a program nor a trigger.
+        UnusableConfig: it is invalid.
     """
     config = _parse(data, path)
     if not config.has_program_or_trigger:

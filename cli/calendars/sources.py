@@ -45,9 +45,10 @@ def days_of_file(path: Path, timezone: str | None, margins: Margins) -> Days:
     """
     year = datetime.now(UTC).year
     widest_range = date(FIRST_YEAR, 1, 1), date(year + _YEARS_AHEAD, 12, 31)
-    file, _ = read_events(path, timezone, widest_range, "closed", margins)
+    # `during` affects only the calendar, which is not used here.
+    file, _calendar = read_events(path, timezone, widest_range, during="closed", margins=margins)
     if not file.events:
-        return widest_range  # the caller says why there is none
+        return widest_range  # the caller reports that the file has no events
     first, last = days_of_events(file.events, file.zone)
     if last.year >= widest_range[1].year:
         raise click.UsageError(
@@ -63,8 +64,8 @@ def read_sessions(
     """Return the trading sessions of an exchange on `days`, and the calendar of when to lend.
 
     `during` says whether to lend while the exchange is `open` or `closed`. `margins` lengthens each session
-    by `--before` and `--after`. With margins or `closed`, the days beside the range are read too, because
-    their sessions can affect it.
+    by `--before` and `--after`. With margins or `closed`, the days just before and after `days` are read
+    too, because their sessions can change the lending times within `days`.
     """
     extra_days = MAX_SESSION_REACH if margins or during != "open" else timedelta()
     with progress(f"reading the calendar of {exchange}"):

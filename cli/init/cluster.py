@@ -102,6 +102,7 @@ def read_cluster(
     from fivespot.adapters.kube.client.existing import require_response  # noqa: PLC0415
 
     is_named = _is_cluster_named()
+    # `is_plain`: the machines lend plain Nodes, without Cluster API.
     is_required = (is_named or options.pattern.is_plain) and not options.overwrite
     timeout_seconds = None if is_required else _RESPONSE_TIMEOUT
     reading = ClusterReading()
@@ -111,7 +112,7 @@ def read_cluster(
 
         If the command can do without the cluster, it waits only briefly for the first response.
         """
-        # At a terminal, a person may be logging in through an exec plugin.
+        # No time limit if standard input is a terminal: a person may be logging in through an exec plugin.
         connect_timeout = None if os.isatty(0) else timeout_seconds
         async with await asyncio.wait_for(cluster.connect(), connect_timeout) as gateway:
             reading.namespace = gateway.namespace
@@ -158,7 +159,7 @@ async def _read_namespaces(
     """Fill `reading.existing` with the stored objects of each namespace that `machines` name.
 
     `5spot init` compares its output with them. If the user may not read a namespace, raise Forbidden if
-    `is_required`. Otherwise add a warning, and read only the stored schedules named like the new one.
+    `is_required`. Otherwise add a warning, and read only the schedules with the name of init's schedule.
     """
     from fivespot.adapters.kube.client import errors, existing  # noqa: PLC0415 - not for --help
 
@@ -171,7 +172,7 @@ async def _read_namespaces(
             if is_required:
                 raise
             here = await read_forbidden_namespace(gateway, namespace, options, error, reading.notes)
-        elsewhere = None
+        elsewhere = None  # the machines of other namespaces; None if the user may not list them
         if all_machines is not None:
             elsewhere = [machine for machine in all_machines if machine["metadata"]["namespace"] != namespace]
         reading.existing[manifest_namespace] = Existing(here=here, elsewhere=elsewhere)
@@ -180,9 +181,10 @@ async def _read_namespaces(
 async def read_forbidden_namespace(
     gateway: "Gateway", namespace: str, options: InitOptions, error: FivespotError, notes: list[str]
 ) -> list["Object"]:
-    """Return the stored schedules with the same name as the new one, from a namespace that forbids lists.
+    """Return the stored schedules that have the name of the schedule that `5spot init` prints.
 
-    They are read by name, which needs only the right to `get`. `notes` gets a warning with `error`.
+    Use this if the user may not list the objects of `namespace`: a read by name needs only the right to
+    `get`. `error` is the refusal of the list; it is appended to `notes` as a warning.
     """
     from fivespot.adapters.kube.client.existing import read_namesakes  # noqa: PLC0415 - not for --help
 
@@ -199,7 +201,7 @@ async def read_node_list(gateway: "Gateway") -> NodeList:
 
 
 async def _read_nodes(gateway: "Gateway", reading: ClusterReading, machines: Sequence[Manifest]) -> None:
-    """Fill `reading` with the Nodes, their labels, and the pods of those that get their first machine.
+    """Fill `reading` with the Nodes, their labels, and the pods of each Node that gets its first machine.
 
     `5spot init` needs them to check the Node names, and to name the pods that the first drain evicts. If the
     user may not list Nodes, only add a warning.

@@ -17,10 +17,10 @@ def print_verdicts(
 ) -> None:
     """Print `simulate --at` as `table`, `json` or `yaml`: the machines' targets, the providers' answers."""
     if output != "table":
-        at = (machines or providers)[0].at
+        at = (machines or providers)[0].at  # all entries are about the same instant
         value = {
             "at": format_instant(at),
-            "machines": [],
+            "machines": [],  # `echo_with_machines` streams the entries into this list
             "providers": [_provider_as_json(each) for each in providers],
         }
         echo_with_machines(value, (entry_text(_machine_as_json(each), output) for each in machines), output)
@@ -30,7 +30,7 @@ def print_verdicts(
         lines += [*aligned_lines([_MACHINES, *(_machine_row(each, display_tz) for each in machines)]), ""]
     if providers:
         lines += [*aligned_lines([_PROVIDERS, *(_provider_row(each, display_tz) for each in providers)]), ""]
-    click.echo("\n".join(lines[:-1]))
+    click.echo("\n".join(lines[:-1]))  # without the empty line after the last table
 
 
 _UNTIL = ("UNTIL (UTC)", "UNTIL (LOCAL)")
@@ -70,7 +70,7 @@ def _until(at: datetime | None, timezone: str) -> tuple[str, str]:
 
 
 def verdict_text(subject: Explanation | Answer) -> str:
-    """Return the provider's answer in one word, with the reason if there is none."""
+    """Return the provider's answer in one word; `Unresolved(reason)` if it has no answer."""
     verdict = subject.verdict
     if verdict.active is None:
         return f"Unresolved({verdict.reason})"

@@ -63,8 +63,10 @@ class StatusScreen:
         change = next(overview.next_changes(), None)
         # If a machine waits for its owner, the time of the next change moves with the clock. Leave that time
         # out of the comparison then, or each refresh would count as news.
-        coming = (change.joins, change.machines) if change and overview.fleet.awaits_owners else change
-        facts = (overview.totals, overview.attention, overview.unchecked, coming)
+        comparable_change = (
+            (change.joins, change.machines) if change and overview.fleet.awaits_owners else change
+        )
+        facts = (overview.totals, overview.attention, overview.unchecked, comparable_change)
         if self._live is not None:
             self._live.update(self._text, refresh=True)
         elif facts == self._printed:

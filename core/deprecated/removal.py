@@ -23,17 +23,16 @@ _BEFORE_DELETION: Final = (SKIP_REMEDIATION, EXCLUDE_NODE_DRAINING, EXCLUDE_VOLU
 def empty_annotations(context: ReconcileContext, capi: CapiMachineView) -> tuple[str, ...]:
     """Return the keys of the annotations that the first release has set on a Machine in order to remove it.
 
-    The caller deletes these annotations if the removal is cancelled. That release gave them empty values, as
-    most users do, so the value does not show who has set one. An annotation counts as ours only if:
+    The caller deletes these annotations if the removal is cancelled. That release gave them empty values.
+    Most users do so too, so an annotation with an empty value counts as ours only if:
 
     * the first release has created the Machine, and `status.shutdown` is set;
     * it fits what that release wrote: `skip-remediation` for a drain, or all of `_BEFORE_DELETION`;
     * the machine's own template does not have it.
     """
     annotations = capi.metadata.annotations
-    if context.status.shutdown is None or not annotations.get(CREATED_FROM_ANNOTATION, "").startswith(
-        _FIRST_DIGEST
-    ):
+    is_from_first_release = annotations.get(CREATED_FROM_ANNOTATION, "").startswith(_FIRST_DIGEST)
+    if context.status.shutdown is None or not is_from_first_release:
         return ()
     keys = _BEFORE_DELETION if all(key in annotations for key in _BEFORE_DELETION) else (SKIP_REMEDIATION,)
     template = context.machine.spec.machine_template if context.machine.spec else None
@@ -44,8 +43,9 @@ def empty_annotations(context: ReconcileContext, capi: CapiMachineView) -> tuple
 def cancelled_shutdown(context: ReconcileContext, capi: CapiMachineView) -> Shutdown | None:
     """Return the `status.shutdown` to keep for a machine that is wanted again; usually None.
 
-    It is kept only while `empty_annotations` needs it to recognise the annotations of the first release. It
-    has no deadlines, so that the next removal gets new ones.
+    5-Spot's first release marked a removal with annotations on the Machine. `empty_annotations` recognises
+    them only while `status.shutdown` is set, so that field is kept until they are deleted. Its deadlines are
+    dropped, so that the next removal gets new deadlines.
     """
     stored = context.status.shutdown
     return Shutdown(cause=stored.cause) if stored is not None and empty_annotations(context, capi) else None

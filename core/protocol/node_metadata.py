@@ -43,11 +43,15 @@ def has_capi_metadata(labels: Mapping[str, str], annotations: Mapping[str, str])
 def is_managed(labels: Mapping[str, str], annotations: Mapping[str, str], *, closed: bool) -> bool:
     """Whether the Node's labels and annotations show that a ScheduledMachine may manage it.
 
-    The agent cannot read ScheduledMachines, so it concludes this from its Node. A plain Node, which is
-    `closed` by our taint or has our annotations, needs two marks: the administrator's consent label, which
-    names a namespace, and the `claimed-by` annotation of a machine in that namespace.
+    The agent cannot read ScheduledMachines, so it concludes this from its Node. `closed` says whether the
+    Node is closed by our taint.
+
+    A plain Node, which is lent without Cluster API, needs two marks: the administrator's consent label, which
+    names a namespace, and the `claimed-by` annotation of a machine in that namespace. Any other Node needs
+    one mark: the metadata of Cluster API, the label for the agent, or the label of a lent Node.
     """
-    if closed or LENT_SINCE in annotations or CLAIMED_BY_ANNOTATION in annotations:
+    is_plain_node = closed or LENT_SINCE in annotations or CLAIMED_BY_ANNOTATION in annotations
+    if is_plain_node:
         return CONSENT_LABEL in labels and annotations.get(CLAIMED_BY_ANNOTATION, "").startswith(
             f"{labels[CONSENT_LABEL]}/"
         )
@@ -57,8 +61,8 @@ def is_managed(labels: Mapping[str, str], annotations: Mapping[str, str], *, clo
 def node_patch(uid: str, annotations: Mapping[str, str | None], resource_version: str = "") -> dict[str, Any]:
     """Return a merge patch of annotations.
 
-    The API server refuses it if the Node has another uid: it was meant for the old Node. With a
-    `resource_version`, the server also refuses it if the Node has changed since.
+    The API server refuses the patch if the Node was recreated, and so has another uid. With a
+    `resource_version`, the server also refuses it if the Node has changed since that version.
     """
     version = {"resourceVersion": resource_version} if resource_version else {}
     return {"metadata": {"uid": uid, "annotations": dict(annotations), **version}}

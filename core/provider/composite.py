@@ -88,8 +88,10 @@ class Composite:
         """Return the answer of a CompositeSpotSchedule, combined from the providers that it references.
 
         These providers are its members. One member may decide the answer, even if others are unknown.
-        The result includes the predicted next change and, if that is another time, until when an active
-        answer is sure to last. References that form a cycle or are nested too deeply give no answer.
+        References that form a cycle or are nested too deeply give no answer.
+
+        In the result, `next_transition` is the predicted next change. `lasts_until` says until when an active
+        answer is sure to last; it is None if it would only repeat `next_transition`.
         """
         members = inputs.members
         member_answers = [_read_member(reference, members, now) for reference in self.references]
@@ -117,11 +119,12 @@ class Composite:
     def predict(self, at: datetime, forecast: Outlook) -> Prediction:
         """Return the answer at another instant, from the answers of the referenced providers at that instant.
 
-        Its `edge` says until when it lasts at least; if `forecast` searches the past, since when. If each
-        deciding provider suffices alone, as in an active `anyOf`, the furthest of their edges counts, else
-        the nearest.
+        The result's `may_change_at`, its edge, says until when the answer lasts at least; None is for ever.
+        If `forecast` searches the past, the edge says since when. If each deciding provider suffices alone,
+        as in an active `anyOf`, the furthest of their edges counts, else the nearest.
         """
         outcome = self._combine([forecast.predict(reference, at) for reference in self.references])
+        # A member that `firstOf` has skipped counts too: it decides as soon as it stops abstaining.
         edges = [prediction.may_change_at for prediction in (*outcome.deciding, *outcome.skipped)]
         finite_edges = [edge for edge in edges if edge is not None]
         lasts_for_ever = not finite_edges or (outcome.each_suffices and None in edges)
@@ -132,10 +135,10 @@ class Composite:
         return Prediction(active=outcome.active, may_change_at=edge, abstains=outcome.abstains)
 
     def deciding_members(self, active: bool | None, members: Members, now: datetime) -> set[str]:  # noqa: FBT001 - a value
-        """Return `kind/name` of the members that decide the answer; none if that differs from `active`.
+        """Return `kind/name` of the referenced providers (members) that decide the composite's answer.
 
-        Commands mark these referenced providers when they explain the composite. `active` is the answer that
-        they show, which may be older than that of the members.
+        A command marks these members when it explains the composite. `active` is the answer that the command
+        shows. If the members now combine to another answer, they do not explain it, and the set is empty.
         """
         outcome = self._combine([_read_member(reference, members, now) for reference in self.references])
         return {member.name for member in outcome.deciding} if outcome.active is active else set()
@@ -150,8 +153,9 @@ class Composite:
     def _unresolved_answer(self, outcome: _Outcome[_Member], now: datetime) -> LogicAnswer:
         """Return the result for a composite without an answer. Its message names the unknown members.
 
-        If all of them are only briefly stale, the result is not `settled`: nothing is published, and the
-        composite is computed again when the first grace period ends.
+        A stale member has a short grace period to publish its answer. If all unknown members are in that
+        period, the result is not `settled`: nothing is published, and the composite is computed again when
+        the first of these periods ends.
         """
         if outcome.abstains:
             text = f"every member of {self.operator} abstains"
@@ -160,7 +164,7 @@ class Composite:
         causes = "; ".join(f"{member.name}: {member.verdict.message}" for member in unknown[:_MAX_NAMED])
         if len(unknown) > _MAX_NAMED:
             causes += f"; and {len(unknown) - _MAX_NAMED} more"
-        # Each edit makes a member stale for a moment. Write nothing yet if that is the only reason.
+        # Each edit of its spec makes a member stale for a moment.
         # `member.stale` is the verdict of a member whose status is about an older spec, else None.
         grace_ends = [stale_until(member.stale or member.verdict, now) for member in unknown]
         running_grace_ends = [end for end in grace_ends if end is not None]
@@ -185,7 +189,8 @@ def _read_member(reference: ScheduleReference, members: Members, now: datetime) 
     abstains = False
     stale = None
     if view is not None:
-        # Read `Ready`, not `active`: a provider that abstains from the beginning never published `active`.
+        # A provider abstains, or gives no answer on purpose, through Ready=False with the reason EXPIRED.
+        # `status.active` cannot show that: a provider that abstains from the beginning never publishes it.
         ready = condition(stored_status(view.status).conditions, reasons.READY)
         if view.stale:
             stale = attrs.evolve(verdict, reason=reasons.PROVIDER_STALE, stale_since=view.stale_since)
@@ -209,11 +214,12 @@ def _unknown_if_overdue(verdict: Verdict, reference: ScheduleReference, now: dat
     if due_at is None or now < due_at:
         return verdict
     if now < add_clamped(due_at, STALE_GRACE):
-        # When one member closes as another opens, the composite would flip until both have published.
+        # Wait for the provider. If one member closes as another opens, and the old answer of either counted,
+        # the composite would flip until both have published.
         text = f"{reference.label} is about to publish its transition of {format_instant(due_at)}"
     elif is_punctual(reference):
-        # If the old answer counted, the composite would publish it without the missed transition time.
-        # Then no machine could notice that the answer is overdue.
+        # A machine notices an overdue answer by a transition time in the past. The composite would publish
+        # this member's old answer without that time, so the answer must not count.
         text = messages.provider_overdue(verdict.message)
     else:
         return verdict

@@ -66,7 +66,7 @@ class Schedule:
 
     def active(self, at: datetime) -> bool:
         """Return whether the schedule is active at `at`."""
-        if at.__class__ is not datetime or at.tzinfo is None:
+        if at.__class__ is not datetime or at.tzinfo is None:  # for speed, skip the check in the usual case
             check_aware(at)
         start, end, state, _ = self._cached_range
         if start <= at < end:
@@ -76,7 +76,7 @@ class Schedule:
 
     def next_transition(self, at: datetime) -> datetime | None:
         """Return the first whole second after `at` with another answer; None if none up to the year 9999."""
-        if at.__class__ is not datetime or at.tzinfo is None:
+        if at.__class__ is not datetime or at.tzinfo is None:  # for speed, skip the check in the usual case
             check_aware(at)
         start, end, _, transition = self._cached_range
         if start <= at < end:
@@ -106,10 +106,11 @@ class Schedule:
         return self._intervals(first, last, max(start, _FIRST), min(end, _LAST))
 
     def _intervals(self, first: int, last: int, start: datetime, end: datetime) -> Iterator[Interval]:
-        """Yield the active intervals from `start` to `end`, or `first` to `last` in whole Unix seconds.
+        """Yield the active intervals from `start` to `end`.
 
-        An interval that is clipped keeps the exact datetime, with its fraction. This generator is separate so
-        that `intervals` checks its arguments when it is called.
+        `first` and `last` are the same bounds, rounded outwards to whole Unix seconds. An interval that is
+        clipped at a bound gets the exact datetime. This generator is separate so that `intervals` checks its
+        arguments when it is called.
         """
         for opens, closes in self.intervals_s(first, last):
             yield Interval(
@@ -119,7 +120,7 @@ class Schedule:
 
     def active_s(self, second: int) -> bool:
         """Return whether the schedule is active at `second`, in Unix time."""
-        if second.__class__ is not int:
+        if second.__class__ is not int:  # for speed, skip the check in the usual case
             require_type("second", second, Real, _SECONDS)
         start, end, state, _ = self._cached_range_s
         if start <= second < end:
@@ -129,7 +130,7 @@ class Schedule:
 
     def next_transition_s(self, second: int) -> int | None:
         """Return the first Unix second after `second` at which the schedule opens or closes, or None."""
-        if second.__class__ is not int:
+        if second.__class__ is not int:  # for speed, skip the check in the usual case
             require_type("second", second, Real, _SECONDS)
         start, end, _, transition = self._cached_range_s
         if start <= second < end:
@@ -159,6 +160,7 @@ class Schedule:
         second = _clamped_seconds(at)
         transition = self.next_transition_s(second)
         if transition is not None and self.active_s(second) == wanted:
+            # The answer is `wanted` already, so skip the transition that ends this answer.
             transition = self.next_transition_s(transition)
         return _optional_instant(transition)
 
@@ -181,7 +183,8 @@ class Schedule:
         """Cache and return `(start, end, active, next transition)` around `second`, in Unix seconds."""
         offset_start, _, offset = self._offsets.at(second)
         state = self._line.state(second + offset)
-        # The cached range begins within this UTC offset. Only prev_transition searches further back.
+        # The range starts at the last opening or closing, but not before the last clock change: a shorter
+        # range is still correct, and saves the search through earlier UTC offsets.
         last_edge = self._line.before(second + offset)
         start = offset_start if last_edge is None else max(offset_start, last_edge - offset)
         transition = self._next_change(second, state=state)
@@ -200,18 +203,19 @@ class Schedule:
             _, offset_end, offset = self._offsets.at(second)
             local = second + offset
             if line.state(local) != state:
-                return second
+                return second  # a clock change has changed the answer
             next_edge = line.after(local)
             if next_edge is not None and next_edge - offset < offset_end:
                 return next_edge - offset if next_edge - offset <= LAST_SECOND else None
-            # Continue in the next range. The clock there may differ by up to SLACK. If no edge is that near,
-            # skip all ranges before the next edge. Without a next edge, the answer never changes again.
+            # This range has no further edge. A clock change moves the local time by less than
+            # `OFFSET_SLACK_SECONDS`, so it can change the answer only that near to an edge.
             last_edge = line.before(local)
             if last_edge is not None and last_edge > local - OFFSET_SLACK_SECONDS:
-                second = offset_end
+                second = offset_end  # the next range may set the clock back before `last_edge`
             elif next_edge is None:
                 return None
             else:
+                # Skip the ranges that are far from `next_edge`.
                 second = max(offset_end, next_edge - OFFSET_SLACK_SECONDS)
         return None
 
@@ -220,8 +224,7 @@ class Schedule:
 
         Return None if it has never changed. `_line` has the edges, the local times at which the schedule
         opens or closes. To handle daylight saving time, the search goes back through the ranges of constant
-        UTC offset. It skips ranges that are more than `OFFSET_SLACK_SECONDS`, a bound for any clock change,
-        from every edge.
+        UTC offset.
         """
         line = self._line
         while second > FIRST_SECOND:
@@ -232,12 +235,15 @@ class Schedule:
             last_edge = line.before(local)
             if last_edge is not None and last_edge - offset > offset_start:
                 return last_edge - offset if last_edge - offset > FIRST_SECOND else None
+            # This range has no earlier edge. A clock change moves the local time by less than
+            # `OFFSET_SLACK_SECONDS`, so it can change the answer only that near to an edge.
             next_edge = line.after(local)
             if next_edge is not None and next_edge < local + OFFSET_SLACK_SECONDS:
-                second = offset_start - 1
+                second = offset_start - 1  # in the previous range, the clock may have been past `next_edge`
             elif last_edge is None:
                 return None
             else:
+                # Skip the ranges that are far from `last_edge`.
                 second = min(offset_start - 1, last_edge + OFFSET_SLACK_SECONDS)
         return None
 
@@ -251,7 +257,7 @@ def compile_schedule(kind: str, spec: object) -> Schedule:
 
     Raises:
         InvalidSpec: `spec` is refused; this is the only error, whatever `spec` is. For an argument of
-            the wrong type, it is a TypeError, too.
+            the wrong type, the error is the subclass InvalidType, which is also a TypeError.
     """
     try:
         checked = read_spec(kind, spec)

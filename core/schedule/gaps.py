@@ -35,14 +35,17 @@ def short_gaps(spec: ScheduleSpec, line: Line) -> list[tuple[str, str, str]]:
     Such a gap, as after `end: "23:59"`, removes and recreates the machines. The search covers the usual week,
     and the dates of overrides. `line` has the active local times of `spec`.
     """
+    # Without its dates, the schedule is the same in every week. So search the first week after time 0.
     usual = attrs.evolve(spec, holidays=(), overrides=(), valid_from=None, valid_through=None)
     remarks = [
         _gap_advice(usual, *gap)
         for gap in islice(_gaps(compile_local_timeline(usual), 0, WEEK_SECONDS), _MAX_GAPS)
     ]
     if dates := [days_of(text) for override in spec.overrides for text in override.dates]:
+        # Include one more day on each side, because a gap may span midnight.
         first_day = min(dates).first - 1
-        end_day = max(days.last for days in dates) + 2
+        last_day = max(days.last for days in dates) + 1
+        end_day = last_day + 1
         remarks += [
             _gap_advice(spec, *gap)
             for gap in islice(_gaps(line, first_day * DAY_SECONDS, end_day * DAY_SECONDS), _MAX_GAPS)
@@ -78,12 +81,14 @@ def _gaps(line: Line, local: int, end: int) -> Iterator[tuple[int, int]]:
 def _gap_advice(spec: ScheduleSpec, closes: int, opens: int) -> tuple[str, str, str]:
     """Return field, value and advice for the gap between the local times `closes` and `opens`.
 
-    The field is the one that ends a window at `closes`, or else the one that starts the next window.
+    The field is the one that ends a window at `closes`, or else the one that starts the next window. It is
+    empty if neither is found.
     """
     effect = f"from {format_clock(closes)} the schedule is {gap_effect_text(opens - closes)}"
     day = closes // DAY_SECONDS
     windows = [*_windows_on(spec, day), *_windows_on(spec, day - 1), *_windows_on(spec, day + 1)]
     closes_at_midnight = closes % DAY_SECONDS == 0
+    # First try to advise a later end of the window before the gap: at `opens`, but by midnight at the latest.
     new_end = min(opens, (day + 1) * DAY_SECONDS)
     for window in windows:
         # A window cannot last more than a day: a later `end` would mean a time on the day of its start. The
@@ -95,6 +100,7 @@ def _gap_advice(spec: ScheduleSpec, closes: int, opens: int) -> tuple[str, str, 
             if new_end != opens:
                 advice += ', and start the next window at "00:00"'
             return window.end_field, format_clock(closes), advice
+    # Otherwise advise an earlier start of the window after the gap.
     for window in windows:
         if window.start == opens:
             return window.start_field, format_clock(opens), f'{effect}; write "{format_clock(closes)}"'
@@ -102,9 +108,10 @@ def _gap_advice(spec: ScheduleSpec, closes: int, opens: int) -> tuple[str, str, 
 
 
 def _windows_on(spec: ScheduleSpec, day: int) -> Iterator[_LocalWindow]:
-    """Yield the `open` and `close` of a date's override as one window, and then the date's windows.
+    """Yield the windows of a date, each with the fields of `spec` that set its start and its end.
 
-    `day` counts from 1970. The windows of an override replace the usual ones.
+    `day` counts from 1970. If the date has an override, the first result is the time from the override's
+    `open` to its `close`. If the override has `windows`, they replace the windows of that weekday.
     """
     midnight = day * DAY_SECONDS
     segments = {

@@ -87,20 +87,21 @@ def statements(remarks: Sequence[MachineMessage], reason: str) -> list[Statement
     Equal messages share a statement. Different messages with the same summary share one if there are more
     than a few; its text is then that summary. Each message is in exactly one statement, in order.
     """
-    # The message of a trouble has details that its summary lacks, so a few such messages keep their own
-    # lines. Routine messages and those of reclaims add only names, so two of them are summed up already.
+    # The message of a trouble has details that its summary lacks, so up to `MAX_LISTED_SINGLY` such messages
+    # keep their own lines. A routine or reclaim message adds only names, so the summary replaces even two.
     has_details = (
         reasons.row_of(reason).severity is not reasons.ReasonSeverity.ROUTINE
         and reason not in _RECLAIM_REASONS
     )
     max_separate_lines = MAX_LISTED_SINGLY if has_details else 1
     by_message = grouped(remarks, lambda each: each.message)
+    # The messages that only one machine has, grouped by their summary.
     unique_by_summary = grouped(
         (same[0] for same in by_message.values() if len(same) == 1), lambda each: each.summary
     )
 
     def text(remark: MachineMessage) -> str:
-        """Return a machine's summary if enough others share only that; else its own message."""
+        """Return the summary if the message is unique, but its summary is frequent; else the message."""
         is_summed_up = (
             len(by_message[remark.message]) == 1
             and len(unique_by_summary[remark.summary]) > max_separate_lines

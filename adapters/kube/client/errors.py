@@ -117,7 +117,11 @@ class NotFound(ApiError):  # noqa: N818 - the server's own word, as are the name
 
     @property
     def kind_not_served(self) -> bool:
-        """Whether the path is unknown: a plain 404 or, in a built-in group, a Status without details."""
+        """Whether the 404 means that the server lacks the whole kind, and not only the object.
+
+        The response is then plain text, without a `reason`. In a built-in API group, it is a Status without
+        `details`.
+        """
         return not self.reason or not self.details
 
     def advice(self) -> str:
@@ -143,13 +147,14 @@ class Forbidden(ApiError):  # noqa: N818
     """The account lacks a permission, or admission refuses the object. The request is not retried."""
 
     def advice(self) -> str:
-        """Return the permission to grant, in the terms of an RBAC rule."""
+        """Return the RBAC rule to grant, or else say that an admission plugin has refused the request."""
         # RBAC's message always has this form. Any other 403 comes from an admission plugin.
         if f'cannot {self.request.verb} resource "' not in self.message:
             return "admission refuses it; the message says why"
+        # The request has `plural.group/subresource`. A rule has `plural/subresource`, and the group apart.
         plural, _, rest = self.request.resource.partition(".")
-        group, slash, sub = rest.partition("/")
-        plural = f"{plural}/{sub}" if slash else plural
+        group, slash, subresource = rest.partition("/")
+        plural = f"{plural}/{subresource}" if slash else plural
         where = f"in namespace {self.request.namespace}" if self.request.namespace else "in a ClusterRole"
         return f'grant verb "{self.request.verb}" on resource "{plural}" in API group "{group}" {where}'
 
@@ -301,7 +306,8 @@ def _retry_seconds(value: object) -> float | None:
 async def unless_gone(request: Awaitable[T]) -> T | None:
     """Await a request, and return its result; None if its object does not exist.
 
-    A 404 for the path is raised. It is not about the object: a CRD is being replaced, or a proxy answers.
+    A 404 for the whole kind is raised, because it does not show that the object is gone: its CRD may be
+    being replaced, or a proxy may have sent the response.
     """
     try:
         return await request

@@ -25,15 +25,19 @@ _AT_ONCE: Final = 4
 async def try_creations(
     gateway: Gateway, machines: Iterable[MachineView], embedded: Iterable[Resource], now: datetime
 ) -> list[CheckResult]:
-    """Check that the server would create each machine's objects. `embedded` are the kinds in their specs."""
+    """Check with dry runs that the server would create each machine's objects.
+
+    `embedded` are the bootstrap and infrastructure kinds that the machines' specs name.
+    """
     try:
         capi = await gateway.resolve(CAPI_MACHINES.group, CAPI_MACHINES.kind, CAPI_MACHINES.version)
     except FivespotError as error:
         return [could_not_check(_SUBJECT, error)]
-    # A refusal of our own user says nothing about a spec.
+    # Check the rights of the user first: without them, a refused dry run would say nothing about a spec.
     rights = [Right(kind.group, kind.plural, "create") for kind in (capi, *embedded)]
     first_access_result, *_ = await check_permissions(gateway, rights, _SUBJECT)
-    if first_access_result.level is not CheckLevel.OK:
+    has_all_rights = first_access_result.level is CheckLevel.OK  # if so, that is the only result
+    if not has_all_rights:
         fix = "run the command as an administrator"
         return [warning(_SUBJECT, f"skipped for this user: {first_access_result.message}", fix)]
     valid = [machine for machine in machines if machine.spec is not None and not machine.metadata.deleting]
@@ -43,7 +47,7 @@ async def try_creations(
         results = await asyncio.gather(*(dry_run(gateway, machine, capi.version, now) for machine in batch))
         problems += filter(None, map(dry_run_problem, batch, results))
         untried_count = len(valid) - start - len(batch)
-        # A webhook that hangs would cost a time-out for every machine of the fleet.
+        # Stop after a batch without any response: a webhook that hangs would cost a time-out per machine.
         if untried_count and all(result.reason == reasons.DRY_RUN_UNANSWERED for result in results):
             return [
                 *problems,

@@ -30,9 +30,9 @@ async def read_obstacles(
     stopped. `lease` names the controller's Lease; None for the default.
     """
     machines = list(machines)
-    pauses, unread = await read_pauses(gateway, machines)
+    pauses, pause_warnings = await read_pauses(gateway, machines)
     outages = await read_outages(gateway, [each.view for each in machines], lease_namespace, lease)
-    return Obstacles(pauses=pauses, unread=tuple(unread), outages=outages)
+    return Obstacles(pauses=pauses, unread=tuple(pause_warnings), outages=outages)
 
 
 async def read_obstacles_and_owners(
@@ -56,17 +56,19 @@ async def read_pauses(gateway: Gateway, machines: Iterable[Machine]) -> tuple[Pa
     Cluster API does not act on paused objects, so a schedule has no effect there. The second result has a
     warning for each kind that cannot be read.
     """
-    capi_users = [each.view for each in machines if not each.view.intent.node_name]
+    # A machine with a `node_name` lends a plain Node, without Cluster API.
+    capi_views = [each.view for each in machines if not each.view.intent.node_name]
     pauses = Pauses()
     warning_by_kind = {}
-    lent = [each for each in capi_users if is_lent(each.status)]
-    for kind, label, affected in (("Cluster", None, capi_users), ("Machine", MACHINE_LABEL, lent)):
+    lent = [each for each in capi_views if is_lent(each.status)]
+    # List all Clusters, but only the CAPI Machines with our label.
+    for kind, selector, affected in (("Cluster", None, capi_views), ("Machine", MACHINE_LABEL, lent)):
         for namespace in sorted({each.metadata.namespace for each in affected}):
             try:
                 # Without Cluster API, nothing is paused.
                 with contextlib.suppress(KindNotServed, NotFound):
                     resource = await gateway.resolve(CAPI_GROUP, kind, V1BETA2)
-                    for body in (await gateway.list(resource, namespace, label)).each():
+                    for body in (await gateway.list(resource, namespace, selector)).each():
                         pauses.add(kind, body)
             except ApiError as error:
                 warning_by_kind[kind] = not_checked(f"pause of {kind}s", error)

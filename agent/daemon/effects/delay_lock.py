@@ -35,8 +35,8 @@ class DelayLock:
     def perform(self, call: SetDelayLock) -> DelayLockAnswered:
         """Take or release logind's lock that delays a suspend and a shutdown, and return the result.
 
-        `call.held` says whether the agent should have the lock. Any previous lock is released. Before a new
-        one is taken, subscribe to logind's signals, so that none is missed.
+        `call.held` says whether the agent should have the lock. Any previous lock is released. Before taking
+        a new lock, subscribe to logind's signals, so that no signal is missed.
         """
         if self._inhibitor is not None:
             self._inhibitor.close()

@@ -67,8 +67,8 @@ class MemoryMonitor:
     def check(self, node: NodeState | None) -> None:
         """Wake the memory thread if the loan has changed. During a loan, also read the shortage report.
 
-        The watcher's thread calls this. The memory thread reads that report too, but it may be waiting for a
-        list of pods.
+        In that report, `owner-first` says whether memory is short. The memory thread reads it too, but may be
+        waiting for the API server to list pods. So the watcher's thread calls this method.
         """
         if node is not self._node:
             self._node = node
@@ -100,7 +100,7 @@ class MemoryMonitor:
         return shortage
 
     def _run(self) -> None:
-        """Keep exchanging files with `owner-first`: often during a loan, and at once when it changes."""
+        """Keep exchanging files with `owner-first`: often during a loan, at once when the loan changes."""
         while True:
             self._loan_changed.wait(_POLL_INTERVAL if self._loan_id else _IDLE_POLL_INTERVAL)
             self._poll()
@@ -108,12 +108,12 @@ class MemoryMonitor:
     def _poll(self) -> None:
         """Read the memory shortage that `owner-first` reports, and list the Node's pods if that is due.
 
-        A changed loan makes the list due at once. A changed report makes it due soon, because the report may
-        name a DaemonSet's pod that has started since the last list.
+        After a change of the loan, the pods are listed at once. After a change of the report, they are listed
+        soon, because the report may name a DaemonSet's pod that has started since the last listing.
         """
         if self._loan_changed.is_set():
             self._loan_changed.clear()
-            self._schedule = ListSchedule()
+            self._schedule = ListSchedule()  # a new schedule is due at once
         shortage = self._read_shortage()
         if shortage != self._last_shortage:
             self._last_shortage = shortage
@@ -125,9 +125,10 @@ class MemoryMonitor:
             )
 
     def _publish_own_pods(self) -> bool:
-        """Tell `owner-first` the Node's DaemonSet and static pods, which it ends last.
+        """Write the file that tells `owner-first` whether the Node is closed, and which pods to end last.
 
-        Return whether that has worked. A failure is reported as a warning.
+        These pods are the Node's own: its DaemonSet and static pods. Return whether the file is
+        up to date. A failure is reported as a warning.
         """
         stored = read_own_pods(self._file)
         problem = ""

@@ -81,8 +81,8 @@ class Room:
     def bytes_pods_may_grow(self, pods: MemoryUsage) -> int:
         """Return the bytes by which the pods may still grow; negative if they have to shrink.
 
-        That is the memory that is not held, less the reserve, and less the bytes that processes outside the
-        pods need to get their pages back from swap.
+        That is the memory that is free or reclaimable, less the reserve, and less the bytes that processes
+        outside the pods need to get their pages back from swap.
         """
         return self.size - self.usage.unreclaimable_bytes - self._to_swap_in(pods) - self.reserve
 
@@ -117,10 +117,11 @@ class RecentUse:
         return size
 
     def after(self, pods: MemoryUsage, now: float) -> "RecentUse":
-        """Add the pods' present memory use to a copy, and drop the readings that are too old or not larger.
+        """Return a copy with the pods' present memory use as the last reading.
 
-        So the first reading is the recent peak. The limit of all pods has to stay above it: the kubelet
-        compares the limit with a use that it has read some seconds before, and would evict pods.
+        An earlier reading stays only if it is recent and exceeds the present use. So the first reading is the
+        recent peak. The limit of all pods has to stay above that peak: the kubelet compares the limit with
+        the use of some seconds before, and would otherwise evict pods.
         """
         used = pods.unreclaimable_bytes + pods.active
         larger = ((at, size) for at, size in self.readings if size > used and now - at < _KUBELET_LAG)
@@ -134,9 +135,12 @@ def pods_limit(room: Room, pods: MemoryUsage, current: int | None, peak: int = 0
     `peak` is the pods' highest use in the last seconds.
     """
     # Stay above the pods' use: if they reach this limit, the kernel ends the pods of DaemonSets first.
-    lowest = max(pods.unreclaimable_bytes + pods.active, peak) + max(room.min_borrower_bytes, _FOR_KUBELET)
+    highest_use = max(pods.unreclaimable_bytes + pods.active, peak)  # as the kubelet counts it
+    headroom = max(room.min_borrower_bytes, _FOR_KUBELET)
+    lowest = highest_use + headroom
     wanted = max(pods.unreclaimable_bytes + room.bytes_pods_may_grow(pods) + room.margin, lowest)
     if current is not None and _is_marked(current):
+        # `current` is a limit that we have set, so it was rounded down by up to `_GRID`.
         is_high_enough = current >= lowest - _GRID
         if is_high_enough and abs(current - wanted) <= room.reserve // 8:
             return current
@@ -151,6 +155,7 @@ def seconds_to_next_reading(room: Room, pods: MemoryUsage) -> float:
     spare = max(room.bytes_pods_may_grow(pods), 0)
     if pods.unreclaimable_bytes + spare <= room.min_borrower_bytes:
         return float("inf")
+    # The memory runs out when none is available at once, or when the reserve is used up too.
     bytes_left = min(room.available, spare + room.reserve)
     return max(bytes_left / _FASTEST_GROWTH, SHORTEST_PAUSE)
 
@@ -159,7 +164,7 @@ def bans_swap(room: Room, pods: MemoryUsage) -> bool:
     """Whether to keep the owner's programs out of swap, by setting their control groups' swap settings to 0.
 
     Without this ban, the kernel would rather swap these programs than drop cache. There is no ban if the
-    memory is nearly used up, or if the pods have none to give up: only swap can save a program then.
+    memory is nearly used up, or if the pods cannot give up memory: only swap can save a program then.
     """
     is_nearly_used_up = room.available <= room.reserve // 2
     return not is_nearly_used_up and _can_give_up_memory(room, pods)
@@ -167,13 +172,16 @@ def bans_swap(room: Room, pods: MemoryUsage) -> bool:
 
 def _can_give_up_memory(room: Room, pods: MemoryUsage) -> bool:
     """Whether the pods hold, or may grow to, more than the `min_borrower_bytes` that they may always keep."""
+    # `seconds_to_next_reading` makes that comparison, and returns infinity if the pods cannot give up memory.
     return seconds_to_next_reading(room, pods) < float("inf")
 
 
 def has_moved(before: Room, now: Room) -> bool:
     """Whether so much memory was taken or freed that the limits must be computed again."""
-    no_pods = MemoryUsage(unreclaimable_bytes=0)
-    return abs(now.bytes_pods_may_grow(no_pods) - before.bytes_pods_may_grow(no_pods)) > before.reserve // 16
+    no_pods = MemoryUsage(unreclaimable_bytes=0)  # compare the rooms alone, whatever the pods' share is
+    change = abs(now.bytes_pods_may_grow(no_pods) - before.bytes_pods_may_grow(no_pods))
+    tolerance = before.reserve // 16
+    return change > tolerance
 
 
 def limit_changes(current: Values, originals: Values, wanted: Values) -> Changes:
@@ -251,7 +259,7 @@ def host_room(meminfo: str, arcstats: str = "", zram: Iterable[str] = ()) -> Roo
     """Return the size and the use of the host's memory, from which `ownerFirst` derives the pods' limits.
 
     The arguments are the texts of /proc/meminfo, of ZFS's `arcstats`, and of the `mm_stat` of each zram swap
-    device. Caches that the kernel can drop do not count as held.
+    device. Caches that the kernel can drop do not count in `unreclaimable_bytes`.
     """
 
     def size(name: str) -> int:
@@ -259,12 +267,14 @@ def host_room(meminfo: str, arcstats: str = "", zram: Iterable[str] = ()) -> Roo
 
     total = size("MemTotal")
     swap = size("SwapTotal")
-    pool = size("Zswap")
-    in_pool = size("Zswapped")
+    # zswap and zram compress swapped pages into a pool in memory.
+    pool = size("Zswap")  # the memory that the pool takes
+    in_pool = size("Zswapped")  # the size of its pages before compression
     for mm_stat in zram:
         in_pool += number(mm_stat, label="", column=0)  # orig_data_size
         pool += number(mm_stat, label="", column=2)  # mem_used_total, with the allocator's overhead
-    # MemAvailable leaves out the GPU's free pages, and the cache of ZFS, which shrinks to `c_min`.
+    # `used` includes two caches that the kernel can free slowly: the GPU's free pages, and the cache of ZFS
+    # above its minimum size `c_min`. They are subtracted as `slow_cache`.
     used = max(total - size("MemAvailable"), 0)
     zfs_cache = max(number(arcstats, "size ", column=1) - number(arcstats, "c_min ", column=1), 0)
     slow_cache = min(zfs_cache + size("GPUReclaim"), used)
@@ -278,7 +288,7 @@ def host_room(meminfo: str, arcstats: str = "", zram: Iterable[str] = ()) -> Roo
 def zram_swaps(swaps: str) -> list[str]:
     """Return the names of the zram devices in /proc/swaps.
 
-    Any other zram device holds files, which stay in memory.
+    A zram device that is not listed there holds files instead of swapped pages, and is ignored.
     """
     return _ZRAM.findall(swaps)
 
@@ -288,14 +298,18 @@ def group_usage(used: int, stat: str, in_swap: int = 0) -> MemoryUsage:
 
     `used` is its charged bytes, `stat` the text of its memory.stat, and `in_swap` v2's memory.swap.current.
     """
-    prefix = "total_" if "\ntotal_" in stat else ""  # cgroup v1, including the groups below
+    # In cgroup v1, only the keys with this prefix include the subgroups.
+    prefix = "total_" if "\ntotal_" in stat else ""
 
     def size(name: str) -> int:
         return number(stat, f"{prefix}{name} ")
 
+    # The kernel can drop these caches, but the kubelet counts them as used. Keys that only cgroup v2 has are
+    # read without the prefix.
     active = size("active_file") + number(stat, "slab_reclaimable ")
     return MemoryUsage(
         unreclaimable_bytes=max(used - active - size("inactive_file"), 0),
+        # cgroup v1 has the key `swap`. In v2, subtract the swapped pages that are also still in memory.
         swapped=size("swap") or max(in_swap - size("swapcached"), 0),
         active=active,
         shared=size("shmem"),
@@ -306,7 +320,10 @@ def group_usage(used: int, stat: str, in_swap: int = 0) -> MemoryUsage:
 
 
 def number(text: str, label: str, column: int = 0) -> int:
-    """Return a number in the line of a kernel's file that begins with a label; 0 if there is none."""
+    """Return a number from the first line of `text`, a kernel's file, that begins with `label`; else 0.
+
+    `column` counts the words after the label, from 0. An empty label selects the first line.
+    """
     _, _, after_label = f"\n{text}".partition(f"\n{label}")
     rest_of_line, _, _ = after_label.partition("\n")
     words = rest_of_line.split()
@@ -314,5 +331,5 @@ def number(text: str, label: str, column: int = 0) -> int:
 
 
 def _is_marked(limit: int) -> bool:
-    """Whether this program has set the limit: only its own are `_OWN_LIMIT_MARK_BYTES` above a whole MiB."""
+    """Whether we have set the limit: only our limits are `_OWN_LIMIT_MARK_BYTES` above a whole MiB."""
     return limit % MIB == _OWN_LIMIT_MARK_BYTES

@@ -33,7 +33,8 @@ def list_source(state: AgentState) -> str:
 def read_config(load: Callable[[], AgentConfig]) -> ConfigRead:
     """Call `load`, and return a `ConfigRead` event with its program list or its error.
 
-    A missing or empty list replaces the present one. After an invalid list, the present one stays in force.
+    For a missing or empty list, the event has an empty list. For an invalid list, it has None, so that the
+    present list stays in force.
     """
     try:
         return ConfigRead(load())
@@ -63,14 +64,15 @@ def on_config_read(state: AgentState, event: ConfigRead, _clocks: Clocks) -> Ste
 def on_node_read(state: AgentState, _event: NodeRead, clocks: Clocks) -> StepResult:
     """Switch to the Node's program list if that has changed, unless the agent has a file of its own.
 
-    A valid list is stored, so that the agent has it after a boot without a network. If a request would end no
-    pod now, also require a full scan once that changes.
+    A valid list is stored, so that the agent has it after a boot without a network.
     """
     if not state.request_would_end_pods:
+        # Programs that are found now request nothing. Scan all processes again once a request would end pods.
         state = _without_scanned_loan(state)
     if state.settings.list_file or state.node is None:
         return StepResult(state)
-    # Uncomment the newer keys first: the stored copy may be read as an ordinary file, as after a rollback.
+    # The controller writes newer keys as comments, for old agents. Uncomment them before the list is stored:
+    # the stored copy may be read as an ordinary file, in which comments have no effect, as after a rollback.
     text = with_known_keys(state.node.config_text)
     if text == state.scans.node_config_text:
         return StepResult(state)
@@ -126,8 +128,8 @@ def on_execs_lost(state: AgentState, _event: ExecsLost, _clocks: Clocks) -> Step
 def on_scan_finished(state: AgentState, event: ScanFinished, clocks: Clocks) -> StepResult:
     """Record the end of a scan of the processes, so that the next heartbeat can confirm the program list.
 
-    If the agent cannot see other users' processes, `event.hidden` says why. The scan then does not count:
-    report that in /readyz, and restart the count of the owner's absence.
+    If the agent cannot see other users' processes, `event.why_incomplete` says why. The scan then does not
+    count: report that in /readyz, and restart the count of the owner's absence.
     """
     scans = evolve(state.scans, why_incomplete=event.why_incomplete)
     if event.why_incomplete:
@@ -135,7 +137,7 @@ def on_scan_finished(state: AgentState, event: ScanFinished, clocks: Clocks) -> 
     else:
         result = Heartbeat(digest=list_digest(scans.config), owner_first=event.owner_first)
         scans = evolve(scans, heartbeat_part=result, finished_at=clocks.uptime)
-    had_no_result = state.scans.heartbeat_part is None
+    had_no_result = state.scans.heartbeat_part is None  # as after the start, or during a full scan
     updates_readyz = event.why_incomplete != state.scans.why_incomplete or had_no_result
     actions = (SetProblem("processes", event.why_incomplete),) if updates_readyz else ()
     return StepResult(evolve(state, scans=scans), actions)
@@ -151,7 +153,7 @@ def scan_result(state: AgentState, clocks: Clocks) -> Heartbeat | None:
 def _needs_whole_scan(state: AgentState) -> bool:
     """Whether all processes have to be matched again, because the program list or the loan is new.
 
-    A listed program may have started before either, and has to request the host now.
+    A listed program may have started before that change, and has to request the host now.
     """
     if state.scans.list_is_new:
         return True
@@ -169,9 +171,9 @@ def _reclaimable_loan_id(state: AgentState) -> str | None:
 
 
 def _without_scanned_loan(state: AgentState) -> AgentState:
-    """Return the state that requires a full scan as soon as a request would end pods again.
+    """Forget for which loan the last full scan ran, so that a new full scan is due once pods can be ended.
 
-    While a request would end no pod, the agent drops its matches. The full scan matches the programs that
-    still run once more.
+    While a reclaim request would end no pod, the agent ignores the listed programs that it finds. The new
+    scan reports these programs again if they still run.
     """
     return evolve(state, scans=evolve(state.scans, loan_id=None))

@@ -44,8 +44,9 @@ def load_limit(state: AgentState) -> float | None:
 def _unlock_state(state: AgentState) -> TriggerState | None:
     """Return the state of the trigger `onUnlock`; None if it is off.
 
-    The state says whether logind can be followed, and what the sessions show of the owner. A desktop in use
-    also requests the host, like a running program, if the Node is closed or has `awayFor`.
+    The state says whether logind can be followed, and what the sessions show of the owner. An unlock
+    requests the host. If the Node is closed or has `awayFor`, a desktop that is merely in use does so too:
+    the state then has a `lasting_reason`, as long as the use lasts.
     """
     if not needs_sessions(state):
         return None
@@ -53,6 +54,7 @@ def _unlock_state(state: AgentState) -> TriggerState | None:
     if desktop.problem != "":  # also None, while the monitor starts
         return TriggerState(desktop.problem)
     node = state.node
+    # None means no sign of the owner, and UNKNOWN that the agent cannot tell.
     is_in_use = desktop.presence_sign not in {None, PresenceSign.UNKNOWN}
     # Without `awayFor`, a loan may begin under an unlocked desktop. Only the next unlock ends that loan.
     use_requests_host = node is not None and (node.closed or node.away_for is not None)
@@ -64,7 +66,7 @@ def _load_state(state: AgentState) -> TriggerState | None:
     """Return the state of the trigger `onLoad`; None if it is off.
 
     The state says whether the owner's load can be measured, and whether it exceeds the Node's limit. A load
-    above the limit requests the host, like a running program.
+    above the limit requests the host, as long as it lasts: the state then has a `lasting_reason`.
     """
     limit = load_limit(state)
     if limit is None:

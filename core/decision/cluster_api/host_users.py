@@ -32,7 +32,8 @@ def kind_of_user(user: DependentView) -> str:
 
     That is ScheduledMachine if a ScheduledMachine owns the object, and else the object's own kind.
     """
-    # A ScheduledMachine and its objects have the same name, so the object's metadata also names its owner.
+    # `owned_by` looks for an owner reference to the ScheduledMachine with the name in `machine`. A
+    # ScheduledMachine has the same name as its objects, so the object's own metadata supplies that name.
     owner_reference = owned_by(user.metadata, machine=user.metadata)
     return MACHINE_KIND if owner_reference is not None else user.kind
 
@@ -48,7 +49,7 @@ def displaced_by(context: CapiContext) -> str:
     if ours.done:
         return ""  # our own object has installed the host
     if recorded_name := ours.metadata.annotations.get(HOST_IN_USE):
-        return recorded_name
+        return recorded_name  # an earlier reconcile has found that object
     if context.joined_node is not None:
         return ""  # our Node has joined, so our kubelet runs there, and only the reset stops it
     installers = (other for other in _other_objects_with_host(context, ours.host) if other.done)
@@ -65,9 +66,9 @@ def with_host_spared(context: CapiContext, plan: Plan) -> Plan:
     installed_by = displaced_by(context)
     if ours is None or not installed_by or not ours.host:
         return plan
-    is_idle_in_pause = context.paused_by is not None and not plan.groups
-    if is_idle_in_pause:
-        return plan  # a plan without actions deletes nothing, so the address can stay for now
+    is_paused_without_actions = context.paused_by is not None and not plan.groups
+    if is_paused_without_actions:
+        return plan  # this plan deletes nothing, so the address can stay during the pause
     forget = ForgetHost(
         target=reference(ours), resource_version=ours.metadata.resource_version, user=installed_by
     )

@@ -108,6 +108,7 @@ class Place:
         reason = reason_of(self.fake.machine.status) if new else ""
         hold = hold_of(self.fake.machine) if new else None
         self.history.add(now, Transition(old, new, cause, decided_by or "", verdict, summary, reason, hold))
+        # `record_owner_wait` compares with this cause. It is empty unless the machine waits for its owner.
         self._owner_wait_cause = cause if decided_by == Decider.OWNER.value else ""
 
     def record_owner_wait(self, now: datetime) -> None:
@@ -123,16 +124,19 @@ class Place:
             return
         cause, summary = cause_of(status)
         if cause != self._owner_wait_cause:
+            # The entry has the same phase before and after. It also updates `_owner_wait_cause`.
             self.record_phase_change(now, status.phase, status.phase, cause, status.decided_by, summary)
-            self.history.merge_last()
+            self.history.merge_last()  # only if the previous entry has the same instant
 
     def copy_earlier_reaction(self, now: datetime, provider: SimulatedProvider, *, scripted: bool) -> bool:
-        """Handle a new answer by copying the machine's earlier reaction to it, if that is safe.
+        """Handle a new answer of `provider` by copying the machine's earlier reaction, if that is safe.
 
-        Return whether it was copied; the machine then needs no reconcile. `scripted` says that the script has
-        further events for the machine or its provider.
+        A reaction is the phase changes that follow an answer, and the simulated cluster (`fake`) after them.
+        Return whether a reaction was copied; the machine then needs no reconcile. `scripted` says that the
+        simulation's script has further events for the machine or its provider.
         """
         node = self.fake.node
+        # The owner may change the reaction by being at the host, or through a keep.
         owner_matters = not self.fake.owner.is_away(node, now) or (
             node and KEPT_UNTIL_ANNOTATION in node.annotations
         )
@@ -151,7 +155,7 @@ class Place:
             return False
         self.fake = cluster_after_reaction
         self.requeue_at = None
-        self.memory = Memory()
+        self.memory = Memory()  # what the controller remembers is about the replaced cluster
         return True
 
     def _verdict_text(self) -> str:

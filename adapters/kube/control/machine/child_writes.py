@@ -55,8 +55,10 @@ class ChildWrites:
         """
         match action:
             case act.Cordon() | act.Uncordon():
+                # `mark` identifies the cordon as ours. In a merge patch, None removes a field.
                 mark = action.mark if isinstance(action, act.Cordon) else None
                 meta = {"resourceVersion": action.resource_version, "annotations": {CORDONED_BY: mark}}
+                # A cordon also removes the labels that say how long the Node stays, such as `hours-left`.
                 meta |= {"labels": dict(HOUR_LABELS_REMOVAL)} if mark else {}
                 patch = {"spec": {"unschedulable": True if mark else None}, "metadata": meta}
                 await self._patch_node(action.node, patch, FIELD_MANAGER)
@@ -78,7 +80,7 @@ class ChildWrites:
                 deletion = self.client.delete(CONFIG_MAPS, SYSTEM_NAMESPACE, name, uid=action.uid)
                 configs = self.child.watches.reflector(streams.AGENT_CONFIGS)
                 await await_deleted(deletion, configs, SYSTEM_NAMESPACE, name, action.uid)
-            case act.LabelNode():
+            case act.LabelNode():  # unlike SetLabels, this selects the Node for the agent, or deselects it
                 metadata = {"labels": dict(action.labels), "annotations": dict(action.annotations)}
                 patch = {"metadata": {"uid": action.uid, **metadata}}
                 await self._patch_node(action.node, patch, AGENT_FIELD_MANAGER)
@@ -98,8 +100,7 @@ class ChildWrites:
     async def _write_agent_config(self, action: act.WriteAgentConfig) -> None:
         """Create or update the ConfigMap that configures a Node's agent, and cache the result.
 
-        The Node is its owner reference, so it is deleted with the Node. An update removes the entry
-        `FULL_KEY` if the new configuration does not need it.
+        The ConfigMap has an owner reference to the Node, so it is deleted with the Node.
         """
         name = f"{AGENT_CONFIG_PREFIX}{action.node}"
         owner = {"apiVersion": "v1", "kind": "Node", "name": action.node, "uid": action.node_uid}
@@ -119,6 +120,8 @@ class ChildWrites:
                 CONFIG_MAPS, SYSTEM_NAMESPACE, body, field_manager=AGENT_FIELD_MANAGER
             )
         except AlreadyExists:
+            # Only a configuration that old agents cannot read has the entry `FULL_KEY`. If the new
+            # configuration has no such entry, None removes the stored entry.
             body["data"].setdefault(FULL_KEY, None)
             written = await self.client.merge_patch(
                 CONFIG_MAPS, SYSTEM_NAMESPACE, name, body, field_manager=AGENT_FIELD_MANAGER
@@ -215,7 +218,10 @@ class ChildWrites:
 
 
 def _budget(error: Throttled) -> str:
-    """Return the budget's name from the server's message, which also has pod counts that change."""
+    """Return `PodDisruptionBudget <name>` for a refused eviction; the server's message if it has no name.
+
+    The name is preferred, because the message has pod counts that change between attempts.
+    """
     causes = error.details.get("causes") or []
     texts = (cause.get("message") for cause in causes if isinstance(cause, Mapping))
     text = str(next(filter(None, texts), error.message))

@@ -41,12 +41,13 @@ def finish_removal(context: CapiContext) -> Plan:
     Once live reads confirm that, the plan clears the references in status, and turns a reclaim into a hold.
     It also removes a Node that is left behind, and the finalizer of a deleted ScheduledMachine.
     """
-    orphan = settle_orphaned_node(context)
+    orphan = settle_orphaned_node(context)  # what to do about a Node that is left without its Machine
     parts_to_read = (*_parts_to_read_live(context), *orphan.parts_to_read)
     if parts_to_read:
         return read_live_first(*parts_to_read)
-    record, events = hold_after_reclaim(context)
-    hold_until = record.hold_until if record is not None else None
+    reclaim, events = hold_after_reclaim(context)
+    hold_until = reclaim.hold_until if reclaim is not None else None
+    # `doubt_text` is a message about a Node that may be left behind, if nothing proves that it is ours.
     doubt = f"; {orphan.doubt_text}" if orphan.doubt_text else ""
     if context.target.decider is Decider.DELETED:
         state = None
@@ -69,11 +70,12 @@ def finish_removal(context: CapiContext) -> Plan:
         events=events + orphan.events,
         remedy_if_stalled=orphan.remedy_if_stalled,
         nothing_exists=True,
-        reclaim=record,
+        reclaim=reclaim,
         last_node=orphan.last_node,
         node_ref=orphan.node_ref,
         machine_ready=ConditionState("False", reasons.MACHINE_DELETED, messages.NO_MACHINE),
         node_removed=orphan.condition,
+        # After a reclaim, the condition Scheduled gets this message too.
         scheduled=message if reason == reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE else "",
         requeue_times=(hold_until, *orphan.requeue_times) if hold_until is not None else orphan.requeue_times,
     )
@@ -94,20 +96,26 @@ def leave_machine(context: CapiContext) -> Plan:
 
 
 def _next_orphaning_step(context: CapiContext) -> tuple[Group, ...]:
-    """Return the first step that is left: remove our owner references, our taints, or all the rest."""
-    # The garbage collector orphans only kinds that it has discovered, and deletes the others later.
+    """Return the actions of the first unfinished step of a deletion with `--cascade=orphan`.
+
+    1. Remove our owner references.
+    2. Remove our temporary taints from the Node.
+    3. Undo a removal that has begun, and remove our labels, the agent's configuration and our finalizer.
+    """
+    # Do not leave step 1 to the garbage collector: it skips kinds that it has not discovered yet, and would
+    # later delete their objects.
     parts = (context.capi, context.infrastructure, context.bootstrap)
     if owner_removals := adoptions(context.machine.metadata, *parts, undo=True):
         return (required(*owner_removals),)
     node = value_of(context.node)
     label_removals = None
-    # A Node that cannot be changed must not keep the finalizer.
+    # After a failed action, skip the Node's taints and labels: they must not block the finalizer's removal.
     if node is not None and context.obs.failure is None:
         # The taints are a step of their own, because they change the Node's resourceVersion.
         if taint_removals := withdraw_notice(node):
             return (required(*taint_removals),)
         label_removals = best_effort(*withdraw_labels(node), *withdraw_agent_config(node))
-    # The labels go last: their patch changes the resourceVersion that the uncordon needs.
+    # `_undo_removal` comes before the labels, whose patch changes the resourceVersion that an uncordon needs.
     return groups_of(_undo_removal(context), label_removals, drop_finalizer(context))
 
 
@@ -124,11 +132,12 @@ def _undo_removal(context: CapiContext) -> Group:
 
 
 def is_orphaning_machine(context: CapiContext) -> bool:
-    """Whether the object was deleted with `--cascade=orphan`, as people do to uninstall 5-Spot.
+    """Whether the ScheduledMachine was deleted with `--cascade=orphan`, as people do to uninstall 5-Spot.
 
-    The sign of such a deletion is the finalizer `orphan`. Kubernetes removes it after the owner
-    references of the dependents, so a Machine without our owner reference is a sign, too. The result is False
-    during a kill switch or a reclaim, and if the Machine is already being deleted.
+    Kubernetes then adds the finalizer `orphan`, removes the owner references from the dependents, and removes
+    that finalizer again. So either the finalizer or a CAPI Machine without our owner reference shows such a
+    deletion. The result is False during a kill switch or a reclaim (`Manner.NOW`), and if the Machine is
+    already being deleted.
     """
     if not awaits_finalizer(context) or context.target.manner is Manner.NOW:
         return False
@@ -142,26 +151,30 @@ def is_orphaning_machine(context: CapiContext) -> bool:
 def _forbidden_node_suffix(context: CapiContext, settled: Settlement) -> str:
     """Return a suffix for the message if we lack the permission to read the last Node; else empty.
 
-    Other read errors are not reported, because they end without the user's help.
+    `settled` is the decision about that Node. Other read errors are not reported, because they end without
+    the user's help.
     """
-    unknown: object = settled.unknown
-    if unknown is None and context.status.last_node is not None:
-        unknown = context.obs.cluster  # the settlement does not report a failed read of the Node's Cluster
-    if not isinstance(unknown, Unknown) or unknown.reason != reasons.PERMISSION_DENIED:
+    lookup: object = settled.unknown  # why the Node could not be read, or None
+    if lookup is None and context.status.last_node is not None:
+        # To find the Node, we also have to read its Cluster. `settled` does not report if that has failed.
+        lookup = context.obs.cluster
+    if not isinstance(lookup, Unknown) or lookup.reason != reasons.PERMISSION_DENIED:
         return ""
-    return f"; {messages.last_node_unreadable(unknown.why)}"
+    return f"; {messages.last_node_unreadable(lookup.why)}"
 
 
 def _parts_to_read_live(context: CapiContext) -> tuple[Part, ...]:
     """Return the parts that need a live read to confirm that they are gone.
 
-    A lagging cache must not clear references, begin a hold or remove the finalizer. A machine that was
-    already out needs no such reads, except one of its Machine when the kill switch is new.
+    A lagging cache must not clear references, begin a hold or remove the finalizer. If none of these
+    steps is left, only the CAPI Machine is read, and only when the kill switch is new.
     """
     status = context.status
-    recorded = status.machine_ref or status.bootstrap_ref or status.infrastructure_ref or status.shutdown
-    if not recorded and not reclaims.in_progress(status.reclaim) and not awaits_finalizer(context):
-        # The kill switch must report a Machine that a user has taken over. Only a live read finds that one.
+    status_to_clear = (
+        status.machine_ref or status.bootstrap_ref or status.infrastructure_ref or status.shutdown
+    )
+    if not status_to_clear and not reclaims.in_progress(status.reclaim) and not awaits_finalizer(context):
+        # The kill switch must report a Machine that a user has taken over, and the cache lacks such Machines.
         kill_switch_is_new = context.machine.intent.kill_switch and status.phase != Phase.TERMINATED.value
         return (Part.MACHINE,) if kill_switch_is_new and not gone(context.capi) else ()
     return tuple(part for part, seen in context.parts if not gone(seen))
@@ -170,8 +183,8 @@ def _parts_to_read_live(context: CapiContext) -> tuple[Part, ...]:
 def _clear_handled_request(context: CapiContext) -> Group | None:
     """Return the group that removes the handled reclaim request from a Node that is left behind; else None.
 
-    It waits until the hold is stored, or until the ScheduledMachine is about to be deleted: before that, the
-    request must not be lost.
+    A request is handled once its hold is stored in the status, or once the ScheduledMachine is being deleted.
+    Until then, the request stays on the Node, so that it cannot be lost.
     """
     record = context.status.reclaim
     if record is None or record.node is None:
