@@ -27,8 +27,10 @@ def replace_object(world: ApiWorld, target: ApiTarget, old: Object, item: Object
     _check_change(world, target, old, new, item["metadata"])
     if _is_unchanged(old, new):
         return old
-    if target.manager and not target.subresource and kind.plural in PLURALS_WITH_MANAGED_FIELDS:
+    tracks_managed_fields = not target.subresource and kind.plural in PLURALS_WITH_MANAGED_FIELDS
+    if target.manager and tracks_managed_fields:
         new = with_manager(old, new, target.manager, world.now())
+    # A namespace or CRD stays until its objects are gone; `finish_terminations` removes it then.
     if _is_deletion_complete(new["metadata"]) and kind not in (NAMESPACE, CRD):
         world.store.remove(kind.label, target.key)
         stored = new
@@ -45,7 +47,8 @@ def _check_resource_version(target: ApiTarget, old: Object, item: Object) -> Non
     kind = target.kind
     version = item["metadata"].get("resourceVersion")
     if not version:
-        if kind.unconditional:
+        may_omit_version = kind.unconditional
+        if may_omit_version:
             return
         cause = validation.invalid_value_cause(
             "metadata.resourceVersion", 0, "must be specified for an update"
@@ -88,14 +91,17 @@ def _object_to_store(target: ApiTarget, old: Object, item: Object) -> Object:
 
 
 def _read_only_fields(target: ApiTarget) -> tuple[str, ...]:
+    """Return the top-level fields that a write to this endpoint cannot change."""
     if target.subresource == "status":
         return ("spec",)
-    if target.version in target.kind.status:
+    has_status_subresource = target.version in target.kind.status
+    if has_status_subresource:
         return ("status",)
     return ()
 
 
 def _is_new_generation(kind: ApiKind, old: Object, new: Object) -> bool:
+    """Whether the spec has changed; for a custom kind, any field but metadata, apiVersion and kind."""
     counted_fields = {*old, *new} - {"metadata", "apiVersion", "kind"} if kind.custom else {"spec"}
     return any(old.get(field) != new.get(field) for field in counted_fields)
 
@@ -124,6 +130,7 @@ def _check_change(
 
 
 def _immutable_metadata_causes(old_metadata: Object, sent_metadata: Object) -> list[Cause]:
+    """Return an error cause if the client changes `uid`, or sets `deletionTimestamp` before a deletion."""
     is_terminating = old_metadata.get("deletionTimestamp")
     immutable = ("uid",) if is_terminating else ("uid", "deletionTimestamp")
     causes = []
@@ -135,6 +142,7 @@ def _immutable_metadata_causes(old_metadata: Object, sent_metadata: Object) -> l
 
 
 def _late_finalizer_causes(old_metadata: Object, new_metadata: Object) -> list[Cause]:
+    """Return an error cause if the update adds finalizers to an object that is being deleted."""
     old_finalizers = old_metadata.get("finalizers") or []
     added = [name for name in new_metadata.get("finalizers") or [] if name not in old_finalizers]
     if not added or not old_metadata.get("deletionTimestamp"):
@@ -148,6 +156,7 @@ def _late_finalizer_causes(old_metadata: Object, new_metadata: Object) -> list[C
 
 
 def _pod_spec_causes(old: Object, new: Object) -> list[Cause]:
+    """Return an error cause if the update changes more of a pod's spec than its tolerations."""
     if old.get("spec") == new.get("spec"):
         return []
     old_spec = {**old["spec"], "tolerations": None}

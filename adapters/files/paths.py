@@ -57,18 +57,18 @@ def read_files(paths: Sequence[str | Path], *, kustomize: bool = False) -> Itera
     """Return the texts of `paths` in order, each file once; `-` is standard input.
 
     With `kustomize`, a folder with a kustomization gives one text: what kustomize builds. A path that cannot
-    be read gives a Problem. At the end comes an Unread for each skipped entry of a folder that may hold
-    manifests.
+    be read gives a Problem. At the end comes an Unread for each skipped file or subfolder that seems to
+    contain manifests.
     """
     visited: set[str] = set()
-    skipped: list[Path] = []
+    maybe_unread: list[Path] = []
     for argument in dict.fromkeys(os.fspath(path) for path in paths):
         folder = kustomized_folder(argument) if kustomize else None
         if folder is not None:
             yield _kustomized_text(folder)
             continue
         in_folder = os.path.isdir(argument)  # noqa: PTH112 - Path.is_dir raises
-        files = _manifests_below(argument, visited, skipped) if in_folder else [argument]
+        files = _manifests_below(argument, visited, maybe_unread) if in_folder else [argument]
         for file in files:
             if isinstance(file, Problem):
                 yield file
@@ -78,8 +78,8 @@ def read_files(paths: Sequence[str | Path], *, kustomize: bool = False) -> Itera
                 visited.add(real_path)
                 text = read_file(file)
                 yield attrs.evolve(text, in_folder=in_folder) if isinstance(text, Text) else text
-    # Only now is it known what another path, or a link to a file, has read.
-    for path in dict.fromkeys(skipped):
+    # Report skipped entries last, because a later argument or a symbolic link may still lead to them.
+    for path in dict.fromkeys(maybe_unread):
         if reason := why_unread(path, visited):
             yield Unread(_printable_path(str(path)), reason)
 
@@ -95,16 +95,17 @@ def _kustomized_text(folder: Path) -> Text | Problem:
         return _read_problem(name, error)
 
 
-def _manifests_below(folder: str, visited: set[str], skipped: list[Path]) -> Iterator[str | Problem]:
+def _manifests_below(folder: str, visited: set[str], maybe_unread: list[Path]) -> Iterator[str | Problem]:
     """Yield the path of each manifest below a folder, and a Problem for an unreadable or empty folder.
 
-    Add the real path of each visited folder to `visited`, and the entries that may be left out to `skipped`.
+    Add the real path of each visited folder to `visited`. Add each file that is not yielded, and each
+    subfolder, to `maybe_unread`: the caller later reports those of them that were never read or visited.
     """
     errors: list[OSError] = []
     empty = True
     for parent, folders, names in os.walk(folder, onerror=errors.append):
         visited.add(os.path.realpath(parent))
-        skipped += (Path(parent, name) for name in sorted(folders))
+        maybe_unread += (Path(parent, name) for name in sorted(folders))
         folders[:] = sorted(name for name in folders if not name.startswith("."))
         for name in sorted(names):
             path = os.path.join(parent, name)  # noqa: PTH118 - a name that was given as `./x` stays so
@@ -113,7 +114,7 @@ def _manifests_below(folder: str, visited: set[str], skipped: list[Path]) -> Ite
                 empty = False
                 yield path
             else:
-                skipped.append(Path(path))
+                maybe_unread.append(Path(path))
     for error in errors:
         yield _read_problem(os.fspath(error.filename), error)
     if empty and not errors:

@@ -88,7 +88,8 @@ class Weights:
         Raises:
             FivespotError: a weight is refused. The others are set.
         """
-        return self._apply(frozenset(Party if self.pods_run() else {Party.PODS}))
+        parties = frozenset(Party) if self.pods_run() else frozenset({Party.PODS})
+        return self._apply(parties)
 
     def restore(self) -> Values:
         """Restore the original weights, also those that a killed process has changed, and return them.
@@ -97,13 +98,13 @@ class Weights:
             FivespotError: a weight is refused. The others are restored.
         """
         set_flag_file(self._state / _IN_FORCE_FLAG_FILE, on=False)
-        return self._apply(frozenset())
+        return self._apply(parties=frozenset())
 
     def _apply(self, parties: frozenset[Party]) -> Values:
         """Set the weights of `parties`, restore those of the others, and return the written values.
 
         A party is the pods or the owner. A flag file tells the agent whether the pods have the low weight.
-        It is not updated if nothing has changed since a call that wrote nothing.
+        Nothing is done, not even to that file, if the last call wrote no weight and had the same inputs.
         """
         files = self._read_files()
         slices = self._slices()
@@ -122,6 +123,7 @@ class Weights:
             )
 
     def _folder(self, controller: str, group: str) -> Path:
+        """Return the folder of a cgroup. Only cgroup v1 has a tree for each controller, such as `cpu`."""
         return self._mount / group if self._is_v2 else self._mount / controller / group
 
     def pods_run(self) -> bool:
@@ -157,7 +159,10 @@ class Weights:
         return values
 
     def _write(self, setting: Setting, value: int | None) -> None:
-        """Set one weight: in the cgroup's file, or else as a property of its systemd slice until a reboot."""
+        """Set one weight: in the cgroup's file, or else as a property of its systemd slice until a reboot.
+
+        The value None unsets such a property.
+        """
         if setting in self._files:
             self._files[setting].write_text(str(value))
         else:

@@ -135,6 +135,7 @@ def command(
         raise click.UsageError(f"{FLAG} reads the list from the Node, and {why}; give only one")
     _install_exit_handlers(once=once)
     telemetry = Telemetry(as_json=_logs_as_json(log_format))
+    # Send warnings about damaged state files to the agent's log.
     DAMAGE_LOG.write = functools.partial(telemetry.log, "warning")
     if from_cluster:
         _copy_from_cluster(options, telemetry)
@@ -149,8 +150,9 @@ def command(
         stop_delay=stop_delay,
     )
     server = open_socket(socket, telemetry) if is_service else None
+    # This file keeps pending causes for a request across a restart of the agent, on the same boot and Node.
     waiting_file = WaitingFile(
-        socket.with_suffix(".waiting"), f"{host_identity().boot_id} {options.client().name}"
+        socket.with_suffix(".waiting"), scope=f"{host_identity().boot_id} {options.client().name}"
     )
     surroundings = Surroundings(
         new_client=options.client,
@@ -208,12 +210,12 @@ def _file_to_watch(while_exists: str | None, telemetry: Telemetry) -> str:
 def _copy_from_cluster(options: Options, telemetry: Telemetry) -> None:
     """Copy the Node's ConfigMap to the file of --config after each change, in a thread (--from-cluster).
 
-    Without a usable file, wait for the first copy.
+    If that file is missing or unusable at the start, block until the ConfigMap has been copied once.
     """
     config = Path(options.config)
     changes = configurations(options.access, options.client().current_name(), telemetry)
     try:
-        # After a restart during an outage, the last copy is all there is.
+        # Only test the file. If it is usable, the agent can start even while the API server is down.
         load_armed(options.config)
     except UnusableConfig:
         replace_file(config, next(changes))

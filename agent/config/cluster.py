@@ -61,8 +61,9 @@ def host_setups(
 ) -> Generator[HostSetup, None, NoReturn]:
     """Yield the configuration for the agent of a Node after each change, and once a minute.
 
-    In an outage, and after a change that is not valid, it yields the previous configuration, so that the
-    caller keeps repairing. Without a ConfigMap it yields nothing: the controller may be removing the agent.
+    In an outage, and after a change that is not valid, yield the last valid configuration again, so that
+    the caller can apply it again. While the ConfigMap is missing or has no configuration, yield nothing: the
+    controller may be removing the agent.
     """
     last_valid: HostSetup | None = None
     failures = 0
@@ -76,7 +77,7 @@ def host_setups(
                 telemetry.set_problem("ConfigMap", message, level="warning")
                 if not problem:
                     last_valid = setup
-                elif not setup.text:
+                elif not setup.text:  # the ConfigMap or its key is missing
                     last_valid = None
                 if last_valid is not None:
                     yield last_valid

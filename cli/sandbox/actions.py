@@ -33,14 +33,15 @@ class Actions:
     async def start_program(self, key: Key) -> str:
         """Request a reclaim, as the node agent does when the owner starts a program.
 
-        With `awayFor`, it matters how long the program runs, so it runs until the next call. `key` has the
-        namespace and the name of the machine. The result is a sentence for the user.
+        For a machine with `awayFor`, toggle the owner's presence instead: one call starts the program, and
+        the next call ends it. `key` is the machine's namespace and name. Return a sentence for the user.
         """
         machine = read_machine(await self._gateway.get(MACHINES, *key))
         _, name = key
         away_for = machine.intent.away_for
         if away_for is not None:
-            if await self._toggle_owner(machine.intent.node_name):
+            is_owner_present = await self._toggle_owner(machine.intent.node_name)
+            if is_owner_present:
                 return f"the owner of {name} has started {_PROGRAM}, and stays until you press the key again"
             return f"the owner of {name} has left, and counts as away in {away_for.text}"
         node, uid = node_to_ask(machine)

@@ -38,7 +38,7 @@ def as_text(difference: Difference, *, warnings_first: bool = False) -> Iterator
 
     `warnings_first` is for a terminal. In a pipe, warnings come last, where scripts expect them.
     """
-    warnings = [Text(line, "yellow") for line in _warnings(difference, _TEXT_LIMIT, str)]
+    warnings = [Text(line, "yellow") for line in _warnings(difference, _TEXT_LIMIT, quoted=str)]
     if warnings_first:
         yield from warnings
     for title, style, machines in _sections(difference):
@@ -60,7 +60,7 @@ def as_text(difference: Difference, *, warnings_first: bool = False) -> Iterator
             line.highlight_regex(r" \+\S+", "green")
             line.highlight_regex(r" -\S+", "red")
             yield line
-    yield from map(Text, _remarks(difference, _TEXT_LIMIT, str))
+    yield from map(Text, _remarks(difference, _TEXT_LIMIT, quoted=str))
     if not warnings_first:
         yield from warnings
 
@@ -158,7 +158,8 @@ def _by_reason(machines: Mapping[str, str], limit: int) -> Iterator[tuple[str, s
     """Group the machines by their reason, and yield the names and the reason of at most `limit` groups.
 
     `machines` maps each machine to its reason. The largest groups come first. If there are too many, the last
-    one has all the others, so that the report of a large fleet stays short.
+    one has all the others, so that the report of a large fleet stays short. Each group shows three times
+    `limit` names or ranges at most.
     """
     keys_by_reason = grouped(machines, lambda key: machines[key])
     reasons = sorted(keys_by_reason, key=lambda why: -len(keys_by_reason[why]))
@@ -167,9 +168,10 @@ def _by_reason(machines: Mapping[str, str], limit: int) -> Iterator[tuple[str, s
         others = [key for _, keys in groups[limit - 1 :] for key in keys]
         groups[limit - 1 :] = [("other reasons; see -o json", others)]
     for why, keys in groups:
-        # With a limit, `one_line` reads only the beginning, and could drop the rest without a `...`. So the
-        # inner call first removes the surplus blanks from the whole text.
-        yield name_ranges(keys, 3 * limit), one_line(one_line(why), 200)
+        # Collapse the blanks before cutting. With `most`, `one_line` reads only the start of a text; if that
+        # start were mostly blanks, the rest would be dropped without a `...`.
+        collapsed = one_line(why)
+        yield name_ranges(keys, limit=3 * limit), one_line(collapsed, most=200)
 
 
 def _sections(difference: Difference) -> Iterator[tuple[str, str, Mapping[str, str]]]:
@@ -266,9 +268,10 @@ def _remarks(difference: Difference, limit: int, quoted: Quote) -> Iterator[str]
 
 
 def _warnings(difference: Difference, limit: int, quoted: Quote) -> Iterator[str]:
-    """Yield the warnings of `5spot diff`: first those on guessed results of the apply, then `limit` others.
+    """Yield the warnings of `5spot diff`: at most `_MAX_GUESSES` guesses, then at most `limit` others.
 
-    If some are left out, a last line points to the JSON. `quoted` escapes a text for the output format.
+    A guess warns that an apply may store other objects than the diff assumes. If warnings are left out, a
+    last line points to the JSON. `quoted` escapes a text for the output format.
     """
     yield from (
         f"Warning: {quoted(one_line(text))}"

@@ -65,11 +65,12 @@ def _consecutive_runs(names: Iterable[str]) -> list[tuple[str, list[str]]]:
         else:
             run_stem = stem
             numbers = [digits]
-            runs.append((stem, numbers))
+            runs.append((stem, numbers))  # the following numbers of the run are added to this same list
     return runs
 
 
 def _is_successor(digits: str, previous: str) -> bool:
+    """Whether `digits` is the number after `previous`, with the same zero padding: `08` after `07`."""
     return bool(previous) and digits == str(int(previous) + 1).zfill(len(previous))
 
 

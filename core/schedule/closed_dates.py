@@ -25,8 +25,10 @@ class _Closure(NamedTuple):
 def dates_still_open(spec: ScheduleSpec, line: Line, today: int | None) -> Iterator[tuple[str, str, str]]:
     """Yield field, value and `lint`'s advice for closed dates on which the schedule is still active.
 
-    A holiday closes only the windows of its own date, so a night from the day before reaches into it. `line`
-    has the active local times of `spec`. `holidays` and `overrides` each yield only their first such date.
+    A holiday closes only the windows of its own date, so a night window of the day before still reaches into
+    the holiday. `line` has the active local times of `spec`. At most two results come: the first such date
+    in `spec.holidays`, and the first in `spec.overrides`.
+
     Dates before `today`, in days since 1970, do not count.
     """
     for closures in (_holiday_closures(spec), _override_closures(spec)):
@@ -43,10 +45,14 @@ def dates_still_open(spec: ScheduleSpec, line: Line, today: int | None) -> Itera
 def _closures_still_open(
     spec: ScheduleSpec, line: Line, closures: Iterator[_Closure], today: int | None
 ) -> Iterator[tuple[_Closure, str]]:
-    """Yield a closure with advice for each of its days, from `today` on, that a window reaches into."""
+    """Yield `(closure, advice)` for each checked day on which a window reaches into the closed time.
+
+    A closure is a time that a holiday or an override is meant to close. Days before `today` are skipped.
+    """
     for closure in closures:
         days = closure.days
-        # Only days near the ends of a range border on open days. So its first, second and last day suffice.
+        # Check three days of a range: the first and the last, which border on days outside the range, and
+        # the second as a sample of the days between them.
         for day in sorted({days.first, min(days.first + 1, days.last), days.last}):
             if today is not None and day < today:
                 continue

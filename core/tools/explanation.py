@@ -202,6 +202,7 @@ def explain_observation(obs: Observation, now: datetime) -> Explanation:
     schedule = obs.machine.intent.schedule
     last_answer = status.spot_schedule
     node_name = obs.machine.intent.node_name
+    is_plain_node = bool(node_name)
     spec = obs.machine.spec
     triggers = spec.triggers if spec is not None else ()
     commands = spec.kill_if_commands if spec is not None else None
@@ -213,10 +214,11 @@ def explain_observation(obs: Observation, now: datetime) -> Explanation:
         provider=schedule.label if schedule is not None else "",
         verdict=context.verdict,
         since=context.verdict.last_transition,
+        # `chain` gives the rules for the target, strongest first. A plain Node has no Cluster to be deleted.
         steps=tuple(
             step
             for step in chain(context.facts)
-            if not node_name or step.decider is not Decider.CLUSTER_DELETING
+            if not is_plain_node or step.decider is not Decider.CLUSTER_DELETING
         ),
         target=context.target,
         held=last_answer.active if last_answer is not None else None,
@@ -248,8 +250,8 @@ def _with_finalizer(obs: Observation) -> Observation:
     meta = obs.machine.metadata
     if FINALIZER in meta.finalizers or meta.deleting:
         return obs
-    named = attrs.evolve(meta, finalizers=(*meta.finalizers, FINALIZER))
-    return attrs.evolve(obs, machine=attrs.evolve(obs.machine, metadata=named))
+    with_finalizer = attrs.evolve(meta, finalizers=(*meta.finalizers, FINALIZER))
+    return attrs.evolve(obs, machine=attrs.evolve(obs.machine, metadata=with_finalizer))
 
 
 def _next_step_message(decision: Decision) -> str:
@@ -302,19 +304,23 @@ def explain(fleet: Fleet, machine: str, at: datetime, *, stored: bool = False) -
 def verdicts(fleet: Fleet, at: datetime, *, stored: bool = False) -> tuple[Explanation, ...]:
     """Explain each machine of a fleet at one instant, sorted by namespace and name.
 
-    Nothing is changed: this is a dry run. `stored` is as for `explain`.
+    Nothing is changed: this is a dry run. With `stored`, use the stored status of providers that have one,
+    and the stored message of each machine. Otherwise compute the answers for `at`.
 
     Raises:
         TypeError: `at` is naive.
     """
     require_fleet(fleet)
     world = _simulation_at(fleet, require_aware(at), stored=stored)
-    killed_by_host = grouped(
+    kill_switched_by_host = grouped(
         (it.view for it in fleet.machines if it.view.intent.kill_switch), lambda it: it.host
     )
     return tuple(
         _explain_in_simulation(
-            world, each.key, killed_by(each.view, killed_by_host.get(each.view.host, ())), stored=stored
+            world,
+            each.key,
+            killed_by(each.view, kill_switched_by_host.get(each.view.host, ())),
+            stored=stored,
         )
         for each in sorted(fleet.machines, key=lambda each: each.key)
     )
@@ -382,19 +388,19 @@ def _simulation_at(fleet: Fleet, at: datetime, *, stored: bool) -> World:
 def _explain_in_simulation(world: World, key: str, host_killed_by: str, *, stored: bool) -> Explanation:
     """Explain the machine `key` of a simulation, and add what one observation cannot show.
 
-    The simulated Node gets an agent's heartbeat first. With `stored`, or if the controller may not touch the
-    Node, the stored message replaces the computed one. `host_killed_by` names another machine of the same
-    host whose kill switch is on; else it is empty.
+    The simulated Node gets an agent's heartbeat first. `stored` says to trust the machine's stored status.
+    Then, or if the controller may not touch the Node, the stored message replaces the computed one.
+    `host_killed_by` names another machine of the same host whose kill switch is on; else it is empty.
     """
-    place = world.places[key]
-    rejoins_at = _advance_hold(world, key, stored=stored)
+    place = world.places[key]  # the machine's simulated objects (`fake`), and the key of its provider
+    rejoins_at = _end_hold_if_due(world, key, is_status_current=stored)
     place.fake.node = with_simulated_heartbeat(place.fake.machine, place.fake.node, world.now)
     obs = attrs.evolve(place.fake.observe(world.provider_seen_by(key)), host_killed_by=host_killed_by)
     explanation = explain_observation(obs, world.now)
     explanation = _with_owner_caveats(attrs.evolve(explanation, rejoins_at=rejoins_at))
     stored_message = place.fake.machine.status.message
     if stored_message and (stored or is_left_alone(place.fake.machine)):
-        # The documents have no pods or Nodes. The controller saw them when it wrote this message.
+        # The stored message knows more: the controller saw the real pods and Node, which the fleet lacks.
         explanation = attrs.evolve(explanation, waiting=stored_message)
     if place.provider is None or place.provider not in world.providers:
         return explanation
@@ -402,9 +408,10 @@ def _explain_in_simulation(world: World, key: str, host_killed_by: str, *, store
 
 
 def _with_provider_times(explanation: Explanation, world: World, key: ProviderKey) -> Explanation:
-    """Add the provider's time zone and, if its answer was computed, the start of that answer."""
+    """Add the provider's time zone and, if its answer was computed, since when it gives that answer."""
     provider = world.providers[key]
-    # `flips` lists the answers that the simulation has given. It is empty if the stored status was kept.
+    # `logic` is None for a kind that cannot be simulated. `answer_changes` is empty if the simulation has
+    # kept the stored status.
     is_computed = provider.logic is not None and bool(provider.answer_changes)
     since = explanation.since
     verdict = explanation.verdict
@@ -418,17 +425,13 @@ def _with_provider_times(explanation: Explanation, world: World, key: ProviderKe
 def _with_owner_caveats(explanation: Explanation) -> Explanation:
     """Correct the texts of an explanation that depend on whether the owner is away.
 
-    `explain` does not read the Node, so its agent is simulated. If the stored status waits for the owner, its
-    message is used: only that shows what the real agent has reported. A wanted machine with `awayFor` that is
-    not lent yet gets the caveat "if the owner is away".
+    `explain` does not read the Node, so its agent is simulated. If the stored condition Scheduled waits for
+    the owner, use its message, because only that message shows what the real agent has reported. A wanted
+    machine with `awayFor` that is not lent yet gets the caveat "if the owner is away".
     """
     scheduled = condition(explanation.stored.conditions, reasons.SCHEDULED)
-    if (
-        explanation.target.decider is Decider.OWNER
-        and not explanation.kept_until
-        and scheduled
-        and scheduled.reason == reasons.WAITING_FOR_OWNER
-    ):
+    waits_for_owner_to_leave = explanation.target.decider is Decider.OWNER and not explanation.kept_until
+    if waits_for_owner_to_leave and scheduled and scheduled.reason == reasons.WAITING_FOR_OWNER:
         why = scheduled.message
         steps = (
             attrs.evolve(step, text=why) if step.decider is Decider.OWNER else step
@@ -444,14 +447,14 @@ def _with_owner_caveats(explanation: Explanation) -> Explanation:
     return explanation
 
 
-def _advance_hold(world: World, key: str, *, stored: bool) -> datetime | None:
-    """Return when the next window ends a hold with `rejoin: NextWindow`; None without such a hold or window.
+def _end_hold_if_due(world: World, key: str, *, is_status_current: bool) -> datetime | None:
+    """Release a machine's hold in the simulation if it is over; else return the time at which it will end.
 
-    The machine's status may be older than `world.now`, and the window may have opened in between. Then
-    release the hold in `world`, as a controller would have done, and return None.
+    This is only about a hold with `rejoin: NextWindow`, which ends when the next window opens. The result is
+    None after the release, without such a hold, and if no next window is known.
 
-    With `stored`, the status counts as current, so only windows after `world.now` count. `key` is the
-    machine's `namespace/name`.
+    Unless `is_status_current`, the machine's status may be older than `world.now`, so the window may have
+    opened already. `key` is the machine's `namespace/name`.
     """
     place = world.places[key]
     machine = place.fake.machine
@@ -461,7 +464,7 @@ def _advance_hold(world: World, key: str, *, stored: bool) -> datetime | None:
         return None
     if provider is None or provider not in world.providers:
         return None
-    search_from = world.now if stored else (hold.inactive_since or hold.observed_at or world.now)
+    search_from = world.now if is_status_current else (hold.inactive_since or hold.observed_at or world.now)
     opens = next_window(world.providers, provider, search_from)
     if opens is None or opens > world.now:
         return opens

@@ -50,7 +50,10 @@ class Selection:
         )
 
     def of(self, fleet: Fleet) -> Fleet:
-        """Return the fleet with the selected machines, and with the providers of the selected namespace.
+        """Return the fleet with only the selected machines, and the providers that they may need.
+
+        If a namespace is selected, keep its providers, and those in the namespaces of machines that were
+        named. Otherwise keep all providers.
 
         Raises:
             UnknownMachine: no machine has one of the names.

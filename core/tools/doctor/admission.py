@@ -57,6 +57,7 @@ def check_enforcement(
         warnings += [
             warning(subject, gap, fix) for gap in _why_not_enforced(policy.name, installed, bindings)
         ]
+        # A policy of an older release does not mention the key that was added to it last.
         specs = [str(each.get("spec")) for each in policies if policy.name in each["metadata"]["name"]]
         if specs and not any(policy.newest_guarded_key in spec for spec in specs):
             message = (
@@ -83,7 +84,8 @@ def _why_not_enforced(
 ) -> Iterator[str]:
     """Yield why the policy `name` is not enforced; nothing if it is.
 
-    Names are matched by substring, because a kustomization may have added a prefix or suffix.
+    `installed` has the names of the cluster's ValidatingAdmissionPolicies. Names are matched by substring,
+    because a kustomization may have added a prefix or suffix.
     """
     policies = [each for each in installed if name in each]
     binding_specs = {each["metadata"]["name"]: each.get("spec") or {} for each in bindings}

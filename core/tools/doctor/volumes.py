@@ -68,7 +68,7 @@ def tied_volume_warnings(
         for claim in claims
         if any(owner["kind"] == "Pod" for owner in claim["metadata"].get("ownerReferences", ()))
     }
-    # Those with a claim come first, because a long report is cut.
+    # Volumes with a claim come first, because `shortened` cuts off the end of a long list.
     lasting = sorted((each for each in tied if each.claim not in ephemeral), key=lambda each: not each.claim)
     return list(shortened(warning(subject, _message(each), _FIX) for each in lasting))
 

@@ -58,20 +58,25 @@ def output_of_new_objects(wanted: Output, nodes: Sequence[NodeView], existing: E
     else:
         # No printed machine would use a new provider, so print only those that the cluster has.
         providers = [each for each in providers if key_of(each) in stored]
-    if unused := {*map(key_of, wanted.providers)}.difference(map(key_of, providers), differing_providers):
+    unprinted = set(map(key_of, wanted.providers)) - set(map(key_of, providers))
+    if unused := unprinted.difference(differing_providers):
         names = ", ".join(map(" ".join, sorted(unused)))
         notes.append(warning(f"not printed, because no printed object names them: {names}"))
     _refuse_dangling_references(providers, machines, stored)
+    # A namesake is a stored schedule of another kind that has the name of the machines' schedule.
     namesake_notes = namesake_warnings(wanted.machines, existing.here)
     unchanged = {each["metadata"]["name"] for each in machines if key_of(each) in stored}
-    if notes:
+    is_anything_left_out = bool(notes)
+    if is_anything_left_out:
         notes.append(_INCOMPLETE)
     if unchanged:
         notes.append(
             "the cluster has these machines exactly so already: "
             f"{join_first_names(unchanged, MAX_NAMES_PER_NOTE)}"
         )
-    if existing.elsewhere is None and any(CONSENT_LABEL not in node.labels for node in nodes):
+    may_list_other_namespaces = existing.elsewhere is not None
+    # The consent label names the namespace that may lend a Node. Without it, another namespace might.
+    if not may_list_other_namespaces and any(CONSENT_LABEL not in node.labels for node in nodes):
         notes.append(
             warning(
                 "it is unknown whether another namespace lends these hosts: you may not list its machines"
@@ -88,7 +93,10 @@ def output_of_new_objects(wanted: Output, nodes: Sequence[NodeView], existing: E
 
 
 def _left_out_warnings(provider_reasons: Mapping[Key, str], machine_reasons: Mapping[str, str]) -> list[str]:
-    """Return the reason for each provider and the first machines; the other machines are only named."""
+    """Return warnings that say why providers and machines were left out of the output.
+
+    After `MAX_NAMES_PER_NOTE` machines, one warning names the remaining machines, without their reasons.
+    """
     reasons = [*provider_reasons.values(), *list(machine_reasons.values())[:MAX_NAMES_PER_NOTE]]
     notes: list[str] = [warning(f"left out: {why}") for why in reasons]
     if more := list(machine_reasons)[MAX_NAMES_PER_NOTE:]:
@@ -102,7 +110,8 @@ def _machines_to_add(
     """Return the machines to print, and the reason for each one that is left out, by its name.
 
     A machine is left out if it would change the stored one of its name, or another machine has its Node.
-    `stored` has the namespace's objects by kind and name.
+    `nodes` has the Node of each wanted machine. `existing` has the objects that were read from this and other
+    namespaces; `stored` has those of this namespace by kind and name.
     """
     by_host = grouped((*existing.here, *(existing.elsewhere or ())), host_of)
     machines = []
@@ -134,12 +143,13 @@ def _follows_stored_warning(provider: Manifest) -> str:
 def _providers_to_add(
     wanted: Output, stored: Mapping[Key, Manifest]
 ) -> tuple[list[Manifest], dict[Key, str]]:
-    """Return the providers to print, and the reason for each one that differs from the stored one.
+    """Return the providers to print, and why each provider that conflicts with a stored one is left out.
 
-    If the cluster keeps its own version of a composite, that composite's members are not printed.
+    The search starts at the machines' schedule, and follows the members of composite schedules. If a
+    composite is left out, its members are not visited. `stored` has the namespace's objects by kind and name.
     """
     unvisited = {key_of(each): each for each in wanted.providers}
-    to_visit = list(references_of(wanted.machines[0]))
+    to_visit = list(references_of(wanted.machines[0]))  # all wanted machines have the same schedule
     printed = set()
     differing_providers = {}
     while to_visit:
@@ -159,9 +169,10 @@ def _providers_to_add(
 def _refuse_dangling_references(
     providers: Sequence[Manifest], machines: Sequence[Manifest], stored: Mapping[Key, Manifest]
 ) -> None:
-    """Raise FivespotError if a stored object refers to a provider that the output would create.
+    """Raise FivespotError if a stored object that is not printed names a provider that the output creates.
 
-    The machines behind that reference would begin to follow the new provider.
+    That object, a machine or a composite schedule, would begin to follow the new provider unasked.
+    `providers` and `machines` are the output; `stored` has the namespace's objects by kind and name.
     """
     printed = {key_of(each) for each in (*providers, *machines)}
     new = printed - stored.keys()
@@ -184,7 +195,8 @@ def _why_not_applicable(manifest: Manifest, stored: Manifest) -> str:
         return ""
     new = full_spec(manifest)
     old = full_spec(stored)
-    if stored["kind"] == MACHINE_KIND and "spec.node" in fields and "node" in new:
+    is_for_other_node = stored["kind"] == MACHINE_KIND and "spec.node" in fields and "node" in new
+    if is_for_other_node:
         return (
             f"{label_of(stored)} exists for another host, so Node {new['node']['name']} gets no machine; "
             "choose another namespace with -n, or write a machine with another name"
@@ -206,7 +218,8 @@ def _why_node_is_taken(
     consent = node.labels.get(CONSENT_LABEL)
     for other in machines_of_node:
         meta = other["metadata"]
-        # With a kubeconfig, the name may mean a Node of another cluster.
+        # A machine with another kubeconfig may mean a Node of the same name in another cluster. It means
+        # this Node only if the Node's annotation says that `other` has claimed it.
         is_same_cluster = _kubeconfig_secret(other) == _kubeconfig_secret(machine)
         is_same_node = is_same_cluster or node.annotations.get(CLAIMED_BY_ANNOTATION) == name_of(other)
         # If the Node consents to our namespace, a machine of another namespace cannot lend it.

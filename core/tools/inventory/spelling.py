@@ -21,9 +21,10 @@ def is_placeholder(cell: str) -> bool:
 def as_label(text: str, marks: str = "._-") -> str:
     """Turn a text into a label value, such as `Büro 2` into `Buro-2`.
 
-    Of the characters between letters and digits, only those in `marks` are kept.
+    `marks` is the punctuation that may stay inside a word. Other punctuation and blanks become `-`.
 
-    A text that has markup, or would lose a letter or its minus sign, is unchanged: validation refuses it.
+    A text that has markup, or would lose a letter or its minus sign, is returned unchanged, so that the later
+    validation refuses it.
     """
     letters = unicodedata.normalize("NFKD", text.replace("ß", "ss"))
     plain = "".join(letter for letter in letters if not unicodedata.combining(letter))

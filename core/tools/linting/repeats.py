@@ -10,9 +10,10 @@ from fivespot.core.tools.remarks import MAX_LISTED_SINGLY, grouped
 
 
 def as_lines(findings: Sequence[Finding], *, piped: bool) -> Iterator[str]:
-    """Yield a line for each finding. Of more than `MAX_LISTED_SINGLY` equal ones, yield one and a count.
+    """Yield a line for each finding, but fold repeats into the first finding and a line with their count.
 
-    In a pipe, each error and warning keeps its line: editors and scripts read these.
+    Folding begins above `MAX_LISTED_SINGLY` equal findings. If the output is `piped`, only notes are folded,
+    because editors and scripts need a line for each error and warning.
     """
     groups = grouped(findings, _repeat_key)
     for finding in findings:

@@ -120,6 +120,7 @@ def causes_of(period: Period) -> list[str]:
     """Return why a period was not lent: each fault, and then each other cause that is not negligible."""
     if result_of(period) is WindowOutcome.LENT and period.fault <= _NEGLIGIBLE_FAULT_SHARE * period.offered:
         return []
+    # Each key of `_CAUSES` is a use: the field of Period with the time that was not lent for that cause.
     uses_longest_first = sorted(_CAUSES, key=lambda use: -getattr(period, use))
     notable_uses = [
         use for use in uses_longest_first if getattr(period, use) > (1 - _FULLY_LENT_SHARE) * period.offered
@@ -131,12 +132,17 @@ def causes_of(period: Period) -> list[str]:
 
 
 def why_not_lent(history: MachineHistory) -> str:
-    """Return why a machine was not lent in its last window, and whether its record has a gap since; or ""."""
+    """Return why a machine was not lent in its last window; empty if there is nothing to report.
+
+    The text also says if the record has a gap after that window, or has no window at all.
+    """
     if not history.windows:
         return "no record yet"
     causes = causes_of(history.last_window) if history.last_window is not None else []
     if (count := lost_in_a_row(history)) > 1:
+        # The last window was lost to a fault, and `causes_of` lists faults first.
         causes[0] += f", {count} windows in a row"
-    if history.windows[-1].unwatched:
+    ends_with_gap = bool(history.windows[-1].unwatched)
+    if ends_with_gap:
         causes.append("since then no controller or provider")
     return "; ".join(causes)

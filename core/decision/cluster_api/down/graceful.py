@@ -40,6 +40,7 @@ def plan_graceful_removal(context: CapiContext, shutdown: Shutdown) -> Plan:
     if isinstance(context.capi, Unknown):
         return wait_until_readable(context, shutdown, context.capi)
     if (capi := context.running_capi_machine) is None:
+        # The Machine is being deleted, or is gone.
         return _await_cluster_api(context, shutdown, value_of(context.capi))
     if shutdown.started_at is None or context.paused_by is not None:
         return wait_to_begin_removal(context, shutdown)
@@ -54,8 +55,9 @@ def plan_graceful_removal(context: CapiContext, shutdown: Shutdown) -> Plan:
 def _await_cluster_api(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView | None) -> Plan:
     """Return the plan that waits until Cluster API has finished deleting the Machine.
 
-    If the Machine lacks our annotations, Cluster API drains the Node itself. The plan ends that drain at our
-    drain deadline.
+    If the Machine lacks our annotations that skip the drain, Cluster API drains the Node itself. At our drain
+    deadline, the plan ends that drain: it adds the annotations, and deletes the remaining pods. It does not
+    do so during a pause, or while `onDrainTimeout: Hold` applies. `capi` is None if the Machine is gone.
     """
     plan = wait_until_gone(context, shutdown)
     deadline = shutdown.drain_deadline
@@ -80,14 +82,21 @@ def _await_cluster_api(context: CapiContext, shutdown: Shutdown, capi: CapiMachi
 def _delete_remaining_pods(context: CapiContext, shutdown: Shutdown) -> Group | None:
     """Return the deletions of the pods that are left after the drain deadline.
 
-    Pods are left if an earlier deletion has failed, or if Cluster API did the drain.
+    Pods are left if an earlier deletion has failed, or if Cluster API did the drain. Return None if the Node
+    or its pods are not known, or if our drain has finished.
     """
     node = value_of(context.node)
     pods = value_of(context.obs.pods)
-    returning = context.obs.returning
     if node is None or not pods or shutdown.drained_at:
         return None
-    drain = drain_of(node, pods, (), deadline=None, now=context.now_on_removal_clock, returning=returning)
+    drain = drain_of(
+        node,
+        pods,
+        blocked=(),
+        deadline=None,
+        now=context.now_on_removal_clock,
+        returning=context.obs.returning,
+    )
     return best_effort(*overdue_deletions(drain, node))
 
 
@@ -96,7 +105,8 @@ def _delete_if_cluster_is_gone(
 ) -> Plan | None:
     """Delete the Machine without a drain if its Cluster is deleted or being deleted; else return None.
 
-    If only the cache lacks the Cluster, request a live read first.
+    If only the cache lacks the Cluster, request a live read first. Also return None if the Machine belongs to
+    another Cluster than the one that was read, which is `spec.clusterName`.
     """
     is_absent = isinstance(context.obs.cluster, Absent)
     if is_absent and not gone(context.obs.cluster):
@@ -116,7 +126,8 @@ def _delete_if_node_is_gone(context: CapiContext, shutdown: Shutdown, capi: Capi
     if gone(context.node):
         return delete_machine(context, shutdown, capi, messages.NO_NODE_TO_DRAIN, reasons.GRACE_PERIOD_ACTIVE)
     if capi.node_name:
-        # Cluster API has found a Node. If our cache lacks it, the cache is incomplete or of another cluster.
+        # The Machine names a Node, so do not ask for a live read to prove that it has none. If our cache
+        # lacks that Node, the cache is incomplete, or watches another cluster.
         return None
     return read_live_first(Part.NODE) if isinstance(context.node, Absent) else None
 
@@ -132,14 +143,17 @@ def _drain(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView) -> P
     step = drain_step(context, shutdown, node)
     if step.state is DrainState.VOLUMES_UNREAD:
         return read_live_first(Part.VOLUMES)
+    # A drained Node may stay a little longer, so that its agent can uninstall itself.
     if until := agent_wait_ends(context, step.shutdown):
         return leaving(context, step.shutdown, reasons.NODE_DRAINED, WAITING_FOR_AGENT, wakes=(until,))
     if step.state is DrainState.EMPTY:
         return delete_machine(context, step.shutdown, capi, NODE_EMPTY, reasons.NODE_DRAINED)
     if step.state is DrainState.TIMED_OUT:
         why = drain_timed_out(step.left)
-        pods = best_effort(*timeout_deletions(step.drain, node))
-        return delete_machine(context, step.shutdown, capi, why, reasons.NODE_DRAIN_TIMED_OUT, pods)
+        pod_deletions = best_effort(*timeout_deletions(step.drain, node))
+        return delete_machine(
+            context, step.shutdown, capi, why, reasons.NODE_DRAIN_TIMED_OUT, after=pod_deletions
+        )
     # Keep a MachineHealthCheck from remediating the Machine during the drain. If no pods remain, save that
     # write: `delete_machine` follows soon, and sets this annotation together with the others.
     skip_remediation = annotate(capi, SKIP_REMEDIATION) if step.drain.remaining_pods else None
@@ -147,17 +161,17 @@ def _drain(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView) -> P
 
 
 def _wait_for_node(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView) -> Plan:
-    """Wait for a Node, or its pods, that cannot be read.
+    """Return the plan that waits because the Node is missing, or the Node or its pods have not been read.
 
     At the deadline of the removal, delete the Machine anyway, unless `onDrainTimeout: Hold` applies.
     """
-    unread = context.node if isinstance(context.node, Unknown) else context.obs.pods
+    node_or_pods = context.node if isinstance(context.node, Unknown) else context.obs.pods
     if isinstance(context.node, Absent):
         reason = reasons.NODE_NOT_FOUND
         why = messages.node_not_in_cluster(capi.metadata.name, capi.node_name)
-    elif isinstance(unread, Unknown):
-        reason = unread.reason
-        why = unread.why
+    elif isinstance(node_or_pods, Unknown):
+        reason = node_or_pods.reason
+        why = node_or_pods.why
     else:
         reason = reasons.NODE_DRAINING
         why = "its pods have not been listed"
@@ -167,9 +181,10 @@ def _wait_for_node(context: CapiContext, shutdown: Shutdown, capi: CapiMachineVi
         return delete_machine(context, shutdown, capi, why, reasons.NODE_DRAIN_TIMED_OUT)
     text = messages.waiting_to_drain(why)
     remedy = HELD_AFTER_TIMEOUT if is_past_deadline else ""
-    # This plan does not cordon the Node, so it has to remove the labels that promise pods more hours.
+    # A cordon would remove the Node's labels that promise pods more hours, such as `hours-left`. After a
+    # failed read, this plan only waits and does not cordon, so it removes those labels itself.
     hours_withdrawal = (
-        best_effort(*withdraw_hours(value_of(context.node))) if isinstance(unread, Unknown) else None
+        best_effort(*withdraw_hours(value_of(context.node))) if isinstance(node_or_pods, Unknown) else None
     )
-    wakes = (forced_end(context, shutdown),)
+    wakes = (forced_end(context, shutdown),)  # when even `onDrainTimeout: Hold` stops applying
     return leaving(context, shutdown, reason, text, hours_withdrawal, wakes=wakes, remedy=remedy)

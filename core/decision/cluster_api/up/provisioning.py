@@ -22,8 +22,8 @@ from fivespot.core.instant import add_clamped
 def plan_up(context: CapiContext) -> Plan:
     """Return the plan for a machine that should exist.
 
-    It asks a table of steps in order, and the first plan decides. One table creates a missing Machine; the
-    other keeps or replaces a running one.
+    Each step returns a plan, or None if it does not apply; the first plan wins. Without a running CAPI
+    Machine, the steps create one. Otherwise they keep or replace it.
     """
     if (capi := context.running_capi_machine) is None:
         plans = (step(context) for step in STEPS_WITHOUT_MACHINE)
@@ -43,7 +43,10 @@ def _keep_if_ready(context: CapiContext, capi: CapiMachineView) -> Plan | None:
 
 
 def _report_unreadable_node(context: CapiContext, capi: CapiMachineView) -> Plan | None:
-    """Report a Node that could not be read. Change the phase only if the stored one cannot be right."""
+    """Return the plan that keeps the Machine, and reports that its Node is unreadable; None if it was read.
+
+    The stored phase stays if it fits a running Machine: Pending, Active, or Error if the Machine has failed.
+    """
     if not isinstance(context.node, Unknown):
         return None
     unknown = context.node
@@ -54,7 +57,7 @@ def _report_unreadable_node(context: CapiContext, capi: CapiMachineView) -> Plan
     plausible_phases = {Phase.PENDING.value, Phase.ACTIVE.value}
     if failure:
         plausible_phases.add(Phase.ERROR.value)
-    state = None
+    state = None  # keeps the stored phase
     if context.status.phase not in plausible_phases:
         state = Existence.JOINED if was_ready(context) else Existence.JOINING
     plan = keep_machine(context, capi, node=None, state=state, reason=unknown.reason, message=text)
@@ -74,7 +77,8 @@ def _wait_for_ready_node(context: CapiContext, capi: CapiMachineView) -> Plan:
         return keep_machine(context, capi, node, Existence.JOINED, reasons.NODE_NOT_READY, message)
     if was_ready(context):
         return _node_not_found(context, capi, Existence.JOINED)
-    if node is not None or context.status.node_ref is not None:
+    has_seen_node = node is not None or context.status.node_ref is not None
+    if has_seen_node:
         text = messages.waiting_for_ready(node.name) if node else messages.waiting_for_node(name)
         plan = keep_machine(context, capi, node, Existence.JOINING, reasons.PROVISIONING, text)
         return attrs.evolve(plan, remedy_if_stalled=messages.describe_machine(capi.metadata.namespace, name))
@@ -92,10 +96,25 @@ def _wait_for_first_node(context: CapiContext, capi: CapiMachineView) -> Plan:
         minutes = int(context.policy.provisioning_timeout.total_seconds() // 60)
         advice = messages.describe_machine(capi.metadata.namespace, name)
         text = with_provider_error(context, f"{messages.no_node(name, minutes, capi.provider_id)} {advice}")
-        return keep_machine(context, capi, None, Existence.JOINING, reasons.PROVISIONING_TIMED_OUT, text)
+        return keep_machine(
+            context,
+            capi,
+            node=None,
+            state=Existence.JOINING,
+            reason=reasons.PROVISIONING_TIMED_OUT,
+            message=text,
+        )
     wakes = (times_out_at,) if times_out_at is not None else ()
     text = with_provider_error(context, messages.waiting_for_node(name))
-    return keep_machine(context, capi, None, Existence.JOINING, reasons.PROVISIONING, text, wakes)
+    return keep_machine(
+        context,
+        capi,
+        node=None,
+        state=Existence.JOINING,
+        reason=reasons.PROVISIONING,
+        message=text,
+        wakes=wakes,
+    )
 
 
 def _node_not_found(context: CapiContext, capi: CapiMachineView, state: Existence) -> Plan:
@@ -103,7 +122,7 @@ def _node_not_found(context: CapiContext, capi: CapiMachineView, state: Existenc
     recorded = context.status.node_ref
     name = capi.node_name or (recorded.name if recorded is not None else "")
     text = messages.node_not_in_cluster(capi.metadata.name, name)
-    return keep_machine(context, capi, None, state, reasons.NODE_NOT_FOUND, text)
+    return keep_machine(context, capi, node=None, state=state, reason=reasons.NODE_NOT_FOUND, message=text)
 
 
 _STEPS_WITH_MACHINE: Final = (
