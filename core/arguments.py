@@ -25,7 +25,10 @@ def require_type(name: str, value: object, kinds: Kinds, wanted: str) -> None:
 
 
 def require_flag(name: str, value: object) -> None:
-    """Raise TypeError unless the argument is a truth value. The text `false` would count as true."""
+    """Raise TypeError unless `value` is True, False or None.
+
+    Without this check, a caller's text `"false"` would count as true.
+    """
     if value not in (True, False, None):
         raise wrong_type(name, value, "True or False")
 

@@ -108,7 +108,7 @@ def _remedy_for_unknown(name: str) -> str:
     prefix, _, rest = name.partition("/")
     if prefix in {"posix", "right"} and rest in names():
         return f"write {canonical(rest)}; only the plain names are known, not {prefix}/..."
-    if name in _UNUSABLE:
+    if name in _UNUSABLE:  # listed in tzdata, but not the clock of a fixed place
         return f"every replica must read the same clock; {_WRITE_IANA_NAME}"
     if _ABBREVIATION.fullmatch(name):
         return f"an abbreviation is not a zone name; {_WRITE_IANA_NAME}"

@@ -17,4 +17,5 @@ def has_comments(content: bytes) -> bool:
         )
     except yaml.YAMLError:  # JSON that is no YAML
         return False
+    # Every `#` outside the keys and values belongs to a comment.
     return content.count(b"#") > hashes_in_values

@@ -68,7 +68,7 @@ def instant_of(
         typed: the value of the option.
         flag: the name of the option, for messages.
         fleet: the time zone of its schedules applies to a time without a zone.
-        after: see `TypedTime.resolve`.
+        after: the instant from which a relative time, such as `1h30m` or `friday`, counts; by default now.
         display_tz: the time zone to use if the schedules have none, or several.
 
     Raises:

@@ -101,6 +101,7 @@ class View:
         """
         machines = self.machines()
         self.selected = min(self.selected, max(0, len(machines) - 1))
+        # Events get the rows that the machines leave free, but at least half of their maximum.
         event_rows = max(_MAX_EVENT_ROWS // 2, min(_MAX_EVENT_ROWS, height - _FRAME_ROWS - len(machines)))
         machine_rows = max(1, height - _FRAME_ROWS - event_rows)
         first = max(0, min(self.selected - machine_rows // 2, len(machines) - machine_rows))
@@ -108,6 +109,7 @@ class View:
         clock_text = f"{now:%a} {format_instant(now.replace(microsecond=0))}"
         rows = machines[first : first + machine_rows]
         visible = f"; rows {first + 1}-{first + len(rows)}" if len(rows) < len(machines) else ""
+        # Pad with empty lines at the top, so that the screen's layout does not move.
         event_lines = [*[""] * event_rows, *self.recent_events][-event_rows:]
         return Group(
             Text.assemble(("5-Spot sandbox  ", "bold"), (clock_text, "bold cyan"), f"  {rate}"),
@@ -152,7 +154,7 @@ class View:
         return table
 
     def _next_change_cell(self, item: Object, now: datetime, *, wide: bool) -> str:
-        """Return the cell NEXT CHANGE of the machine `item`: how soon the answer of its provider changes.
+        """Return the cell NEXT CHANGE of the machine `item`: the time until its `status.nextTransition`.
 
         If the terminal is `wide`, add the local time in the provider's zone. Empty if no change is announced.
         """
@@ -202,7 +204,7 @@ def _why_cell(item: Object) -> Text:
     message = one_line(mapping_field(item, "status").get("message") or "")
     schedule = item["spec"]["schedule"]
     if message == answer(f"{schedule['kind']}/{schedule['name']}", active=False):
-        # The kind of the provider would fill the column.
+        # Shorten the usual message of an inactive schedule: the provider's kind would fill the column.
         message = answer(schedule["name"], active=False)
     fault = _provider_fault(item)
     return Text.assemble((f"{fault}: " if fault else "", "red"), message)

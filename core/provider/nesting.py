@@ -20,11 +20,12 @@ _CYCLE: Final = Nesting(cyclic=True)
 def nesting_of(references: Sequence[ScheduleReference], members: Members) -> Nesting:
     """Return the depth, the providers and any cycle below a provider with these `references`.
 
-    Results are cached in `members.shared`, so each provider of a namespace is visited only once.
+    Results are cached in `members.shared_cache`, so each provider of a namespace is visited only once.
     """
     finished = members.shared_cache.nestings
     entered = set[str]()
-    # No recursion: a chain of references may be longer than the stack.
+    # A depth-first search without recursion, because a chain of references may be longer than the stack. Each
+    # provider is pending twice: with False to visit its members, then with True to combine their results.
     pending = [(reference, False) for reference in references]
     while pending:
         reference, members_are_done = pending.pop()
@@ -75,7 +76,11 @@ def _combined_nesting(references: Sequence[ScheduleReference], finished: dict[st
 
 
 def _way_to_cycle(references: Sequence[ScheduleReference], members: Members) -> list[str]:
-    """Return the labels of the providers on a path into a cycle of references, for a message."""
+    """Return the labels of the providers on a path into a cycle of references, for a message.
+
+    The path ends with the first label that repeats, or with `...` after `_MAX_NAMED` labels. `nesting_of`
+    must have found the cycle before, because this reads its cached results.
+    """
     way: list[str] = []
     for _ in range(_MAX_NAMED):
         step = next(member for member in references if members.shared_cache.nestings[member.label].cyclic)

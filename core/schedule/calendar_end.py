@@ -45,9 +45,10 @@ class CalendarEnd:
 
 
 def calendar_end(schedule: Mapping[str, Any]) -> CalendarEnd | None:
-    """Return the earlier of `validThrough` and the last day that `5spot calendar` read; None if neither.
+    """Return the last day that a schedule's calendar covers, so that `lint` and a gauge can warn in time.
 
-    After that day the schedule is never active, or knows no holidays, so `lint` and a gauge warn in time.
+    That is the earlier of two days; None if the schedule has neither. After `spec.validThrough`, the schedule
+    is never active. After the last day that `5spot calendar` has imported, the schedule knows no holidays.
 
     Args:
         schedule: a whole object with a valid spec.
@@ -78,6 +79,7 @@ def missing_holidays_advice(holidays: Sequence[str], now: datetime) -> str | Non
 
     The end of that year is our guess at the end of the calendar. Return None if there is time left.
     """
+    # A holiday is a date, or a range `first/last`. Take the year of its last day.
     year = max((int(text.rpartition("/")[2][:4]) for text in holidays), default=None)
     if year is None or date(year, 12, 31) - now.date() >= WARN_BEFORE_END:
         return None

@@ -64,16 +64,18 @@ def known(read: Callable[[Object], T]) -> Read[Known[T]]:
 
 
 def machines_stream(allowed: AllowedGroups) -> WatchSpec[Known[MachineView]]:
-    """Return the stream of ScheduledMachines. A spec is valid only if it embeds objects of these groups.
+    """Return the stream of ScheduledMachines.
 
-    The result compares equal to MACHINES for any groups, so MACHINES can be used to find its cache.
+    `allowed` has the API groups of which a valid spec may embed objects. The result equals the constant
+    MACHINES whatever `allowed` is, so other code can look the stream's cache up by MACHINES.
     """
     kind = scheduled_machine(allowed)
 
     def read(item: Object, before: Known[MachineView] | None) -> Known[MachineView]:
         """Decode a ScheduledMachine for the cache; Unknown if that fails.
 
-        A newly parsed spec is packed, to save memory in a large fleet.
+        `before` is the cached view; an unchanged spec is reused from it. A newly parsed spec is packed, to
+        save memory in a large fleet.
         """
         cached = value_of(before)
         try:
@@ -156,7 +158,10 @@ def role_stream(machine: MachineView, role: Role) -> WatchSpec[Any] | None:
 
 
 def dependent_stream(machine: MachineView, role: Role) -> WatchSpec[Known[DependentView]] | None:
-    """Return the stream of a machine's bootstrap or infrastructure kind: from its status, else its spec."""
+    """Return the stream of a machine's bootstrap or infrastructure kind, by `role`.
+
+    The kind comes from the machine's status, else from its spec. Return None if neither names the kind.
+    """
     status = machine.status
     spec = machine.spec
     recorded = status.bootstrap_ref if role is Role.BOOTSTRAP else status.infrastructure_ref
@@ -196,6 +201,7 @@ def unlabelled_stream(machine: MachineView) -> WatchSpec[Known[DependentView]] |
     labelled = dependent_stream(machine, Role.INFRASTRUCTURE)
     if labelled is None:
         return None
+    # The kind has addresses if this machine's own object names a host, or if it is k0smotron's kind.
     has_addresses = bool(machine.host) or labelled.kind == K0SMOTRON_KIND
     return _unlabelled_stream(labelled) if has_addresses else None
 
@@ -256,7 +262,8 @@ def pods_stream(node: str, *, brief: bool = False) -> WatchSpec[Known[PodView]]:
 def closed_pods_stream(node: str) -> WatchSpec[Known[PodView]]:
     """Return the stream of the unfinished pods of a closed Node.
 
-    A whole fleet has such streams all day, and lists them at once after a start. So they are not urgent.
+    The stream's requests are not `urgent`: every closed Node of a fleet has such a stream, and all of them
+    list their pods at the same time when the controller starts.
     """
     fields = f"status.phase!=Succeeded,status.phase!=Failed,spec.nodeName={node}"
     return attrs.evolve(pods_stream(node), fields=fields, urgent=False)
@@ -281,7 +288,10 @@ _POD: Final = known(reading.read_pod)
 
 
 def cached_view(reflector: Reflector[Known[T]], namespace: str | None, name: str) -> Known[T]:
-    """Return an object from a cache, or Absent. If its deletion was seen, that is as good as a live read."""
+    """Return an object from a cache, or Absent.
+
+    If the watch has seen the object's deletion, Absent is marked `live`: no live read has to confirm it.
+    """
     view = reflector.get(namespace, name)
     return Absent(live=reflector.is_gone(namespace, name)) if view is None else view
 
@@ -296,7 +306,8 @@ def seen_provider(
 ) -> tuple[Known[ProviderView], datetime | None]:
     """Return a provider's view from the cache, and since when its status has been stale.
 
-    The provider does not publish that time, so the caller passes the last result back as `stale_since`.
+    The time is None if the status is not stale. The provider does not publish that time, so the caller passes
+    the time from the previous call as `stale_since`.
     """
     if not watches.served(stream):
         return Absent(why=reasons.PROVIDER_CRD_NOT_INSTALLED), None

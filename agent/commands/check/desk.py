@@ -25,7 +25,8 @@ def read_desk(procfs: Procfs, node: NodeState | None, matches: Mapping[int, str]
     """Collect the facts about this host's sessions, desktops and power, for the warnings of `check`.
 
     `matches` maps the pid of each running program of the owner to its entry in the program list. If logind
-    is unreachable, the result has no sessions; another part of `check` reports that failure.
+    is unreachable, the result has no sessions; another part of `check` reports that failure. `on_unlock`
+    says whether the agent requests the host when the screen is unlocked.
     """
     now = datetime.now(UTC)
     all_sessions = []
@@ -38,18 +39,19 @@ def read_desk(procfs: Procfs, node: NodeState | None, matches: Mapping[int, str]
         for session in all_sessions
         if (session.is_graphical or session.is_local) and not session.has_ended
     }
-    programs, gnome = desktop_programs(procfs, uids_at_screen)
+    programs, gnome_idle_times = desktop_programs(procfs, uids_at_screen)
     return Desk(
         now=now,
         node=node,
         on_unlock=on_unlock,
         sessions=all_sessions,
         programs=programs,
-        gnome_idle_times=gnome,
+        gnome_idle_times=gnome_idle_times,
         matches=list(matches.values()),
         remote_desktops=remote_desktops(procfs, matches),
         why_sleep_is_needed=needed_sleep(lid_state, on_battery=is_on_battery(power_supplies())),
         has_alarm_clock=has_alarm_clock(),
+        # A missing wake-up timer counts only if the Node asks for an alarm.
         has_timer=next_alarm(node, now) is None or has_timer(),
         autosuspend_ignores_lock=_autosuspend_ignores_lock(procfs),
         lacks_network_hook=AGENT_UNIT_PATH.exists() and has_network_manager() and not NETWORK_HOOK.exists(),

@@ -127,6 +127,7 @@ def install_command(
     """
     if passed_on["detector"] == "pyroute2":
         raise click.UsageError("--detector is pyroute2, which the installed agent lacks; write netlink")
+    # Take the trigger flags out of `passed_on`. The rest are options for the service's `run` command.
     triggers = tuple([trigger for trigger in FLAG_TRIGGERS if passed_on.pop(trigger.key)])
     flags = _service_options(passed_on)
     generated_config = _config_from_flags(programs, triggers, from_cluster=from_cluster)
@@ -149,21 +150,25 @@ def install_command(
         options["node-name"] = node_name
     if while_labelled:
         options["while-labelled"] = ""
+    # `config` is the default path unless --config was given. That file is only a fallback for `text`.
     given = Given(
         text=text,
         is_generated=bool(generated_config),
         default_text=read(config) if text is None and os.path.lexists(config) else None,
         owner_first=owner_first,
         options=options,
-        # The proxy of an administrator's shell is not meant for the service.
+        # Pass the proxy variables on only from the DaemonSet's pod (--while-labelled), not from a shell.
         proxy=os.fsencode(proxy_file(os.environ) if while_labelled else ""),
     )
     _install_on_host(host_root, given, config, while_labelled=while_labelled)
 
 
 def _install_on_host(host_root: str, given: Given, config_path: str, *, while_labelled: bool) -> None:
-    """Combine the given settings with the installed ones, install the result, and print the warnings."""
-    program = own_file()
+    """Combine the given settings with the installed ones, install the result, and print the warnings.
+
+    `config_path` names the configuration file in error messages.
+    """
+    program = own_file()  # read the agent's executable before the root folder changes
     with _on_host(host_root):
         installed_config = read_file(service.CONFIG_PATH)
         old = installed(
@@ -176,8 +181,10 @@ def _install_on_host(host_root: str, given: Given, config_path: str, *, while_la
         new = next_installation(old, given, installed_config)
         mistakes = config_mistakes(parse_armed(new.text, config_path)) if new.text is not None else []
         foreign_program = foreign_program_warning(read_file(service.PROGRAM_PATH))
+        # With --host-root, a first installation may wait for the host to get a Python.
         _install(new, program, may_wait=host_root != "/")
-    # With --while-labelled, the DaemonSet's pod installs what the spec says, so no loss needs a warning.
+    # Warn of installed settings that the new installation drops. With --while-labelled, the DaemonSet's pod
+    # installs what the spec says, so dropping them is intended.
     lost_settings = lost_setting_texts(old, new) if old and not while_labelled else ()
     for warning in filter(None, (*lost_settings, foreign_program, *mistakes)):
         click.echo(f"Warning: {warning}", err=True)
@@ -195,17 +202,19 @@ def _install(new: Installation, program: bytes, *, may_wait: bool) -> None:
     kubeconfigs = (kubeconfig,) if kubeconfig else KUBELET_KUBECONFIGS
     existing_kubeconfig = next((path for path in kubeconfigs if Path(path).exists()), "")
     no_kubeconfig_text = f"this host has no kubeconfig at {' or '.join(kubeconfigs)}"
-    if new.is_the_pods and not existing_kubeconfig:
+    is_installed_by_pod = new.is_the_pods  # by the agent's DaemonSet, not by an administrator
+    if is_installed_by_pod and not existing_kubeconfig:
         raise FivespotError(f"{no_kubeconfig_text}; name the kubelet's kubeconfig with --kubeconfig")
     _check_files_visible([existing_kubeconfig] if existing_kubeconfig else kubeconfigs, new.text)
     _check_program_folder()
     unit = agent_unit(
         kubeconfig=kubeconfig,
         node_name=node_name,
-        leaves_with=existing_kubeconfig if new.is_the_pods else "",
+        # A service that the pod has installed removes itself when the kubeconfig disappears.
+        leaves_with=existing_kubeconfig if is_installed_by_pod else "",
         flags=option_words(flags),
         proxy=bool(new.proxy),
-        follows=new.text is None,
+        follows=new.text is None,  # without a configuration file, the agent follows its machine's spec
     )
     try:
         wait_reason = installer.install(
@@ -225,7 +234,10 @@ def _install(new: Installation, program: bytes, *, may_wait: bool) -> None:
 
 
 def _check_files_visible(kubeconfigs: Sequence[str], config_text: bytes | None) -> None:
-    """Refuse files that systemd would hide from the service. Only warn if a drop-in may change that."""
+    """Raise FivespotError if systemd would hide a kubeconfig or a configured file from the service.
+
+    If a drop-in of the unit changes the service's file access, the file may be visible, so only warn.
+    """
     if problem := hidden_file_problem(kubeconfigs, config_text):
         if not service.drop_in_changes_file_access():
             raise FivespotError(f"{problem}. Nothing was changed")
@@ -247,9 +259,11 @@ def _check_program_folder() -> None:
 
 
 def _print_running_services(new: Installation) -> None:
+    """Print which services run, and from where the agent takes its program list."""
+    follows_machine = new.text is None
     source = (
         "its ScheduledMachine names; `5spot-agent status` shows the list"
-        if new.text is None
+        if follows_machine
         else f"{service.CONFIG_PATH} names"
     )
     click.echo(f"{service.UNIT_NAME} runs, and looks for what {source}")
@@ -281,7 +295,7 @@ def _config_from_flags(
 ) -> bytes:
     """Return the `reclaim.toml` that --program and flags such as --on-unlock describe; empty without them.
 
-    Raise UsageError if an entry is invalid, or if --config or --from-cluster names another list.
+    Raise UsageError if a program is invalid, or if --config or --from-cluster is given too.
     """
     if not (programs or triggers):
         return b""
@@ -291,11 +305,11 @@ def _config_from_flags(
         raise click.UsageError(f"{flag} and {other} both say what the agent looks for; give only one")
     entries = entry_patterns(programs)
     for each in entries:
-        if each.destination is Destination.NOWHERE:
+        if each.destination is Destination.NOWHERE:  # the configuration cannot express this entry
             raise click.UsageError(f"--program {each.entry!r} {each.reason}")
     text = installed_file(config_from(entries, AgentConfig(triggers=triggers)))
     try:
-        parse_armed(text, flag)
+        parse_armed(text, path=flag)  # only to validate the text; errors name the flag instead of a file
     except UnusableConfig as error:
         raise click.UsageError(str(error)) from None
     return text

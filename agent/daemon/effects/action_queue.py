@@ -22,7 +22,10 @@ class ActionQueue(Generic[A]):
     def __init__(
         self, name: str, perform: Callable[[A], Event | None], send: Callable[[Event], object]
     ) -> None:
-        """Create the queue, without starting its thread."""
+        """Create the queue. Its thread, called `name`, starts with the first action.
+
+        The thread calls `perform` for each action, and passes each result that is not None to `send`.
+        """
         self._perform = perform
         self._send = send
         self._queue: SimpleQueue[A | threading.Event] = SimpleQueue()
@@ -31,7 +34,7 @@ class ActionQueue(Generic[A]):
     def put(self, action: A) -> None:
         """Add an action. Only one thread at a time may call this."""
         self._queue.put(action)
-        if self._thread.ident is None:
+        if self._thread.ident is None:  # not started yet
             self._thread.start()
 
     def flush(self, seconds: float) -> None:

@@ -52,7 +52,10 @@ class LockHolder:
                 return SuspendAnswered()
 
     def _replace_lock(self, lock: "Inhibitor | None") -> None:
-        """Release the present sleep lock, and keep `lock`. The new one is taken first, so there is no gap."""
+        """Release the present sleep lock, and store `lock` instead; None for no lock.
+
+        The caller has taken `lock` already, so the host cannot sleep between the two locks.
+        """
         if self._lock is not None:
             self._lock.close()
         self._lock = lock

@@ -23,11 +23,11 @@ _UNREACHABLE_AFTER: Final = timedelta(seconds=40)
 def reset_condition(context: CapiContext, plan: Plan) -> ConditionState | None:
     """Return the condition HostReset, which warns that a host may have missed its reset; else None.
 
-    The condition appears when a Machine is deleted while its Node is unreachable, and stays until a Node of
-    this machine is Ready.
+    The reset uninstalls the host's kubelet. Cluster API's infrastructure provider tries that once, when the
+    Machine is deleted, and reports no error if the host is off.
 
-    The reset uninstalls the host's kubelet. A provider tries that once, and reports no error if the host is
-    off.
+    So the condition appears when a Machine is deleted while its Node is unreachable. It stays until a Node of
+    this machine is Ready.
     """
     node = context.joined_node
     capi = value_of(context.capi)
@@ -36,33 +36,41 @@ def reset_condition(context: CapiContext, plan: Plan) -> ConditionState | None:
         if not node.reachable and (plan_deletes or _was_just_deleted(context, capi.metadata.deleting_since)):
             return _reset_missed(context, node.name)
         if node.ready and plan.state is Existence.JOINED:
-            return None
+            return None  # the host has joined again, which clears the condition
     stored = condition(context.status.conditions, reasons.HOST_RESET)
     if stored is not None:
         return _carried_over(context, stored)
     if not context.machine.metadata.deleting:
         return None
     # The ScheduledMachine is being deleted, so this is the last chance to warn.
-    if plan.nothing_exists and (returned := _returned_node(context)):
-        return _reset_missed(context, returned.name)
+    are_capi_objects_gone = plan.nothing_exists
+    if are_capi_objects_gone and (new_node := _reregistered_node(context)):
+        return _reset_missed(context, new_node.name)
     if plan_deletes and node is None:
         return _reset_in_doubt(context)
     return None
 
 
 def _carried_over(context: CapiContext, stored: Condition) -> ConditionState:
-    """Return the stored HostReset. For a deleted machine, its message no longer promises a next join."""
+    """Return the stored condition HostReset for the new status.
+
+    The usual message for a missed reset (status False) says that the next join resets the host. A deleted
+    ScheduledMachine never joins again, so that message is replaced.
+    """
     if context.machine.metadata.deleting and stored.status == "False":
         last = context.status.last_node
         return _reset_missed(context, last.name if last is not None else context.machine.metadata.name)
     return ConditionState(stored.status, stored.reason, stored.message)
 
 
-def _returned_node(context: CapiContext) -> NodeView | None:
-    """Return the Node that the host has registered after its removal. That proves a missed reset."""
+def _reregistered_node(context: CapiContext) -> NodeView | None:
+    """Return the new Node that the host has registered after its removal from the cluster; else None.
+
+    Such a Node proves that the kubelet still runs, so the host has missed its reset.
+    """
     node = value_of(context.obs.last_node)
-    last = context.status.last_node
-    if node is None or last is None or node.uid == last.uid:
+    node_of_last_loan = context.status.last_node
+    if node is None or node_of_last_loan is None or node.uid == node_of_last_loan.uid:
         return None
     return node if is_left_behind(context, node) else None
 
@@ -76,17 +84,18 @@ def _was_just_deleted(context: CapiContext, deleted_at: datetime | None) -> bool
     if deleted_at is None:
         return False
     if context.status.phase == Phase.ACTIVE.value:
-        return True
-    # For a kill switch, the controller deletes the Machine before it writes status, and that write may fail.
-    # Status may then lag for long, so also limit the time.
+        return True  # status does not show the removal yet
+    # For a kill switch, the controller deletes the Machine before it writes status. `asked=False` makes
+    # `must_leave_now` tell only whether status shows an urgent removal.
     status_lacks_kill = context.machine.intent.kill_switch and not must_leave_now(context.status, asked=False)
+    # The write of status may keep failing. So also demand that the reset cannot have silenced the Node yet.
     return status_lacks_kill and context.now < add_clamped(deleted_at, _UNREACHABLE_AFTER)
 
 
 def _reset_in_doubt(context: CapiContext) -> ConditionState | None:
-    """Return HostReset as Unknown for a Machine that names a Node which we cannot see: its host may be off.
+    """Return HostReset as Unknown for a Machine whose Node the caller has not found: the host may be off.
 
-    Return None if the Machine names no Node, or if the whole Cluster is deleted.
+    Return None if no running Machine names a Node, or if the Cluster is missing or being deleted.
     """
     cluster = context.cluster
     if cluster is None or cluster.deleting:

@@ -40,9 +40,10 @@ def awaits_agent(node: str, away_for: str) -> str:
 def awaits_trigger(node: str, trigger: Trigger) -> str:
     """Say that a Node cannot be lent, because its agent has not confirmed a trigger of the spec.
 
-    An agent with a configuration file of its own needs the trigger in that file, unless the trigger comes in
-    a Node annotation.
+    The agent confirms a trigger by reporting that it watches for that event.
     """
+    # An agent with its own configuration file needs the trigger in that file. That advice does not apply to a
+    # trigger that the controller passes to the agent in a Node annotation.
     own_list = "" if trigger.annotation else f", or add {trigger.key} = true to its own list"
     return (
         f"the node agent on Node {node} has not confirmed {trigger.path}, so it could miss the owner; "

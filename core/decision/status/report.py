@@ -53,12 +53,13 @@ class _NextChanges(NamedTuple):
 def report(context: ReconcileContext, plan: Plan, findings: Findings) -> Report:
     """Return the new status. Fields whose source could not be read stay as stored.
 
-    The result also has the Events for what has changed, and the times at which the status may change without
-    any event. `findings` is the input that depends on the way of lending.
+    The result also has the Events for what has changed, and the times at which the status may change through
+    time alone. `findings` has the facts that Cluster API machines and plain Nodes each determine differently.
     """
     failure = context.obs.failure
     error_at = None
-    # A failed set-up of the agent or copy of the hold is logged and retried, but does not change the phase.
+    # Two kinds of failed steps never change the phase: setting up the node agent, and copying a hold to the
+    # Node. They are only logged and retried.
     if failure is not None and failure.kind not in (StepKind.AGENT, StepKind.COPY_HOLD):
         plan, error_at = _overlay_failure(context, plan, failure)
     stored = context.status
@@ -68,12 +69,16 @@ def report(context: ReconcileContext, plan: Plan, findings: Findings) -> Report:
     message = _status_message(context, plan, findings)
     due_back = return_deadline_of(context, node_stays=findings.node_stays)
     agent = agent_readiness(context)
-    plan, pressure_at = with_node_that_takes_no_pods(context, plan)
+    # This adds the condition NodeUndisturbed if a pressure taint or a foreign cordon keeps pods away.
+    plan, pressure_recheck_at = with_node_that_takes_no_pods(context, plan)
     ready_condition = ConditionState("True" if ready else "False", plan.reason, message or "")
     sources = Sources(context, plan, findings, ready=ready_condition, late=due_back.condition, agent=agent)
     conditions, condition_events = conditions_of(sources, phase)
     loan_began = context.loan_began_at
     last_join, failed_joins = _join_history(context, loan_began, ready=ready)
+    # `access_lost` is set while the kubeconfig is unreadable, but the old connection is still in use.
+    uses_old_connection = context.obs.access_lost is not None
+    removes_record = context.obs.keeps_record is False  # None leaves the stored record as it is
     status = ScheduledMachineStatus(
         phase=phase,
         ready=ready,
@@ -97,14 +102,14 @@ def report(context: ReconcileContext, plan: Plan, findings: Findings) -> Report:
         next_cleanup=upcoming.cleanup,
         next_transition=upcoming.transition,
         kept_until=context.facts.owner_need.host.kept_until,
-        connection_kept=(context.obs.access_lost is not None) if unreachable(conditions) else None,
+        connection_kept=uses_old_connection if unreachable(conditions) else None,
         return_deadline=due_back.deadline,
         spot_schedule=context.schedule_status,
         spec_check=findings.spec_check,
         shutdown=plan.shutdown,
         reclaim=plan.reclaim,
         provisioning=plan.provisioning,
-        record=None if context.obs.keeps_record is False else stored.record,
+        record=None if removes_record else stored.record,
     )
     has_changed = status != stored
     throttled_until = _throttled_until(context, status) if has_changed else None
@@ -121,7 +126,7 @@ def report(context: ReconcileContext, plan: Plan, findings: Findings) -> Report:
         requeue_times=(
             due_back.late_at,
             agent.until,
-            pressure_at,
+            pressure_recheck_at,
             error_at,
             throttled_until,
             stalls_at(context, plan),
@@ -131,10 +136,14 @@ def report(context: ReconcileContext, plan: Plan, findings: Findings) -> Report:
 
 
 def _status_message(context: ReconcileContext, plan: Plan, findings: Findings) -> str | None:
-    """Return the new `status.message`. The stored one stays if the plan has nothing to say."""
+    """Return the new `status.message`: the plan's message and remedy; the stored message if it has neither.
+
+    Once the machine's objects are gone, a warning about the host's reset comes first.
+    """
     if not plan.message:
         return plan.remedy or context.status.message
-    # Name an override `on` at the end. The message of a removal names an override `off` already.
+    # If an override keeps the host lent, say so instead of the remedy. An override that takes the host out
+    # needs no such ending, because the plan's message names it.
     ending = f"; {context.target.why}" if context.target.is_override_on else plan.remedy
     message = f"{plan.message}{ending}"
     if plan.nothing_exists and findings.host_reset is not None:
@@ -187,19 +196,21 @@ def _join_history(
 ) -> tuple[LastJoin | None, int | None]:
     """Return when the host last joined, and how often it has failed to join since then.
 
-    Each new loan counts as a failed join until its Node is Ready, which resets the count.
+    Each new loan counts as a failed join until its Node is `ready`, which resets the count to None.
+    `loan_began` is None if the host is not lent.
     """
     stored = context.status
     failed_joins = stored.failed_joins
     if loan_began is None:
         return stored.last_join, failed_joins
-    # A Node that is found open gets a `loan_began` even if it is unwanted, and only drained. That is no join.
-    is_new_loan = loan_began != stored.last_scheduled_time and context.target.up
-    if is_new_loan:
+    is_new_loan = loan_began != stored.last_scheduled_time
+    # A plain Node that is found open has a loan even if it should not be lent. That loan is no join.
+    if is_new_loan and context.target.up:
         failed_joins = (failed_joins or 0) + 1
     if not ready or not failed_joins:
         return stored.last_join, failed_joins
-    # The Node is Ready, so the count is reset. An older loan, as of an adopted machine, has joined long ago.
+    # Record the join only for a recent loan. The host of an older loan, such as that of an adopted Machine,
+    # did not join just now.
     has_just_joined = (
         loan_began <= context.now <= add_clamped(loan_began, context.policy.provisioning_timeout)
     )
@@ -209,7 +220,10 @@ def _join_history(
 
 
 def _applied_taints(plan: Plan, stored: ScheduledMachineStatus) -> tuple[Taint, ...]:
-    """Return the new `status.appliedNodeTaints`: the plan's, none if nothing exists, else the stored ones."""
+    """Return the new `status.appliedNodeTaints`: the taints that the plan reports as applied.
+
+    If the plan reports nothing about taints, the stored taints stay until the machine's objects are gone.
+    """
     if plan.taints is not None:
         return plan.taints.applied
     return () if plan.nothing_exists else stored.applied_node_taints
@@ -228,10 +242,10 @@ def _next_changes(context: ReconcileContext) -> _NextChanges:
         cleanup = context.status.next_cleanup
     else:
         cleanup = verdict.next_transition if verdict.active else None
-    if target.decider is context.schedule.decider:
+    if target.decider is context.schedule.decider:  # the schedule decides the target
         transition = cleanup if target.up else activation
     else:
-        # A stronger rule decides, so the provider's next change moves nothing.
+        # A stronger rule, such as an override, decides. The target changes only when that rule ends.
         transition = target.until
     if not target.up:
         transition = _next_loan(context, transition, changes_at=activation or cleanup)
@@ -239,20 +253,23 @@ def _next_changes(context: ReconcileContext) -> _NextChanges:
 
 
 def _next_loan(
-    context: ReconcileContext, at: datetime | None, changes_at: datetime | None
+    context: ReconcileContext, planned_at: datetime | None, changes_at: datetime | None
 ) -> datetime | None:
-    """Return when the next loan can begin, given the owner's keep; None if unknown.
+    """Return when the next loan can begin, postponed to the end of the owner's keep; None if unknown.
 
-    `at` is when it would begin without a keep. `changes_at` is the schedule's next change. When the keep
-    ends, the host is lent only if the schedule is active, or an override `on` applies.
+    `planned_at` is when the loan would begin without a keep. `changes_at` is the schedule's next change. When
+    the keep ends, the host is lent only if the schedule is active, or an override `on` applies.
     """
     kept_until = context.facts.owner_need.host.kept_until
     if kept_until is None:
-        return at
-    by_schedule = loan_after_keep(kept_until, at, is_active=context.schedule.active, changes_at=changes_at)
+        return planned_at
+    by_schedule = loan_after_keep(
+        kept_until, planned_at, is_active=context.schedule.active, changes_at=changes_at
+    )
     offer = offer_of(context.facts)
     if by_schedule is None and offer.is_override_on:
-        return loan_after_keep(kept_until, at, is_active=True, changes_at=offer.until)
+        # The override acts like a schedule that is active until the override ends.
+        return loan_after_keep(kept_until, planned_at, is_active=True, changes_at=offer.until)
     return by_schedule
 
 
@@ -263,7 +280,7 @@ def _throttled_until(context: ReconcileContext, status: ScheduledMachineStatus) 
     """
     stored = context.status
     written_at = context.obs.status_written_at
-    if written_at is None or written_at > context.now:
+    if written_at is None or written_at > context.now:  # a write in the future: the clock was set back
         return None
     next_write_at = add_clamped(written_at, context.policy.next_transition_interval)
     if context.now >= next_write_at:
@@ -278,8 +295,8 @@ def _change_events(
 ) -> tuple[Event, ...]:
     """Return the Events for a status that has changed.
 
-    These are the plan's, those of the conditions, and one for a new phase or a new reason of Ready,
-    unless another Event has that reason already.
+    The result has the plan's Events and `condition_events`. If the phase or the reason of the condition Ready
+    has changed, an Event with Ready's reason is added, unless another Event has that reason already.
     """
     events = plan.events + condition_events
     old_ready = condition(context.status.conditions, reasons.READY)

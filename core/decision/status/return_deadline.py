@@ -53,23 +53,26 @@ def return_deadline_of(context: ReconcileContext, *, node_stays: bool = False) -
 
 
 def _by_announcement(context: ReconcileContext) -> Return:
-    """Return when a host that is still wanted is due back: shortly after its provider's announced end."""
+    """Return when a host that should still be lent is due back: shortly after the provider's announced end.
+
+    Nothing is due if no end is announced, if an override decides, or if the host is not lent.
+    """
     end = announced_end(context.verdict, context.status)
     if end is None or context.target.decider is Decider.OVERRIDE or not context.has_host:
         return _NOT_DUE
     deadline = add_clamped(end, TRANSITION_OVERDUE_AFTER)
     if context.now < deadline:
-        # Keep this deadline out of status. A stored deadline never moves later, so a removal that begins
-        # punctually would not get its full time.
+        # Leave `Return.deadline` unset, because it is stored in status and then never moves later. It would
+        # cut short the time of a removal that begins punctually at `end`.
         return Return(late_at=deadline)
-    why = messages.end_not_confirmed(context.schedule_status.held_from)
+    why = messages.end_not_confirmed(provider=context.schedule_status.held_from)
     return Return(deadline=deadline, late_at=deadline, condition=_late_condition(deadline, why))
 
 
 def _by_removal(context: ReconcileContext, why: str) -> Return:
     """Return when a host that is no longer wanted is due back.
 
-    The deadline can only move earlier. Its time also runs during a pause or a wait for a slot.
+    The deadline can only move earlier. A pause or a wait for a slot does not postpone it.
 
     `why` is the explanation in the condition once the host is late.
     """
@@ -77,17 +80,20 @@ def _by_removal(context: ReconcileContext, why: str) -> Return:
     graceful_time = (
         timedelta(seconds=context.machine.intent.graceful_shutdown_timeout.seconds) + _TIME_FOR_RESET
     )
-    # For each cause of the removal: since when it applies, and the time that it allows.
-    causes = (
+    # Each pair is a possible start of the removal, and the time allowed from then. The removal starts now
+    # at the latest. It started earlier if its cause is older, as when the controller was down.
+    starts = (
         (context.now_on_removal_clock, _TIME_FOR_RESET if is_urgent else graceful_time),
         (unwanted_since(context), graceful_time),
         (urgent_since(context) if is_urgent else None, _TIME_FOR_RESET),
     )
     deadlines = [
-        add_clamped(since, allowed).replace(microsecond=0) for since, allowed in causes if since is not None
+        add_clamped(since, allowed).replace(microsecond=0) for since, allowed in starts if since is not None
     ]
+    # The observation has the deadline of the last decision, even if the write of status failed.
     previous_deadlines = filter(None, (context.status.return_deadline, context.obs.return_deadline))
     deadline = min([*deadlines, *previous_deadlines])
+    # The removal clock ignores jumps of the wall clock during the removal; `clock_set_by` is their sum.
     deadline_by_wall_clock = add_clamped(deadline, context.obs.clock_set_by)
     return Return(
         deadline=deadline,

@@ -67,8 +67,10 @@ class FleetPattern:
     @property
     def differing_spec_fields(self) -> list[str]:
         """The fields of the spec, except those that name the host, in which the file's machines differ."""
-        own, *others = map(_settings_by_path, (self.machine, *self.others))
-        return sorted({path for one in others for path in own | one if own.get(path) != one.get(path)})
+        first, *others = map(_settings_by_path, (self.machine, *self.others))
+        return sorted(
+            {path for other in others for path in first | other if first.get(path) != other.get(path)}
+        )
 
 
 def _settings_by_path(machine: Mapping[str, Any]) -> dict[str, Any]:
@@ -151,13 +153,14 @@ def with_schedule_name(pattern: FleetPattern, name: str) -> FleetPattern:
 def pattern_in(
     documents: Sequence[Mapping[str, Any]], fleet: Fleet, file: str, *, for_nodes: bool | None
 ) -> FleetPattern:
-    """Return the template for `5spot init --like FILE`: the file's first machine, with its providers there.
+    """Return the template for `5spot init --like FILE`: the file's first machine, with its providers.
 
     `documents` are the file's valid documents, and `fleet` is the fleet that was read from them. `for_nodes`
     says whether the copies lend plain Nodes. It is None if the options allow both ways.
 
     Raises:
-        FivespotError: there is no machine, or it lacks what the copies replace: its Node, or its address.
+        FivespotError: the file has no machine; or the first machine does not fit `for_nodes`, names neither
+            a Node nor an address, or uses an override as its schedule.
     """
     machines = [body for body in documents if body["kind"] == SCHEDULED_MACHINE.name]
     if not machines:
@@ -177,6 +180,7 @@ def pattern_in(
             "--like needs a machine that names its host there"
         )
     providers = _providers_of(machine, fleet)
+    # A provider with the label OVERRIDE_OF overrides the schedule of one machine, and must not be copied.
     if any(OVERRIDE_OF in one["metadata"].get("labels", {}) for one in providers):
         raise FivespotError(
             f"{file}: {machine['metadata']['name']}: spec.schedule names its own override; "
@@ -206,7 +210,8 @@ def without_state(pattern: FleetPattern) -> tuple[FleetPattern, list[str]]:
     """Remove one host's present state, such as `killSwitch`, from the machine that `5spot init` copies.
 
     Return the new pattern, and the paths of the removed fields that did not have their default. A field with
-    its default is removed too: an apply of `killSwitch: false` would undo a kill switch.
+    its default is removed too. Otherwise the new manifests would say `killSwitch: false`, and applying them
+    again later would undo a kill switch.
     """
     machine = pattern.machine
     unusual = []
@@ -265,7 +270,10 @@ def with_value(body: Mapping[str, Any], path: str, value: Any) -> dict[str, Any]
 
 
 def without(body: Mapping[str, Any], key: str, *below: str) -> dict[str, Any]:
-    """Return a manifest without the value below these keys, and without the mappings that held only it."""
+    """Return a copy of `body` without the field at the path `key`, `*below`.
+
+    A mapping on that path is removed too if it becomes empty.
+    """
     if below and (rest := without(body[key], *below)):
         return {**body, key: rest}
     return {name: value for name, value in body.items() if name != key}

@@ -16,7 +16,9 @@ _RESERVED: Final = (
 
 def reserves(bootstrap: object, resource: str) -> bool:
     """Return whether a bootstrap spec reserves this resource, by a flag or a config file of the kubelet."""
-    return re.search(_RESERVED.format(resource), str(bootstrap).replace("\\n", " ")) is not None
+    # Search the whole spec as one text. `str` writes the line breaks of an embedded file as `\n`.
+    text = str(bootstrap).replace("\\n", " ")
+    return re.search(_RESERVED.format(resource), text) is not None
 
 
 def reserves_memory(bootstrap: object) -> bool:
@@ -27,7 +29,7 @@ def reserves_memory(bootstrap: object) -> bool:
 def load_advice(spec: ScheduledMachineSpec) -> str:
     """Return a warning if the machine has `onLoad` without `ownerFirst`; else "".
 
-    Busy pods can then keep the owner's programs below the limit of the load.
+    Busy pods can then take so much CPU that the owner's programs never reach the load that triggers `onLoad`.
     """
     if spec.reclaim is None or spec.reclaim.on_load is None or spec.reclaim.owner_first:
         return ""
@@ -49,7 +51,7 @@ def memory_advice(spec: ScheduledMachineSpec) -> str:
         if spec.bootstrap_spec.kind == "K0sWorkerConfig"
         else f"start the kubelet with {flag}"
     )
-    # No manifest shows the flags of a kubelet that 5-Spot does not install.
+    # The kubelet of a plain Node may reserve memory already: its flags are in no manifest.
     unless = "unless the kubelet reserves some, " if spec.node is not None else ""
     return (
         f"{unless}pods may take all memory, and then the kernel kills the owner's open programs; "

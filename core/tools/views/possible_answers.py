@@ -51,11 +51,12 @@ class Scenario:
 def scenarios(old: Fleet, new: Fleet) -> Iterator[Scenario]:
     """Yield both fleets with each combination of assumed answers for providers that cannot be computed.
 
-    These are queries and third parties' kinds. `5spot diff` simulates each scenario, to find effects that
-    only some answers have. A machine with more than `MAX_COMBINED_UNKNOWNS` such answers meets only some
-    combinations.
+    Such providers are queries and third parties' kinds. `5spot diff` simulates each scenario, to find effects
+    that only some answers have. If a machine depends on more than `MAX_COMBINED_UNKNOWNS` unknown answers,
+    only some of their combinations are yielded.
     """
     unknowns = _unknowns_by_machine(old, new)
+    # Answers on which the same machine depends get different bit positions, so they vary independently.
     bits = _assign_bits(unknowns.values())
     if not bits:
         return
@@ -65,18 +66,23 @@ def scenarios(old: Fleet, new: Fleet) -> Iterator[Scenario]:
         answers = {
             unknown: bool((combination >> (bit % MAX_COMBINED_UNKNOWNS)) & 1) for unknown, bit in bits.items()
         }
+        # A provider whose spec was edited has a second, separate answer, which applies in the new fleet.
         before = {unknown.key: active for unknown, active in answers.items() if not unknown.edited}
         after = before | {unknown.key: active for unknown, active in answers.items() if unknown.edited}
         yield Scenario(
-            old=_with_assumed_answers(old, before, unknowns),
-            new=_with_assumed_answers(new, after, unknowns),
+            old=_with_assumed_answers(old, before, machines=unknowns),
+            new=_with_assumed_answers(new, after, machines=unknowns),
             unknowns=unknowns,
             answers=answers,
         )
 
 
 def _unknowns_by_machine(old: Fleet, new: Fleet) -> dict[str, frozenset[UnknownAnswer]]:
-    """Return the unknown answers on which each machine depends in either fleet, if it has any."""
+    """Return the unknown answers on which each machine depends in either fleet, by the machine's key.
+
+    Machines without unknown answers are omitted. A provider whose spec differs between the fleets counts as
+    two unknown answers: that of the old fleet, and an `edited` answer in the new fleet.
+    """
     old_specs = {provider.key: provider_spec(provider) for provider in old.providers}
     edited = {
         provider.key
@@ -93,7 +99,9 @@ def _unknowns_by_machine(old: Fleet, new: Fleet) -> dict[str, frozenset[UnknownA
                 continue
             if key not in by_provider:
                 uncomputed = _uncomputed_providers(key, providers)
-                by_provider[key] = {UnknownAnswer(each, each in edited_in_fleet) for each in uncomputed}
+                by_provider[key] = {
+                    UnknownAnswer(each, edited=each in edited_in_fleet) for each in uncomputed
+                }
             if by_provider[key]:
                 unknowns[machine.key] = unknowns.get(machine.key, frozenset()) | by_provider[key]
     return unknowns
@@ -102,7 +110,8 @@ def _unknowns_by_machine(old: Fleet, new: Fleet) -> dict[str, frozenset[UnknownA
 def _assign_bits(unknowns_of_machines: Iterable[frozenset[UnknownAnswer]]) -> dict[UnknownAnswer, int]:
     """Give each unknown answer the lowest bit that no other unknown answer of the same machine has.
 
-    Unknowns that no machine combines share a bit, so a provider for each desk needs only two scenarios.
+    Answers share a bit position if no machine depends on both. So a fleet in which each desk has its own
+    provider needs one bit, and thus only two scenarios.
     """
     combined_with: dict[UnknownAnswer, set[UnknownAnswer]] = {}
     for unknowns in set(unknowns_of_machines):
@@ -138,12 +147,16 @@ def _uncomputed_providers(root: ProviderKey, providers: Providers) -> Iterator[P
 def _with_assumed_answers(
     fleet: Fleet, answers: Mapping[ProviderKey, bool], machines: Mapping[str, object]
 ) -> Fleet:
-    """Return the fleet with only these machines, and with these answers in its providers' statuses."""
+    """Return the fleet with `answers` in its providers' statuses, reduced to some machines.
+
+    The keys of `machines` say which machines stay; its values are ignored.
+    """
     providers = {each.key: each for each in fleet.providers}
     for key, active in answers.items():
         kind, namespace, name = key
         known = providers.get(key)
         if known is None and kind not in PROVIDER_KIND_BY_NAME:
+            # The manifests lack this provider of a third party. Create a stand-in that carries the answer.
             known = Provider(kind=kind, api_version=PROVIDER_GROUP, namespace=namespace, name=name, body={})
         if known is not None:
             providers[key] = attrs.evolve(known, body={**known.body, "status": {"active": active}})

@@ -27,7 +27,9 @@ def is_socks(proxy: str) -> bool:
 
 
 def open_tunnel(proxy: str, server: str, seconds: float) -> socket.socket:
-    """Return a socket that leads to the server. The proxy resolves its name. Each step may take `seconds`.
+    """Return a socket that is connected to the URL `server` through the proxy at the URL `proxy`.
+
+    The proxy resolves the server's name. `seconds` is the timeout of each socket operation.
 
     Raises:
         OSError: the proxy cannot be reached, or refuses.
@@ -48,7 +50,7 @@ def open_tunnel(proxy: str, server: str, seconds: float) -> socket.socket:
 
 
 def _http_handshake(proxy: socket.socket, host: bytes, port: int, login: list[bytes]) -> None:
-    """Make an HTTP proxy connect to the server, with CONNECT."""
+    """Make an HTTP proxy connect to the server, with CONNECT. `login` is [user, password], or empty."""
     target = (b"[%b]:%d" if b":" in host else b"%b:%d") % (host, port)
     header = b"Proxy-Authorization: Basic %b\r\n" % base64.b64encode(b":".join(login)) if login else b""
     proxy.sendall(b"CONNECT %b HTTP/1.1\r\nHost: %b\r\n%b\r\n" % (target, target, header))
@@ -58,7 +60,10 @@ def _http_handshake(proxy: socket.socket, host: bytes, port: int, login: list[by
 
 
 def _socks_handshake(proxy: socket.socket, host: bytes, port: int, login: list[bytes]) -> None:
-    """Make a SOCKS5 proxy connect to the server, after a login if it asks for one."""
+    """Make a SOCKS5 proxy connect to the server, after a login if it asks for one.
+
+    `login` is [user, password], or empty.
+    """
     proxy.sendall(_OFFER_ANONYMOUS_OR_PASSWORD if login else _OFFER_ANONYMOUS)
     method = _receive(proxy, 2)
     if method == _CHOSE_PASSWORD and login:
@@ -70,7 +75,8 @@ def _socks_handshake(proxy: socket.socket, host: bytes, port: int, login: list[b
     proxy.sendall(_CONNECT_BY_NAME + _length_prefixed(host) + port.to_bytes(_PORT_BYTES))
     _version, code, _reserved, address_type = _receive(proxy, 4)
     _require(code == 0, f"does not reach the server (SOCKS5 reply {code})")
-    # Skip the rest of the reply: the proxy's own address and port.
+    # Skip the rest of the reply: the proxy's own address and port. An IP address has a fixed size; a host
+    # name begins with a byte that gives its length.
     address_bytes = _ADDRESS_BYTES.get(address_type) or _receive(proxy, 1)[0]
     _receive(proxy, address_bytes + _PORT_BYTES)
 

@@ -37,23 +37,24 @@ class DaemonSets:
     _missing: set[_Ref] = attrs.field(init=False, factory=set)
 
     def want(self, machine: str, pods: Iterable[PodView]) -> None:
-        """Start checking that the DaemonSets exist which `pods`, the pods on a machine's Node, name as owner.
+        """Start an existence check for each DaemonSet that is named as the controller of a pod in `pods`.
 
-        A drain spares the pods of DaemonSets, and any pod's author can name one. Checks that no machine needs
-        any more are cancelled.
+        `pods` are the pods on the machine's Node. A drain spares the pods of DaemonSets, so a pod could
+        escape it with a false owner reference. Checks that no machine needs any more are cancelled.
         """
-        before = self._refs_by_machine.pop(machine, set())
+        old_refs = self._refs_by_machine.pop(machine, set())
         claims = (((pod.namespace, pod.controller), pod) for pod in pods if pod.daemon and pod.controller)
         # A pod that ends soon starts no new check. Its DaemonSet may rightly be gone: on a host that sleeps,
         # the pod of a deleted DaemonSet remains.
-        if named := {ref for ref, pod in claims if ref in before or not pod.ends_soon}:
+        if named := {ref for ref, pod in claims if ref in old_refs or not pod.ends_soon}:
             self._refs_by_machine[machine] = named
         for ref in named.difference(self._checks):
             tried = asyncio.Event()
             self._checks[ref] = asyncio.create_task(self._check(ref, tried), name="check DaemonSet"), tried
-        for ref in before - named:
+        for ref in old_refs - named:
             if not any(ref in others for others in self._refs_by_machine.values()):
-                self._checks.pop(ref)[0].cancel()
+                task, _ = self._checks.pop(ref)
+                task.cancel()
                 self._missing.discard(ref)
 
     def with_daemon_flag_verified(self, pods: Known[tuple[PodView, ...]]) -> Known[tuple[PodView, ...]]:
@@ -63,13 +64,15 @@ class DaemonSets:
         """
         if not self._missing or not isinstance(pods, Present):
             return pods
-        false = {pod.uid for pod in pods.value if (pod.namespace, pod.controller) in self._missing}
-        return Present(tuple(attrs.evolve(it, daemon=False) if it.uid in false else it for it in pods.value))
+        orphan_uids = {pod.uid for pod in pods.value if (pod.namespace, pod.controller) in self._missing}
+        return Present(
+            tuple(attrs.evolve(pod, daemon=False) if pod.uid in orphan_uids else pod for pod in pods.value)
+        )
 
     async def wait_for_checks(self, machine: str, seconds: float) -> None:
         """Wait at most `seconds` for the lookups of the DaemonSets that a machine's pods name.
 
-        A lookup counts as soon as its first request has had a response or an error.
+        Wait only for each lookup's first attempt, even if that attempt fails.
         """
         until = self._clock.monotonic() + seconds
         for _, tried in [self._checks[ref] for ref in self._refs_by_machine.get(machine, ())]:
@@ -105,7 +108,7 @@ class DaemonSets:
 
     async def _exists(self, namespace: str, owner: OwnerReference) -> bool:
         """Return whether the DaemonSet in a pod's owner reference exists, with the same uid."""
-        # No DaemonSet has an invalid name, and the request for one could fail at every retry.
+        # An invalid name cannot belong to a DaemonSet. Do not request it: that could fail at every retry.
         valid = re.fullmatch("[a-z0-9][a-z0-9.-]{0,252}", owner.name)
         if not valid or (resource := await self._resource(group_of(owner.api_version))) is None:
             return False
@@ -115,7 +118,8 @@ class DaemonSets:
     async def _resource(self, group: str) -> Resource | None:
         """Return the resource of the kind DaemonSet in an API group; None if the group has no such kind.
 
-        This does not use `resolve`, which would take a proxy's 404 during an outage for a missing kind.
+        This does not use the client's `resolve`: during an outage, a proxy may respond with 404, and
+        `resolve` would conclude that the kind does not exist.
         """
         if group == DAEMON_SETS.group:
             return DAEMON_SETS

@@ -113,14 +113,17 @@ class Electing:
         self.identity = identity
         self.timing = timing
         self.record: Record | None = None
+        # Whether this candidate has ever been the leader.
         self.led = False
         self.leads_until = _LONG_AGO
         # The latest version seen. It stays when the Lease is deleted, since a candidate may create it again.
         self._newest_version = ""
-        # The response to the last request is older than this only after a restore of etcd.
+        # `_newest_version` when the last request was sent. A response with an older version reveals a restore
+        # of etcd.
         self._newest_version_at_request = ""
         # If False, the next step is a read.
         self._record_may_be_current = False
+        # From when this candidate may acquire or renew the Lease, by the monotonic clock.
         self._free_at = _LONG_AGO
         self._next_read_at = _LONG_AGO
         self._next_write_at = _LONG_AGO
@@ -138,8 +141,9 @@ class Electing:
 
         Args:
             now: the monotonic clock.
-            at: the wall clock, for the times in the Lease. They are for people only.
+            at: the wall clock, for the timestamps in the Lease. The election does not depend on them.
         """
+        # Remember the version, so that `on_response` can notice a restore of etcd.
         self._newest_version_at_request = self._newest_version
         if not self._record_may_be_current:
             return Read() if now >= self._next_read_at else Wait(self._next_read_at)
@@ -147,8 +151,8 @@ class Electing:
         if now < write_at:
             return Wait(write_at)
         self._next_write_at = now + self.timing.retry_period
-        self._overtaken = False
-        return Write(self._claiming_record(at), now)
+        self._overtaken = False  # set again if the Lease is seen without us as holder during this write
+        return Write(self._claiming_record(at), sent=now)
 
     def on_lease_seen(self, record: Record | None, now: float) -> None:
         """Report the Lease as a read, a watch or the response to a write has returned it.
@@ -210,7 +214,7 @@ class Electing:
         self.leads_until = _LONG_AGO
         if self.record is None or self.record.holder != self.identity:
             return None
-        return Write(attrs.evolve(self.record, holder=""), now)
+        return Write(attrs.evolve(self.record, holder=""), sent=now)
 
     def _claiming_record(self, at: datetime) -> Record:
         """Return the record that acquires or renews the Lease for this candidate."""
@@ -237,10 +241,10 @@ class Electing:
         self._free_at = now + self._takeover_delay(record) if record.holder else _LONG_AGO
 
     def _on_deleted(self, before: Record, now: float) -> None:
-        """Handle the deletion of the Lease `before`, and set when this candidate may create it again.
+        """Forget the deleted Lease, and set when this candidate may create it again.
 
-        The last holder needs no take-over delay. Other candidates wait as for a take-over, because the
-        holder may not know of the deletion, and still leads.
+        `before` is the Lease as last seen. Its holder may create it at once. Other candidates wait as for a
+        take-over, because the holder may not know of the deletion, and still leads.
         """
         self.record = None
         # Wait also if the Lease was free when last seen: another candidate may have acquired it since.

@@ -3,6 +3,8 @@
 All steps on the Node are best effort: if one fails, the Machine is deleted nevertheless.
 """
 
+from typing import Final
+
 import attrs
 
 from fivespot.core.api import reasons
@@ -29,6 +31,9 @@ from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.reclaim.messages import reclaim_in_progress
 from fivespot.core.names import CAPI_GROUP, CAPI_MACHINE_KIND
 
+_DEFAULT_REASON: Final = ""
+"""No reason of our own: in an urgent removal, `leaving` sets EmergencyReclaim or KillSwitchActivated."""
+
 
 def plan_urgent_removal(context: CapiContext, shutdown: Shutdown) -> Plan:
     """Return the plan for the next step of an urgent removal: a reclaim or the kill switch.
@@ -42,32 +47,44 @@ def plan_urgent_removal(context: CapiContext, shutdown: Shutdown) -> Plan:
     node = value_of(context.node)
     if record is not None and reclaims.in_progress(record) and not context.machine.intent.kill_switch:
         return _stop_pods_then_delete(context, shutdown, record)
+    # `annotate` changes nothing. It returns an action only if the Machine lacks one of the annotations.
     was_deleted_without_annotations = (
         capi is not None and capi.metadata.deleting and annotate(capi, *REMOVAL_ANNOTATIONS) is not None
     )
-    # Stop the pods ourselves if Cluster API will not stop the host soon. During a pause, it does nothing. If
-    # the Machine was deleted without our annotations, it drains, and waits for the volumes of running pods.
+    # Stop the pods ourselves if Cluster API will not stop the host soon. During a pause, Cluster API does
+    # nothing. Without our annotations, Cluster API drains the Node, and waits for the pods' volumes.
     if node is not None and (context.paused_by or was_deleted_without_annotations):
         return _delete_at_once(context, shutdown, context.target.why, stop_pods=stop_work(context, node))
     return _delete_at_once(context, shutdown, context.target.why)
 
 
 def _stop_pods_then_delete(context: CapiContext, shutdown: Shutdown, record: Reclaim) -> Plan:
-    """Delete the pods on the host, wait for their end, then let Cluster API stop the host."""
+    """Return the plan for a reclaim's next step: delete the pods, wait for their end, delete the Machine.
+
+    `record` is the reclaim in status. If the Node is out of reach, the Machine is deleted at once.
+    """
     node = value_of(context.node)
     step = stop_step(context, shutdown, record)
     if node is None or step.state is StopState.OUT_OF_REACH:
         return _delete_at_once(context, shutdown, messages.NODE_OUT_OF_REACH)
     if step.state is StopState.UNCONFIRMED:
+        # The cache shows no running pod, but may be stale.
         return read_live_first(Part.PODS)
     if step.state is StopState.STOPPING:
         text = shared.leaving(reclaim_in_progress(record.reason))
         stop = stop_work(context, node)
         return leaving(
-            context, step.shutdown, "", text, stop, wakes=(step.until,), reclaim=step.reclaim_record
+            context,
+            step.shutdown,
+            _DEFAULT_REASON,
+            text,
+            stop,
+            wakes=(step.until,),
+            reclaim=step.reclaim_record,
         )
     why = messages.NO_PODS_TO_STOP if step.state is StopState.NOTHING_TO_STOP else messages.OWNER_WANTS_HOST
-    if step.empty and not node.volumes_attached:
+    is_node_empty = step.empty and not node.volumes_attached  # no pod has to leave, and no volume to detach
+    if is_node_empty:
         plan = _delete_at_once(context, step.shutdown, why, empty_node=node)
     else:
         plan = _delete_at_once(context, step.shutdown, why, stop_pods=stop_work(context, node))
@@ -83,18 +100,21 @@ def _delete_at_once(
 ) -> Plan:
     """Return the plan that deletes the Machine at once, without a drain.
 
-    After that, the plan deletes `empty_node` if one is given, and otherwise performs `stop_pods`.
+    After that, the plan deletes `empty_node` if it is given, and otherwise performs the actions `stop_pods`.
+    `why` explains the deletion in the status message.
+
     An unreadable Machine is deleted by its uid in status. Without that uid, only the pods are stopped.
     """
     after = best_effort(DeleteNode(node=empty_node.name, uid=empty_node.uid)) if empty_node else stop_pods
     if context.running_capi_machine is not None:
-        return delete_machine(context, shutdown, context.running_capi_machine, why, "", after)
+        return delete_machine(context, shutdown, context.running_capi_machine, why, _DEFAULT_REASON, after)
     if isinstance(context.capi, Present):
         # The Machine is being deleted already.
         plan = wait_until_gone(context, shutdown)
         return attrs.evolve(
             plan, groups=groups_of(annotate_to_skip_drain(context, context.capi.value), after, *plan.groups)
         )
+    # The Machine cannot be read.
     recorded = context.status.machine_ref
     if recorded is None or not recorded.uid:
         plan = wait_until_readable(
@@ -106,4 +126,5 @@ def _delete_at_once(
     version = f"{CAPI_GROUP}/{context.obs.capi_version}"
     target = ObjectReference(api_version=version, kind=CAPI_MACHINE_KIND, name=name, uid=recorded.uid)
     text = messages.deleting_machine(f"{name}, which could not be read", why)
-    return leaving(context, shutdown, "", text, required(Delete(role=Role.MACHINE, target=target)), after)
+    deletion = required(Delete(role=Role.MACHINE, target=target))
+    return leaving(context, shutdown, _DEFAULT_REASON, text, deletion, after)
