@@ -21,6 +21,7 @@ _MAX_NESTED_VALUES = 100_000
 
 def short_repr_for_message(value: object) -> str:
     """Return the repr of `value` for a message, shortened."""
+    # Cut a long value before its repr is made. With the `+ 1`, a cut value is still too long, and gets "...".
     part = value[: _MAX_SHOWN_LENGTH + 1] if isinstance(value, str | bytes | list) else value
     try:
         text = "" if is_large(part) else repr(part)

@@ -37,14 +37,15 @@ def deep_copy_of_json(value: Any) -> Any:
         """Return a scalar as it is. For a container, return its copy, which the loop below fills later."""
         if not isinstance(part, Mapping | list):
             return part
-        # Without recursion, and once for each alias: YAML can nest deeply, and repeat a list exponentially.
+        # YAML can nest deeply, so this does not recurse. Its aliases can repeat a list exponentially, so each
+        # container is copied only once.
         if id(part) not in copies:
             copies[id(part)] = {} if isinstance(part, Mapping) else []
             unfilled.append(part)
         return copies[id(part)]
 
     result = copy_of(value)
-    for part in unfilled:
+    for part in unfilled:  # `copy_of` appends to this list during the loop
         if isinstance(part, Mapping):
             copies[id(part)].update({key: copy_of(item) for key, item in part.items()})
         else:

@@ -28,7 +28,7 @@ class _Connection(DBusConnection):  # type: ignore[misc]
     """A D-Bus connection with a timeout for every reply. jeepney sets none for the bus's greeting."""
 
     def send_and_get_reply(self, message: Message, *, timeout: float | None = None) -> Message:
-        """Send a D-Bus message and wait for the reply, but never without a timeout, as jeepney would."""
+        """Send a D-Bus message and wait for the reply, always with a timeout. jeepney's default has none."""
         return super().send_and_get_reply(message, timeout=timeout or REPLY_TIMEOUT)
 
 
@@ -38,7 +38,7 @@ def system_bus_connection(service: str, *, descriptors: bool = False) -> Iterato
 
     With `descriptors`, the connection can receive file descriptors, such as logind's inhibitor locks.
     """
-    address = "$DBUS_SYSTEM_BUS_ADDRESS"
+    address = "$DBUS_SYSTEM_BUS_ADDRESS"  # for the error message, if `find_system_bus` fails
     try:
         address = find_system_bus()
         with prep_socket(address, descriptors, REPLY_TIMEOUT) as sock, _Connection(sock, descriptors) as bus:

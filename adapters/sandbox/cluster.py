@@ -65,6 +65,7 @@ class Cluster:
                 versions.setdefault((group, kind), {*_OLDER_API_VERSIONS}).add(version)
         self.server.install(kinds.crd(kind) for kind in kinds.kinds(allowed))
         self.server.world.validate = partial(_admission_causes, allowed)
+        # Objects are stored in the version `CONTRACT`, v1beta2. `older` has the other served versions.
         self.server.install(
             crd(group, CONTRACT, kind, _plural(kind), older=tuple(sorted(used_versions - {CONTRACT})))
             for (group, kind), used_versions in versions.items()
@@ -121,28 +122,33 @@ async def run_stand_ins(
 ) -> None:
     """Act as Cluster API, its providers and the hosts, until cancelled.
 
-    The Nodes in `owners` stay registered. Those in `real_agents` need no stand-in for their agent. `delays`
-    says how long a simulated host takes to be provisioned, to join and to be removed.
+    `owners` has the simulated owner of each Node that stays registered, by the Node's name. The Nodes in
+    `real_agents` need no stand-in for their agent. `delays` says how long a simulated host takes to be
+    provisioned, to join and to be removed.
     """
     kubelets = Kubelets(gateway, clock, join=delays.join.total_seconds())
     for name in owners:
         kubelets.mark_running(name)
-    machines = ClusterApi(
+    cluster_api = ClusterApi(
         gateway,
-        gateway,
-        kubelets,
-        clock,
+        child=gateway,  # the sandbox is both the management cluster and the child cluster
+        hosts=kubelets,
+        clock=clock,
         provision=delays.provision.total_seconds(),
         remove=delays.remove.total_seconds(),
     )
     async with asyncio.TaskGroup() as group:
         group.create_task(kubelets.run())
         group.create_task(Agents(gateway, clock, owners, real_agents).run())
-        group.create_task(machines.run())
+        group.create_task(cluster_api.run())
 
 
 def _admission_causes(allowed: AllowedGroups, item: Object) -> list[Cause]:
-    """Return why a cluster refuses an object of 5-Spot: the CEL rules, which this server does not check."""
+    """Return the causes for which a real cluster would refuse an object of 5-Spot; empty for other kinds.
+
+    This server cannot evaluate the CEL rules of the CRDs, so 5-Spot's own validation replaces them. Of the
+    metadata, it checks only the name and the namespace.
+    """
     if kinds.kind_of(item["apiVersion"], item["kind"]) is None:
         return []
     metadata = {key: value for key, value in item["metadata"].items() if key in ("name", "namespace")}

@@ -22,7 +22,7 @@ class DeskUser:
         self._latest_call: _LogindCall | None = None
 
     def has_uid(self, uid: int, seconds: float) -> bool | None:
-        """Whether this user has the active local session; None if logind does not answer in time.
+        """Whether the user `uid` has the active local session; None if logind takes longer than `seconds`.
 
         That user may run `5spot-agent request`. Concurrent callers share one call, so a logind that hangs
         costs only one thread.

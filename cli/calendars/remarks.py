@@ -17,7 +17,7 @@ _MAX_NAMED: Final = 10
 def event_warnings(file: EventFile, calendar: EventCalendar, margins: Margins) -> Iterator[str]:
     """Yield a warning wherever the schedule may lack a time that the author of the file meant.
 
-    `margins` has `--before` and `--after`. They give a length to an event that has none (`file.moments`).
+    `margins` has `--before` and `--after`. With these options, an event without a length still counts.
     """
     yield from coverage_warnings(calendar)
     if file.names_without_length:
@@ -30,7 +30,7 @@ def event_warnings(file: EventFile, calendar: EventCalendar, margins: Margins) -
 
 
 def event_notes(file: EventFile) -> Iterator[str]:
-    """Yield notes on the events that are left out or changed, most likely as the user expects."""
+    """Yield notes on events that are left out or changed in a way that the user probably expects."""
     for what, names in (
         (
             "left out, because they do not occur on these days, or have a newer version",
@@ -46,13 +46,16 @@ def event_notes(file: EventFile) -> Iterator[str]:
 def zone_warning(file: EventFile, *, has_timezone: bool, has_name: bool) -> str | None:
     """Return a warning if the schedule's time zone may be wrong, else None.
 
-    `has_timezone` and `has_name` say whether the user gave `--timezone` and `--name`. `file.home` is the zone
-    that the iCalendar file names, and `file.zone` is the zone in which it was read. `file.needs_zone` means
-    that the file has all-day events, or times without a zone.
+    `has_timezone` and `has_name` say whether the user gave `--timezone` and `--name`. With `--name`, the
+    command prints a whole schedule. Without it, the command prints overrides for an existing schedule.
+
+    `file.home` is the zone that the iCalendar file names, and `file.zone` is the zone in which it was read.
+    `file.needs_zone` means that the file has all-day events, or times without a zone.
     """
     name = one_line(file.name)
     is_read_in_home_zone = file.home is not None and canonical(file.home) == canonical(str(file.zone))
     if not (file.needs_zone or has_timezone or has_name or is_read_in_home_zone):
+        # The user will add the overrides to a schedule whose zone this command does not know.
         return (
             f"these overrides are by the clock of {file.zone}; for a schedule in another zone, add "
             f"--timezone {file.home or 'ZONE'}"

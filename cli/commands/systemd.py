@@ -40,7 +40,7 @@ def kubeconfig(cluster: ClusterAccess) -> None:
     async def text() -> str:
         """Return a kubeconfig with the context's server, and the token of the controller's account."""
         async with await cluster.connect(announce=True) as gateway:
-            context = find_context(cluster.kubeconfig, ContextChoice(cluster.context), None)
+            context = find_context(cluster.kubeconfig, ContextChoice(cluster.context), pod=None)
             return await account_kubeconfig(gateway, context)
 
     click.echo(asyncio.run(text()), nl=False)

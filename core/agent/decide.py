@@ -90,10 +90,11 @@ def start(
     Args:
         settings: the options of the agent.
         clocks: the current time.
-        node_name: the name of its Node. The first call may replace it by the name in the credentials.
-        listed: the program list from its file, or the text of the last `StoreList` if it follows its Node.
-        waiting: the matches of the last `StoreMatches`.
-        keep: the keep of the last `StoreKeep`.
+        node_name: the name of its Node. The name in the agent's credentials may replace it later.
+        listed: the programs to watch for. This is the content of the configuration file. If the agent takes
+            the list from its Node instead, it is the text that the action `StoreList` has last saved.
+        waiting: the program matches that have not reached the Node yet, as `StoreMatches` has saved them.
+        keep: the owner's last `request --until`, as `StoreKeep` has saved it.
     """
     not_read_yet = f"Node {node_name} has not been read yet"
     actions: list[Action] = [] if settings.dry_run else [SetProblem("node", not_read_yet, "info")]
@@ -103,11 +104,13 @@ def start(
         actions.append(SetProblem("configuration", stored_list.problem))
     else:
         first_scans = Scans(config=listed)
+    # Only a Node that stays registered (a plain Node) gets a keep.
+    keep_was_written_to_node = keep is not None and bool(keep.node_uid)
     state = AgentState(
         settings=settings,
         known_node=KnownNode(name=node_name, error=not_read_yet),
         requests=Requests(waiting_matches=waiting, match_for_status=waiting[0] if waiting else None),
-        keep_state=Keeping(keep=keep, has_plain_node=keep is not None and bool(keep.node_uid)),
+        keep_state=Keeping(keep=keep, has_plain_node=keep_was_written_to_node),
         scans=first_scans,
         host_watch=Watch(progress_at=clocks.awake_seconds),
     )

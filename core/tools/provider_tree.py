@@ -41,10 +41,13 @@ class Branch:
 def provider_tree(root: ScheduleReference, members: Members, now: datetime) -> Branch:
     """Return the provider `root` and the members of its composites as a tree, for `5spot explain`.
 
-    The tree marks the providers that cause the answer. Its size is linear in the references, even with shared
-    members. A composite's members are listed where it first appears. If it does not cause the answer there,
-    they are listed again where it first does.
+    A composite is a provider that combines the answers of other providers, its members. `members` looks up
+    any provider. The tree marks the providers that decide the root's answer.
+
+    A composite may appear many times. To keep the tree small, its members are listed at most twice: where
+    the composite first appears, and where the composite first decides the answer.
     """
+    # The composites whose members are listed already, each with the value of `decides` at that place.
     expanded: set[tuple[str, bool]] = set()
 
     def branch(reference: ScheduleReference, depth: int, *, decides: bool) -> Branch:
@@ -56,6 +59,7 @@ def provider_tree(root: ScheduleReference, members: Members, now: datetime) -> B
         repeated = (node.provider, decides) in expanded
         if repeated or depth > MAX_NESTING_DEPTH:
             return attrs.evolve(node, operator=logic.operator, repeated=repeated)
+        # A listing that decides also makes a later listing that does not decide unnecessary.
         expanded.update({(node.provider, decides), (node.provider, False)})
         causes = logic.deciding_members(node.active, members, now) if decides else set()
         member_branches = tuple(
@@ -76,6 +80,7 @@ def _branch_without_members(reference: ScheduleReference, members: Members, *, d
     view = value_of(seen)
     why = verdict.message
     if verdict.resolved:
+        # The provider has an answer, and explains it in the message of its condition Ready.
         ready = condition(stored_status(view.status).conditions, reasons.READY) if view is not None else None
         why = (ready.message or "") if ready is not None else ""
     return Branch(provider=reference.label, active=verdict.active, why=why, decides=decides)

@@ -107,6 +107,8 @@ async def lead(
     At shutdown, the reconciles in flight finish, and then the Lease is released. After `finish_timeout`
     seconds, or if a controller fails, the Lease is left to expire: a cancelled request may still apply.
 
+    `default_name` names the Lease if `election` has no name. `component` is a label of the leader metric.
+
     Raises:
         LeadershipLost: this process led, and no longer does.
         LeaseNamespaceMissing: the Lease's namespace does not exist.
@@ -139,9 +141,9 @@ async def lead(
         controllers_finished = controllers_task.done()
         await cancel_and_wait(controllers_task, election_task, stop_signal)
     if not election_task.cancelled():
-        election_task.result()
+        election_task.result()  # raises the error that has ended the election
     if controllers_finished:
-        controllers_task.result()
+        controllers_task.result()  # raises if a controller has failed, so that the Lease is not released
         if elector is not None:
             await elector.release()
 
@@ -183,7 +185,8 @@ def _election_steps(
 ) -> tuple[Callable[[], Awaitable[object]], Callable[[], Awaitable[object]]]:
     """Return two functions: one waits until this process leads, the other runs the election.
 
-    Both make sure that no other installation leads at the same time. `elector` is None without an election.
+    Both make sure that no other installation leads at the same time. Without an election, `elector` is None:
+    the first function then returns at once, and the second waits until it is cancelled.
     """
     if elector is None:
         return no_election, asyncio.Event().wait
@@ -240,7 +243,8 @@ async def readiness(process: Process) -> Sequence[Check]:
 async def _check_api_server(gateway: Gateway) -> Check:
     """Return the readiness check that the API server is reachable.
 
-    Without changes, the server sends data only once a minute. So after a silence, this sends a request.
+    Recent data from the server passes the check. But while no object changes, a watch gets data only once a
+    minute. So after a silence, the check requests the server's version.
     """
     if gateway.seconds_since_last_data < _REACHED_SECONDS:
         return Check("api")

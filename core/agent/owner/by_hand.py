@@ -38,10 +38,11 @@ def refusal(caller: ProcessFacts | None, *, is_allowed: bool | None, group: str)
 
     A process that is ending is refused, because its cgroup may no longer show that it is in a pod.
 
-    `is_allowed`: its user is root, a member of the group, or the user of the active local session. It is
-    None if logind has not answered.
+    `is_allowed` says whether the process's user is root, a member of `group`, or the user of the active local
+    session. It is None if logind has not answered.
     """
-    if caller is None or caller.cgroup is None or caller.is_dead or is_borrowers(caller):
+    may_be_in_pod = caller is None or caller.cgroup is None or caller.is_dead or is_borrowers(caller)
+    if may_be_in_pod:
         return "Only a program of the host may request this machine back, not one in a pod."
     if is_allowed is None:
         return "logind does not say who is logged in at the screen. Try again, or use sudo."
@@ -72,7 +73,8 @@ def answer_to_request(loan: Loan, zone: tzinfo | None = None) -> CommandReply:
     """
     lines = _opening_lines(loan, zone)
     about_keep = list(keep_lines(loan, zone))
-    if loan.is_settled and loan.is_idle:
+    has_no_pods_to_end = loan.is_settled and loan.is_idle
+    if has_no_pods_to_end:
         if loan.just_requested:
             lines.append("The cluster has obeyed your request.")
         else:
@@ -97,6 +99,7 @@ def answer_to_until(loan: Loan, zone: tzinfo | None = None) -> CommandReply:
     if not about_keep:
         can_be_kept = loan.node is not None and loan.node.is_plain
         about_keep = [_NOT_KEPT if can_be_kept else _CANNOT_KEEP]
+    # While an end is undelivered, the keep on the Node is an older one.
     ok = loan.is_settled and loan.is_kept and loan.undelivered_keep_end is None
     lines = [
         *_opening_lines(loan, zone),
@@ -139,11 +142,13 @@ def answer_to_cancel(before: Loan, loan: Loan, zone: tzinfo | None = None) -> Co
 
 def _opening_lines(loan: Loan, zone: tzinfo | None) -> list[str]:
     """Return the first lines of a reply: whether the machine is lent, or how far the request is."""
+    # The last read of the Node may be outdated, or a kubelet or a pod runs although no Node was found.
     is_node_uncertain = loan.problem or loan.runs_kubernetes
     if is_node_uncertain:
         return [lent_line(loan), *request_lines(loan, zone)]
     if loan.node is None or loan.is_idle:
         return [lent_line(loan)]
+    # The Node has the request, the request is not overdue, and a controller manages the Node.
     is_request_on_course = (
         loan.node.has_reclaim_request and loan.overdue_since is None and not loan.is_unmanaged
     )

@@ -101,17 +101,17 @@ def _has_name(names: Iterable[str], known: Collection[str]) -> bool:
 def is_on_battery(supplies: Iterable[Mapping[str, str]]) -> bool:
     """Whether a battery of the host discharges, and no charger is online or all batteries are nearly empty.
 
-    `supplies` has the attributes `type`, `scope`, `status`, `online` and `capacity` of each, as in the
-    kernel's sysfs-class-power. The battery of a mouse has the scope Device.
-    A laptop on mains may discharge, to spare its battery.
+    Discharging alone is not enough: a laptop on mains may discharge, to spare its battery. Each power supply
+    has the attributes `type`, `scope`, `status`, `online` and `capacity` of the kernel's sysfs-class-power.
     """
+    # The scope Device marks the battery of a peripheral, such as a mouse.
     of_host = [supply for supply in supplies if supply.get("scope") != "Device"]
     batteries = [supply for supply in of_host if supply.get("type") in {"Battery", "UPS"}]
     if not any(battery.get("status") == "Discharging" for battery in batteries):
         return False
     chargers = [supply for supply in of_host if supply.get("type") == "Mains"]
     if not chargers:
-        # A USB port may stay online without a charger. So ports count only on a host that has nothing else.
+        # A USB port may stay online without a charger. So USB ports count only without a Mains supply.
         chargers = [supply for supply in of_host if supply not in batteries]
     capacities = [battery.get("capacity", "") for battery in batteries]
     highest_percent = max((int(text) for text in capacities if text.isdecimal()), default=100)

@@ -52,10 +52,11 @@ def find_nodes(
 def find_node(machine: MachineView, capi: CapiMachineView | None, nodes: Nodes) -> Known[NodeView]:
     """Return the machine's Node, for `Observation.node`.
 
-    The lookup by provider id comes first, because the Machine may record a wrong Node name. Then follow that
-    name, and the Nodes whose annotations name this machine. `Absent(live=True)` needs no live read to confirm
-    it. That is the result if the Machine refers to no Node, and no Node names this machine; without a
-    Machine, if status refers to none.
+    Without a CAPI Machine (`capi`), use the Node name in status. Otherwise look for the Machine's provider id
+    first, because the Machine may record a wrong Node name. Then try that name, and last the Nodes whose
+    annotations name this machine.
+
+    `Absent(live=True)` means that there is no name or provider id for a live read to look up.
     """
     if capi is None:
         ref = machine.status.node_ref
@@ -107,8 +108,10 @@ def recorded_node(machine: MachineView, nodes: Nodes) -> NodeView | None:
 def our_node(obs: Observation, machine: Metadata, capi: Known[CapiMachineView]) -> Known[NodeView]:
     """Return the observed Node if it has our Machine's provider id; else Absent or Unknown.
 
-    If the Machine cannot be read, a Node that names this machine counts, unless status records another Node.
-    `Absent(live=True)` needs no live read to confirm it: no Machine of ours refers to a Node then.
+    `machine` is the ScheduledMachine, and `capi` is our CAPI Machine. If `capi` cannot be read, a Node whose
+    annotations name `machine` counts as ours, unless status records another Node.
+
+    If no Machine of ours refers to a Node, the result is `Absent(live=True)`, which skips the live read.
     """
     if not isinstance(obs.node, Present):
         return obs.node
@@ -125,7 +128,7 @@ def our_node(obs: Observation, machine: Metadata, capi: Known[CapiMachineView]) 
     if not node.provider_id:
         return Unknown(reasons.NO_NODE_YET, f"Node {node.name} has no provider id yet")
     if not our_provider_id and not capi.value.node_name:
-        # The Node is left from an earlier Machine, or Cluster API has not recorded it in ours yet.
+        # The Node is left from an earlier Machine, or Cluster API has not linked it to our Machine yet.
         return Absent(live=True)
     if not our_provider_id:
         return Unknown(
@@ -150,8 +153,9 @@ def joined_node(
 ) -> Known[NodeView]:
     """Return the machine's Node, even if no provider id links it to our Machine yet.
 
-    `node` is the result of `our_node`, which needs that link. Without the link, the machine is not Active.
-    But its Node may already have pods and a reclaim request, so this returns the observed Node then.
+    `node` is Present only with that link (`our_node`), and is the default result. But a Node that still waits
+    for the link may already have pods and a reclaim request. So return the observed Node instead if it names
+    this machine, and either has no provider id yet, or Cluster API is `paused` before it has made the link.
     """
     observed = value_of(obs.node)
     if observed is None or _may_be_users_node(obs, observed):
@@ -166,9 +170,9 @@ def joined_node(
 def needs_pods(machine: MachineView, node: NodeView) -> bool:
     """Whether the controller has to list the pods of this Node.
 
-    It has to for a reclaim or a drain, if the agent asks to end pods, if the host sleeps or is unreachable,
-    and if the Node is left from a loan that has ended. It does not for a reclaim under the kill switch, or
-    in any other removal without a drain.
+    The pods are needed for a reclaim or a drain, if the agent asks to end pods, if the host sleeps or is
+    unreachable, and if the Node is left from a loan that has ended. They are not needed for a reclaim under
+    the kill switch, or in any other removal without a drain.
     """
     status = machine.status
     shutdown = machine.status.shutdown
@@ -179,8 +183,9 @@ def needs_pods(machine: MachineView, node: NodeView) -> bool:
     skips_drain = shutdown is not None and shutdown.manner is Manner.NOW
     if skips_drain:
         return False
+    is_draining = shutdown is not None
     return (
-        shutdown is not None
+        is_draining
         or asks_to_end_pods(node)
         or is_absent(node)
         or (status.last_node is not None and not is_lent(status))

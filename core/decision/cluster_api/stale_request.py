@@ -16,8 +16,9 @@ def stale_request(context: CapiContext, machine_uid: str) -> tuple[Reclaim | Non
 
     A stale request was meant for the previous Machine. `machine_uid` is the uid of the present CAPI Machine.
 
-    Status records the request before `clear_stale` removes it from the Node, so that the controller does not
-    take a later request for stale, too.
+    Status records the request before `clear_stale` removes it from the Node, so that a later request counts
+    as a real one. Without a stale request, or if status has recorded one for this Machine already, the record
+    is unchanged and there is no Event.
     """
     record = reclaim_record(context)
     request = context.stale_reclaim_request

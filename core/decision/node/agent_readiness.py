@@ -76,10 +76,11 @@ def agent_readiness(context: ReconcileContext) -> Readiness:
         return _NO_AGENT
     stored = condition(context.status.conditions, reasons.AGENT_READY)
     if context.joined_node is not None:
-        readiness = _by_heartbeat(context, context.joined_node, spec, stored)
-        return _with_taint_named(readiness) if _is_unwatched(context) else readiness
+        readiness = _readiness_from_heartbeat(context, context.joined_node, spec, stored)
+        return _with_taint_in_message(readiness) if _is_unwatched(context) else readiness
     if stored is None or not isinstance(context.node, Unknown):
         return _NO_AGENT
+    # The Node cannot be read.
     until = _heartbeat_expiry(context, _UNREADABLE_NODE_GRACE)
     if stored.reason in AGENT_PROBLEMS or (until is not None and context.now < until):
         return Readiness(ConditionState(stored.status, stored.reason, stored.message), until)
@@ -89,8 +90,8 @@ def agent_readiness(context: ReconcileContext) -> Readiness:
 def agent_taints(context: ReconcileContext) -> tuple[NodeTaint, ...]:
     """Return the taints that the Node needs for `requireAgent`, or for an agent that watches nothing.
 
-    The one NoSchedule taint keeps pods away until AgentReady is True: until then, the owner may be unable to
-    get the host back.
+    The result is empty, or one NoSchedule taint. The taint keeps new pods away while AgentReady is not True,
+    because the owner may be unable to get the host back then.
     """
     spec = context.machine.spec
     required = spec is not None and spec.reclaim is not None and spec.reclaim.require_agent
@@ -126,8 +127,8 @@ def _is_unwatched(context: ReconcileContext) -> bool:
     )
 
 
-def _with_taint_named(readiness: Readiness) -> Readiness:
-    """Add to the message of an AgentReady that is not True that a taint keeps new pods away."""
+def _with_taint_in_message(readiness: Readiness) -> Readiness:
+    """Append "a taint keeps new pods away" to the message of AgentReady, unless that condition is True."""
     state = readiness.condition
     if state is None or state.status == "True":
         return readiness
@@ -138,20 +139,21 @@ def _with_taint_named(readiness: Readiness) -> Readiness:
 def _is_agent_needed_now(context: ReconcileContext) -> bool:
     """Whether AgentReady matters now: the agent could free the host sooner, or could open a closed Node."""
     if context.may_keep_host:
-        # An urgent removal already frees the host as fast as possible.
+        # The host is lent, or may be. An urgent removal (`NOW`) already frees the host as fast as possible.
         return context.target.manner is not Manner.NOW
     node = context.joined_node
     # A closed Node opens when its agent answers the controller's ask: the owner is away.
     return node is not None and node.ready and is_asked(node, context.now)
 
 
-def _by_heartbeat(
+def _readiness_from_heartbeat(
     context: ReconcileContext, node: NodeView, spec: ScheduledMachineSpec, stored: Condition | None
 ) -> Readiness:
     """Derive AgentReady from the Node's heartbeat.
 
     The first problem counts: no heartbeat, a silent agent, a host that stops, an outdated configuration, a
-    failing feature, or a desktop that reports no lock. The result also says when to check again.
+    failing feature, or a desktop that reports no lock. The result also says when to check again. `stored` is
+    the AgentReady that status has now.
     """
     beat = keys.HEARTBEAT.value_on(node)
     starting = ConditionState("Unknown", reasons.AGENT_STARTING, messages.agent_starting(node.name, spec))
@@ -161,7 +163,8 @@ def _by_heartbeat(
         return _starting_or_problem(context, stored, starting, problem)
     # A heartbeat that was on the Node before this controller started may have any age.
     # So until the agent has renewed it, the reason of the stored condition counts.
-    renewed = context.obs.heartbeat is None or context.obs.heartbeat.renewed
+    measured_age = context.obs.heartbeat  # None if the caller measures no age; the heartbeat is then new
+    renewed = measured_age is None or measured_age.renewed
     stored_reason = stored.reason if stored is not None else ""
     silent_at = _heartbeat_expiry(context, context.policy.agent_silent_after)
     has_timed_out = silent_at is not None and context.now >= silent_at
@@ -181,13 +184,14 @@ def _by_heartbeat(
         return Readiness(failure, silent_at)
     check_at = silent_at
     if beat.owner_report is OwnerReport.LOCK_UNREPORTED and not context.loan_goes_on:
+        # The Node stays closed until the desktop reports a screen lock. Warn if that takes too long.
         warn_at = _lock_overdue_at(context, stored)
         if warn_at <= context.now:
             text = messages.lock_not_reported(node.name)
             return Readiness(ConditionState("False", reasons.LOCK_NOT_REPORTED, text), silent_at)
         check_at = _earliest(silent_at, warn_at)
     if renewed or stored_reason == reasons.AGENT_WATCHING:
-        return _watching(node, spec, beat, check_at)
+        return _watching_readiness(node, spec, beat, check_at)
     return Readiness(starting, check_at)
 
 
@@ -220,6 +224,7 @@ def _config_mismatch(node: NodeView, spec: ScheduledMachineSpec, beat: Heartbeat
     """Return how the agent's configuration differs from the spec; empty if it does not."""
     if not watches_programs_of_spec(spec, beat):
         return messages.agent_outdated(node.name)
+    # `confirms` gives None for a feature that the heartbeat lists neither as working nor as failed.
     ignored = (feature for feature in features_to_confirm(spec, node) if beat.confirms(feature) is None)
     return next((messages.agent_ignores(node.name, feature) for feature in ignored), "")
 
@@ -229,19 +234,24 @@ def _starting_or_problem(
 ) -> Readiness:
     """Return the condition `starting` during the agent's start-up time, and `problem` after it.
 
-    The wait counts from when the stored condition became Unknown.
+    A problem that the `stored` condition has already reported gets no new start-up time.
+    The start-up time counts from when the stored condition became Unknown.
     """
     since = stored.last_transition_time if stored is not None and stored.status == "Unknown" else None
     until = add_clamped(since or context.now.replace(microsecond=0), _START_TIMEOUT)
-    if context.now >= until or (stored is not None and stored.reason in AGENT_PROBLEMS):
+    has_reported_problem = stored is not None and stored.reason in AGENT_PROBLEMS
+    if context.now >= until or has_reported_problem:
         return Readiness(problem)
     return Readiness(starting, until)
 
 
-def _watching(
+def _watching_readiness(
     node: NodeView, spec: ScheduledMachineSpec, beat: Heartbeat, until: datetime | None
 ) -> Readiness:
-    """Return AgentReady as True, and OwnerFirst as False if `ownerFirst` is set but not in force."""
+    """Return AgentReady as True, and OwnerFirst as False if `ownerFirst` is set but not in force.
+
+    The message also lists the features that have failed. `until` is when to check the heartbeat again.
+    """
     text = messages.agent_watching(node.name, spec)
     owner_first = None
     if spec.reclaim and spec.reclaim.owner_first and not beat.owner_first:

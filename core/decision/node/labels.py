@@ -33,22 +33,24 @@ _MOST_HOURS: Final = 168
 def label_upkeep(
     context: ReconcileContext, node: NodeView, notice: Notice | None
 ) -> tuple[tuple[SetLabels, ...], tuple[datetime, ...]]:
-    """Return the action that updates the labels of a wanted Node, and when `hours-left` next decreases.
+    """Return the action that updates the labels of a lent Node, and when `hours-left` next decreases.
 
     Pods select a Node by these labels: that it is lent, when it leaves, and how many hours it stays. During a
-    pause or with an invalid spec, only existing labels of hours are changed.
+    pause or with an invalid spec, only the hour labels that the Node already has are changed.
+
+    `notice` is the announced end of the loan. The second result has one requeue time, or is empty.
     """
-    hours, wakes = _hours_to_promise(context, node, notice)
+    hours, requeue_times = _hours_to_promise(context, node, notice)
     if context.paused_by is not None or context.machine.spec is None:
         # No other label is updated now, but the Node must not promise more hours than it has left.
-        return _lower_existing_hours(node, hours), wakes
+        return _lower_existing_hours(node, hours), requeue_times
     leaves_at = None
     if notice is not None and notice.leaves_at is not None:
         # A label value cannot begin with a minus.
         leaves_at = str(max(0, int(notice.leaves_at.timestamp())))
     return _set_labels(
         node, {LENT_LABEL_AND_TAINT: LENT_VALUE, LEAVES_AT: leaves_at, **hour_labels(hours)}
-    ), wakes
+    ), requeue_times
 
 
 def _hours_to_promise(
@@ -57,13 +59,13 @@ def _hours_to_promise(
     """Return the value for `hours-left`, or None for no label, and when it next decreases."""
     if notice is None:
         return None, ()
-    hours, wakes = _hours_left(notice, context.now) if context.policy.label_hours else (None, ())
+    hours, requeue_times = _hours_left(notice, context.now) if context.policy.label_hours else (None, ())
     promises_most_hours = node.labels.get(HOURS_LEFT_LABEL) == str(_MOST_HOURS)
     if hours is None and promises_most_hours and _has_just_become_stale(context):
         # Each edit of a provider makes its answer stale for a moment. Keep the label meanwhile: to remove it
         # and set it again would cost two writes for each Node.
-        return _MOST_HOURS, wakes
-    return hours, wakes
+        return _MOST_HOURS, requeue_times
+    return hours, requeue_times
 
 
 def _has_just_become_stale(context: ReconcileContext) -> bool:
@@ -108,13 +110,17 @@ def withdraw_labels(node: NodeView) -> tuple[SetLabels, ...]:
 
 
 def _hours_left(notice: Notice, now: datetime) -> tuple[int | None, tuple[datetime, ...]]:
-    """Return the whole hours that the Node is known to stay, and when that number next decreases."""
+    """Return the whole hours that the Node is known to stay, and when that number next decreases.
+
+    The hours are None if no such time is known. The tuple is empty if the number will not decrease.
+    """
     until = notice.stays_until or notice.leaves_at
     if until is None:
         return None, ()
     hours = _whole_hours(until - now)
     has_announced_end = notice.leaves_at is not None
     if not has_announced_end:
+        # A label that stays at this limit needs no hourly write.
         hours = min(hours, _MOST_HOURS)
     if hours == 0 or until >= NO_END:
         return hours, ()
@@ -124,12 +130,15 @@ def _hours_left(notice: Notice, now: datetime) -> tuple[int | None, tuple[dateti
 
 def _whole_hours(left: timedelta) -> int:
     """Return the value of `hours-left`: the time `left`, less a margin, rounded down to hours."""
-    # The machine is requeued when exactly N hours and the margin are left. With a microsecond less, the
-    # result is N - 1 already at that instant.
+    # The machine is requeued when exactly N hours and the margin are left, and must get N - 1 at that
+    # instant. So subtract one more microsecond (`timedelta.resolution`).
     return max(0, (left - _HOURS_LEFT_MARGIN - timedelta.resolution) // _HOUR)
 
 
 def _set_labels(node: NodeView, wanted: Mapping[str, str | None]) -> tuple[SetLabels, ...]:
-    """Return the action that gives the Node the `wanted` labels; none if it has them. None removes one."""
+    """Return the action that gives the Node the `wanted` labels; empty if it has them already.
+
+    A value of None removes its label.
+    """
     changed = minimal_patch(node.labels, wanted)
     return (SetLabels(node=node.name, uid=node.uid, labels=changed),) if changed else ()

@@ -23,18 +23,20 @@ from fivespot.core.protocol.keys import NodeStep
 def without_owner_wait_if_expired(facts: Facts, verdict: Verdict) -> Facts:
     """Return the facts of a closed Node, without the wait for the owner if the provider's answer has expired.
 
-    The provider has probably died then. Status should report that, through `gate.py`, and not blame the
-    owner.
+    A provider whose answer is past its announced end has probably died. Status should then report the
+    provider as the reason why the Node stays closed (`gate.py`), and not the owner's presence.
     """
     host = facts.owner_need.host
-    if not host.waiting or not _has_expired(facts, verdict):
+    waits_for_owner_to_leave = bool(host.waiting)
+    if not waits_for_owner_to_leave or not _has_answer_expired(facts, verdict):
         return facts
-    need = need_of(facts.obs.machine, host._replace(waiting=""), facts.requested, facts.now)
+    host_without_wait = host._replace(waiting="")
+    need = need_of(facts.obs.machine, host_without_wait, facts.requested, facts.now)
     return attrs.evolve(facts, owner_need=need)
 
 
 def owner_annotations(context: ReconcileContext, node: NodeView, step: NodeStep) -> dict[str, str | None]:
-    """Return the annotations about the owner that the Node should have after a step. None removes one.
+    """Return the annotations about the owner that the Node should have after a step; None for one to delete.
 
     They tell the agent what to report: `away-for`, the ask `wanted-until`, and the triggers. The patch also
     removes a keep that has ended, and a heartbeat that replies to an earlier ask.
@@ -47,6 +49,7 @@ def owner_annotations(context: ReconcileContext, node: NodeView, step: NodeStep)
     if (spec := context.machine.spec) is not None:
         annotations |= spec.trigger_annotations
     if kept_until is None:
+        # No keep applies, so remove the annotation of a keep that has ended.
         annotations[names.KEPT_UNTIL_ANNOTATION] = None
     if _is_heartbeat_outdated(context, node, step, away_for=away_for_text, will_ask=wanted_until is not None):
         annotations[names.AGENT_HEARTBEAT] = None
@@ -64,10 +67,8 @@ def _is_heartbeat_outdated(
     """
     beat = keys.HEARTBEAT.value_on(node) or EMPTY_HEARTBEAT
     if will_ask:
-        # The ask begins, or is about another length of absence.
-        ask_changes = not is_asked(node, context.now) or away_for != node.annotations.get(
-            names.AWAY_FOR_ANNOTATION
-        )
+        ask_begins = not is_asked(node, context.now)
+        ask_changes = ask_begins or away_for != node.annotations.get(names.AWAY_FOR_ANNOTATION)
     else:
         # The ask ends, if the Node still has a reply or `wanted-until`.
         ask_changes = bool(beat.confirms(AWAY_FOR)) or names.WANTED_UNTIL_ANNOTATION in node.annotations
@@ -76,7 +77,8 @@ def _is_heartbeat_outdated(
         return ask_changes or away_for is not None
     if not context.loan_goes_on:
         return ask_changes
-    # A lent Node keeps its heartbeat, unless an old reply "away" could cancel a drain for the owner.
+    # A lent Node keeps its heartbeat, except while it drains because the owner needs the host. An old reply
+    # "away" could then cancel that drain.
     may_cancel_drain = beat.is_away and context.target.decider is Decider.OWNER
     return ask_changes and may_cancel_drain
 
@@ -84,15 +86,16 @@ def _is_heartbeat_outdated(
 def _wanted_until_value(context: ReconcileContext, node: NodeView) -> str | None:
     """Return the value of `wanted-until`: until when the agent has to report whether the owner is away.
 
-    Return None unless that report is the only thing that can keep the Node closed. The time limit stops the
-    agent's reports even if no controller runs then.
+    Return None if the machine has no `awayFor`, or if the Node would stay closed even with the owner away.
+    The time limit stops the agent's reports even if no controller runs then.
     """
     facts = context.facts
     hold = context.facts.owner_need.reclaim
     if context.machine.intent.away_for is None or facts.owner_need.keep_cause or not offer_of(facts).up:
         return None
+    # Some holds end when the owner has been away for long enough. Those need the report, too.
     hold_outlasts_absence = hold is not None and hold.ending_events.after_owner_away_for is None
-    if hold_outlasts_absence or _has_expired(facts, context.verdict):
+    if hold_outlasts_absence or _has_answer_expired(facts, context.verdict):
         return None
     if (end := _end_of_offer(facts, context.verdict)) is not None and context.now < end:
         return format_instant(end)
@@ -112,10 +115,11 @@ def _end_of_offer(facts: Facts, verdict: Verdict) -> datetime | None:
     return add_clamped(end, TRANSITION_OVERDUE_AFTER).replace(microsecond=0) if end is not None else None
 
 
-def _has_expired(facts: Facts, verdict: Verdict) -> bool:
+def _has_answer_expired(facts: Facts, verdict: Verdict) -> bool:
     """Whether the provider's answer is past its announced end, so that `gate.py` begins no loan.
 
-    This applies only to our own provider kinds. Others may only estimate their end.
+    This applies only to 5-Spot's own provider kinds (`is_punctual`). The end that another kind announces may
+    be only an estimate.
     """
     end = _end_of_offer(facts, verdict)
     return end is not None and facts.now >= end and is_punctual(facts.obs.machine.intent.schedule)

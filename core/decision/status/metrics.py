@@ -75,7 +75,7 @@ class ReclaimTimes:
 
 
 def reclaim_times(decision: Decision, now: datetime) -> ReclaimTimes | None:
-    """Return the times of a reclaim whose loan a decision has ended by `now`; else None.
+    """Return how long a reclaim has taken until `now`, if this decision ends its loan; else None.
 
     The controller calls this after the decision's actions, for the metrics of how long an owner waits.
     """
@@ -87,9 +87,11 @@ def reclaim_times(decision: Decision, now: datetime) -> ReclaimTimes | None:
         return None
     if record is None or not in_progress(record) or record.observed_at is None:
         return None
-    # A deletion of the Node also proves the drain: a plan deletes it with the Machine only if it has no pod.
+    # A plan deletes the Node together with the Machine only if the Node has no pods. So that deletion also
+    # shows that the drain has finished.
     deletes_node = any(isinstance(each, DeleteNode) for each in actions)
     drained = record.pods_deleted_at is not None or returns_node or deletes_node
+    # `received_at`, when the API server stored the request, is set only if the controller noticed it late.
     since = record.received_at or record.observed_at
     return ReclaimTimes(
         latency=now - since,

@@ -99,24 +99,32 @@ def _read_secret_name(text: str) -> str:
 
 
 def _split_entries(text: str, separator: str = "[,;\n]") -> list[str]:
-    """Split a cell such as `[a, "b"]`, into its distinct entries, without brackets and quotes."""
+    """Split a cell such as `[a, "b"]` into its distinct entries, without brackets and quotes.
+
+    `separator` is a regular expression.
+    """
     if bracketed := _IN_BRACKETS.fullmatch(text):
         text = "".join(bracketed.groups(""))
-    # An entry with a backslash keeps its quotes, and is refused: each language has other escapes.
+    # An entry is in double quotes, in single quotes, or bare; each form has one group. A quoted entry with a
+    # backslash counts as bare and keeps its quotes, because YAML, JSON and PowerShell read escapes
+    # differently. A later check refuses it.
     entry_pattern = rf"""(?s) *+(?:"([^"\\]*)" *|'([^'\\]*)' *|(.*?))(?:{separator}|\Z)"""
     entries = ("".join(groups).strip() for groups in re.findall(entry_pattern, text))
     return list(dict.fromkeys(filter(None, entries)))
 
 
 def program_entries(text: str) -> list[str]:
-    """Return the `killIfCommands` of a cell such as `java; blender`. `lint` finds other separators in them.
+    """Return the `killIfCommands` of a cell such as `java; blender`.
+
+    An entry that contains an unknown separator is not split here; `lint` reports it.
 
     Raises:
         ValueError: an entry has half a pair of brackets, and so would match no program.
     """
     entries = _split_entries(text, _BETWEEN_PROGRAMS)
     for entry in entries:
-        # Any text is valid after `argv:`.
+        # Any text is valid after `argv:`. Only other prefixes may come before it, and these begin with a
+        # letter. So an entry such as `[argv:x` is still checked.
         is_free_text = ARGV_PREFIX in entry and entry[0].isalpha()
         if not is_free_text and any(entry.count(left) != entry.count(right) for left, right in _BRACKETS):
             raise ValueError(

@@ -95,7 +95,7 @@ class FakePorts:
         No read is stale here, and every dry run passes.
         """
         if part is Part.SPEC_CHECK:
-            return Present(result_of(obs.machine, (), self.at))
+            return Present(result_of(obs.machine, errors=(), now=self.at))
         seen: Known[Any] | None = getattr(obs, part.value)
         return seen or Absent(live=True)
 

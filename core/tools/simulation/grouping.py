@@ -42,12 +42,12 @@ _STATUS_FIELDS_OF_THE_PAST: Final = (
     "observed_generation", "return_deadline", "record",
 )  # fmt: skip
 """Fields of status that differ from machine to machine, but change no phase of a simulated one."""
-_OF_THE_DRAIN: Final[Mapping[str, Any]] = {
+_CLEARED_DRAIN_FIELDS: Final[Mapping[str, Any]] = {
     **dict.fromkeys(("started_at", "drain_deadline", "deadline", "drained_at", "remaining_pods")),
     "cordoned": False,
     "blocked_by": (),
 }
-_OF_EVENT: Final = attrgetter(
+_COMPARED_EVENT_FIELDS: Final = attrgetter(
     *attrs.fields_dict(ScriptEvent).keys() - {"index", "at", "target", "timezone", "spec"}
 )
 _REFERENCES: Final = ("machine_ref", "bootstrap_ref", "infrastructure_ref", "node_ref")
@@ -141,8 +141,12 @@ def group_machines(machines: Sequence[Machine], script: Script) -> list[MachineG
         for host in edited_hosts(machine.view, script.get(machine.key, ()))
     }
     groups = []
-    for index, (key, hosts) in enumerate(_alike_hosts(machines, script, edited_host_keys).items()):
-        shares_host = len(hosts[0]) > 1 or key in edited_host_keys
+    alike_hosts = _alike_hosts(machines, script, edited_host_keys)
+    for index, (key, hosts) in enumerate(alike_hosts.items()):
+        # Alike hosts have the same number of rows, and a host with several machines has several rows.
+        has_several_machines = len(hosts[0]) > 1
+        # A host that a scripted edit involves is simulated alone, so its `key` is its host key.
+        shares_host = has_several_machines or key in edited_host_keys
         for representative, members in _representatives(hosts, index):
             events = _events_of_representative(representative, members, script)
             groups.append(
@@ -156,7 +160,11 @@ def group_machines(machines: Sequence[Machine], script: Script) -> list[MachineG
 def _alike_hosts(
     machines: Sequence[Machine], script: Script, edited_host_keys: Collection[Hashable]
 ) -> dict[Hashable, list[_Rows]]:
-    """Return the hosts by their fingerprints. A host that must be simulated alone is under its own key."""
+    """Return lists of hosts that behave alike, by their common fingerprint. Each host is given as its rows.
+
+    A row is a list of the host's machines that behave alike. A host that must be simulated alone is the only
+    entry under its `_host_key`. That includes `edited_host_keys`, the hosts that scripted edits involve.
+    """
     by_name = sorted(machines, key=attrgetter("key"))
     by_host = grouped(by_name, lambda machine: _host_key(machine, machine.view.host))
     alike: dict[Hashable, list[_Rows]] = {}
@@ -179,12 +187,16 @@ def _events_of_representative(
     """Return the events of the member whose events are earliest, addressed to the representative."""
     events_by_member = (script.get(member.machine.key, ()) for member in members)
     earliest = min(events_by_member, key=lambda events: [event.at for event in events])
+    # An event's `target` is the kind, the namespace and the name of its object. Replace only the name.
     return tuple(attrs.evolve(event, target=(*event.target[:2], representative.name)) for event in earliest)
 
 
 def _host_key(machine: Machine, host: str) -> Hashable:
     """Return a key that is equal for machines that share `host`. A machine without a host gets its own."""
-    return (machine.host_key[0], host) if host else machine.key
+    if not host:
+        return machine.key
+    namespace, _ = machine.host_key
+    return namespace, host
 
 
 def _rows_of_host(sharing: Sequence[Machine], script: Script) -> tuple[Hashable, _Rows]:
@@ -209,13 +221,15 @@ def _rows_of_host(sharing: Sequence[Machine], script: Script) -> tuple[Hashable,
 def _representatives(hosts: Sequence[_Rows], index: int) -> Iterator[tuple[Machine, tuple[Member, ...]]]:
     """Yield a representative machine, and the members that it stands for, for each row of these hosts.
 
-    The hosts behave alike, so their rows correspond by position. A representative has placeholders for its
-    name, host and Node. A machine that is like no other one represents itself.
+    A row is a list of one host's machines that behave alike. The hosts behave alike too, so their rows
+    correspond by position. A representative has placeholders for its name, host and Node; `index` makes the
+    first two unique among all groups. A machine that is like no other one represents itself.
     """
     if len(hosts) == 1 and all(len(row) == 1 for row in hosts[0]):
         yield from ((row[0], (Member(machine=row[0]),)) for row in hosts[0])
         return
-    # If machines want one host at once, the first name gets it. So the placeholders have the same order.
+    # If machines want one host at once, the machine whose name sorts first gets it. The padded position
+    # makes the placeholders sort as the real names do.
     name_placeholders = [f"{{NAME#{index}.{position:06}}}" for position in range(len(hosts[0]))]
     host_placeholder = f"{{HOST#{index}}}"
     words_by_host = [_words_of_host(rows, name_placeholders, host_placeholder) for rows in hosts]
@@ -237,7 +251,10 @@ def _words_of_host(rows: _Rows, name_placeholders: Sequence[str], host_placehold
 
 
 def _with_placeholders(machine: Machine, name: str, host: str) -> Machine:
-    """Return the machine with these placeholders for name and host, and others for Node and message."""
+    """Return the machine with the placeholders `name` and `host` instead of its own name and host.
+
+    Its Node name and its status message become fixed placeholders.
+    """
     view = machine.view
     anonymous = attrs.evolve(
         view,
@@ -252,9 +269,9 @@ def _with_placeholders(machine: Machine, name: str, host: str) -> Machine:
 def _as_member(machine: Machine, words: Mapping[str, str]) -> Member:
     """Return a machine as a member of a group for which one representative is simulated.
 
-    `words` maps each placeholder in the representative's messages to this machine's own name or host. This
-    adds the placeholder for the machine's Node. In the message of the machine's status, it replaces these
-    names with their placeholders, so that the messages of members can be compared.
+    `words` maps each placeholder in the representative's messages to this machine's own name or host. The
+    member gets these values, and the name of its Node. It also gets its status message with placeholders
+    instead of those values, so that the messages of members can be compared.
     """
     status = machine.view.status
     node = machine.view.intent.node_name or (status.node_ref.name if status.node_ref is not None else "")
@@ -268,8 +285,9 @@ def _as_member(machine: Machine, words: Mapping[str, str]) -> Member:
 def _needs_own_simulation(view: MachineView, events: Sequence[ScriptEvent]) -> bool:
     """Return whether a machine must be simulated on its own, not in a group.
 
-    That is so if it has its own timers or faults, a field that `shortcuts.py` does not list, or a host with
-    characters that cannot replace a placeholder.
+    That is so if its spec is invalid, or if the spec or a scripted edit has a field that grouping does not
+    support. It is also so if the machine is being deleted, has a timer or a fault of its own, or has a host
+    with characters that cannot replace a placeholder.
     """
     status = view.status
     return bool(
@@ -277,10 +295,10 @@ def _needs_own_simulation(view: MachineView, events: Sequence[ScriptEvent]) -> b
         or not FIELDS_THAT_ALLOW_GROUPING.covers(view.spec)
         or not all(FIELDS_THAT_ALLOW_GROUPING.covers_edit(it.spec) for it in events)
         or view.metadata.deleting
-        or (status.reclaim and status.reclaim.state)
-        or (status.provisioning and status.provisioning.not_before)
-        or (status.spot_schedule and status.spot_schedule.ignored_answer is not None)
-        or blocks_creation(status.spec_check)
+        or (status.reclaim and status.reclaim.state)  # a reclaim or its hold
+        or (status.provisioning and status.provisioning.not_before)  # a failed Machine awaits replacement
+        or (status.spot_schedule and status.spot_schedule.ignored_answer is not None)  # an unsteady provider
+        or blocks_creation(status.spec_check)  # a dry run has found unknown fields
         or not _SAFE_WORD.fullmatch(view.host)
     )
 
@@ -296,10 +314,14 @@ def _fingerprint(machine: Machine, events: Sequence[ScriptEvent]) -> Hashable:
         (key, value) for key, value in meta.annotations.items() if may_affect_decisions(key)
     )
     # `status.reclaim` matters only with scripted events: past reclaims lengthen the hold after a new one.
-    script = (view.status.reclaim, *[(_OF_EVENT(it), repr(it.spec)) for it in events])
+    script = (view.status.reclaim, *[(_COMPARED_EVENT_FIELDS(it), repr(it.spec)) for it in events])
     return (
         (meta.namespace, meta.finalizers, annotations, machine.cluster, bool(view.host)),
-        (_DECIDING_FIELDS(view.spec), _anonymous_status(view, "", reclaim=None), script if events else None),
+        (
+            _DECIDING_FIELDS(view.spec),
+            _anonymous_status(view, name="", reclaim=None),
+            script if events else None,
+        ),
     )
 
 
@@ -307,6 +329,7 @@ def _anonymous_status(view: MachineView, name: str, **changes: Any) -> Scheduled
     """Return the machine's status without all that is individual, so that equal statuses compare equal.
 
     Its references get `name` and fixed uids, and its timestamps and records of the past are cleared.
+    `changes` has new values for further fields. A status that has no phase yet is returned as it is.
     """
     status = view.status
     if status.phase is None:
@@ -314,16 +337,17 @@ def _anonymous_status(view: MachineView, name: str, **changes: Any) -> Scheduled
     changes |= dict.fromkeys(_STATUS_FIELDS_OF_THE_PAST)
     for field in _REFERENCES:
         if reference := getattr(status, field):
+            # The field's name serves as a uid that is the same for all machines.
             changes[field] = attrs.evolve(reference, name=name, uid=field)
-    if spot := status.spot_schedule:
+    if provider := status.spot_schedule:
         # Round to the minute: each machine has seen the same change of its provider at another microsecond.
-        times = tuple(at.replace(second=0, microsecond=0) for at in spot.changed_at or ())
-        changes["spot_schedule"] = attrs.evolve(spot, last_transition_time=None, changed_at=times or None)
+        times = tuple(at.replace(second=0, microsecond=0) for at in provider.changed_at or ())
+        changes["spot_schedule"] = attrs.evolve(provider, last_transition_time=None, changed_at=times or None)
     if status.provisioning is not None:
         changes["provisioning"] = attrs.evolve(status.provisioning, started_at=None)
     if status.shutdown is not None:
         # A simulated Node has no pods, so no drain comes near its deadline.
-        changes["shutdown"] = attrs.evolve(status.shutdown, **_OF_THE_DRAIN)
+        changes["shutdown"] = attrs.evolve(status.shutdown, **_CLEARED_DRAIN_FIELDS)
     if status.lent_since is not None:
         changes["lent_since"] = _LONG_AGO
     return attrs.evolve(status, conditions=lasting_conditions(view), message=None, **changes)

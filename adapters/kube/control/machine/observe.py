@@ -71,8 +71,8 @@ class CacheObserver:
         """Return all parts as they are in the caches."""
         child = _readable(self.children.get(child_key(machine)))
         if way_of(machine).has_objects:
-            return self._with_objects(machine, child, memory)
-        node, _ = _nodes(machine, None, child, memory)
+            return self._observe_with_cluster_api(machine, child, memory)
+        node, _ = _nodes(machine, capi=None, child=child, memory=memory)
         return Observation(
             machine=machine,
             provider=self._provider(machine, memory),
@@ -84,19 +84,23 @@ class CacheObserver:
             access_lost=self._access_lost(machine, child),
         )
 
-    def _with_objects(self, machine: MachineView, child: Child | Unknown, memory: Memory) -> Observation:
+    def _observe_with_cluster_api(
+        self, machine: MachineView, child: Child | Unknown, memory: Memory
+    ) -> Observation:
         """Return the observation of a machine that is lent through Cluster API's objects."""
         namespace = machine.metadata.namespace
         name = machine.metadata.name
         capi = self._cached(streams.CAPI_MACHINES, namespace, name)
-        host = self._cached(streams.dependent_stream(machine, Role.INFRASTRUCTURE), namespace, name)
+        infrastructure = self._cached(streams.dependent_stream(machine, Role.INFRASTRUCTURE), namespace, name)
         node, last_node = _nodes(machine, value_of(capi), child, memory)
-        machines = self.watches.reflector(streams.CAPI_MACHINES)
-        named = child.matching(*names_of(machine.metadata)) if isinstance(child, Child) else ()
+        capi_cache = self.watches.reflector(streams.CAPI_MACHINES)
+        nodes_naming_machine = child.matching(*names_of(machine.metadata)) if isinstance(child, Child) else ()
 
-        def claimed(seen: NodeView | None) -> bool:
+        def is_claimed(candidate: NodeView | None) -> bool:
             """Return whether a CAPI Machine has this Node's provider id, so that the Node is no leftover."""
-            return seen is not None and machines is not None and bool(machines.by_index(seen.provider_id))
+            if candidate is None or capi_cache is None:
+                return False
+            return bool(capi_cache.by_index(candidate.provider_id))
 
         return Observation(
             machine=machine,
@@ -104,17 +108,17 @@ class CacheObserver:
             cluster=self._cached(streams.CLUSTERS, namespace, machine.intent.cluster_name),
             capi_machine=capi,
             bootstrap=self._cached(streams.dependent_stream(machine, Role.BOOTSTRAP), namespace, name),
-            infrastructure=host,
-            host_users=self._host_users(machine, value_of(host)),
+            infrastructure=infrastructure,
+            host_users=self._host_users(machine, value_of(infrastructure)),
             node=node,
             last_node=last_node,
-            last_node_claimed=claimed(value_of(last_node)),
-            unclaimed_nodes=tuple(seen for seen in named if not claimed(seen)),
+            last_node_claimed=is_claimed(value_of(last_node)),
+            unclaimed_nodes=tuple(each for each in nodes_naming_machine if not is_claimed(each)),
             pods=_pods(machine, child, value_of(node) or value_of(last_node), memory),
             pods_cached=True,
             spec_check=Absent(),
             agent_config=_agent_config(machine, child, value_of(node)),
-            capi_version=machines.resource.version if machines is not None else V1BETA2,
+            capi_version=capi_cache.resource.version if capi_cache is not None else V1BETA2,
             same_host=self.same_host(machine.metadata.key) or "",
             access_lost=self._access_lost(machine, child),
         )
@@ -146,7 +150,8 @@ class CacheObserver:
         """Return the infrastructure objects in the machine's namespace that use the same host.
 
         `ours` is the machine's own infrastructure object, whose host may differ from the spec's. Objects
-        without our label count too, because the host may be in use outside 5-Spot.
+        without our label count too, because the host may be in use outside 5-Spot. The result is Absent if
+        no such objects are watched for this machine, and Unknown if their cache cannot be relied on.
         """
         labelled = streams.dependent_stream(machine, Role.INFRASTRUCTURE)
         unlabelled = streams.unlabelled_stream(machine)
@@ -159,8 +164,8 @@ class CacheObserver:
             for host in {machine.host, ours.host if ours is not None else ""}:
                 found += cache.by_index(host)
         views = filter(None, map(value_of, found))
-        near = [view for view in views if view.metadata.namespace == machine.metadata.namespace]
-        return Present(tuple(sorted(near, key=lambda view: view.metadata.name)))
+        in_namespace = [view for view in views if view.metadata.namespace == machine.metadata.namespace]
+        return Present(tuple(sorted(in_namespace, key=lambda view: view.metadata.name)))
 
     def _reflector(self, stream: WatchSpec[T]) -> Reflector[T] | Unknown:
         """Return the cache of a stream; Unknown if it is not filled yet, not served, or forbidden."""
@@ -170,21 +175,21 @@ class CacheObserver:
                 self.watches.fault(stream), f"{stream.kind} objects have not been read yet"
             )
         if (denied := self.watches.denied(stream)) is not None:
-            return streams.unreadable(denied, "")
+            return streams.unreadable(denied, otherwise="")
         return reflector
 
     def _provider(self, machine: MachineView, memory: Memory) -> Known[ProviderView]:
         """Return the cached view of the provider that the machine's schedule refers to.
 
-        Also update `memory.stale_since`: since when the provider's status has been about an older spec.
+        Also update `memory.provider_stale_since`: since when the provider's status describes an older spec.
         """
         stream = streams.provider_stream(machine)
         schedule = machine.intent.schedule
         if stream is None or schedule is None:
             return Unknown(reasons.PROVIDER_UNREADABLE, "spec.schedule cannot be read")
-        place = (stream, machine.metadata.namespace, schedule.name)
+        namespace = machine.metadata.namespace
         found, memory.provider_stale_since = streams.seen_provider(
-            self.watches, *place, memory.provider_stale_since, self.clock.now()
+            self.watches, stream, namespace, schedule.name, memory.provider_stale_since, self.clock.now()
         )
         return found
 
@@ -194,8 +199,10 @@ def _readable(child: Child | Unknown) -> Child | Unknown:
     if isinstance(child, Unknown):
         return child
     if child.nodes is None or not child.nodes.synced.is_set():
-        return child.unreadable(child.watches.fault(streams.NODES), "its Nodes are being read")
-    return child if child.lasting_watch_error is None else child.unreadable(child.lasting_watch_error, "")
+        return child.unreadable(child.watches.fault(streams.NODES), otherwise="its Nodes are being read")
+    if child.lasting_watch_error is not None:
+        return child.unreadable(child.lasting_watch_error, otherwise="")
+    return child
 
 
 def _nodes(
@@ -215,8 +222,8 @@ def _pods(
 ) -> Known[tuple[PodView, ...]]:
     """Return the cached pods of the machine's Node; Absent while they are not needed.
 
-    Also start the checks that the DaemonSets which they name exist. A pod whose DaemonSet does not exist is
-    returned as an ordinary pod, so that a drain does not spare it.
+    Also start to check whether the DaemonSets in the pods' owner references exist. A pod whose DaemonSet does
+    not exist is returned as an ordinary pod, so that a drain does not spare it.
     """
     if isinstance(child, Unknown):
         return child
@@ -233,17 +240,19 @@ def _pods(
 def _pods_stream(
     machine: MachineView, node: NodeView | None, memory: Memory
 ) -> WatchSpec[Known[PodView]] | None:
-    """Return the watch for the pods of the machine's Node; None while no decision needs them.
+    """Return the watch for the pods of the machine's Node; None while no decision needs the pods.
 
-    A closed Node gets a watch that is not urgent. During a reclaim, the Node may be gone in a moment. So its
-    watch is `brief`: it lists from the server's cache, and starts to watch only later. A normal watch
-    replaces the brief one once the controller deletes the pods apart from the removal (`memory.stops_work`).
+    `memory.stops_work` means that the owner has waited too long for the removal of the machine, so that the
+    controller now deletes the pods directly. That always needs a watch.
     """
     way = way_of(machine)
     if node is None or not (memory.stops_work or way.needs_pods(machine, node)):
         return None
     if way.is_idle(machine, node):
+        # The Node is closed, so its watch is not urgent.
         return streams.closed_pods_stream(node.name)
+    # During a reclaim, the Node may be gone in a moment. A `brief` watch lists from the server's cache, and
+    # starts to watch only later.
     return streams.pods_stream(node.name, brief=is_reclaimed(machine, node) and not memory.stops_work)
 
 
