@@ -11,7 +11,7 @@ Key: TypeAlias = tuple[str, str]
 
 _MIN_HISTORY_LENGTH = 10_000
 """The fewest changes kept for watches from an old version. A real server keeps those of five minutes."""
-_BEGIN = 100
+_FIRST_REVISION = 100
 """The version of an empty store. A real server creates objects itself, so version 1 is always too old."""
 
 
@@ -31,15 +31,16 @@ class ObjectStore:
 
     Attributes:
         revision: the version of the last change.
-        oldest: the oldest version from which a watch can start.
+        oldest_revision: the oldest version from which a watch can start.
     """
 
     def __init__(self) -> None:
         """Start empty. `revision` is the last resourceVersion; no watch begins before `oldest_revision`."""
-        self.revision = _BEGIN
-        self.oldest_revision = _BEGIN
+        self.revision = _FIRST_REVISION
+        self.oldest_revision = _FIRST_REVISION
         self._objects: dict[str, dict[Key, Object]] = {}
         self._history: list[Revision] = []
+        # The objects of each paginated list, by its resource and the version of its first page.
         self._pages: dict[tuple[str, int], list[tuple[Key, Object]]] = {}
         self._listeners: list[Callable[[Revision], None]] = []
 
@@ -73,7 +74,7 @@ class ObjectStore:
         return [(resource, key) for resource, objects in self._objects.items() for key in objects]
 
     def page(self, resource: str, revision: int) -> list[tuple[Key, Object]]:
-        """Return all objects as they were at a list's first page. Raise KeyError if it was forgotten."""
+        """Return the objects that `keep_page` saved for a paginated list; KeyError if they have expired."""
         return self._pages[resource, revision]
 
     def keep_page(self, resource: str, items: list[tuple[Key, Object]], revision: int) -> None:
@@ -97,9 +98,11 @@ class ObjectStore:
         """Add a change to the history, drop the oldest part of a long history, and call the listeners."""
         self._history.append(change)
         if len(self._history) > 2 * _MIN_HISTORY_LENGTH:
-            self.oldest_revision = self._history[-_MIN_HISTORY_LENGTH - 1].revision
+            # A watch needs only the changes after its version, so it can start at the last dropped change.
+            last_dropped = self._history[-_MIN_HISTORY_LENGTH - 1]
+            self.oldest_revision = last_dropped.revision
             del self._history[:-_MIN_HISTORY_LENGTH]
-            self._pages.clear()
+            self._pages.clear()  # the continue tokens of paginated lists expire, too
         for listener in list(self._listeners):
             listener(change)
 

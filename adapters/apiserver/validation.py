@@ -71,9 +71,13 @@ def forbidden_field_cause(field: str, rule: str) -> Cause:
 
 
 def check_decodable(kind: ApiKind, item: Object) -> None:
-    """Refuse an object that the real server could not decode into its Go type."""
+    """Refuse an object that the real server could not decode into its Go type.
+
+    Raise NotUnderstood if an object of a built-in kind has a top-level field that this server does not know.
+    """
     if not kind.custom and (unknown := set(item) - {"apiVersion", "kind", "metadata"} - kind.fields):
         raise NotUnderstood(f"{unknown} at the top of a {kind.kind}")
+    # A custom resource has no Go type, apart from its metadata.
     typed_mappings = () if kind.custom else kind.fields & {"spec", "status", "stringData"}
     for part in ("metadata", *typed_mappings):
         if not isinstance(item.get(part) or {}, dict):
@@ -198,7 +202,8 @@ def check_event_change(kind: ApiKind, old: Object, new: Object) -> None:
         if old.get(field) != new.get(field)
     ]
     if causes:
-        raise invalid("", kind.kind, new["metadata"]["name"], *causes)
+        core_group = ""  # the real server validates Events as objects of that group
+        raise invalid(core_group, kind.kind, new["metadata"]["name"], *causes)
 
 
 def _kind_specific_causes(kind: ApiKind, item: Object) -> list[Cause]:
@@ -236,7 +241,11 @@ def _lease_causes(spec: Object) -> list[Cause]:
 
 
 def _event_causes(item: Object) -> list[Cause]:
-    """Return the causes for which the real server would refuse this Event of events.k8s.io."""
+    """Return the causes for which the real server would refuse this Event of events.k8s.io.
+
+    The real server validates it as an Event of the core group. So the causes say `message` for `note`, and
+    `involvedObject` for `regarding`.
+    """
     required = ("eventTime", "reportingController", "reportingInstance", "action", "reason")
     causes = [missing_field_cause(field) for field in required if not item.get(field)]
     controller = item.get("reportingController") or ""
@@ -247,6 +256,7 @@ def _event_causes(item: Object) -> list[Cause]:
         causes.append(invalid_value_cause("type", "", f"has invalid value: {event_type}"))
     if len(item.get("note") or "") > _LONGEST_NOTE:
         causes.append(invalid_value_cause("message", "", "can have at most 1024 characters"))
+    # An Event about a cluster-scoped object must be in the namespace `default`.
     if not (item.get("regarding") or {}).get("namespace") and item["metadata"].get("namespace") != "default":
         causes.append(invalid_value_cause("involvedObject.namespace", "", "does not match event.namespace"))
     if (series := item.get("series")) is not None:

@@ -10,8 +10,8 @@ from fivespot.core.text import one_line
 
 _WITH_ZONES: Final = ("DTSTART", "DTEND", "RECURRENCE-ID", "EXDATE", "RDATE")
 _SINGLE_VALUED: Final = ("DTSTART", "DTEND", "DURATION", "RECURRENCE-ID")
-_TIMES: Final = (*_WITH_ZONES, "DURATION", "RRULE")
-_SIGNIFICANT: Final = (*_TIMES, "STATUS", "SUMMARY")
+_TIME_PROPERTIES: Final = (*_WITH_ZONES, "DURATION", "RRULE")
+_SIGNIFICANT: Final = (*_TIME_PROPERTIES, "STATUS", "SUMMARY")
 """If one of these differs, two events differ. The time of the export, or a reminder, does not count."""
 _EARLIEST_YEAR: Final = 1000
 _LONGEST: Final = timedelta(days=365_000)
@@ -47,7 +47,8 @@ def name_of(part: Any) -> str:
 def periods(calendar: Any) -> Iterator[timedelta]:
     """Yield the length of each occurrence that has its own length (RDATE with periods).
 
-    The search for occurrences must begin earlier by the longest one, or it would miss that occurrence.
+    The caller begins its search for occurrences earlier by the greatest of these lengths. Otherwise it would
+    miss an occurrence that has begun before the searched range.
     """
     for event in calendar.walk("VEVENT"):
         for _, start, end in _times(event, "RDATE"):
@@ -69,7 +70,7 @@ def _refuse_ambiguous_zone_names(calendars: Sequence[Any]) -> None:
         for zone in calendar.walk("VTIMEZONE"):
             name = str(zone.get("TZID"))
             definition = zone.to_ical()
-            # For a name of IANA, the packages ignore the definition.
+            # For a zone with an IANA name, the iCalendar libraries ignore the file's definition.
             if name not in used_names or name in zones.names():
                 continue
             first_definition = definitions.setdefault(name, definition)
@@ -81,11 +82,14 @@ def _refuse_ambiguous_zone_names(calendars: Sequence[Any]) -> None:
 
 
 def _problems(event: Any, seen: dict[tuple[str, str, int], Any]) -> Iterator[str]:
-    """Yield each reason why an event would be misread. `seen` has earlier events, to find duplicates."""
+    """Yield each reason why an event would be misread.
+
+    `seen` has the earlier events by UID, RECURRENCE-ID and SEQUENCE, to find duplicates. `event` is added.
+    """
     if "DTSTART" not in event:
         yield "it has no DTSTART"
         return
-    broken = [f"{name} cannot be read: {why}" for name, why in event.errors if name in _TIMES]
+    broken = [f"{name} cannot be read: {why}" for name, why in event.errors if name in _TIME_PROPERTIES]
     repeated = [
         f"it has more than one {name}" for name in _SINGLE_VALUED if isinstance(event.get(name), list)
     ]
@@ -93,10 +97,11 @@ def _problems(event: Any, seen: dict[tuple[str, str, int], Any]) -> Iterator[str
         yield from (*broken, *repeated)
         return
     if "EXRULE" in event:
-        # RFC 5545 has removed EXRULE, so the packages ignore it.
+        # RFC 5545 has removed EXRULE, so the iCalendar libraries ignore it.
         yield "EXRULE is not supported; export the excluded days as EXDATE"
     for name in _WITH_ZONES:
         for zone, at, _ in _times(event, name):
+            # The parser leaves a time without `tzinfo` if it does not know the zone that the line names.
             if zone and isinstance(at, datetime) and at.tzinfo is None:
                 yield (
                     f"{name} is in the time zone {zone!r}, which is not known; export it with its VTIMEZONE, "
@@ -116,12 +121,12 @@ def _problems(event: Any, seen: dict[tuple[str, str, int], Any]) -> Iterator[str
 def _length_problems(event: Any) -> Iterator[str]:
     """Yield each problem of an event's DTEND and DURATION (RFC 5545, sections 3.6.1, 3.8.2.2 and 3.8.2.5).
 
-    Only one of them may be there. DTEND is a date or a time as DTSTART is, and not before it.
+    An event must not have both. DTEND must be of the same type as DTSTART, date or time, and not be earlier.
     """
     start = event["DTSTART"].dt
     length = timedelta()
     starts_with_time = isinstance(start, datetime)
-    # Thunderbird adds DURATION:PT0S to the DTEND of a moved occurrence.
+    # Ignore a DURATION of zero beside a DTEND: Thunderbird writes both for a moved occurrence.
     if "DURATION" in event and (event["DURATION"].dt or "DTEND" not in event):
         length = event["DURATION"].dt
         if "DTEND" in event:
@@ -142,13 +147,18 @@ def _length_problems(event: Any) -> Iterator[str]:
         if end < start:
             yield f"DTEND {end} is before DTSTART {start}"
     if start.year < _EARLIEST_YEAR or length > _LONGEST:
-        # The packages subtract this length from the days of interest, and Python has no year 0.
+        # To find events that have begun earlier, the iCalendar libraries subtract the length from the start
+        # of a search. With such extreme dates, that can fall before the year 1, which Python cannot express.
         yield f"it begins in the year {start.year} and lasts {length.days} days; correct its dates"
 
 
 def _times(event: Any, name: str) -> Iterator[tuple[str | None, date, date | timedelta | None]]:
-    """Return a property's dates and times: the zone in its line, the start, and a period's end or length."""
+    """Yield `(TZID, start, end)` for each date or time in the event's property `name`.
+
+    `end` is the end or the length of a period, and None for a value that is no period.
+    """
     for line in property_values(event, name):
+        # A line of EXDATE or RDATE has a list of values in `dts`. Any other line is its own single value.
         for each in getattr(line, "dts", [line]):
             start, end = each.dt if isinstance(each.dt, tuple) else (each.dt, None)
             yield line.params.get("TZID"), start, end

@@ -9,8 +9,8 @@ import yaml
 def shipped_objects(folder: str) -> list[dict[str, Any]]:
     """Return the objects of a kustomize folder that ships in this package, such as `controller`.
 
-    This follows the folder's resources and applies its patches, so it needs no kustomize. The image is a
-    placeholder.
+    This follows the folder's resources and applies its patches, so it needs no kustomize. The containers'
+    `image` is a placeholder.
     """
     (kustomization,) = _documents(folder, "kustomization.yaml")
     objects = []
@@ -33,7 +33,7 @@ def _merge(target: dict[str, Any], patch: dict[str, Any]) -> None:
     """Apply a strategic merge patch, as our folders use it. A test compares the result with kustomize."""
     for key, value in patch.items():
         if key == "containers":
-            _merge(target[key][0], value[0])
+            _merge(target[key][0], value[0])  # our patches change only the first container
         elif isinstance(value, dict):
             _merge(target.setdefault(key, {}), value)
         else:

@@ -314,7 +314,8 @@ class PodView:
     @property
     def has_long_grace(self) -> bool:
         """Whether it is being deleted, and another deletion could shorten its grace period."""
-        return self.deleting and not (self.forced or self.shortened)
+        is_grace_short = self.forced or self.shortened  # by its first deletion, or by a later deletion
+        return self.deleting and not is_grace_short
 
 
 @attrs.frozen(kw_only=True)
@@ -505,9 +506,9 @@ class Observation(DeprecatedObservationFields):
 
 
 def owned_by(metadata: Metadata, machine: Metadata) -> OwnerReference | None:
-    """Return the owner reference to the ScheduledMachine of that name, with any uid; None without one.
+    """Return the owner reference in `metadata` that names the ScheduledMachine `machine`; else None.
 
-    A restore from a backup keeps an owner's name, but not its uid.
+    The uid is not compared, because a restore from a backup keeps a machine's name, but not its uid.
     """
     for entry in metadata.owners:
         if entry.kind == names.MACHINE_KIND and entry.name == machine.name:
@@ -518,17 +519,17 @@ def owned_by(metadata: Metadata, machine: Metadata) -> OwnerReference | None:
 def machine_named_by(node: NodeView) -> str:
     """Return the machine that a Node names: `namespace/name`, `/name` if the namespace is unknown, or empty.
 
-    Cluster API annotates the Node of a Machine, k0smotron labels it, and our cordon marks it.
+    The name comes from Cluster API's annotation, else from k0smotron's label, else from the annotation that
+    5-Spot writes with its cordon.
     """
     if name := node.annotations.get(names.NODE_MACHINE_ANNOTATION):
         return f"{node.annotations.get(names.NODE_CLUSTER_NAMESPACE, '')}/{name}"
     if name := node.labels.get(names.K0SMOTRON_MACHINE):
         return f"/{name}"
-    # A plain Node, which has `claimed-by`, names no machine by its cordon. Otherwise it would be cleaned up
-    # as a leftover of Cluster API if its machine vanished during a drain.
-    return (
-        "" if names.CLAIMED_BY_ANNOTATION in node.annotations else node.annotations.get(names.CORDONED_BY, "")
-    )
+    # Ignore the cordon's annotation on a plain Node. If its machine vanished during a drain, a Node that
+    # names the machine would be cleaned up as a leftover of Cluster API.
+    is_plain_node = names.CLAIMED_BY_ANNOTATION in node.annotations
+    return "" if is_plain_node else node.annotations.get(names.CORDONED_BY, "")
 
 
 def names_of(machine: Metadata) -> tuple[str, str]:
@@ -548,10 +549,10 @@ def lookup_keys_of(node: NodeView) -> list[str]:
 
 
 def last_node_name(machine: MachineView) -> str:
-    """Return the name of the Node that may be left over, else of the Node with the reclaim request.
+    """Return the name of the machine's last Node, as status records it; empty if status names no Node.
 
-    Both come from status; the result is empty without either. The controller looks this Node up when the CAPI
-    Machine is gone, to clean it up.
+    That is `status.lastNode`, else the Node that had the reclaim request. When the CAPI Machine is gone, the
+    controller looks this Node up, to clean up a Node that is left over.
     """
     last = machine.status.last_node
     reclaim = machine.status.reclaim

@@ -21,8 +21,8 @@ from fivespot.core.names import FINALIZER
 def hold_after_reclaim(context: ReconcileContext) -> tuple[Reclaim | None, tuple[Event, ...]]:
     """Return the new `status.reclaim` and its Events: a finished reclaim becomes a hold.
 
-    Call it once the host is back with its owner. The end of an existing hold follows the present
-    `rejoinAfter`. Surviving pods stay listed only if the host may have missed its reset.
+    Call it once the host is back with its owner. For an existing hold, the end is computed again, because
+    `rejoinAfter` may have been edited.
     """
     record = reclaim_record(context)
     if record is None:
@@ -34,7 +34,10 @@ def hold_after_reclaim(context: ReconcileContext) -> tuple[Reclaim | None, tuple
         return record, ()
     if not reclaims.in_progress(record):
         return record, ()
-    if condition(context.status.conditions, reasons.HOST_RESET) is None:
+    # The reclaim has just finished. Its pods can still run only if the host has missed its reset, which
+    # uninstalls the kubelet. The condition HostReset exists only to warn of that.
+    may_have_missed_reset = condition(context.status.conditions, reasons.HOST_RESET) is not None
+    if not may_have_missed_reset:
         record = attrs.evolve(record, running_pods=None)
     rejoin_after = context.machine.intent.rejoin_after
     duration = timedelta(seconds=rejoin_after.seconds) if rejoin_after else None
@@ -43,12 +46,12 @@ def hold_after_reclaim(context: ReconcileContext) -> tuple[Reclaim | None, tuple
 
 
 def _hold_message(context: ReconcileContext, record: Reclaim) -> str:
-    """Return the message about a hold: its reason, and what ends it or how to release it."""
+    """Return the message about the hold `record`: its reason, and what ends it or how to release it."""
     meta = context.machine.metadata
+    # The command identifies the hold by its time in the stored status, so that it releases no later hold.
     stored = context.status.reclaim
-    release_command = reclaims.kubectl_release(
-        meta.namespace, meta.name, stored.observed_at if stored else None
-    )
+    observed_at = stored.observed_at if stored else None
+    release_command = reclaims.kubectl_release(meta.namespace, meta.name, observed_at)
     return reclaim_held(
         record.reason, release_command, ends=ends_of_hold(context.machine, record.reason).ends_clause
     )
@@ -69,10 +72,11 @@ def why_not_lent(context: ReconcileContext) -> tuple[str, str]:
 
 
 def _why_kept_out_by_rule(context: ReconcileContext) -> tuple[str, str]:
-    """Return reason and message for a machine that is kept out by another rule than `Decider.OWNER`."""
+    """Return reason and message for a machine that is kept out, but not by its owner's present need."""
     intent = context.machine.intent
     record = context.status.reclaim
     if intent.kill_switch:
+        # If the kill switch is that of another machine with the same host, `target.why` names that machine.
         text = context.target.why if context.obs.host_killed_by else messages.KILLED
         return reasons.KILL_SWITCH_ACTIVATED, text
     if context.target.decider is Decider.RECLAIM and record is not None:

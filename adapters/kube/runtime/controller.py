@@ -77,11 +77,12 @@ class WorkerLoop:
     events: EventRecorder = attrs.field(init=False)
 
     def __attrs_post_init__(self) -> None:
-        """Create the work queue with its metrics, and the Event recorder, which yields to waiting keys."""
+        """Create the work queue with its metrics, and the Event recorder, which lets queued keys go first."""
         clock = self._clock
         metrics = self._metrics
-        waited = functools.partial(metrics.record_queue_wait, self._name)
-        self._queue = WorkQueue(clock, urgency=self._urgency, tenant=namespace_of, waited=waited)
+        record_wait = functools.partial(metrics.record_queue_wait, self._name)
+        # The queue shares the workers fairly between tenants. Here, each namespace is a tenant.
+        self._queue = WorkQueue(clock, urgency=self._urgency, tenant=namespace_of, waited=record_wait)
         self.events = EventRecorder(
             self._gateway,
             clock,
@@ -112,7 +113,7 @@ class WorkerLoop:
         self._queue.forget(key)
 
     def dirty(self, key: str) -> bool:
-        """Return whether a key was enqueued during its reconcile, so that another one follows."""
+        """Return whether a key was enqueued during its reconcile, so that a further reconcile follows."""
         return self._queue.dirty(key)
 
     async def wait_until_quiet(self) -> None:
@@ -124,8 +125,7 @@ class WorkerLoop:
 
         Raise LeadershipLost if this process may no longer write.
 
-        Besides the regular workers, start spare ones. They serve other namespaces while all regular workers
-        hang. After `stop`, publish the waiting Events before returning.
+        After `stop`, publish the waiting Events before returning.
         """
         async with asyncio.TaskGroup() as group:
             background_tasks = [
@@ -139,7 +139,9 @@ class WorkerLoop:
     def _start_workers(self, group: asyncio.TaskGroup, reconcile: Reconcile) -> list[asyncio.Task[None]]:
         """Start the regular workers of each urgency, and spare ones for the lowest urgency.
 
-        A spare worker helps only while as many workers are busy as that urgency has.
+        `_workers` has the number of regular workers for each urgency. A spare worker takes a key only while
+        the number of busy workers has reached that of the lowest urgency. So if the regular workers hang on
+        the keys of one namespace, the spare workers serve the other namespaces.
         """
 
         def start(min_urgency: Urgency, *, min_busy_workers: int) -> asyncio.Task[None]:
@@ -161,7 +163,10 @@ class WorkerLoop:
         self.events.stop()
 
     async def _resync(self) -> None:
-        """Enqueue every key at times, in case a wake-up was lost. An idle reconcile only reads caches."""
+        """Enqueue every key periodically, in case a wake-up was lost, at `_RESYNC_RATE` keys a second.
+
+        A reconcile that has nothing to do only reads caches, so it costs no API request.
+        """
         while self._resync_after is not None:
             await self._clock.sleep_until(self._clock.monotonic() + self._resync_after)
             keys = list(self._keys)
@@ -172,7 +177,8 @@ class WorkerLoop:
     async def _run_worker(self, reconcile: Reconcile, min_urgency: Urgency, min_busy_workers: int) -> None:
         """Reconcile keys that are at least as urgent as `min_urgency`, until the queue closes.
 
-        `min_busy_workers` is 0 for a regular worker. A spare one helps only while so many others are busy.
+        Take a key only while at least `min_busy_workers` other workers are busy. That is 0 for a regular
+        worker, and more for a spare worker.
         """
         while (key := await self._queue.get(min_urgency, min_busy_workers)) is not None:
             try:
@@ -203,8 +209,9 @@ class WorkerLoop:
     async def _reconcile_once(self, reconcile: Reconcile, key: str, min_urgency: Urgency) -> Result:
         """Reconcile a key once, and log and count the result. Turn an exception into a failed result.
 
-        During an urgent reconcile, ordinary requests wait. An ordinary reconcile is cancelled if its key
-        becomes urgent. LeadershipLost is raised.
+        `min_urgency` is the least urgency that the calling worker accepts. During an urgent reconcile,
+        ordinary API requests wait. An ordinary reconcile is cancelled if its key becomes urgent. Only
+        LeadershipLost is passed on to the caller.
         """
         if key not in self._keys:
             return Result()
@@ -232,6 +239,7 @@ class WorkerLoop:
 
         A cancelled request has the same effect as one whose response is lost.
         """
+        # The timeout has no deadline until `enqueue` finds the key urgent, and sets the deadline.
         limit = asyncio.timeout(None)
         try:
             async with limit:
@@ -247,7 +255,8 @@ class WorkerLoop:
     def _requeue(self, key: str, result: Result) -> None:
         """Schedule a key's next reconcile as its result asks.
 
-        Success resets the back-off. A failure or stale data causes a retry after the back-off.
+        Success resets the back-off, and WAITING leaves it as it is. A failure or stale data causes a retry
+        after the back-off.
         """
         if result.progress is Progress.DONE:
             self._queue.forget(key)

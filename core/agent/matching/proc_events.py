@@ -68,11 +68,11 @@ def decode(message: bytes) -> Event | None:
         # The data has two ids of 4 bytes: first the thread that called exec, then its process.
         (pid,) = _UINT32.unpack_from(message, _DATA_AT + 4)
         return Exec(pid)
-    if kind == _COMM:
+    if kind == _COMM:  # a thread has a new name
         # The data has the ids of the thread and of its process, 4 bytes each, and then the new name.
-        (pid,) = _UINT32.unpack_from(message, _DATA_AT)
+        (thread_id,) = _UINT32.unpack_from(message, _DATA_AT)
         padded_name = message[_DATA_AT + 8 : _DATA_AT + 8 + _COMM_BYTES]
-        return Renamed(pid, padded_name.partition(b"\0")[0])
+        return Renamed(thread_id, padded_name.partition(b"\0")[0])
     if kind == _ACK:
         (number,) = _UINT32.unpack_from(message, _ACK_AT)
         (error,) = _UINT32.unpack_from(message, _DATA_AT)
@@ -83,14 +83,17 @@ def decode(message: bytes) -> Event | None:
 def subscription(number: int, *, listen: bool) -> bytes:
     """Return the netlink message that subscribes to the kernel's process events, or ends the subscription.
 
-    It subscribes to all kinds of events. With only exec events, the agent would wake up later, and miss
-    short-lived programs.
-    The kernel answers with an `Ack` that has `number` plus 1.
+    `number` identifies the message: the kernel answers with an `Ack` that has `number` plus 1.
+
+    The message subscribes to all kinds of events, although the agent uses only a few kinds.
+    With only exec events, the agent would wake up later, and miss short-lived programs.
     """
     action = _UINT32.pack(_LISTEN if listen else _IGNORE)
     length = _NETLINK.size + _CONNECTOR.size + len(action)
     return (
+        # nlmsghdr: length, type, flags, sequence number, port id
         _NETLINK.pack(length, _NLMSG_DONE, 0, 0, 0)
+        # cn_msg: the connector's index and value, sequence number, ack number, length of the data, flags
         + _CONNECTOR.pack(GROUP, _VALUE, 0, number, len(action), 0)
         + action
     )

@@ -8,7 +8,7 @@ from typing import Final
 import attrs
 
 from fivespot.core.agent.config.file import AgentConfig
-from fivespot.core.agent.config.node_list import SOURCE
+from fivespot.core.agent.config.node_list import SOURCE as MACHINE_AS_SOURCE
 from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner.delivery import Match
 from fivespot.core.agent.owner.presence import PresenceSign, needed_absence
@@ -40,7 +40,7 @@ _UNSTOPPABLE: Final = {
     ClosedPods.ENDING: "Other people's work is ending. That can take minutes, and no request shortens it.",
     ClosedPods.STAYING: "Other people's work stays, and no request stops it. Ask your IT department.",
 }
-_ANSWER: Final = timedelta(seconds=15)
+_ANSWER_WITHIN: Final = timedelta(seconds=15)
 """A request that is older should have had an answer."""
 _GIVE_UP: Final = timedelta(minutes=1)
 """After this, the agent prints the commands that end the pods. A standby would have taken over by then."""
@@ -100,7 +100,7 @@ class Loan:
 
     @property
     def is_idle(self) -> bool:
-        """Whether the last read has found no Node, or one on which a request would end no pod."""
+        """Whether the last read has found no Node, or a closed Node where a request would end no pod."""
         return self.node is None or self.node.is_closed_and_idle
 
     @property
@@ -120,30 +120,32 @@ class Loan:
 
     @property
     def hold(self) -> RequestCause | None:
-        """The cause of the current hold, or of the one that the Node's request will begin; else None.
+        """The cause of the current hold, or of the hold that the Node's request will begin; else None.
 
         Also None for a hold that a keep has caused, because `keep_lines` reports that.
         """
         if (node := self.node) is None:
             return None
-        cause = (
-            cause_in(node.request_reason) if node.has_reclaim_request and node.lent_since else node.hold_cause
-        )
+        is_lent_plain_node = bool(node.lent_since)
+        hold_will_begin = node.has_reclaim_request and is_lent_plain_node
+        cause = cause_in(node.request_reason) if hold_will_begin else node.hold_cause
         return None if cause is RequestCause.KEEPING else cause
 
     @property
     def is_settled(self) -> bool:
-        """Whether the Node is known to have a request, or to need none: `5spot-agent request` succeeds."""
+        """Whether `5spot-agent request` succeeds: the Node surely has a request, or has no pod to end."""
         requested = self.node is not None and self.node.has_reclaim_request
-        return not (self.problem or self.runs_kubernetes) and (self.is_idle or requested)
+        # `runs_kubernetes` means that a kubelet or a pod runs, although the agent has found no Node.
+        is_node_in_doubt = bool(self.problem) or self.runs_kubernetes
+        return not is_node_in_doubt and (self.is_idle or requested)
 
     @property
     def overdue_since(self) -> datetime | None:
-        """When the request on the Node was made, if the machine should be back by now."""
+        """When the request on the Node was made; None unless it is old enough to have had an answer."""
         node = self.node
         if node is None or not node.has_reclaim_request or node.requested_at is None:
             return None
-        return node.requested_at if self.at - node.requested_at > _ANSWER else None
+        return node.requested_at if self.at - node.requested_at > _ANSWER_WITHIN else None
 
     @property
     def is_requested(self) -> bool:
@@ -163,19 +165,20 @@ class Loan:
     @property
     def awaits_delivery(self) -> bool:
         """Whether the agent has yet to write a request to the Node, while pods may still run."""
-        has_nothing_to_end = self.is_closed and self.is_idle and not self.problem
+        is_node_current = not self.problem
+        has_nothing_to_end = self.is_closed and self.is_idle and is_node_current
         return self.has_undelivered_request and not has_nothing_to_end
 
     @property
     def is_unanswered_too_long(self) -> bool:
         """Whether a request has waited for a minute or more, on the Node or on its way there.
 
-        A cordon makes no difference: a controller may have stopped after setting it.
-        The owner then gets the commands that end the pods by hand.
+        After such a wait, the owner gets the commands that end the pods by hand. A cordon does not count as
+        an answer, because the controller may have stopped after setting it.
         """
         if self.is_requested:
-            since = self.overdue_since
-            return since is not None and self.at - since >= _GIVE_UP
+            requested_at = self.overdue_since  # None while the request is only seconds old
+            return requested_at is not None and self.at - requested_at >= _GIVE_UP
         return self.awaits_delivery and self.undelivered_for >= _GIVE_UP.total_seconds()
 
 
@@ -204,7 +207,7 @@ def status_lines(
             f"on {loan.match.at.astimezone(zone):%Y-%m-%d at %H:%M:%S}."
         )
     yield from request_lines(loan, zone)
-    # Add new lines only below: earlier releases print those above, and scripts may read them by position.
+    # Scripts may read the lines above by position, as earlier releases print them. So add lines only below.
     yield from keep_lines(loan, zone)
     main_reason, further_reasons = _why_lent_or_not(loan, zone)
     yield from main_reason
@@ -227,13 +230,14 @@ def _why_lent_or_not(loan: Loan, zone: tzinfo | None) -> tuple[list[str], list[s
     """Return the lines with the main reason why the host is lent or not, and those with further reasons."""
     reasons = hold_and_presence_lines(loan)
     node = loan.node
-    if node is None or loan.problem:
+    if node is None or loan.problem:  # there is no current Node that could give a reason
         return [], reasons
     if not node.closed:
         return list(_why_lent_lines(loan, node, zone)), reasons
     if loan.is_kept:
         return [], reasons  # `keep_lines` has the main reason
     if loan.hold or loan.undelivered_keep_end or node.asks_if_owner_is_away(loan.at):
+        # The owner keeps the host out. `hold_and_presence_lines` puts the main reason first.
         return reasons[:1], reasons[1:]
     away = f", once you have been away for {node.away_for.text}" if node.away_for is not None else ""
     return [f"The cluster does not ask for it now. It may be lent when its schedule allows that{away}."], []
@@ -250,8 +254,10 @@ def limits_of_request(loan: Loan) -> list[str]:
 
 def _sleep_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
     """Yield the lines of `status` on a closed Node's sleep lock, and on waking the host for the next loan."""
-    if loan.is_closed and loan.sleep.value:
-        yield loan.sleep.value
+    # For an open Node, `_why_lent_lines` has the line on the sleep lock.
+    if loan.is_closed and (sleep_lock_line := loan.sleep.value):
+        yield sleep_lock_line
+    # `expects_loan` is false if the alarm wakes the host only to read its Node.
     if loan.wake_alarm_at is not None and loan.expects_loan:
         yield f"If it sleeps, it wakes itself on {_format_time(loan.wake_alarm_at, zone)} for the next loan."
     elif loan.alarm_problem and loan.node is not None and loan.node.wants_timer:
@@ -284,7 +290,8 @@ def lent_line(loan: Loan) -> str:
 def keep_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
     """Yield the line about the owner's `request --until`; nothing if there is none."""
     until = loan.undelivered_keep_end  # the end of a keep that the agent has yet to write to the Node
-    # An earlier Node had this keep, so the cluster has got it. The agent only repeats it for the next Node.
+    # If a deleted Node has had this keep, the cluster knows the keep. It counts as undelivered only because
+    # the agent will write it to the next Node, too.
     awaits_new_node = loan.keep_was_delivered and loan.node is None
     if until is not None and not awaits_new_node:
         # An end that is not in the future cancels a keep.
@@ -307,7 +314,7 @@ def request_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
         the_request = (
             f"The request to give it back ({one_line(loan.node.request_reason, 100) or 'no reason'})"
         )
-        made_at = loan.overdue_since
+        made_at = loan.overdue_since  # None for a recent request, whose time is not shown
         since = f" It was made on {_format_time(made_at, zone)}." if made_at else ""
         if loan.is_unmanaged:
             yield f"{the_request} is unanswered.{since}"
@@ -322,7 +329,7 @@ def request_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
     elif loan.awaits_delivery:
         yield f"The request to give it back is unanswered: it has not reached the cluster. {_TRYING}"
         yield LAST_RESORT
-    elif loan.runs_kubernetes:
+    elif loan.runs_kubernetes:  # although the agent has found no Node to write a request to
         yield "The agent cannot ask for it back now."
         yield LAST_RESORT
     elif not (loan.is_kept or loan.undelivered_keep_end):
@@ -348,7 +355,9 @@ def hold_and_presence_lines(loan: Loan) -> list[str]:
     cluster_waits = f"The cluster waits until you have been away for {node.away_for.text}"
     first_sign = next((sign for sign in PresenceSign if sign in loan.presence_signs), None)
     waiting_line = f"{cluster_waits}: {first_sign.value}." if first_sign else f"{cluster_waits}."
-    # The first line is the main reason. The owner's absence ends neither a keep nor a hold by hand.
+    # The first line of the result is the main reason. The owner's presence comes first only if the
+    # controller asks about it, and the owner's absence could end the wait. Absence ends neither a keep, nor
+    # the hold after a request that the owner has made by hand.
     outlasts_absence = (
         loan.is_kept or loan.undelivered_keep_end is not None or loan.hold is RequestCause.BY_HAND
     )
@@ -372,20 +381,22 @@ def _hold_line(loan: Loan) -> str:
 
 
 def _why_lent_lines(loan: Loan, node: NodeState, zone: tzinfo | None) -> Iterator[str]:
-    """Yield the lines on who has begun the loan and when, and on the sleep lock."""
+    """Yield the lines on who has begun the loan of an open Node and when, and on the sleep lock."""
+    # A plain Node has `lent-since` during a loan. A Node of Cluster API is as old as its loan.
     seconds_lent = node.lent_seconds if node.lent_since else node.age
     since = ""
     if seconds_lent is not None and seconds_lent > 0:
-        since = f" on {_format_time(loan.at - timedelta(seconds=seconds_lent), zone)}"
-    # A Node of Cluster API exists only during a loan. A plain Node can be open without one (`lent_since`):
-    # after a new registration, or after the loss of its taint.
+        now = loan.at
+        since = f" on {_format_time(now - timedelta(seconds=seconds_lent), zone)}"
+    # `managed`: a machine may act on the Node. `claimed`: a machine lends it as a plain Node.
     is_cluster_api_node = node.managed and not node.claimed
     if node.lent_since or is_cluster_api_node:
         yield f"Its schedule, or your IT department, has begun this loan{since}."
     else:
+        # A plain Node is open without a loan after a new registration, or after the loss of its taint.
         yield "It is open to other people's work, although 5-Spot has begun no loan."
-    if loan.sleep.value:
-        yield loan.sleep.value
+    if sleep_lock_line := loan.sleep.value:
+        yield sleep_lock_line
 
 
 def _program_and_trigger_lines(
@@ -394,14 +405,15 @@ def _program_and_trigger_lines(
     """Yield the lines of `status` on which programs and triggers give the machine back, or why none does.
 
     `hangs`: the agent is stuck in a read. `failures` says why it would not notice a trigger, and `source`
-    where its program list comes from. The lines say "should" if a request may not stop the pods.
+    where its program list comes from. The lines say "should" if a request might fail to stop the pods.
     """
+    # Pods may run, but the agent has found no Node for a request, or no controller would answer the request.
     in_doubt = loan.runs_kubernetes or loan.is_unmanaged
     if hangs:
         yield f"The agent hangs, so no program gives it back now. Use `sudo {AGENT_PROGRAM} request`."
-    elif source == SOURCE and not config.has_program_or_trigger:
+    elif source == MACHINE_AS_SOURCE and not config.has_program_or_trigger:
         yield f"No program gives it back: the agent has no list yet. It waits for one from {source}."
-    elif config.wanted_pattern_texts or not config.triggers:
+    elif config.wanted_pattern_texts or not config.triggers:  # with only triggers, omit the empty list
         yield (
             f"These programs {'should ' if in_doubt else ''}give it back: "
             f"{', '.join(config.wanted_pattern_texts) or 'none'}."
@@ -423,4 +435,4 @@ def _format_time(at: datetime, zone: tzinfo | None) -> str:
     try:
         return f"{(at + timedelta(seconds=2)).astimezone(zone):%A %Y-%m-%d at %H:%M}"
     except (OverflowError, ValueError):
-        return f"the year {at.year}"
+        return f"the year {at.year}"  # the local time is beyond the range of datetime

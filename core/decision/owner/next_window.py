@@ -29,6 +29,8 @@ def follow_provider(context: ReconcileContext, hold: Reclaim) -> Reclaim:
     active = context.verdict.active
     if active is False:
         return attrs.evolve(hold, inactive_since=inactive_since or _estimate_inactive_since(context, hold))
+    # An edit of the provider makes its answer unknown (None) for a moment. Meanwhile the schedule's status
+    # stays `resolved`, and the inactive time goes on.
     is_stale_after_edit = active is None and context.schedule_status.resolved
     if inactive_since is None or is_stale_after_edit:
         return hold
@@ -36,6 +38,7 @@ def follow_provider(context: ReconcileContext, hold: Reclaim) -> Reclaim:
     inactive_until = _provider_transition_after(context, inactive_since) or context.now
     if inactive_until - inactive_since < LEAST_GAP:
         return attrs.evolve(hold, inactive_since=None)  # too short: wait for the next inactive answer
+    # The provider was inactive for long enough. The window opens only with an active answer.
     return attrs.evolve(hold, window_opened_at=inactive_until) if active else hold
 
 
@@ -48,8 +51,10 @@ def _estimate_inactive_since(context: ReconcileContext, hold: Reclaim) -> dateti
     schedule_status = context.schedule_status
     # While the answer flaps, `schedule_status` does not follow each change.
     is_flapping = schedule_status.ignored_answer is not None
-    seen = None if is_flapping else schedule_status.last_transition_time
-    return _provider_transition_after(context, hold.observed_at or context.now) or seen or context.now
+    seen_by_controller = None if is_flapping else schedule_status.last_transition_time
+    # The provider's own time counts only if it is later than the reclaim.
+    reclaimed_at = hold.observed_at or context.now
+    return _provider_transition_after(context, reclaimed_at) or seen_by_controller or context.now
 
 
 def _provider_transition_after(context: ReconcileContext, after: datetime) -> datetime | None:

@@ -42,20 +42,24 @@ def plan_closing(context: PlainContext, node: NodeView) -> Plan:
     if context.is_due_back_now:
         return _stop_pods_at_once(context, shutdown, node)
     if shutdown.started_at is None or context.paused_by is not None:
+        # The removal waits for a slot to drain, or for the end of a pause.
         plan = wait_to_begin_removal(context, shutdown)
-        # The claim writes `lent-since`, which says that 5-Spot has lent the Node. A Node that was found open
-        # lacks that annotation, and gets its claim only later, together with the taint that closes it.
+        # Meanwhile, claim the Node: annotate it as lent by this machine. But a Node without `lent-since` was
+        # found open, and a claim would falsely say that 5-Spot has lent it. Such a Node is claimed only
+        # later, together with the taint that closes it.
         may_claim = context.paused_by is None and LENT_SINCE in node.annotations
         claim = steps.claim(context, node) if may_claim else ()
         return attrs.evolve(plan, groups=groups_of(best_effort(*claim), *plan.groups))
-    closing_patch = steps.close(context, node)
+    closing_patch = steps.close(context, node)  # empty if the Node needs no change
     if context.status.shutdown is None or (closing_patch and not has_begun(context.status.shutdown, node)):
+        # First step: record the removal in status, and close the Node. The drain begins in a later reconcile.
         unanswered = context.target.decider is Decider.NEVER_RESOLVED
         text = messages.closing(node.name, context.verdict.message if unanswered else context.target.why)
         return leaving(context, shutdown, reasons.GRACE_PERIOD_ACTIVE, text, required(*closing_patch))
     if not closing_patch:
         return _drain(context, shutdown, node)
-    # Another program has removed our taint or cordon. It may do so again, and must not stop the drain.
+    # Another program has removed our taint or cordon, and may do so again. That must not stop the drain. So
+    # drain as if the Node were cordoned, and repeat the patch without depending on its success.
     plan = _drain(context, shutdown, attrs.evolve(node, unschedulable=True))
     return attrs.evolve(plan, groups=(best_effort(*closing_patch), *plan.groups))
 
@@ -65,9 +69,9 @@ def has_begun(shutdown: Shutdown, node: NodeView) -> bool:
 
     If such a Node now lacks our taint or cordon, another program has removed that, and the drain goes on.
     """
-    # These signs count only for a graceful removal. An urgent one may have cordoned the Node, and not yet
-    # closed it.
     shows_drain = shutdown.remaining_pods is not None or steps.has_our_cordon(node)
+    # `shutdown.cordoned` is the record in status. Without it, `shows_drain` proves the closing only for a
+    # graceful removal: an urgent removal may have cordoned the Node, and not yet closed it.
     return bool(shutdown.cordoned) or (shutdown.manner is Manner.GRACEFUL and shows_drain)
 
 
@@ -99,7 +103,8 @@ def awaits_first_answer(target: Target, verdict: Verdict) -> bool:
 def _wait_for_first_answer(context: PlainContext, step: DrainStep, node: NodeView) -> Plan | None:
     """Return a plan that delays the evictions while a new provider may still give its first answer.
 
-    A provider is often applied together with its machine. Return None if there is no reason to wait.
+    A provider that is created together with its machine needs a moment to answer. The wait lasts for
+    `STALE_GRACE`, but at most for half of the drain's time. Return None if there is no reason to wait.
     """
     started = step.shutdown.started_at
     deadline = step.shutdown.drain_deadline
@@ -118,8 +123,8 @@ def _wait_for_first_answer(context: PlainContext, step: DrainStep, node: NodeVie
 def _wait_for_pod_list(context: PlainContext, shutdown: Shutdown, node: NodeView) -> Plan:
     """Return the plan that waits until the Node's pods can be listed."""
     pods = context.obs.pods
-    why = pods if isinstance(pods, Unknown) else Unknown(reasons.NODE_DRAINING, "they are being listed")
-    plan = leaving(context, shutdown, why.reason, messages.pods_unreadable(node.name, why.why))
+    cause = pods if isinstance(pods, Unknown) else Unknown(reasons.NODE_DRAINING, "they are being listed")
+    plan = leaving(context, shutdown, cause.reason, messages.pods_unreadable(node.name, cause.why))
     return attrs.evolve(plan, remedy_if_stalled=shared.RUN_DOCTOR)
 
 
@@ -135,7 +140,7 @@ def _end_drained_loan(context: PlainContext, step: DrainStep, node: NodeView) ->
         next_actions = required(*steps.give_back(context, node, reclaim_record(context)))
     if ready is not None and ready.reason == reasons.NODE_DRAIN_TIMED_OUT:
         # The metrics have counted this drain as timed out. Keep that reason, and record no `drained_at`, so
-        # that they do not also count it as drained.
+        # that the metrics do not also count the drain as completed.
         shutdown = attrs.evolve(step.shutdown, drained_at=None)
         return leaving(context, shutdown, ready.reason, context.status.message or "", next_actions)
     return leaving(
@@ -146,7 +151,8 @@ def _end_drained_loan(context: PlainContext, step: DrainStep, node: NodeView) ->
 def _end_timed_out_drain(context: PlainContext, step: DrainStep, node: NodeView) -> Plan:
     """Return the plan for a drain that has timed out: delete the pods that are left, then end the loan.
 
-    The kubelet first gets `unmount_wait` to end the pods and to free their volumes.
+    The loan ends no sooner than `unmount_wait` after the drain's deadline. In that time, the kubelet can end
+    the pods and free their volumes.
     """
     unmounts_end = add_clamped(
         step.shutdown.drain_deadline or context.now_on_removal_clock, context.policy.unmount_wait
@@ -166,12 +172,14 @@ def _stop_pods_at_once(context: PlainContext, shutdown: Shutdown, node: NodeView
     even if the API server refuses the taint. It ends the loan once a live list shows nothing left to delete,
     and the wait for the kubelet to end the deleted pods is over.
     """
-    request = context.facts.requested
+    new_request = context.facts.requested
     pods = context.obs.pods
     text = context.target.why
-    record = new_reclaim(context, request, node) if request is not None else reclaim_record(context)
+    # `record` becomes `status.reclaim`.
+    record = new_reclaim(context, new_request, node) if new_request is not None else reclaim_record(context)
     kubelet_wait_ends: datetime | None = None
     if record is not None and reclaims.in_progress(record):
+        # Record the progress of the reclaim, and find out how long to wait for the kubelet.
         step = stop_step(context, shutdown, record)
         shutdown = step.shutdown
         record = step.reclaim_record
@@ -186,14 +194,16 @@ def _stop_pods_at_once(context: PlainContext, shutdown: Shutdown, node: NodeView
     if all_stopped and context.obs.pods_cached:
         return read_live_first(Part.PODS)  # only a live list proves that no pod runs
     actions = steps.give_back(context, node, record) if all_stopped else stop_actions
+    # A pod that its controller keeps replacing is deleted only after a back-off, so requeue at these times.
+    deletion_times = [at for _pod, at in stop_times(context)]
     plan = leaving(
         context,
         shutdown,
         reasons.NODE_DRAINING,
         messages.closing(node.name, text),
         best_effort(*actions),
-        wakes=(kubelet_wait_ends, *(at for _, at in stop_times(context))),
-        events=reclaim_events(context, record) if request is not None and record is not None else (),
+        wakes=(kubelet_wait_ends, *deletion_times),
+        events=reclaim_events(context, record) if new_request is not None and record is not None else (),
         reclaim=record,
     )
     return attrs.evolve(plan, remedy_if_stalled=shared.RUN_DOCTOR if isinstance(pods, Unknown) else "")

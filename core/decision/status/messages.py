@@ -43,7 +43,10 @@ CHILD_REACHABLE: Final = "the child cluster can be reached"
 
 
 def override_removed(said: str, now: str) -> str:
-    """Warn that an override vanished before its end. `said` is what it said, and `now` what decides now."""
+    """Warn that an override vanished before its end.
+
+    `said` and `now` are clauses on why the machine is lent or not: with the override, and now without it.
+    """
     return (
         f"the annotation {OVERRIDE} was removed while {said}; now {now}. "
         "`kubectl replace` removes it, too. To set it again, run `5spot override`"

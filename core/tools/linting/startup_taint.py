@@ -35,7 +35,9 @@ def startup_taint_pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
     kind = spec.bootstrap_spec.kind
     if spec.reclaim is not None and spec.reclaim.require_agent and not has_taint(bootstrap, AGENT_TAINT):
         if kind in KUBELET_TAINTS:
-            remedy = f"add {_ENTRIES.get(kind, _TAINT)} to spec.bootstrapSpec.spec.{KUBELET_TAINTS[kind]}"
+            taints_field = KUBELET_TAINTS[kind]
+            entry_in_syntax_of_kind = _ENTRIES.get(kind, _TAINT)
+            remedy = f"add {entry_in_syntax_of_kind} to spec.bootstrapSpec.spec.{taints_field}"
         else:
             remedy = f"start the kubelet with --register-with-taints={_TAINT}"
         effect = "the kubelet registers without the start-up taint, so pods may start before the node agent"
@@ -45,8 +47,8 @@ def startup_taint_pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
 def closed_taint_advice(spec: ScheduledMachineSpec) -> str:
     """Return a note if a plain Node has `requireAgent`: its kubelet should register as closed; else "".
 
-    Unlike a Node of Cluster API, its kubelet need not register with the start-up taint, which keeps pods off
-    until the agent runs. The controller sets that taint itself before it opens the Node.
+    The note names the taint of a closed Node, and not the start-up taint that a Node of Cluster API needs.
+    On a plain Node, the controller sets the start-up taint itself, before it opens the Node.
     """
     if spec.node is None or spec.reclaim is None or not spec.reclaim.require_agent:
         return ""
@@ -63,6 +65,7 @@ def has_taint(spec: object, key: str, value: str | None = None) -> bool:
     accept any value. In a file, the value is not compared.
     """
     value_pattern = r"(=[\w.-]*)?" if value is None else f"={re.escape(value)}"
+    # `as_flag` matches `KEY=VALUE:NoSchedule`. `in_file` matches `key: KEY` in an embedded YAML or JSON file.
     as_flag = rf"(?<![\w.-]){re.escape(key)}{value_pattern}:NoSchedule(?![\w-])"
     in_file = rf"""key["']?:\s*["']?{re.escape(key)}(?![\w.-])"""
     pending: list[Any] = [spec]

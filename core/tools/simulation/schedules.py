@@ -93,22 +93,22 @@ class SimulatedProvider:
         return [(it.kind, self.provider.namespace, it.name) for it in self.references]
 
     def advance(self, now: datetime, members: Members) -> bool:
-        """Compute and publish the provider's answer for `now`. Return whether its readers need an update.
+        """Compute and publish the provider's answer for `now`. Return whether the provider has changed.
 
-        They do if the status has changed, or a script has changed the provider. A kind that cannot be
-        computed keeps its status. `members` looks up the providers that a composite refers to.
+        It has changed if its status is new, or a script has edited it since the last call. A kind without
+        `logic` keeps its status. `members` looks up the providers that a composite refers to.
         """
-        was_disturbed = self.disturbed
+        was_changed_by_script = self.disturbed
         self.disturbed = False
         if self.logic is None:
             self._record_answer(now, self.verdict.active)
-            return was_disturbed
+            return was_changed_by_script
         published = compute_publication(self.logic, members, self.generation, self.status, now)
         self.next_update_at = published.wake_at
-        if published.status == self.status and not was_disturbed:
+        if published.status == self.status and not was_changed_by_script:
             return False
         self.status = published.status
-        self._view = None
+        self._view = None  # `view` is built again from the new status
         self._record_answer(now, published.answer)
         return True
 
@@ -116,7 +116,7 @@ class SimulatedProvider:
         """Publish a scripted answer, for a provider whose answer cannot be computed."""
         since = self.status.last_transition_time if self.status.active is active else now
         self.status = ProviderStatus(active=active, last_transition_time=since)
-        self._view = None
+        self._view = None  # `view` is built again from the new status
 
     def _record_answer(self, now: datetime, active: bool | None) -> None:  # noqa: FBT001 - a value, not a flag
         """Record a changed answer for the provider's timeline. In an outage, it counts as None."""
@@ -131,7 +131,7 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
     def __init__(self, providers: Iterable[Provider]) -> None:
         """Prepare each provider for a simulation, with its stored status. No answer is computed yet."""
         self._by_key = {provider.key: simulated_provider_of(provider) for provider in providers}
-        self._updated: set[ProviderKey] = set()
+        self._updated_once: set[ProviderKey] = set()
         self.rebuild_indexes()
 
     def rebuild_indexes(self) -> None:
@@ -163,29 +163,32 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
         _, namespace, _ = key
         was_changed_by_script = self._by_key[key].disturbed
         if was_changed_by_script:
+            # The lookups cache predictions, which the script's change has made stale.
             self._members[namespace] = self._member_lookups(namespace)
-        # Members come first, so a composite is updated once, however many of them change.
         changed = []
+        # The heap yields members before their composite. So a composite is updated only once, even if several
+        # of its members change.
         heap = [(self._update_order[key], key)]
         queued = {key}
         while heap:
             _, current = heapq.heappop(heap)
             if self.advance_one(current, now):
                 changed.append(current)
-                # A composite that has had no update yet gets its first one after all its members.
-                for composite in self._updated.intersection(self._composites_above.get(current, ())) - queued:
+                # Skip a composite that has never been updated. Its first update comes after all its members.
+                dependents = self._updated_once.intersection(self._composites_above.get(current, ()))
+                for composite in dependents - queued:
                     queued.add(composite)
                     heapq.heappush(heap, (self._update_order[composite], composite))
         return changed
 
     def advance_one(self, key: ProviderKey, now: datetime) -> bool:
         """Update one provider for `now`, but no composite that depends on it. Return whether it changed."""
-        self._updated.add(key)
+        self._updated_once.add(key)
         _, namespace, _ = key
         return self._by_key[key].advance(now, self._members[namespace])
 
     def answer_since(self, key: ProviderKey, now: datetime) -> datetime | None:
-        """Return since when a provider has had its answer for `now`; None if unknown."""
+        """Return when the provider's answer last changed before `now`; None if that is unknown."""
         logic = self._by_key[key].logic
         active = self._by_key[key].status.active
         if logic is None or active is None:
@@ -233,6 +236,7 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
         ordered: dict[ProviderKey, None] = {}
         visited: set[ProviderKey] = set()
         for root in self._by_key:
+            # Depth first: a key stays on the stack until its members are in `ordered`.
             stack = [root]
             while stack:
                 key = stack[-1]
@@ -256,13 +260,14 @@ def simulated_provider_of(provider: Provider) -> SimulatedProvider:
     body = provider.body
     status = body.get("status")
     generation = (body.get("metadata") or {}).get("generation") or 1
-    known = status if isinstance(status, Mapping) else None
+    status_fields = status if isinstance(status, Mapping) else None
     kind = PROVIDER_KIND_BY_NAME.get(provider.kind)
     refusal = ""
     try:
         logic = kind.read(body.get("spec") or {}) if kind is not None else None
     except InvalidSpec as error:
-        # A cluster stores some invalid specs, such as an unknown time zone. The stored status says so.
+        # The API server accepts some invalid specs, such as an unknown time zone, so do not raise. Without
+        # `logic`, the stored status applies, which reports the error.
         logic = None
         refusal = str(error)
     if logic is not None and logic.query is not None:
@@ -270,10 +275,10 @@ def simulated_provider_of(provider: Provider) -> SimulatedProvider:
         logic = None
     return SimulatedProvider(
         provider=provider,
-        view=ProviderView(generation=generation, status=known),
+        view=ProviderView(generation=generation, status=status_fields),
         logic=logic,
         refusal=refusal,
-        status=stored_status(known) if logic is not None else ProviderStatus(),
+        status=stored_status(status_fields) if logic is not None else ProviderStatus(),
         generation=generation,
     )
 

@@ -86,7 +86,7 @@ def _warnings(
     by the instant `through`. `counts` has the number of machines of each provider; if it is empty, all
     providers are needed.
     """
-    roots = set(counts or providers)
+    roots = set(counts or providers)  # the providers that are needed for themselves, not only as members
     abstentions = _abstention_times(providers)
     for key, composites in sorted(_needed_providers(providers, roots).items()):
         kind, namespace, name = key
@@ -97,10 +97,11 @@ def _warnings(
             yield key, f"{label} is missing, so there is no answer{needed_by}; {remedy}"
         elif providers[key].logic is None and key not in scripted:
             yield key, f"{label} {_not_computed_warning(providers[key])}"
-        # Each composite above a fault has that fault, too, so the top one is enough.
+        # A nesting fault of a member is also a fault of each composite above it. So report only the roots.
         elif key in roots and (fault := nesting_fault(providers, key)):
-            yield key, f"{label} never has an answer{_needed_by_clause(counts[key], ())}: {fault}"
+            yield key, f"{label} never has an answer{_needed_by_clause(counts[key], composites=())}: {fault}"
         elif key in abstentions and abstentions[key] <= through:
+            # A composite with `firstOf` falls back on its next member. Other users get no answer.
             without_fallback = [each for each in composites if not _is_first_of(providers[each])]
             is_used_only_with_fallback = bool(composites) and not without_fallback and not counts[key]
             if not is_used_only_with_fallback:
@@ -132,7 +133,7 @@ def _needed_providers(
 
 
 def _needed_by_clause(machines: int, composites: Collection[ProviderKey]) -> str:
-    """Return a clause that names who needs a provider, such as ` for 3 machines`; empty if none does."""
+    """Return a clause that names a provider's users, such as ` for 3 machines`; empty if it has no users."""
     users = {f"{kind}/{name}" for kind, _, name in composites}
     if machines:
         users.add(count_with_noun(machines, "machine"))
@@ -182,7 +183,7 @@ def paused_machine_warnings(fleet: Fleet) -> tuple[str, ...]:
 
 
 def unknown_absence_warnings(fleet: Fleet) -> tuple[str, ...]:
-    """Return a warning that it is unknown when the owners leave, if stored statuses wait for that."""
+    """Return a warning if machines wait for their owners' absence, which a simulation cannot predict."""
     if not (waiting := [it.key for it in fleet.machines if awaits_absence(it.view)]):
         return ()
     text = (

@@ -29,7 +29,8 @@ class Loss(NamedTuple):
 def compare_protection(old: Fleet, new: Fleet) -> tuple[dict[str, tuple[Loss, ...]], bool]:
     """Return each machine's lost protections, and whether a loss or a gain may change when a host is lent.
 
-    A machine is compared with the one that had its host, so that a new name or address hides no loss.
+    Each new machine is compared with the old machine that had the same host, else with the old machine of the
+    same name. So a new name or address hides no loss.
     """
     by_key = {it.key: it.view for it in old.machines}
     by_host = {it.view.host: it.view for it in old.machines if it.view.host}
@@ -43,9 +44,10 @@ def compare_protection(old: Fleet, new: Fleet) -> tuple[dict[str, tuple[Loss, ..
         after = machine.view.spec
         if before is None or after is None or before == after:
             continue
-        longer = tuple(_longer_loans(before, after))
-        changes_lent_times = changes_lent_times or bool(longer) or any(_longer_loans(after, before))
-        if machine_losses := (*longer, *_other_losses(before, after)):
+        lengthening = tuple(_longer_loans(before, after))
+        shortening = _longer_loans(old=after, new=before)  # a gain is a loss of the reverse edit
+        changes_lent_times = changes_lent_times or bool(lengthening) or any(shortening)
+        if machine_losses := (*lengthening, *_other_losses(before, after)):
             losses[machine.key] = machine_losses
     return dict(sorted(losses.items())), changes_lent_times
 
@@ -73,10 +75,12 @@ def _weaker_limits(old: ReclaimPolicy, new: ReclaimPolicy) -> Iterator[Loss]:
     if old.away_for and new.away_for and new.away_for.seconds < old.away_for.seconds:
         why = f"a loan begins after an absence of {new.away_for.text} instead of {old.away_for.text}"
         yield Loss("spec.reclaim.awayFor", why)
+    # Without `rejoinAfter`, a hold has no time limit. `rejoin` ends a hold with the provider's next window.
     if new.rejoin_after and (not old.rejoin_after or new.rejoin_after.seconds < old.rejoin_after.seconds):
         yield Loss("spec.reclaim.rejoinAfter", f"a hold ends after only {new.rejoin_after.text}")
     if new.rejoin and not (old.rejoin or old.rejoin_after):
         yield Loss("spec.reclaim.rejoin", "a hold ends with the next window, without a release")
+    # The next window can open as early as `LEAST_GAP` after the provider has turned inactive.
     if new.rejoin and old.rejoin_after and old.rejoin_after.seconds > LEAST_GAP.total_seconds():
         why = f"a hold ends with the next window, which may be sooner than {old.rejoin_after.text}"
         yield Loss("spec.reclaim.rejoin", why)
@@ -102,6 +106,7 @@ def _other_losses(old: ScheduledMachineSpec, new: ScheduledMachineSpec) -> Itera
         yield Loss(
             "spec.gracefulShutdownTimeout", f"the return of the host may take longer: {shutdown_timeout.text}"
         )
+    # A drain also ends at the shutdown timeout, so the shorter of the two new limits counts.
     if min(drain_timeout.seconds, shutdown_timeout.seconds) > old.node_drain_timeout.seconds:
         yield Loss("spec.nodeDrainTimeout", "pods may stay longer after the end of a loan")
 
@@ -127,13 +132,14 @@ def _lost_programs(old: tuple[str, ...], new: tuple[str, ...]) -> tuple[Loss, ..
     old_programs = [pattern for pattern in before if not pattern.is_exception]
     lost = []
     for program in old_programs:
+        # `covers(a, b)` is true if `a` matches every process that `b` matches.
         if any(covers(pattern, program) for pattern in after):
             continue
         if any(covers(program, pattern) for pattern in after):
             lost.append(f"{program.entry} is narrowed, so fewer processes take the host back")
         else:
             lost.append(f"{program.entry} is removed from the programs that take the host back")
-    if old_programs:
+    if old_programs:  # without programs, an exception takes nothing away
         exceptions = [pattern for pattern in after if pattern.is_exception]
         lost += [
             f"{exception.entry} is new, and the processes that it matches no longer take the host back"

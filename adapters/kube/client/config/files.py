@@ -61,7 +61,11 @@ class Entry:
         return [self._nested_entry(name, item) for name, item in self._named_items(field)]
 
     def path(self, field: str) -> Path | None:
-        """Return an absolute path. A relative one starts in the file's folder, not in a link target's."""
+        """Return the path in a field as an absolute path; None if the field is empty.
+
+        A relative path starts in the kubeconfig's folder. If the kubeconfig is a symlink, that is the folder
+        of the link.
+        """
         name = self.text(field)
         return Path(os.path.normpath(Path(self.file).absolute().parent / name)) if name else None
 
@@ -158,7 +162,7 @@ class Merged:
 
 
 def listed_paths() -> list[str]:
-    """Return the files in $KUBECONFIG."""
+    """Return the files in $KUBECONFIG, in their order and without duplicates."""
     paths = os.environ.get("KUBECONFIG", "").split(os.pathsep)
     return list(dict.fromkeys(path for path in paths if path))
 

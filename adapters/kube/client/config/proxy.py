@@ -21,7 +21,7 @@ def host_and_port(url: str) -> tuple[str, int]:
 def is_url(text: str, *schemes: str) -> bool:
     """Return whether a text is a URL with a host and one of the schemes.
 
-    It must have no blank, no backslash, and no control character below the blank.
+    It must have no space, no backslash, and no control character from U+0000 to U+001F.
     """
     try:
         return (
@@ -33,7 +33,8 @@ def is_url(text: str, *schemes: str) -> bool:
 
 def is_proxy_url(text: str) -> bool:
     """Return whether a text is the URL of an HTTP, HTTPS or SOCKS5 proxy."""
-    return is_url(text, *_PORTS)
+    schemes = _PORTS.keys()
+    return is_url(text, *schemes)
 
 
 def is_loopback(server: str) -> bool:
@@ -46,7 +47,7 @@ def proxy_of_environment(server: str) -> str | None:
     """Return the proxy that HTTPS_PROXY or HTTP_PROXY names; None for loopback, and for servers in NO_PROXY.
 
     Raises:
-        NoCluster: the variable has no address of a proxy.
+        NoCluster: the variable's value is not the address of a proxy.
     """
     variable = f"{urlsplit(server).scheme}_proxy"
     proxy = os.environ.get(variable.upper()) or os.environ.get(variable)
@@ -79,6 +80,7 @@ def _matches(entry: str, host: str, port: int) -> bool:
         network = ipaddress.ip_network(entry, strict=False)
     except ValueError:
         return False
+    # An IPv6 address such as ::ffff:10.0.0.1 counts as the IPv4 address that it contains.
     return (getattr(address, "ipv4_mapped", None) or address) in network
 
 
