@@ -83,7 +83,8 @@ def check(
 ) -> None:
     """Refuse an object that its schema does not allow.
 
-    `further_causes` is called only if the schema finds no fault. `old` is the object that `item` replaces.
+    If the types and bounds are right, and the spec is new or changed, two more checks follow: the caller's
+    `further_causes`, and then the schema's validation rules. `old` is the object that `item` replaces.
 
     Raises:
         Refused: the object is invalid; the Status lists every cause.
@@ -91,7 +92,7 @@ def check(
     if (schema := kind.schemas.get(version)) is None:
         return
     causes: Sequence[Cause] = list(_violations(schema, _without_system_fields(item), ""))
-    # A status is written much more often than a spec, and no further rule is about it.
+    # Skip the further checks for an unchanged spec: they are not about the status, which is written often.
     if not causes and (old is None or old.get("spec") != item.get("spec")):
         causes = further_causes(item) or list(broken_rules(schema, item, old))
     if causes:
@@ -179,14 +180,14 @@ def _out_of_bounds(schema: Object, value: Any, path: str) -> Iterator[Cause]:
             f"Invalid value: \"{value}\": {path} in body should match '{pattern}'",
         )
     if isinstance(value, str | list | dict):
-        for name, holds, words in _SIZES:
-            if name in schema and not holds(len(value), schema[name]):
-                rule = f"{path} in body should have {words.format(schema[name])}"
+        for keyword, is_within, wording in _SIZES:
+            if keyword in schema and not is_within(len(value), schema[keyword]):
+                rule = f"{path} in body should have {wording.format(schema[keyword])}"
                 yield "FieldValueInvalid", path, f"Invalid value: {rule}"
     elif isinstance(value, int | float):
-        for name, holds, words in _BOUNDS:
-            if name in schema and not holds(value, schema[name]):
-                rule = f"{path} in body should be {words} {schema[name]}"
+        for keyword, is_within, wording in _BOUNDS:
+            if keyword in schema and not is_within(value, schema[keyword]):
+                rule = f"{path} in body should be {wording} {schema[keyword]}"
                 yield "FieldValueInvalid", path, f"Invalid value: {value}: {rule}"
 
 

@@ -66,10 +66,9 @@ class Stream:
 
     async def run(self, request: web.BaseRequest) -> web.StreamResponse:
         """Stream the watch events as the response to the request. Return when the stream has ended."""
-        # The real server compresses a stream that begins with a whole list.
-        self._is_gzipped = (
-            self._bookmarks and not self._since and "gzip" in request.headers.get("Accept-Encoding", "")
-        )
+        # Like the real server, compress only a stream that begins with all current objects and a bookmark.
+        begins_with_list = self._bookmarks and not self._since
+        self._is_gzipped = begins_with_list and "gzip" in request.headers.get("Accept-Encoding", "")
         self._compressor = zlib.compressobj(wbits=_GZIP)
         encoding_header = {"Content-Encoding": "gzip"} if self._is_gzipped else {}
         response = web.StreamResponse(headers={"Content-Type": "application/json", **encoding_header})
@@ -84,12 +83,12 @@ class Stream:
             self._revision_at_start = max(self._world.store.revision, self._since)
             deadline = loop.time() + self._timeout_seconds
             await response.prepare(request)
-            await self._begin()
+            await self._begin()  # a hook for tests
             for frame in first_frames:
                 await self._send(frame)
             await self._follow(deadline)
         except Over:
-            pass
+            pass  # the stream was ended before its deadline
         finally:
             stop_listening()
         if self._is_gzipped and request.transport is not None and not request.transport.is_closing():
@@ -142,7 +141,10 @@ class Stream:
             await self._take(queued)
 
     async def _take(self, news: Any) -> None:
-        """Send one item of the watch's queue: a change of the store, or an encoded event. None ends it."""
+        """Send one item of the watch's queue: a change of the store, or an encoded event.
+
+        The item None marks the end of the stream, and raises `Over`.
+        """
         if news is None:
             raise Over
         frame = self._frame_for_change(news) if isinstance(news, Revision) else news
@@ -211,9 +213,10 @@ class Stream:
         await self._response.write(self._encoded(frame))
 
     def _encoded(self, data: bytes) -> bytes:
-        """Return the bytes to send, gzipped if the client accepts that.
+        """Return the bytes to send for `data`, compressed if this response is gzipped.
 
-        All events form one gzip stream. With a stream for each event, Go clients would wait for the next one.
+        All events form one gzip stream. If each event were a gzip stream of its own, Go clients would not
+        deliver an event before the next event begins.
         """
         if not self._is_gzipped:
             return data

@@ -14,7 +14,8 @@ def systemctl(*arguments: str, may_fail: bool = False, root: str | None = None) 
     Args:
         arguments: the arguments of systemctl.
         may_fail: whether to ignore a failure, for example because systemd may not know the unit.
-        root: the host's root folder, if this process has another. Then the process must have only one thread.
+        root: the folder in which a container sees the host's files; systemctl is chrooted into it. With
+            `root`, this process must have only one thread, because `preexec_fn` is not safe otherwise.
 
     Raises:
         FivespotError: systemd refuses.
@@ -35,7 +36,8 @@ def systemctl(*arguments: str, may_fail: bool = False, root: str | None = None) 
 
 def notify_ready() -> None:
     """Tell systemd that this service has started (sd_notify(3)). Outside a service, do nothing."""
-    # Programs that the service starts must not report in its name.
+    # Remove the variable, so that programs that the service starts cannot report in the service's name.
     if address := os.environ.pop("NOTIFY_SOCKET", ""):
         with contextlib.suppress(OSError), socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
+            # A leading `@` means an abstract socket, whose address begins with a zero byte.
             manager.sendto(b"READY=1", f"\0{address[1:]}" if address[0] == "@" else address)

@@ -87,8 +87,9 @@ def command(
     pods = [group.strip("/") for group in pods_cgroup]
     groups = dict.fromkeys(pods, Party.PODS) | {owner_cgroup.strip("/"): Party.OWNER}
     telemetry = Telemetry(as_json=False)
+    # Log a warning for each damaged state file.
     DAMAGE_LOG.write = functools.partial(telemetry.log, "warning")
-    # A signal must not interrupt a change.
+    # From here on, a stop signal takes effect only in `stop_signals.wait`, so it interrupts no change.
     stop_signals = StopSignals()
     try:
         state_dir.mkdir(exist_ok=True)
@@ -97,7 +98,7 @@ def command(
         sysctls = Sysctls(state_dir, sysctl_root)
         notify_ready()
         next_round_at = 0.0
-        should_stop = restore
+        should_stop = restore  # with --restore, skip the loop
         while not should_stop:
             is_round_due = time.monotonic() >= next_round_at
             if is_round_due or limits.is_outdated():
@@ -107,6 +108,7 @@ def command(
                 if _apply_part("weights", weights.enforce, telemetry):
                     _report_missing_group(state_dir, pods_cgroup, telemetry)
                 _apply_part("sysctls", sysctls.enforce, telemetry)
+            # `limits.pause` is the seconds until the memory use must be checked again.
             pause_seconds = min(limits.pause, next_round_at - time.monotonic())
             should_stop = stop_signals.wait(pause_seconds)
         restore_sysctls = functools.partial(sysctls.restore, pods_run=weights.pods_run())
@@ -138,16 +140,17 @@ def _apply_part(part: str, enforce: Callable[[], Values], telemetry: Telemetry) 
     return True
 
 
-def _report_missing_group(state: Path, pods: Sequence[str], telemetry: Telemetry) -> None:
+def _report_missing_group(state_dir: Path, group_names: Sequence[str], telemetry: Telemetry) -> None:
     """Log once that the pods' control group does not exist yet, and again when it does.
 
-    `state` is the folder whose files show whether the group was found. `pods` has the names that it may have.
+    `group_names` are the names that the group may have. Flag files in `state_dir` show whether it was found.
     """
     message = (
-        f"waiting for the control group {' or '.join(pods)}; if the pods are in another one, "
+        f"waiting for the control group {' or '.join(group_names)}; if the pods are in another one, "
         "set --pods-cgroup"
     )
-    group_exists = is_owner_first_in_force(state) or (state / NO_MEMORY_LIMIT_FLAG_FILE).is_file()
+    # A group that only lacks its memory limit is not "in force", but it must not be reported as missing.
+    group_exists = is_owner_first_in_force(state_dir) or (state_dir / NO_MEMORY_LIMIT_FLAG_FILE).is_file()
     telemetry.set_problem("control group", "" if group_exists else message, level="info")
 
 

@@ -115,20 +115,22 @@ def command(
                 )
             old, new = selected(change.old, change.new, selection)
             begin, until = time_range(start, end, new if new.machines else old, display_tz)
+            # Add the drains that new machines cause on their Nodes. The simulation cannot show them.
             difference = with_first_drains(
                 compare(old, new, begin, until, display_tz), old, new, change.nodes
             )
         outage_warnings = (f"{each.subject}: {each.message}" for each in change.obstacles.outages.findings)
         all_machines = (*change.unselected_machines.machines, *change.new.machines)
         host_warnings = shared_host_warnings(all_machines, {each.key for each in new.machines})
-        # The reader of a pull request does not see standard error.
+        # Markdown and JSON end up in pull requests, without standard error. So the report itself must have
+        # the warnings from reading the files.
         file_warnings = reader_warnings() if output != "text" else ()
         difference = attrs.evolve(
             difference,
             warnings=(*file_warnings, *outage_warnings, *host_warnings, *difference.warnings),
             guesses=change.guess_warnings,
         )
-        warn_unchecked(change.obstacles.unchecked)
+        warn_unchecked(change.obstacles.unchecked)  # the checks for pauses and outages that could not be made
         if kinds := sorted({*change.old.skipped, *change.new.skipped}):
             echo_remarks([f"edits of these kinds are not listed: {', '.join(kinds)}"])
         try:

@@ -145,11 +145,13 @@ async def run_providers_in_controller(controller: "Process", election: "Election
     """Run all providers in the process of the machine controller, until that process stops.
 
     The providers compete for their usual Lease, so they never publish at the same time as installed
-    providers. They get an API client of their own, because a client is fenced by only one Lease.
+    providers. They get an API client of their own: a client stops writing when its Lease is lost, and the
+    controller's client is tied to the controller's Lease.
     """
     async with controller.gateway.second_client() as gateway:
         running = attrs.evolve(controller, gateway=gateway, is_main=False)
-        await _run_providers(running, attrs.evolve(election, name=None), (), None)
+        with_default_lease = attrs.evolve(election, name=None)
+        await _run_providers(running, with_default_lease, names=(), run_query=None)
 
 
 async def _run_providers(

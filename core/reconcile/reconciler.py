@@ -94,7 +94,7 @@ class Reconciler:
         """
         sync_deadline = self._follow_until_synced(view, memory)
         if sync_deadline is not None:
-            # The first answer enqueues this machine. If none arrives in time, decide without it.
+            # A watch that syncs enqueues this machine. At the deadline, decide without the watch.
             return Result(Progress.WAITING, requeue_times=(sync_deadline,))
         decided = await self._decide(view, memory)
         if decided is None:
@@ -104,8 +104,9 @@ class Reconciler:
         memory.remember_decision(decision)
         requeue_for_metrics = self._count_provider_read(view, decision)
         if decision.check_spec:
-            self.check_later(key)
+            self.check_later(key)  # schedules a dry run of the spec
         if self.reports_later(key) and only_reports_creation(view.status, decision):
+            # Postpone the status write, for which no host waits. The machine is enqueued again later.
             return Result(requeue_times=memory.requeue_times(decision, decided.now, self.clock.monotonic()))
         return await self._act_and_write_status(key, view, decided, memory, requeue_for_metrics)
 
@@ -126,6 +127,7 @@ class Reconciler:
         decision = decided.decision
         has_actions = bool(decision.groups)
         writes_before_actions = decision.intent
+        # With an outdated CRD, the API server prunes status fields. Only a write shows whether it still does.
         retries_pruned_fields = not has_actions and memory.must_retry_pruned_fields(view.status, decided.now)
         needs_write = retries_pruned_fields or decision.status != view.status
         if not needs_write and not has_actions:
@@ -143,11 +145,13 @@ class Reconciler:
                 return Result(Progress.OUTDATED)
 
         outcome = await self._perform(view, decision, memory)
+        # After a failed live read, the decision may be outdated, so the reconcile must be retried.
         outcome.outdated = outcome.outdated or decided.has_failed_read
         outcome_needs_requeue = memory.remember_outcome(outcome, decided.now)
         result = Result(
             Progress.OUTDATED if outcome.outdated else Progress.DONE,
-            # No watch reports a write that changes nothing, but its response may have ended a fault.
+            # A retry of pruned fields may change nothing, so no watch event follows it. Requeue anyway: its
+            # response may show that the pruning has ended.
             requeue_at_once=outcome_needs_requeue or retries_pruned_fields,
             requeue_times=requeue_at + memory.requeue_times(decision, decided.now, self.clock.monotonic()),
         )
@@ -155,13 +159,18 @@ class Reconciler:
             result = result.failed(outcome.failed, outcome.failed.retry_after)
         self._notify_of_outcome(key, view, decision, outcome)
 
-        # If the next reconcile follows at once, its status replaces this one: save the write.
-        if needs_write and not writes_before_actions and not result.requeue_at_once and not self.dirty(key):
+        # Skip the write if another reconcile follows at once (`dirty`): that reconcile has a newer status.
+        writes_after_actions = needs_write and not writes_before_actions
+        if writes_after_actions and not result.requeue_at_once and not self.dirty(key):
             return await self._write_status_after_actions(view, decision, memory, result)
         return result
 
     def _notify_of_outcome(self, key: str, view: MachineView, decision: Decision, outcome: Outcome) -> None:
-        """Free the slot of a refused create, announce a successful one, or measure a finished reclaim."""
+        """Report the outcome of a decision's actions to the slot allocator, the controller or the metrics.
+
+        If creating the Machine has failed, free the slot to join. If it has succeeded, call `created`.
+        After other actions that have not failed, record the times of a reclaim that has just finished.
+        """
         creates_machine = stage_begun_by(view.status, decision) is Stage.PROVISIONING
         if outcome.failed is not None:
             if creates_machine:
@@ -179,17 +188,18 @@ class Reconciler:
         This is the fallback for a `reconcile` that is slow or blocked, so it runs concurrently and needs no
         stored status. It first waits `HEAD_START` seconds, in which `reconcile` may end the pods.
         """
-        way = way_of(view)
+        way = way_of(view)  # the way of lending: a plain Node, or Cluster API
         context = way.context_of(self._observe(view, memory), self.clock.now(), self.policy)
         if way.needs_live_machine_read(context):
             obs = await self.observer.confirm(context.obs, [Part.MACHINE])
             context = way.context_of(obs, self.clock.now(), self.policy)
         node = node_to_stop(context)
         was_stopping_work = memory.stops_work
+        # This call sets `memory.stops_work` once the head start is over, and clears it if no owner waits.
         head_start_ends = memory.head_start_until(self.clock.monotonic(), owner_waits=node is not None)
         if head_start_ends is not None:
             return Result(Progress.WAITING, requeue_times=(head_start_ends,))
-        # The call above has updated `memory.stops_work`, which decides whether the Node's pods are watched.
+        # The Node's pods are watched while `memory.stops_work` is set, so start or stop that watch.
         if was_stopping_work or memory.stops_work:
             self.observer.follow(view, memory)
         if node is None:
@@ -198,11 +208,13 @@ class Reconciler:
         if outcome.evicted:
             memory.evicted |= outcome.evicted
             memory.pods_stopped_at = context.now_on_removal_clock
-        # Pods that come back after each eviction are deleted with a back-off. No watch event marks its end.
+        # `returning` pods come back after each eviction, so they are deleted with a back-off. No watch event
+        # marks the end of the back-off, so poll.
         requeue_at = (self.clock.monotonic() + HEAD_START,) if context.obs.returning else ()
         result = Result(
             Progress.OUTDATED if outcome.outdated else Progress.DONE,
-            # If the pods are cached already, no watch event starts a second run.
+            # The first run may have seen no pods yet. Start the second run here: if the pods are cached
+            # already, no watch event would start it.
             requeue_at_once=not was_stopping_work,
             requeue_times=requeue_at,
         )
@@ -211,11 +223,11 @@ class Reconciler:
     async def check_spec(self, view: MachineView, memory: Memory) -> None:
         """Dry-run the machine's spec if that is due, and keep the result in `memory` for the next reconcile.
 
-        Nothing is done if a create has already made the dry run meanwhile.
+        The dry run is no longer due if a reconcile has made it meanwhile, just before a create.
         """
         obs = self._observe(view, memory)
         now = self.clock.now()
-        check_at = next_dry_run_at(obs, current_check(obs, None), now)
+        check_at = next_dry_run_at(obs, current_check(obs, capi=None), now)
         if check_at is not None and check_at <= now:
             obs = await self.observer.confirm(for_full_check(obs), [Part.SPEC_CHECK])
             memory.spec_check = value_of(obs.spec_check)
@@ -235,11 +247,11 @@ class Reconciler:
         While the provider cannot be read, the machine is requeued so that the error counter keeps growing.
         Otherwise the result is empty.
         """
-        spot = decision.status.spot_schedule
-        if self.metrics is None or spot is None or not needs_provider(decision.status.conditions):
+        schedule_status = decision.status.spot_schedule
+        if self.metrics is None or schedule_status is None or not needs_provider(decision.status.conditions):
             return ()
-        self.metrics.resolved(view, spot)
-        return () if spot.resolved else (self.clock.monotonic() + _PROVIDER_ERROR_INTERVAL,)
+        self.metrics.resolved(view, schedule_status)
+        return () if schedule_status.resolved else (self.clock.monotonic() + _PROVIDER_ERROR_INTERVAL,)
 
     def _observe(self, view: MachineView, memory: Memory) -> Observation:
         """Return the observation for a decision: the caches, and what `memory` has from earlier reconciles.
@@ -249,7 +261,8 @@ class Reconciler:
         """
         cached = self.observer.observe(view, memory)
         obs = memory.update_and_fill_in(cached, self.clock.now(), self.clock.monotonic(), self.recording)
-        killed_machine = self.hosts.other_with_kill_switch(view.metadata.key) if obs.same_host else None
+        shares_host = bool(obs.same_host)
+        killed_machine = self.hosts.other_with_kill_switch(view.metadata.key) if shares_host else None
         if killed_machine is None:
             return obs
         return attrs.evolve(
@@ -286,6 +299,7 @@ class Reconciler:
                 capped = self._with_caps_applied(view, obs, decision, now)
                 return None if capped is None else _Decided(capped, now, has_failed_read)
             obs = await self.observer.confirm(obs, parts_to_read)
+            # A live read may be a dry run of the spec. Remember its result until status has it.
             memory.spec_check = value_of(obs.spec_check) or memory.spec_check
             if any(isinstance(getattr(obs, part.value), Unknown) for part in parts_to_read):
                 has_failed_read = True
@@ -295,21 +309,23 @@ class Reconciler:
     def _with_caps_applied(
         self, view: MachineView, obs: Observation, decision: Decision, now: datetime
     ) -> Decision | None:
-        """Apply the host reservation and the concurrency caps to a decision that begins a join or a drain.
+        """Let a decision begin a join or a drain only if the machine gets a slot, and for a join, its host.
 
-        Return the decision, or a new one that waits for the host or for a slot. Return None while the request
-        for a slot is not decided.
+        Return `decision` if it may go ahead, or a new decision that waits for the host or for a slot. Return
+        None while the slot allocator has not answered.
         """
-        stage = stage_begun_by(view.status, decision)
+        stage = stage_begun_by(view.status, decision)  # a join (PROVISIONING), a drain, or None for neither
+        # Several machines may name one host, so a machine reserves its host while it begins a join.
         if stage is not Stage.PROVISIONING:
             self.hosts.release(view.metadata.key)
         elif why_host_is_taken := self.hosts.claim(view.metadata.key):
-            stage = None
+            stage = None  # the join has to wait for the host, so it needs no slot
             decision = self.decide(attrs.evolve(obs, host_taken=why_host_is_taken), now, self.policy)
         if stage is None:
-            self.slots.settled(view.metadata.key, decision.status)
+            self.slots.settled(view.metadata.key, decision.status)  # cancels a request for a slot
             return decision
-        slot = self.slots.ask(stage, view, failed=obs.failure is not None)
+        last_reconcile_failed = obs.failure is not None  # then other machines get a slot first
+        slot = self.slots.ask(stage, view, failed=last_reconcile_failed)
         if slot is Slot.WAITING:
             return self.decide(attrs.evolve(obs, slot=slot), now, self.policy)
         return decision if slot is Slot.GRANTED else None

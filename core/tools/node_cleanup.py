@@ -59,6 +59,8 @@ def cleanup_of(
     node = read_node(document)
     if is_of_cluster_api(node):
         return None
+    # The consent label names the namespace that may lend the Node. The claim is `namespace/name` of the
+    # machine that lends it.
     consent = node.labels.get(names.CONSENT_LABEL)
     claim = node.annotations.get(names.CLAIMED_BY_ANNOTATION, "")
     node_namespace = consent or claim.partition("/")[0]
@@ -68,7 +70,8 @@ def cleanup_of(
     if not cleanup.removed:
         return None
     # Spare a Node that a machine still names. The cleanup removes the consent label, and without that label
-    # the machine could no longer give the host back.
+    # the machine could no longer give the host back. A machine with a kubeconfig Secret names a Node of
+    # another cluster, so it does not count.
     lenders = [
         each["metadata"] for each in machines if plain_node_name(each) == node.name and not secret_of(each)
     ]
@@ -77,7 +80,8 @@ def cleanup_of(
         return Cleanup(node=node.name, why_spared=f"ScheduledMachine {key} exists again; remove it from Git")
     has_valid_claim = bool(consent) and claim.startswith(f"{consent}/")
     if has_valid_claim and claim not in deleted:
-        # The claim is of no machine of this cluster, so a controller in another cluster lends the Node.
+        # The claim names neither an existing nor a deleted machine of this cluster. So a controller in
+        # another cluster lends the Node.
         return Cleanup(node=node.name, why_spared=f"in another cluster, {messages.claimed(node.name, claim)}")
     return cleanup
 
@@ -96,14 +100,17 @@ def _full_cleanup(document: Mapping[str, Any], node: NodeView) -> Cleanup:
         for key, value in mapping_field(meta, "labels").items()
         if _is_our_key(key)
         or key == names.CONSENT_LABEL
+        # The key of this label belongs to Kubernetes, so only the value tells that we have set it.
         or (key, value) == (names.EXCLUDE_DISRUPTION, OUR_EXCLUSION)
     ]
     annotations = [key for key in mapping_field(meta, "annotations") if _is_our_key(key)]
     # The keys of `nodeTaints` are the user's, so only the record on the Node tells that we have set them.
-    foreign_taints = plan_taints((), node.taints, applied_taints(node.annotations)).taints
+    recorded_taints = applied_taints(node.annotations)
+    # A plan that wants no taints removes the recorded taints, and leaves the foreign ones.
+    foreign_taints = plan_taints((), node.taints, recorded_taints).taints
     our_taints = [taint for taint in node.taints if _is_our_key(taint.key) or taint not in foreign_taints]
     raw_and_decoded = zip(entries(mapping_field(document, "spec"), "taints"), node.taints, strict=True)
-    spec: dict[str, Any] = {}
+    spec: dict[str, Any] = {}  # part of a merge patch, in which None deletes a key
     if our_taints:
         spec["taints"] = [entry for entry, taint in raw_and_decoded if taint not in our_taints] or None
     lifts_cordon = has_our_cordon(node)
@@ -133,7 +140,11 @@ def _full_cleanup(document: Mapping[str, Any], node: NodeView) -> Cleanup:
 def cleanup_notes(
     cleanups: Sequence[Cleanup], machines: Iterable[Mapping[str, Any]], *, done: bool
 ) -> list[str]:
-    """Return what was, or would be, removed from the Nodes, and what is left to do for deleted machines."""
+    """Return lines that say what was removed from the Nodes, or, unless `done`, what would be removed.
+
+    `machines` are the machines that the command deletes. If they have plain Nodes in other clusters, the
+    last lines say how to open those Nodes.
+    """
     notes = []
     for each in cleanups:
         if each.removed:
@@ -150,10 +161,10 @@ def cleanup_notes(
         )
     elif not cleanups:
         notes.append("There is nothing to remove from the plain Nodes of this cluster.")
-    remote = {secret_of(each) for each in machines if plain_node_name(each)} - {""}
+    kubeconfig_secrets = {secret_of(each) for each in machines if plain_node_name(each)} - {""}
     return notes + [
         f"The Nodes of the cluster in Secret {secret} stay closed. To open them, run this against that "
         "cluster, then add --yes:\n"
         f"  5spot uninstall --open-nodes -n {secret.partition('/')[0]} --context CONTEXT"
-        for secret in sorted(remote)
+        for secret in sorted(kubeconfig_secrets)
     ]

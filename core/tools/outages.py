@@ -131,10 +131,12 @@ class Outages:
     def blocks(self, machine: MachineView) -> bool:
         """Whether an outage keeps an override or a release of this machine from taking effect now.
 
-        A stopped provider does not: neither change needs its answer. A Node that the controller cannot act on
-        counts only if it is a plain Node, because Cluster API removes a host without our access to its Node.
+        A release is the end of a hold. Neither an override nor a release needs a provider's answer, so a
+        stopped provider blocks nothing. A Node that the controller cannot act on counts only if it is a plain
+        Node, because Cluster API removes a host without our access to its Node.
         """
-        return bool(self.no_leader or (machine.intent.node_name and node_outage(machine)))
+        has_plain_node = bool(machine.intent.node_name)
+        return bool(self.no_leader or (has_plain_node and node_outage(machine)))
 
     def hides_requests(self, machine: MachineView) -> bool:
         """Whether a request on the machine's Node gets no answer, and so does not show in its status.
@@ -152,7 +154,9 @@ def node_outage(machine: MachineView) -> NodeOutage | None:
     """
     status = machine.status
     ready = condition(status.conditions, reasons.READY)
-    if machine.intent.node_name and ready is not None and ready.reason in NODE_LEFT_ALONE_REASONS:
+    has_plain_node = bool(machine.intent.node_name)
+    if has_plain_node and ready is not None and ready.reason in NODE_LEFT_ALONE_REASONS:
+        # The controller may not touch this Node.
         return NodeOutage(OutageCause.NODE_LEFT_ALONE, ready.message)
     unreachable_condition = unreachable(status.conditions)
     if unreachable_condition is None:
@@ -162,7 +166,7 @@ def node_outage(machine: MachineView) -> NodeOutage | None:
         is_connected = reports_kept_connection(unreachable_condition)
     if is_connected:
         return None
-    has_node = bool(machine.intent.node_name) or is_lent(status)
+    has_node = has_plain_node or is_lent(status)
     return NodeOutage(OutageCause.NODE_OUT_OF_REACH, unreachable_condition.message, has_node)
 
 
@@ -220,8 +224,8 @@ def stopped_providers(
 
     There is no warning if the provider runs under another Lease.
 
-    `leases` has the name and the check result of each Lease. A provider that never had a Lease is not found
-    here: its schedules have no answer, or it runs without an election.
+    `leases` has the name and the check result of each Lease. A provider that never had a Lease gets no
+    warning here: either it runs without an election, or it has never run and its schedules have no answer.
     """
     held_leases = [lease for lease, result in leases if result.level is CheckLevel.OK]
     stopped = {
@@ -233,7 +237,8 @@ def stopped_providers(
         affected = {provider for provider in stopped if _lease_covers(lease, provider)}
         runs_only_some_providers = lease != PROVIDER_LEASE
         if affected and runs_only_some_providers:
-            # The composite provider may run in another process, but may need answers from the stopped ones.
+            # A composite schedule combines the answers of other schedules. So it may depend on a stopped
+            # provider, even if its own provider runs in another process.
             affected.add(PROVIDER_KIND_BY_NAME[COMPOSITE.name].name)
         if keys := tuple(each.metadata.key for each in machines if provider_of(each) in affected):
             message = f"{result.message}; without a provider, no window opens or closes"
@@ -251,7 +256,7 @@ def _lease_covers(lease: str, provider: str) -> bool:
 
 
 def node_name_of(machine: MachineView) -> str:
-    """Return the name of the Node on which its owner's request would be; empty without one."""
+    """Return the name of the machine's Node, which would carry the owner's request; empty without a Node."""
     joined = machine.status.node_ref
     return machine.intent.node_name or (joined.name if joined is not None else "")
 
@@ -261,6 +266,10 @@ def waiting_owners(machines: Iterable[MachineView], nodes: Mapping[str, NodeView
     for machine in machines:
         name = node_name_of(machine)
         request = request_on(nodes.get(name))
-        record = machine.status.reclaim
-        if request is not None and not (held(record) and may_be_handled(request, record)):
+        if request is None:
+            continue
+        reclaim = machine.status.reclaim
+        # During a hold, the request may be the one that began the hold, and was not removed from the Node.
+        is_handled = held(reclaim) and may_be_handled(request, reclaim)
+        if not is_handled:
             yield WaitingOwner(machine.metadata.key, name, request)

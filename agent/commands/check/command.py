@@ -57,7 +57,7 @@ def command(options: Options) -> None:
         config = error
     # The test of the configuration reports its problem. The others go on with the defaults.
     usable_config = config if isinstance(config, AgentConfig) else AgentConfig()
-    matches: dict[int, str] = {}
+    matches: dict[int, str] = {}  # the test `processes` fills it: the matching pattern of each process id
     tests = (
         ("configuration", _test_configuration(options, config)),
         ("processes", _test_processes(options, usable_config, node, matches)),
@@ -85,9 +85,9 @@ def _run_test(name: str, lines: Iterator[str]) -> bool:
 
 
 def as_installed(options: Options, unit: str) -> Options:
-    """Return the options of the running command, with those of the agent's unit where none is given.
+    """Return `options`, with each option that the user has not given taken from the installed agent.
 
-    So `check` tests what the installed service uses. `unit` is the text of its systemd unit.
+    So `check` tests what the installed agent uses. `unit` is the text of the agent's systemd unit.
     """
     given = [name.replace("_", "-") for name in attrs.fields_dict(Options) if is_given(name)]
     if os.environ.get("KUBECONFIG"):
@@ -197,7 +197,8 @@ def _test_load(options: Options, node: NodeState | None) -> Iterator[str]:
     time.sleep(1)
     usage = usage.with_reading(time.monotonic(), processor_times(options.load_cgroups))
     groups = join_first_names(usage.counters, 5) or f"none of {options.load_cgroups} exists now"
-    yield f"{groups}: {load_text(usage.used / usage.seconds, usage.seconds, node.load_limit)}"
+    cores_used = usage.used / usage.seconds
+    yield f"{groups}: {load_text(cores_used, usage.seconds, node.load_limit)}"
 
 
 def _test_sleep_lock(node: NodeState | None) -> Iterator[str]:

@@ -28,6 +28,7 @@ def on_stop_announced(state: AgentState, event: StopAnnounced, clocks: Clocks) -
     """
     if state.host_is_stopping:
         return StepResult(state)
+    # Clear the time of the previous alarm. A shutdown gets no new alarm.
     alarm = SuspendAlarm(at=None, window_end=state.host_stop.alarm.window_end)
     if event.is_sleep:
         alarm = alarm_at_suspend(
@@ -43,7 +44,7 @@ def on_stop_announced(state: AgentState, event: StopAnnounced, clocks: Clocks) -
 def on_stop_ended(state: AgentState, _event: StopEnded, _clocks: Clocks) -> StepResult:
     """Record that the host has woken, or that the suspend or shutdown was cancelled.
 
-    The delay lock may be retried at once: logind has refused each new lock until now.
+    Also end the back-off for taking the delay lock: logind refuses new locks only until the stop has ended.
     """
     return StepResult(evolve(state, host_stop=evolve(state.host_stop, announced_at=None, retry_at=0.0)))
 
@@ -51,7 +52,8 @@ def on_stop_ended(state: AgentState, _event: StopEnded, _clocks: Clocks) -> Step
 def on_signals_lost(state: AgentState, _event: StopSignalsLost, clocks: Clocks) -> StepResult:
     """Give up the delay lock for a while, because the connection for logind's signals is lost.
 
-    Without the signals, the lock would only make the owner wait.
+    Without the signals, the agent would not notice a suspend or a shutdown, so the lock would only make the
+    owner wait. `plan` releases the lock, and does not take it again before `retry_at`.
     """
     return StepResult(evolve(state, host_stop=evolve(state.host_stop, retry_at=clocks.uptime + _RETRY)))
 
@@ -145,7 +147,7 @@ def _is_lent(state: AgentState) -> bool:
 def _may_have_pods(state: AgentState) -> bool:
     """Whether pods may still run: the Node is lent, or the controller reports that its pods are ending.
 
-    Only a closed Node reports that they have ended.
+    The controller reports the state of the pods only on a closed Node.
     """
     return _is_lent(state) or (state.node is not None and state.node.pods is ClosedPods.ENDING)
 

@@ -14,9 +14,10 @@ from fivespot.core.instant import format_instant
 
 
 def on_keep_requested(state: AgentState, event: KeepRequested, clocks: Clocks) -> StepResult:
-    """Apply and log a user's `request --until` or `--cancel`. Only a privileged user shortens another's.
+    """Apply and log a user's `request --until` or `--cancel`, and ask for an urgent sync with the Node.
 
-    Each user has an end of their own, and the latest one counts. An urgent sync then writes it to the Node.
+    Each user's keep has its own end time, and the latest end counts. Only a privileged user can shorten the
+    keep of another user. For `--cancel`, `event.until` is not in the future.
     """
     keep = state.keep_state.keep
     uid = event.asker.uid
@@ -49,9 +50,10 @@ def undelivered_end(state: AgentState, clocks: Clocks) -> datetime | None:
 
 
 def owner_keep_end(state: AgentState, clocks: Clocks) -> datetime | None:
-    """Return until when the owner keeps the host, whether a Node has that end or not; None without a keep."""
+    """Return when the owner's keep ends, even if it is not on a Node yet; None if no keep is in force."""
     keep = state.keep_state.keep
-    until = None if keep is None else keep.unwritten_end(None, clocks.now, clocks.uptime)
+    # With `node=None`, a keep that was already written counts as unwritten, so its end is returned, too.
+    until = None if keep is None else keep.unwritten_end(node=None, now=clocks.now, uptime=clocks.uptime)
     return until if until is not None and clocks.now < until else None
 
 
@@ -78,9 +80,10 @@ def due_write(state: AgentState, clocks: Clocks) -> WriteKeep | None:
 def adopt_keep_of_node(state: AgentState, clocks: Clocks, written: WriteKeep | None = None) -> StepResult:
     """Replace the agent's copy of the keep by the Node's, and clear the failures of earlier writes.
 
-    Call this when the Node needs no `WriteKeep`, or has just got the one in `written`.
-    From then on the Node's annotation counts, so an administrator can remove it. The agent's copy stays if
-    the user has changed it during the write, or if the Node is not plain yet but may still need the keep.
+    Call this when the Node needs no write of the keep, or right after the write `written` has succeeded.
+    From then on the Node's annotation counts, so an administrator can end the keep by removing it. The
+    agent's copy stays if the user has changed the keep during the write, or if the Node is not plain yet but
+    may still need the keep.
     """
     node = state.node
     keeping = state.keep_state
@@ -89,12 +92,16 @@ def adopt_keep_of_node(state: AgentState, clocks: Clocks, written: WriteKeep | N
     keep = keeping.keep
     unwritten_end = undelivered_end(state, clocks)
     has_plain_node = keeping.has_plain_node or node.is_plain
-    # Only a plain Node can get a keep. Until its machine claims it, it looks like a Node of Cluster API.
+    # Only a plain Node can get a keep. A Node may still turn out to be plain if a machine names it in
+    # `spec.node` (claimed), or if no machine acts on it yet (not managed).
     may_be_plain = has_plain_node or node.claimed or not node.managed
-    needs_no_write = unwritten_end is not None and (unwritten_end <= clocks.now or not may_be_plain)
+    is_cancelled = unwritten_end is not None and unwritten_end <= clocks.now
+    can_never_be_written = unwritten_end is not None and not may_be_plain
     changed_during_write = written is not None and written.keep != keep
-    if (node.is_plain or needs_no_write) and not changed_during_write:
-        keep = keep_on(node, keep, written=unwritten_end is not None)
+    if (node.is_plain or is_cancelled or can_never_be_written) and not changed_during_write:
+        # The annotation does not name the users who asked for the keep. `keep_on` takes them from the
+        # agent's copy if that copy has the same end, or was waiting to be written until now.
+        keep = keep_on(node, before=keep, written=unwritten_end is not None)
     actions = (SetProblem("keep", ""),) if keeping.last_write_failed else ()
     keeping = evolve(keeping, keep=keep, has_plain_node=has_plain_node, last_write_failed=False, refusals=0)
     return StepResult(evolve(state, keep_state=keeping), actions)

@@ -46,7 +46,8 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
     """Begin a sync with the API server if one is due, or else ask for a `Tick` event at its time.
 
     A sync reads the Node, and writes the keep, the request and the heartbeat as far as they are due. An
-    urgent one waits only for `not_before`. Only one call is in flight at a time.
+    urgent sync ignores the regular time `due_at`, but still waits for `not_before`, the end of a pause. Only
+    one call is in flight at a time.
     """
     sync = state.sync
     if sync.call_in_flight is not None or state.settings.dry_run:
@@ -55,7 +56,8 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
     next_sync_at = sync.not_before if is_urgent else max(sync.not_before, sync.due_at)
     if clocks.uptime >= next_sync_at:
         return _begin_sync(state, clocks)
-    if next_sync_at == sync.tick_at:
+    is_tick_scheduled = next_sync_at == sync.tick_at
+    if is_tick_scheduled:
         return StepResult(state)
     return StepResult(evolve(state, sync=evolve(sync, tick_at=next_sync_at)), (ScheduleTick(next_sync_at),))
 
@@ -101,10 +103,11 @@ def on_call_succeeded(state: AgentState, _event: NodeRead, clocks: Clocks) -> St
 
 
 def on_call_failed(state: AgentState, event: CallFailed, clocks: Clocks) -> StepResult:
-    """Handle a failed API call: continue the sync with the Node if a later stage can succeed, else end it.
+    """Handle a failed API call: continue the sync if a later stage can succeed, else end the sync.
 
-    A conflict on a request from the cached Node leads to a new read. A failed keep does not hold up the
-    request. A heartbeat is retried soon after a conflict, and otherwise at the next sync.
+    If a reclaim request was based on the cached Node and gets a conflict, read the Node. If the write of a
+    keep fails without a conflict, go on to the reclaim request. Retry a heartbeat soon after a conflict, and
+    otherwise at the next sync.
     """
     is_conflict = event.failure is CallFailure.CONFLICT
     match state.sync.call_in_flight:
@@ -127,8 +130,8 @@ def on_call_failed(state: AgentState, event: CallFailed, clocks: Clocks) -> Step
 def _finish_failed_sync(state: AgentState, event: CallFailed, clocks: Clocks) -> StepResult:
     """End the sync, record the failure as the Node's error, and schedule a retry."""
     is_conflict = event.failure is CallFailure.CONFLICT
-    # A user's command, such as `status`, waits until `fresh_as_of` advances. After a conflict, let it wait
-    # for the retry instead of reporting the error.
+    # A user's command, such as `status`, waits until `fresh_as_of` advances. After a conflict, do not advance
+    # it, so that the command waits for the retry instead of reporting the error.
     fresh_as_of = state.sync.fresh_as_of if is_conflict else state.sync.begun_at
     state = evolve(
         state,
@@ -141,11 +144,12 @@ def _finish_failed_sync(state: AgentState, event: CallFailed, clocks: Clocks) ->
 def on_node_missing(state: AgentState, event: NodeMissing, clocks: Clocks) -> StepResult:
     """End the sync because the Node does not exist, and report that in /readyz.
 
-    Forget the Node, and the causes to request the host that this sync has handled: nothing is lent. On a host
-    that is in no cluster at all, this is no error.
+    Without a Node nothing is lent, so drop this sync's causes to request the host (matches). On a host that
+    is in no cluster at all, the missing Node is reported as information, and not as an error.
     """
     why = event.why_not_joined or f"there is no Node {event.name}; if it has another name, set --node-name"
     is_host_in_cluster = not event.why_not_joined
+    # The Node counts as deleted only once the cluster itself has said that it does not exist.
     is_deleted = state.known_node.is_deleted or is_host_in_cluster
     state = evolve(
         requests.without_handled_matches(state),
@@ -159,14 +163,15 @@ def on_node_missing(state: AgentState, event: NodeMissing, clocks: Clocks) -> St
 def _begin_sync(state: AgentState, clocks: Clocks) -> StepResult:
     """Begin a sync: write a due request at once if the cached Node is usable, else read the Node.
 
-    The sync handles only the causes to request the host (matches) that wait now. The cached Node is not used
-    after an error, if it is another host's, or while a keep has yet to be written to it.
+    A match is a cause to request the host, such as a listed program that has started. The sync handles only
+    the matches that wait now. The cached Node is not usable after an error, if it is another host's Node, or
+    while a keep has yet to be written to it.
     """
     sync = evolve(state.sync, begun_at=clocks.uptime, matches=state.requests.waiting_matches, is_urgent=False)
     state = evolve(state, sync=sync)
     if state.known_node.problem or keeps.undelivered_end(state, clocks) is not None:
         return _start_call(state, ReadNode())
-    # The Node was read a few seconds ago. If it has not changed since, the owner waits for only one call.
+    # Try the write without a read: the cached Node is only seconds old, and the owner is spared one call.
     return _start_request_if_due(state, clocks, is_cached=True) or _start_call(state, ReadNode())
 
 
@@ -210,7 +215,7 @@ def _finish_successful_sync(state: AgentState, clocks: Clocks) -> StepResult:
     if not awaits_report:
         state = requests.without_handled_matches(state)
     state = _end_sync(state, clocks, needs_retry=awaits_report or keeps.needs_retry(state))
-    problem = SetProblem("node", state.known_node.identity_problem)
+    problem = SetProblem("node", state.known_node.identity_problem)  # an empty text clears the problem
     heartbeat_write = heartbeats.due_write(state, clocks)
     if heartbeat_write is None:
         return StepResult(state, (problem,))
@@ -234,11 +239,13 @@ def _awaits_kubelet(state: AgentState, clocks: Clocks, online_since: float) -> b
 def _end_sync(state: AgentState, clocks: Clocks, *, needs_retry: bool) -> AgentState:
     """Return the state after a sync with the API server, with the time of the next one.
 
-    A failure is retried soon only if the owner waits for a request or a keep. If matching programs have led
-    to no request, the next sync pauses: a build may start a hundred of them a second.
+    With `needs_retry`, the sync counts as a failure, and so is retried soon, but only if the owner waits for
+    a request or a keep to be written.
     """
     has_written_request = state.requests.written_at >= state.sync.begun_at
     if state.sync.matches and not has_written_request:
+        # Programs have matched, but led to no request. Delay the next sync, because a build may start a
+        # hundred matching programs a second. Delay it longer on an idle Node, whose owner works all day.
         is_idle = state.known_node.node is not None and state.known_node.node.is_closed_and_idle
         state = _with_pause(state, clocks, _IDLE_PAUSE if is_idle else _PAUSE)
     owner_waits = bool(state.requests.waiting_matches) or keeps.undelivered_end(state, clocks) is not None

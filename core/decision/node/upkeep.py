@@ -53,16 +53,18 @@ def with_upkeep(context: ReconcileContext, plan: Plan) -> Plan:
     The plan also gets the taints for status, and the Events.
     """
     if (node := context.joined_node) is None:
+        # Without a Node, only status can be updated. The plan of a removal is left as it is.
         return plan if plan.closes_node else attrs.evolve(plan, taints=_taints_without_node(context))
     planned = actions_in(plan.groups)
     if any(map(_ends_loan, planned)):
         return plan
-    awake_actions, wakes = awake_upkeep(context)
+    # With `keepAwake`, a label on the Node makes the agent block the host's sleep (the sleep lock).
+    sleep_lock_actions, renew_lock_at = awake_upkeep(context)
     if context.loan_goes_on and context.is_due_back_now:
         # The owner waits for the host, so skip the upkeep. At most the sleep lock is renewed.
-        return _with_actions(plan, awake_actions, wakes)
-    recorded = applied_taints(node.annotations)
-    notice = leave_notice_of(context)
+        return _with_actions(plan, sleep_lock_actions, renew_lock_at)
+    recorded = applied_taints(node.annotations)  # the taints that we have set
+    notice = leave_notice_of(context)  # the advance warning that the loan will end
     taints = _taint_plan(context, node, notice, closes=plan.closes_node)
     labelling, relabel_at = _label_actions(context, node, notice, closes=plan.closes_node)
     begins_removal = plan.shutdown is not None and context.status.shutdown is None
@@ -70,7 +72,7 @@ def with_upkeep(context: ReconcileContext, plan: Plan) -> Plan:
     if begins_removal or any(isinstance(action, ChangeNode | Cordon) for action in planned):
         actions = ()  # the removal or the plan's own patch comes first; the next reconcile does the upkeep
     elif context.paused_by is not None:
-        actions = labelling  # during a pause, only the hours in the labels go on counting down
+        actions = labelling  # during a pause, only the labels that count the loan's hours left are updated
     else:
         actions = _node_patches(context, node, taints, labelling, closes=plan.closes_node)
     events = plan.events
@@ -81,8 +83,8 @@ def with_upkeep(context: ReconcileContext, plan: Plan) -> Plan:
     taint_at = (notice.taint_at,) if notice is not None and notice.taint_at is not None else ()
     return _with_actions(
         plan,
-        (*actions, *awake_actions),
-        (*wakes, *relabel_at, *taint_at),
+        (*actions, *sleep_lock_actions),
+        (*renew_lock_at, *relabel_at, *taint_at),
         taints=_taints_status(context, recorded, taints),
         events=events,
     )
@@ -96,16 +98,21 @@ def _node_patches(
     *,
     closes: bool,
 ) -> tuple[Action, ...]:
-    """Return the next actions of the upkeep of a Node that is not paused, in their order."""
+    """Return the next actions of the upkeep of a Node that is not paused, in their order.
+
+    `labelling` has the actions that update the Node's labels. `closes` says that the Node is leaving.
+    """
     # Taints first, and also before the Node is Ready: the scheduler must never find it without them.
     actions: list[Action] = list(_set_taints(node, taints))
-    if not actions and context.loan_goes_on and not closes:
+    has_its_taints = not actions
+    if has_its_taints and context.loan_goes_on and not closes:
         actions.extend(uncordon(context, node))
     actions.extend(labelling)
     actions.extend(set_up_agent(context, node))
     if actions:
         return tuple(actions)
-    # Cap `kept-until` last and alone: the admission policy of an older 5-Spot refuses that patch.
+    # The admission policy of an older 5-Spot refuses the patch that caps `kept-until`. So send that patch
+    # only when no other action is left.
     return _cap_kept_until(context, node)
 
 
@@ -125,14 +132,14 @@ def _ends_loan(action: Action) -> bool:
 
 
 def _with_actions(
-    plan: Plan, actions: tuple[Action, ...], wakes: tuple[datetime, ...], **report: Any
+    plan: Plan, actions: tuple[Action, ...], requeue_times: tuple[datetime, ...], **report: Any
 ) -> Plan:
     """Return the plan with more actions and requeue times. `report` sets other fields of the plan.
 
     Each action gets a best-effort group of its own, so that one failure does not stop the rest.
     """
     groups = (*plan.groups, *[best_effort(action) for action in actions])
-    return attrs.evolve(plan, groups=groups, requeue_times=plan.requeue_times + wakes, **report)
+    return attrs.evolve(plan, groups=groups, requeue_times=plan.requeue_times + requeue_times, **report)
 
 
 def _label_actions(
@@ -140,7 +147,8 @@ def _label_actions(
 ) -> tuple[tuple[SetLabels, ...], tuple[datetime, ...]]:
     """Return the action that updates the Node's labels, and when the next update is due.
 
-    While the Node `closes`, return neither: the removal itself deletes the labels that count the hours left.
+    The labels count the hours left of the loan. Without a loan, the action removes them. `closes` says that
+    the Node is leaving: then return no action and no time, because the removal itself deletes the labels.
     """
     if not context.loan_goes_on:
         return withdraw_labels(node), ()
@@ -150,13 +158,14 @@ def _label_actions(
 def _cap_kept_until(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, ...]:
     """Return the patch that shortens the Node's annotation `kept-until` to the longest allowed time, a week.
 
-    With `kept-until`, the owner keeps the host out. A later time may come from a wrong clock on the host.
+    With `kept-until`, the owner keeps the host out. A time beyond a week may come from a wrong clock on the
+    host. There is no patch if the annotation is missing or within the limit.
     """
     allowed_end = context.facts.owner_need.host.kept_until  # the Node's value, capped at a week from now
     if allowed_end is None or allowed_end == keys.KEPT_UNTIL.value_on(node):
         return ()
     patch = ChangeNode(
-        step=NodeStep.CLAIM,
+        step=NodeStep.CLAIM,  # a step that neither opens nor closes the Node
         node=node.name,
         resource_version=node.resource_version,
         labels={},
@@ -176,18 +185,21 @@ def _set_taints(node: NodeView, plan: TaintPlan | None) -> tuple[SetTaints, ...]
 def _taint_plan(
     context: ReconcileContext, node: NodeView, notice: Notice | None, *, closes: bool
 ) -> TaintPlan | None:
-    """Return the merge of all wanted taints into the Node's; None if none is wanted or recorded as ours.
+    """Return how to merge the wanted taints into the Node's taints.
 
-    The wanted ones are those of the spec, of the `notice` before a loan's end, of an agent that is not ready,
-    and of a shortage of memory. `closes` says that the Node is leaving: then it gets no new NoExecute taint.
+    The wanted taints come from the spec, from the `notice` before a loan's end, from an agent that is not
+    ready, and from a shortage of memory. `closes` says that the Node is leaving: then it gets no new
+    NoExecute taint. Return None if the spec is invalid, or if no taint is wanted and none is ours to remove.
     """
     spec = context.machine.spec
     recorded = applied_taints(node.annotations)
     if spec is None:
         return None
+    # A Node that already has the taint `leaving` keeps it throughout the removal.
     leaving = notice_taints(notice, context.now, kept=recorded if closes else ())
     of_spec = _harmless_in_drain(spec.node_taints, node) if closes else spec.node_taints
     wanted = of_spec + leaving + agent_taints(context) + memory_taints(context)
+    # The taint `agent-not-ready` counts as ours even if the kubelet has set it at start-up.
     ours = with_startup_taint(recorded, node)
     if not wanted and not ours and APPLIED_TAINTS not in node.annotations:
         return None
@@ -206,7 +218,10 @@ def _harmless_in_drain(taints: tuple[NodeTaint, ...], node: NodeView) -> tuple[N
 
 
 def _taints_without_node(context: ReconcileContext) -> Taints | None:
-    """Return what status reports about the taints while the Node does not exist yet."""
+    """Return what status reports about the taints while the Node does not exist yet.
+
+    With an invalid spec or an unreadable Node, return None to keep the stored report.
+    """
     spec = context.machine.spec
     if spec is None or isinstance(context.node, Unknown):
         return None

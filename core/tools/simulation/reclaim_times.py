@@ -19,7 +19,7 @@ class ReclaimSeries:
     """The times at which the members of one group are reclaimed, and the simulations for some of them.
 
     Attributes:
-        next: the time to simulate next; None if no other one is needed.
+        next_time_to_simulate: the reclaim time to simulate next; None if no further simulation is needed.
     """
 
     def __init__(self, times: Iterable[datetime], end: datetime) -> None:
@@ -37,50 +37,57 @@ class ReclaimSeries:
         self.next_time_to_simulate: datetime | None = None
 
     def __getitem__(self, at: datetime) -> tuple[Place, Shift | None]:
-        """Return the simulated machine for a reclaim at this time, and the shift to apply to its history."""
+        """Return the simulated machine for a reclaim at this time, and the shift to apply to its history.
+
+        The shift is None if this very time was simulated.
+        """
         return self._outcomes[at]
 
     def add_checkpoint(self, place: Place, now: datetime) -> None:
-        """Store a checkpoint of a machine that is not reclaimed yet.
+        """Store a checkpoint of `place`, a simulated machine that is not reclaimed yet.
 
         The simulation of a later reclaim resumes from it. Only the latest checkpoint before each reclaim time
         is kept.
         """
         next_reclaim_index = bisect_right(self._times, now)
         stored = self._checkpoints.get(next_reclaim_index)
-        if stored is None or not stored.has_simulated(now):
+        is_latest = stored is None or not stored.has_simulated(now)
+        if is_latest:
             self._checkpoints[next_reclaim_index] = place.checkpoint(now)
 
     def checkpoint_before(self, at: datetime) -> Place | None:
         """Return a copy of the last checkpoint before a reclaim at this time; None without one."""
-        position = bisect_left(self._times, at)
-        earlier = [index for index in self._checkpoints if index <= position]
+        reclaim_index = bisect_left(self._times, at)
+        # Each checkpoint is stored under the index of the first reclaim time after it.
+        earlier = [index for index in self._checkpoints if index <= reclaim_index]
         if not earlier:
             return None
         latest = self._checkpoints[max(earlier)]
+        # A checkpoint of a checkpoint, at the same instant, is a copy.
         return latest.checkpoint(latest.checkpoint_at) if latest.checkpoint_at else None
 
     def add(self, at: datetime, place: Place) -> None:
-        """Record the simulation for a reclaim at `at`, and set `next_time_to_simulate`.
+        """Record `place`, the machine simulated with a reclaim at `at`, and set `next_time_to_simulate`.
 
-        `place` is the simulated machine. `next_time_to_simulate` is None once the history for each reclaim
-        time is simulated or derived.
+        Not every reclaim time needs a simulation: its history may be derived by shifting the times in the
+        history of an earlier reclaim. `next_time_to_simulate` is None once each reclaim time has a history.
         """
-        self._outcomes[at] = (place, None)
+        no_shift = None  # this history is simulated, so its times are right as they are
+        self._outcomes[at] = (place, no_shift)
         self.next_time_to_simulate = None
         # A pending range is a pair of reclaim times. Both are simulated before the times between them.
         while self._pending_ranges and self.next_time_to_simulate is None:
-            self.next_time_to_simulate = next(
-                (time for time in self._pending_ranges[-1] if time not in self._outcomes), None
-            )
-            if self.next_time_to_simulate is None:
+            unsimulated_ends = [time for time in self._pending_ranges[-1] if time not in self._outcomes]
+            if unsimulated_ends:
+                self.next_time_to_simulate = unsimulated_ends[0]
+            else:
                 self._derive_or_split(*self._pending_ranges.pop())
 
     def _derive_or_split(self, early: datetime, late: datetime) -> None:
         """Derive the histories for the reclaim times between two simulated ones, `early` and `late`.
 
-        That works if the two histories are equal, except that the changes which follow from the reclaim have
-        moved with it. Otherwise split the range in two, so that a time between them is simulated.
+        Deriving works if the two histories are equal, except that the steps caused by the reclaim are later
+        by `late - early`. Otherwise split the range in two, so that a time inside the range is simulated.
         """
         times = self._times[bisect_right(self._times, early) : bisect_left(self._times, late)]
         early_run, _ = self._outcomes[early]
@@ -92,14 +99,15 @@ class ReclaimSeries:
         differs_only_by_shift = (
             change_between is None
             and Shift(early, late, moved).apply_to(early_steps) == late_steps
-            and early_run.ignored == late_run.ignored
+            and early_run.ignored == late_run.ignored  # the same events of the script had no effect
             and early_run.history.notices == late_run.history.notices
         )
         if differs_only_by_shift:
             self._outcomes |= {at: (early_run, Shift(early, at, moved)) for at in times}
         elif times:
             if change_between:
-                # Reclaims before and after that change differ, so split at the last reclaim time before it.
+                # The machine changes its state inside the range, so earlier and later reclaims have different
+                # effects. Split at the last reclaim time before the change, or else at the first time.
                 split_at = times[max(0, bisect_left(times, change_between) - 1)]
             else:
                 split_at = times[len(times) // 2]

@@ -47,10 +47,12 @@ class _Path:
 
 def _leaf_paths(schema: Schema, above: _Path) -> Iterator[_Path]:
     """Yield the path of each leaf field of a schema, also inside lists. `above` is the schema's own path."""
-    if not (parts := (schema.item or schema).properties):
+    fields = (schema.item or schema).properties  # only the schema of a list has an `item`
+    if not fields:
         yield above
-    for name, part in parts.items():
-        yield from _leaf_paths(part, _Path((*above.names, name), (*above.attributes, part.attribute)))
+    for name, field in fields.items():
+        field_path = _Path(names=(*above.names, name), attributes=(*above.attributes, field.attribute))
+        yield from _leaf_paths(field, field_path)
 
 
 FIELDS: Final = {
@@ -65,9 +67,9 @@ class FieldList:
     """A list of fields of the spec, with tests for whether a spec or an edit uses only these fields."""
 
     def __init__(self, listed: Collection[str]) -> None:
-        """Take the fields, such as `reclaim.rejoin`, for which a shortcut of the simulation is right.
+        """Store the spec's fields that are not `listed`: a spec that sets one must be simulated in full.
 
-        Only the other fields are stored: a spec that sets one of them must be simulated in full.
+        `listed` names the fields, such as `reclaim.rejoin`, for which a shortcut of the simulation is right.
         """
         self._unlisted = [path for name, path in FIELDS.items() if name not in listed]
 
@@ -90,7 +92,7 @@ class FieldList:
 def _sets_field(value: Any, attributes: tuple[str, ...]) -> bool:
     """Whether a spec, or any item of a list in it, sets the field at the path `attributes`.
 
-    None does not count as set, and neither does a false or empty default.
+    A field is not set if it is None. A false or empty value counts as set only if it is not the default.
     """
     if isinstance(value, tuple):
         return any(_sets_field(item, attributes) for item in value)
@@ -113,7 +115,7 @@ _FIELDS_THAT_ALLOW_COPYING: Final = FieldList(SAME_IN_EACH_WINDOW)
 def may_affect_decisions(annotation: str) -> bool:
     """Return whether a decision may read the annotation with this key: ours, and those of Cluster API.
 
-    Other annotations cannot change a simulation, so machines that differ only in them can share one.
+    Machines that differ only in other annotations behave alike, so they can share a simulation.
     """
     return MACHINE_GROUP in annotation or CAPI_GROUP in annotation
 

@@ -42,14 +42,15 @@ class LiveReads:
         A decision asks for this when the cache, which may be stale, is not proof enough.
         """
         if part is Part.NODE:
-            # The API server cannot look a Node up by its provider id. So the cached result counts as live.
+            # A live read would have to find the Node by its provider id, which the API server cannot do.
+            # So return the cached result, and mark an absence as live.
             return Absent(live=True) if isinstance(obs.node, Absent) else obs.node
         if part in (Part.PODS, Part.VOLUMES, Part.LAST_NODE):
             return await self._in_child(obs, part)
         try:
             return await self._in_management(obs, part)
         except (ApiError, KindNotServed) as error:
-            return unreadable(error, "")
+            return unreadable(error, otherwise="")
 
     async def _in_management(self, obs: Observation, part: Part) -> Known[Any]:
         """Read one part of an observation live from the management cluster.
@@ -80,9 +81,12 @@ class LiveReads:
         try:
             return await self._read_from_child(child, obs, part)
         except (ApiError, KindNotServed) as error:
-            return child.unreadable(error, "")
+            return child.unreadable(error, otherwise="")
         except TimeoutError:
-            return child.unreadable(None, f"its pods were not listed within {URGENT_TIMEOUT:g} s")
+            # Only the list of pods has a timeout of its own.
+            return child.unreadable(
+                fault=None, otherwise=f"its pods were not listed within {URGENT_TIMEOUT:g} s"
+            )
 
     async def _read_from_child(self, child: Child, obs: Observation, part: Part) -> Known[Any]:
         """Read one part of an observation from the child cluster: the last Node, the pods or the volumes.
@@ -92,25 +96,26 @@ class LiveReads:
         """
         client = child.gateway.operations(urgent=self._urgent)
         if part is Part.LAST_NODE:
-            seen = value_of(obs.last_node)
-            return await _get(
-                client, child.watches, NODES, None, seen.name if seen else last_node_name(obs.machine)
-            )
+            cached_node = value_of(obs.last_node)
+            node_name = cached_node.name if cached_node else last_node_name(obs.machine)
+            return await _get(client, child.watches, NODES, namespace=None, name=node_name)
         if (node := value_of(obs.node) or value_of(obs.last_node)) is None:
             return Absent()
         if part is Part.PODS:
             stream = pods_stream(node.name)
             async with asyncio.timeout(URGENT_TIMEOUT):
                 listed = await client.list(resources.PODS, field_selector=stream.fields)
-            # This list may end a reclaim, so first find the pods that name a DaemonSet which does not exist.
-            # The wait delays no other pod's deletion: those have been sent by now.
+            # A reclaim ends when this list has only pods that may stay, such as those of DaemonSets. But a
+            # pod may name a DaemonSet that does not exist, so wait for the lookups of the DaemonSets. The
+            # wait delays no deletion: the requests that delete the other pods have been sent by now.
             await child.daemon_sets.wait_for_checks(obs.machine.metadata.key, seconds=0.5)
             return child.daemon_sets.with_daemon_flag_verified(
-                all_of([stream.read(item, None) for item in listed.each()])
+                all_of([stream.read(item, None) for item in listed.each()])  # None: no previous view
             )
-        names = attached_to(node, (await client.list(resources.VOLUME_ATTACHMENTS)).each())
+        volume_names = attached_to(node, (await client.list(resources.VOLUME_ATTACHMENTS)).each())
         volumes = {
-            name: await unless_gone(client.get(resources.PERSISTENT_VOLUMES, None, name)) for name in names
+            name: await unless_gone(client.get(resources.PERSISTENT_VOLUMES, None, name))
+            for name in volume_names
         }
         pods = value_of(obs.pods)
         return Present(blocking_volumes(node, pods or (), volumes))
@@ -125,7 +130,7 @@ async def _get(
     resource = await client.resolve(stream.group, stream.kind, stream.version)
     if (body := await unless_gone(client.get(resource, namespace, name))) is not None:
         watches.feed(stream, body)
-        return stream.read(body, None)
+        return stream.read(body, None)  # None: no previous view of the object
     # The object is gone. Drop it from the cache, unless the watch has changed that entry during the request:
     # it may have reported a new object of this name.
     if reflector is not None and reflector.get(namespace, name) is before:

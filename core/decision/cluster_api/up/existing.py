@@ -37,8 +37,9 @@ def keep_machine(
     phase. `wakes` are times to requeue.
     """
     ready = node is not None and node.ready
-    # A stray Node is one that a failed installation has registered. `stray_nodes.py` cordons it,
-    # so the plan reports the Node as closing (`closes`).
+    # `node` is the Node that a provider id links to the Machine. `context.joined_node` may also be a Node
+    # without a provider id. If the Machine has failed, such a Node is stray: a failed installation has
+    # registered it. `stray_nodes.py` cordons it, so the plan sets `closes_node`.
     node_is_stray = (
         context.joined_node is not None
         and not context.joined_node.provider_id
@@ -46,7 +47,7 @@ def keep_machine(
     )
     if context.paused_by is not None:
         message = f"{message}; {paused(context.paused_by)}"
-    record, events = stale_request(context, capi.metadata.uid)
+    reclaim_status, events = stale_request(context, capi.metadata.uid)
     if _is_unrecorded(context, capi):
         events = (*events, Event(reasons.ORPHAN_ADOPTED, messages.adopted(capi.metadata.name)))
     stale_request_removal = (
@@ -61,7 +62,7 @@ def keep_machine(
         message=message + _edited_fields_suffix(context, capi),
         groups=tuple([best_effort(action) for action in actions]),
         events=events,
-        reclaim=record,
+        reclaim=reclaim_status,
         shutdown=cancelled_shutdown(context, capi),
         provisioning=None if ready or was_ready(context) else _provisioning_status(context, capi),
         last_node=last_node(context, node),
@@ -83,8 +84,12 @@ def was_ready(context: CapiContext) -> bool:
 
 
 def _edited_fields_suffix(context: CapiContext, capi: CapiMachineView) -> str:
-    """Return a suffix for the message that names the spec fields edited since the Machine was created."""
-    fields = changed_spec_fields(context.machine.made_of, capi.metadata.annotations)
+    """Return a suffix for the status message, naming the spec fields edited since the Machine was created.
+
+    The suffix is empty if no field was edited, or if the Machine has never had a Node.
+    """
+    present_digests = context.machine.made_of
+    fields = changed_spec_fields(present_digests, capi.metadata.annotations)
     if not fields or not had_node(context, capi):
         return ""
     return f"; {messages.spec_differs(fields)}"
