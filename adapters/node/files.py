@@ -46,7 +46,7 @@ def remove_leftovers(path: Path) -> None:
 
 def _unlink(path: Path) -> None:
     """Delete a file if it exists."""
-    # A read-only file system refuses also to delete a file that it does not have.
+    # Check first: on a read-only file system, `unlink` raises an error even if the file does not exist.
     if os.path.lexists(path):
         path.unlink(missing_ok=True)
 

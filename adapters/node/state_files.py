@@ -71,7 +71,8 @@ def read_state(path: Path, parse: Callable[[bytes], _T], loss: str, most: int = 
 def write_state(path: Path, content: bytes | None, mode: int = 0o644) -> bool:
     """Replace a file, or delete it if `content` is None. Return whether that was possible.
 
-    A folder with files at this path is left alone, and the result is False.
+    The result is False if a folder that cannot be deleted, as when it has files, is at the path of the
+    file or of one of its temporary files.
 
     Raises:
         OSError: the write has failed for another reason.

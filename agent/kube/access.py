@@ -53,13 +53,14 @@ def find_access(kubeconfig: str | None, places: Sequence[str] = _PLACES) -> Acce
     """Read the first credentials that exist.
 
     The order: --kubeconfig, $KUBECONFIG, the ServiceAccount of the pod, the kubeconfig of the kubelet.
-    `places` are the paths at which a kubelet may have its kubeconfig. The first is that of k0s's local load
-    balancer. If it is used, the second becomes the `fallback`. Later paths never do, because they may be left
-    over from another cluster.
+
+    `places` are the paths at which a kubelet may have its kubeconfig. `places[0]` connects through k0s's
+    local load balancer. If that kubeconfig is used, `places[1]` becomes the `fallback`, to try if the
+    balancer does not answer. A later path is no fallback, because it may be left over from another cluster.
 
     Raises:
-        NotJoined: there are none.
-        NoAccess: they cannot be used.
+        NotJoined: there are no credentials.
+        NoAccess: the credentials cannot be used.
     """
     given_paths = [kubeconfig] if kubeconfig else listed_paths()
     try:
@@ -71,7 +72,11 @@ def find_access(kubeconfig: str | None, places: Sequence[str] = _PLACES) -> Acce
 
 
 def _find_context(given_paths: list[str], places: Sequence[str]) -> Context:
-    """Return the context of the given kubeconfigs, else of the pod, else of the first existing place."""
+    """Return the context of the kubeconfigs in `given_paths`.
+
+    Without such paths, return the context of the pod's ServiceAccount. Outside a pod, use the first existing
+    kubeconfig among `places`, the paths at which a kubelet may have it.
+    """
     if not given_paths and (pod := in_cluster()) is not None:
         return pod_context(pod, ContextChoice())
     # Record the state of missing files too, so that `Access.outdated` notices a kubeconfig that appears.
@@ -140,7 +145,7 @@ def _tls(context: Context) -> ssl.SSLContext:
     certificate = context.certificate.content
     key = context.key.content
     if certificate:
-        # The kubelet keeps both in one file, and names it twice.
+        # The kubelet keeps certificate and key in one file, so `key` may equal `certificate`.
         _load_certificate(tls, certificate if key == certificate else certificate + b"\n" + key)
     return tls
 
@@ -153,7 +158,7 @@ def _load_certificate(tls: ssl.SSLContext, pem: bytes) -> None:
             file.flush()
             tls.load_cert_chain(f"/proc/self/fd/{file.fileno()}")
     except ssl.SSLError:
-        raise
+        raise  # a subclass of OSError; it means an unusable certificate or key, which the caller reports
     except OSError as error:
         raise NoAccess(
             f"cannot pass the client certificate to OpenSSL: {error}; "

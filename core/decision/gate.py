@@ -38,7 +38,7 @@ def obstacle_to_loan(context: ReconcileContext) -> Obstacle | None:
 def _paused(context: ReconcileContext) -> Obstacle | None:
     """Return an obstacle to a new loan if the machine is paused.
 
-    An orphaned Node is left alone then, too (`leaves_orphan_alone`).
+    The obstacle also forbids cleaning up the leftovers of an earlier loan, such as an orphaned Node.
     """
     if context.paused_by is None:
         return None
@@ -48,7 +48,7 @@ def _paused(context: ReconcileContext) -> Obstacle | None:
 def _invalid(context: ReconcileContext) -> Obstacle | None:
     """Return an obstacle to a new loan if the spec is invalid.
 
-    An orphaned Node is left alone then, too (`leaves_orphan_alone`).
+    The obstacle also forbids cleaning up the leftovers of an earlier loan, such as an orphaned Node.
     """
     problems = context.machine.problems
     if context.machine.spec is not None and not problems:
@@ -60,8 +60,8 @@ def _invalid(context: ReconcileContext) -> Obstacle | None:
 def _no_access(context: ReconcileContext) -> Obstacle | None:
     """Return an obstacle if the child cluster is out of reach, and the machine needs it.
 
-    Reclaim requests, taints and a plain Node need the child cluster. A host is lent only if it can be taken
-    back.
+    The controller needs that cluster to read reclaim requests, to set taints, and to open and close a plain
+    Node. It must not lend a host that it could not take back.
     """
     fault = context.obs.access_lost or context.child_access_failure
     if fault is None:
@@ -77,14 +77,13 @@ def _no_access(context: ReconcileContext) -> Obstacle | None:
 def _answer_expired(context: ReconcileContext) -> Obstacle | None:
     """Return an obstacle to a new loan if the provider's active answer is past its announced end.
 
-    The owner may be at the desk by then. There is no obstacle if an override decides, or if the provider is a
-    third party's, which may only estimate its end.
+    After that end, the owner may be at the desk. There is no obstacle if an override decides the target.
     """
     end = announced_end(context.verdict, context.status)
     if end is None or context.now < end or context.target.decider is Decider.OVERRIDE:
         return None
     if not is_punctual(context.machine.intent.schedule):
-        return None
+        return None  # a third party's provider may only estimate when its answer ends
     text = messages.answer_expired(context.schedule_status.held_from, end)
     return Obstacle(reasons.PROVIDER_STALE, text, remedy_if_stalled=messages.RUN_DOCTOR)
 

@@ -82,9 +82,9 @@ class Dated:
     def __init__(self, spans: Sequence[Span]) -> None:
         """Divide time into pieces, so that a schedule with holidays or overrides can be searched quickly.
 
-        Each of the ascending `spans` is a run of dates with the same weekly windows. Its inner days become
-        one piece. Windows cross midnight, so its last day and the next span's first day become a piece of
-        their own, a border. A border is stored as None until a search needs it.
+        Each of the ascending `spans` is a run of dates with the same weekly windows. A span's inner days, all
+        but its first and last, become one piece. Windows cross midnight, so a span's last day and the next
+        span's first day form a separate piece, a border. A border is stored as None until a search needs it.
         """
         self._spans = tuple(spans)
         self._first_days = tuple(span.first for span in spans)
@@ -97,7 +97,8 @@ class Dated:
             self._split_long_border(first_inner_day)
             self._append_piece(first_inner_day, span.week)
             if next_first_day is not None:
-                self._append_piece(next_first_day - 1, None)
+                last_day = next_first_day - 1
+                self._append_piece(last_day, piece=None)  # a border
 
     def __eq__(self, other: object) -> bool:
         return isinstance(other, Dated) and self._spans == other._spans

@@ -52,7 +52,7 @@ async def read_outages(
     The result also says what could not be checked. `lease` names the controller's Lease; None for the
     default.
     """
-    # A sandbox runs its controllers without a Lease.
+    # Only a sandbox has a `sandbox_time`. It runs its controllers without a Lease.
     if not machines or await sandbox_time(gateway):
         return Outages()
     lease = lease or LEADER_LEASE
@@ -61,13 +61,14 @@ async def read_outages(
         leases = await _leases_named(gateway, lease_namespace, lease)
     except ApiError as error:
         return Outages(unchecked=(not_checked(f"leader (Lease {name})", error),))
+    # Look for the providers' Leases in the namespaces of the controller's Leases.
     namespaces = {each["metadata"]["namespace"] for each in leases} or {lease_namespace}
     provider_outages = await _read_provider_outages(gateway, machines, namespaces)
-    no_leader = missing_leader([_check_lease(each, "controller") for each in leases])
+    no_leader_warnings = missing_leader([_check_lease(each, "controller") for each in leases])
     return attrs.evolve(
         provider_outages,
-        no_leader=no_leader,
-        led_until=max(read_lease(each).renewed or _NEVER for each in leases) if no_leader else None,
+        no_leader=no_leader_warnings,
+        led_until=max(read_lease(each).renewed or _NEVER for each in leases) if no_leader_warnings else None,
         unchecked=provider_outages.unchecked if leases else (no_lease(name), *provider_outages.unchecked),
     )
 
@@ -135,14 +136,14 @@ async def _read_waiting_owners(
 
     names = set(map(node_name_of, machines))
     try:
-        if not cluster.secret:
+        if not cluster.secret:  # the Nodes are in the cluster of `gateway`
             return list(waiting_owners(machines, await nodes_named(gateway, names)))
         async with (
             asyncio.timeout(_CHILD_TIMEOUT),
             await child_gateway(gateway, cluster, allow_local=allow_local) as child,
         ):
             return list(waiting_owners(machines, await nodes_named(child, names)))
-    # A tenant may have written anything into the Secret.
+    # Any error is possible: a tenant may have written anything into the Secret with the kubeconfig.
     except Exception as error:  # noqa: BLE001
         why = one_line(str(error)) or f"no answer within {_CHILD_TIMEOUT:g} s"
     where = f" in the cluster of Secret {cluster.namespace}/{cluster.secret}" if cluster.secret else ""

@@ -162,8 +162,8 @@ class Watches:
     def denied(self, stream: WatchSpec[Any]) -> Forbidden | None:
         """Return the error if a stream has been forbidden for 15 s and does not work again yet, else None.
 
-        Then its cache is stale, and may stay so. A server that is down or too busy recovers by itself, a
-        missing permission does not.
+        The cache of such a stream is stale, and may stay so: a missing permission lasts until a person grants
+        it. Other errors are not returned, because a server that is down or too busy recovers by itself.
         """
         running = self._running.get(stream)
         return running.denied if running is not None else None
@@ -187,6 +187,7 @@ class Watches:
             return "it has not been read yet"
         fault = self.fault(stream)
         reflector = self.reflector(stream)
+        # A watch passes the check during a short failure.
         if fault is None or (reflector is not None and reflector.failing_seconds < _UNHEALTHY_AFTER):
             return ""
         return str(fault)
@@ -223,9 +224,10 @@ class Watches:
         running.task.add_done_callback(self._stopping.discard)
 
     async def _run(self, stream: WatchSpec[Any], running: _Running) -> None:
-        """Resolve the kind and watch it, until cancelled. If the kind is no longer served, start again.
+        """Resolve the kind and watch it, until cancelled.
 
-        Reuse nothing then: a CRD may come back with another version or another plural.
+        If the kind is no longer served, or a better version is, resolve it again and start a new reflector: a
+        CRD may come back with another version or another plural.
         """
         while True:
             resource = await self._resolve_until_served(stream, running)
@@ -239,6 +241,7 @@ class Watches:
                 await self._wait_until_resource_changes(stream, resource, unserved)
             finally:
                 await cancel_and_wait(reflector_task, report_task)
+            # Keep the cached objects, so that the next list shows which of them were deleted meanwhile.
             running.earlier_objects |= reflector.last_known()
             running.reflector = None
             running.served = not unserved.is_set()
@@ -306,17 +309,18 @@ class Watches:
         The reflector calls this after each failure and after a recovery. The users are notified:
 
         * when the stream has been forbidden for long, which sets `running.denied`, and when it works again;
-        * when a `perishable` stream recovers from any long failure, during which its cache was not trusted.
+        * when a `perishable` stream recovers from a long failure. Such a stream's cache is unreliable during
+          a long failure of any kind, not only while the stream is forbidden.
         """
         reflector = running.reflector
         was_denied = running.denied is not None
         now = self._clock.monotonic()
         recovered = False
         if reflector is None or reflector.failing is None:
-            # The stream works. Report a recovery explicitly: if no object has changed, nothing else does.
+            # The stream works. If no object has changed meanwhile, no watch event tells the users so.
             recovered = stream.perishable and now - running.failing_since >= UNRELIABLE_AFTER
             running.denied = None
-            running.failing_since = math.inf
+            running.failing_since = math.inf  # not failing
         else:
             running.failing_since = now - reflector.failing_seconds
             if isinstance(reflector.failing, Forbidden) and reflector.failing_seconds >= UNRELIABLE_AFTER:
@@ -382,8 +386,8 @@ class Watches:
                 running.served = served
                 running.fault = fault
                 self._report_state(stream, running)
-            # The jitter only lengthens the pause: discovery caches a missing kind for 30 s, which is as long
-            # as the pause for an unserved kind.
+            # The jitter is above 1: discovery caches a missing kind for 30 s, as long as the pause for an
+            # unserved kind. After a shorter pause, the retry would only get the cached result.
             jitter = JITTER.uniform(1.01, 1.2)
             await self._pause(stream, retry_seconds * jitter)
 

@@ -67,9 +67,11 @@ class Changes:
 def changes(current: Values, originals: Values, parties: frozenset[Party]) -> Changes:
     """Return the writes that give the owner precedence over pods, and the original weights to restore later.
 
-    If another program has changed a weight, its value is the one to restore later. A weight that favours the
-    owner more than ours is left alone.
-    The control groups of `parties` (pods, owner) get our weights. The others get their `originals` back.
+    `current` has the present weights, and `originals` has the weights from before our earlier writes. The
+    control groups of `parties` (pods, owner) get our weights. Other groups get their `originals` back.
+
+    If another program has changed a weight, that program's value is restored later. A weight that favours the
+    owner at least as much as ours is left alone.
     """
     writes: dict[Setting, int | None] = {}
     new_originals: dict[Setting, int | None] = {}
@@ -102,7 +104,10 @@ def pods_yield(current: Values) -> bool:
 
 
 def parse_weight(text: str) -> int | None:
-    """Return the number in a file or a property: `100`, or `default 100` above lines for single disks."""
+    """Return the weight in a control group's file or a systemd property; None if it has none.
+
+    The first line is like `100` or `default 100`. Further lines are for single disks, and are ignored.
+    """
     first = text.partition("\n")[0].removeprefix("default ")
     # For an unset property, systemctl prints `[not set]`; old versions print the highest number of 64 bits.
     return int(first) if first.isdecimal() and int(first) != 2**64 - 1 else None

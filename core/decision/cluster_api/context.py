@@ -106,12 +106,18 @@ class CapiContext(ReconcileContext):
 
     @property
     def is_loan_in_status(self) -> bool:
-        """Whether `status.machineRef` is set, and no Machine with another uid was found."""
+        """Whether status records the current loan.
+
+        It does if `status.machineRef` is set, unless our Machine has another uid than that reference.
+        """
         capi = value_of(self.capi)
         recorded = self.status.machine_ref
         return recorded is not None and (capi is None or capi.metadata.uid == recorded.uid)
 
     @property
     def may_record_node(self) -> bool:
-        """Whether `status.nodeRef` may name the Node: not while the Node has a stale reclaim request."""
+        """Whether `status.nodeRef` may name the Node.
+
+        It may not while the Node still has a reclaim request that was meant for the previous Machine.
+        """
         return self.stale_reclaim_request is None

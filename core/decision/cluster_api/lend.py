@@ -25,29 +25,38 @@ def plan_for(context: CapiContext) -> Plan | Decision:
 
     Return a finished Decision instead if a reclaim has to be stored before anything else happens.
     """
-    if (stores_reclaim := _store_reclaim_of_orphaned_node(context)) is not None:
-        return stores_reclaim
+    if (decision := _store_reclaim_of_orphaned_node(context)) is not None:
+        return decision
+    # `up` means that the machine should be lent now.
     plan = plan_up(context) if context.target.up else plan_down(context)
-    if plan.replace:
+    if plan.replace:  # the Machine is wanted, but has to be removed and created again
         plan = plan_replacement(context, plan)
     if is_orphaning_machine(context):
+        # The ScheduledMachine was deleted with `--cascade=orphan`, so its Machine and Node stay as they are.
         return plan
-    plan = with_stray_nodes_cordoned(context, with_unmounts_limited(context, plan))
-    return with_host_spared(context, _with_hours_withdrawn(context, plan))
+    # Limit how long Cluster API waits for the volumes of a deleted Machine.
+    plan = with_unmounts_limited(context, plan)
+    # Cordon the Nodes that name this machine, but do not belong to its wanted, healthy Machine.
+    plan = with_stray_nodes_cordoned(context, plan)
+    plan = _with_hours_labels_removed(context, plan)
+    # If another object has installed our host, keep the plan's deletions from uninstalling that kubelet.
+    return with_host_spared(context, plan)
 
 
-def _with_hours_withdrawn(context: CapiContext, plan: Plan) -> Plan:
+def _with_hours_labels_removed(context: CapiContext, plan: Plan) -> Plan:
     """Extend a plan, so that it removes `hours-left` and `stays-*` from an uncordoned Node that will leave.
 
     These labels promise pods a time on the Node. The promise no longer holds if the Node's Machine is gone,
-    or if a pause delays the Machine's deletion. A plan that cordons or deletes the Node is not changed, nor
-    one that first needs a live read. If only the cache says that the Machine is gone, return a plan that
-    confirms it.
+    or if a pause delays the Machine's deletion.
+
+    A plan stays unchanged if it cordons or deletes the Node, or first needs a live read. If only the cache
+    says that the Machine is gone, return a plan that reads the Machine live instead.
     """
     is_machine_absent = isinstance(context.capi, Absent)
     if is_machine_absent:
         node = value_of(context.obs.last_node)
     elif context.paused_by is not None and context.running_capi_machine is None:
+        # During a pause, the Machine is being deleted, or could not be read.
         node = context.joined_node
     else:
         return plan
@@ -58,7 +67,7 @@ def _with_hours_withdrawn(context: CapiContext, plan: Plan) -> Plan:
         return plan
     if is_machine_absent:
         if not orphaned_node.is_left_behind(context, node):
-            return plan
+            return plan  # the Node is not provably an orphan of this machine
         if not context.machine_is_proven_gone:
             return read_live_first(Part.MACHINE)
     return attrs.evolve(plan, groups=(*plan.groups, best_effort(*withdrawal)))
@@ -68,7 +77,8 @@ def _store_reclaim_of_orphaned_node(context: CapiContext) -> Decision | None:
     """Return the decision that stores a reclaim request first seen after the Machine is gone; else None.
 
     The request is on the orphaned Node, and would be lost when that Node is deleted. It is ignored if the
-    host is neither wanted nor lent, as between two windows of its schedule.
+    host is neither wanted nor lent, as between two windows of its schedule. If only the cache says that the
+    Machine is gone, the decision asks for live reads, and stores nothing yet.
     """
     node = orphaned_node.orphan_awaited_by_owner(context)
     status = context.status
@@ -98,6 +108,7 @@ def tends_node(context: CapiContext) -> bool:
 def node_to_stop(context: CapiContext) -> NodeView | None:
     """Return the Node whose pods must be stopped at once; None if there is none, or if it may be a user's."""
     if context.joined_node is None:
+        # Only an orphaned Node can be left. Stop its pods if the owner waits for the host.
         return orphaned_node.orphan_awaited_by_owner(context) if context.machine_is_proven_gone else None
     # If neither our Machine nor status shows a loan, a user may have taken over the Node that status names.
     is_our_loan = isinstance(context.capi, Present) or is_lent(context.status)

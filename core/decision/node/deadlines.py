@@ -31,7 +31,8 @@ def current_removal(context: ReconcileContext) -> Shutdown:
 def _with_deadlines(context: ReconcileContext, shutdown: Shutdown) -> Shutdown:
     """Return the removal with its deadlines, by the time-outs that the spec has now.
 
-    They count from when the drain has a slot and nothing is paused.
+    The time-outs count from the start of the drain. A drain does not start during a pause, or while it waits
+    for a slot.
     """
     if context.paused_by is not None:
         # While the host is still lent, clear the times, so that the drain begins again after the pause.
@@ -56,7 +57,10 @@ def _with_deadlines(context: ReconcileContext, shutdown: Shutdown) -> Shutdown:
 
 
 def drain_deadline(intent: Intent, since: datetime | None, now: datetime) -> datetime:
-    """Return when a drain times out. It begins now if `since` is None, or if the clock was set back."""
+    """Return when a drain that began at `since` times out.
+
+    The drain counts as beginning now if `since` is None, or is in the future because the clock was set back.
+    """
     limit = min(intent.node_drain_timeout.seconds, intent.graceful_shutdown_timeout.seconds)
     return add_clamped(min(since or now, now), timedelta(seconds=limit))
 
@@ -71,9 +75,8 @@ def has_timed_out(context: ReconcileContext, shutdown: Shutdown | None) -> bool:
 def must_be_stored(stored: Shutdown, wanted: Shutdown) -> bool:
     """Whether a changed removal must be stored before any action.
 
-    That is so if its manner has changed, or the deadlines of a graceful removal have.
-
-    The manner is graceful or urgent. A controller that takes over has to continue with the same values.
+    It must if `wanted` differs from `stored` in its manner (graceful or urgent), or in the start or deadlines
+    of a graceful removal. A controller that takes over has to continue with the same values.
     """
     if stored.manner is not wanted.manner:
         return True

@@ -45,8 +45,9 @@ def pod_deletions(context: ReconcileContext, node: NodeView) -> list[DeletePod]:
     """Return the deletions that stop the running pods at once.
 
     If the host is reset after the loan, as with Cluster API, the deletions are forced. On any other host,
-    only the kubelet ends containers. So there a deleted pod stays until the kubelet confirms its end, and a
-    pod that keeps coming back gets only the short back-off of `stop_times`.
+    only the kubelet ends containers, so a deleted pod stays until the kubelet confirms its end.
+
+    A pod that its controller keeps replacing on this Node is skipped until its back-off ends.
     """
     if context.resets_host_after_loan:
         deletions = forced_deletions(node, context.pods, context.obs.returning, context.now_on_removal_clock)
@@ -57,16 +58,16 @@ def pod_deletions(context: ReconcileContext, node: NodeView) -> list[DeletePod]:
 
 
 def stop_times(context: ReconcileContext) -> list[tuple[PodView, datetime]]:
-    """Return each pod that still runs on a host without a reset, and when to delete it.
+    """Return each pod that still has to be deleted, and when to delete it.
 
     That is now, unless the pod's controller keeps replacing it on this Node. Then a short back-off prevents a
-    tight loop of deletions.
+    tight loop of deletions. These times apply on a host that is not reset after the loan.
     """
     times = []
     for pod in context.pods:
         if has_to_go(pod) and not pod.deleting:
-            entries = back_off(context, pod, FIRST_WAIT)
-            # The first replacement is deleted at once. `evicted_at` is when to end the next one.
+            entries = back_off(context, pod, longest=FIRST_WAIT)
+            # `times` counts the replacements. The first is deleted at once, a later one at `evicted_at`.
             back_off_ends = [entry.evicted_at for entry in entries if entry.times > 1]
             times.append((pod, min(back_off_ends, default=context.now_on_removal_clock)))
     return times
@@ -141,8 +142,9 @@ def stop_step(context: ReconcileContext, shutdown: Shutdown, record: Reclaim) ->
         # No pod is left to delete. Record that, but only from a live list: a cache may lack pods.
         if obs.pods_cached:
             return StopStep(StopState.UNCONFIRMED, shutdown, record)
-        # Deleted pods may be gone from the list. There were some if an earlier step has counted them, or if
-        # `stop_work` has deleted them apart from the plan, at `pods_stopped_at`.
+        # The list may no longer show whether any pod was deleted. Pods were deleted if an earlier step has
+        # counted them in `remaining_pods`. Otherwise `pods_stopped_at` says when `stop_work` deleted pods
+        # independently of the plan; it is None if there were no such deletions either.
         deleted_at = now if shutdown.remaining_pods else obs.pods_stopped_at
         record = attrs.evolve(record, pods_deleted_at=deleted_at, running_pods=unstoppable_pods(pods) or None)
         if deleted_at is None:
@@ -163,8 +165,8 @@ def _wait_for_kubelet(
 ) -> StopStep:
     """Return the state STOPPING while the kubelet has time to end the containers, and then TIME_IS_UP.
 
-    `empty` says that no pod is left that has to go. If only the cache shows that, return UNCONFIRMED instead
-    of TIME_IS_UP.
+    `empty` says that the list of pods has no pod left to stop. If that list is from the cache, which may lack
+    pods, return UNCONFIRMED instead of TIME_IS_UP.
     """
     now = context.now_on_removal_clock
     since = record.pods_deleted_at or record.observed_at or now

@@ -52,7 +52,9 @@ def read_machine(
     """
     metadata = decode_metadata(document.get("metadata"))
     must_leave = metadata.deleting or mapping_field(document, "spec").get("killSwitch") is True
-    status = _with_allowed_kinds(read_status(document.get("status"), held=not must_leave), kind.allowed)
+    # A machine that must leave needs no hold, so an invalid `status.reclaim` must not block its removal.
+    status = read_status(document.get("status"), require_valid_reclaim=not must_leave)
+    status = _with_allowed_kinds(status, kind.allowed)
     last_edit = edited_at(mapping_field(document, "metadata"))
     has_generation = bool(metadata.generation)  # a manifest from a file has none
     if before is not None and _spec_version(before.metadata) == _spec_version(metadata) and has_generation:
@@ -79,12 +81,12 @@ def _spec_version(metadata: Metadata) -> tuple[str, int]:
     return metadata.uid, metadata.generation
 
 
-def read_status(raw: Any, *, held: bool = False) -> ScheduledMachineStatus:
+def read_status(raw: Any, *, require_valid_reclaim: bool = False) -> ScheduledMachineStatus:
     """Read a status. An invalid field counts as absent: a user who writes status must not prevent a removal.
 
     Raises:
-        InvalidSpec: `status.reclaim` is invalid, and `held` is set. Dropping the field could end a hold. That
-            does not matter for a machine that has to leave anyway, so the caller then passes False.
+        InvalidSpec: `status.reclaim` is invalid, and `require_valid_reclaim` is set. That field records a
+            hold, so treating it as absent could lend the host against its owner's request.
     """
     try:
         return decode(raw if raw is not None else {}, ScheduledMachineStatus)
@@ -92,7 +94,7 @@ def read_status(raw: Any, *, held: bool = False) -> ScheduledMachineStatus:
         fields = raw if isinstance(raw, Mapping) else {}
         valid = {name: value for name, value in fields.items() if _is_valid_status({name: value})}
         reclaim_is_invalid = fields.get("reclaim") is not None and "reclaim" not in valid
-        if held and reclaim_is_invalid:
+        if require_valid_reclaim and reclaim_is_invalid:
             raise error.below("status") from error
         return decode(valid, ScheduledMachineStatus)
 
@@ -102,7 +104,8 @@ def _with_allowed_kinds(
 ) -> ScheduledMachineStatus:
     """Return the status without references to API groups that a spec may not embed.
 
-    Otherwise the controller would read these objects.
+    The controller reads the objects that status refers to, and must not read those of other groups. If
+    `allowed` is None, every group is allowed.
     """
     bootstrap = status.bootstrap_ref
     infrastructure = status.infrastructure_ref
@@ -150,7 +153,7 @@ def _intent_of_invalid(raw: Any) -> Intent:
     def read(name: str, model: type[T], default: T) -> T:
         return decode_or(fields[name], model, default) if fields.get(name) is not None else default
 
-    timeout = _DEFAULTS.graceful_shutdown_timeout
+    default_timeout = _DEFAULTS.graceful_shutdown_timeout
     commands = fields.get("killIfCommands")
     reclaim = fields.get("reclaim")
     return Intent(
@@ -159,9 +162,10 @@ def _intent_of_invalid(raw: Any) -> Intent:
         cluster_name=read("clusterName", str, ""),
         node_name=read("node", PlainNode, PlainNode(name="")).name,
         schedule=_reference_of_invalid(fields.get("schedule")),
-        graceful_shutdown_timeout=read("gracefulShutdownTimeout", Duration, timeout),
-        node_drain_timeout=read("nodeDrainTimeout", Duration, timeout),
+        graceful_shutdown_timeout=read("gracefulShutdownTimeout", Duration, default_timeout),
+        node_drain_timeout=read("nodeDrainTimeout", Duration, default_timeout),
         on_drain_timeout=read("onDrainTimeout", DrainTimeout, _DEFAULTS.on_drain_timeout),
+        # Either field enables reclaims, even if its content is invalid.
         reclaim_enabled=bool(commands) or isinstance(reclaim, Mapping),
         kubeconfig_secret_ref=(
             read("kubeconfigSecretRef", SecretKeyReference, SecretKeyReference(name=""))

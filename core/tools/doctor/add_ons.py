@@ -35,7 +35,7 @@ _SERVES_PODS: Final = re.compile(
 
 
 def rebooter(daemon_set: Object) -> Rebooter | None:
-    """Return the add-on that reboots hosts, if this is its DaemonSet."""
+    """Return the known host-rebooting add-on that this DaemonSet's name or images mention; else None."""
     containers = daemon_set["spec"]["template"]["spec"].get("containers") or ()
     names = " ".join([daemon_set["metadata"]["name"], *(each.get("image") or "" for each in containers)])
     return next((it for it in _REBOOTERS if re.search(rf"\b{it.word}\b", names)), None)

@@ -18,20 +18,21 @@ _WORD: Final = re.compile(r"(?:node/)?([A-Za-z0-9](?:[A-Za-z0-9._-]*[A-Za-z0-9])
 
 def names_in(text: str) -> list[str]:
     """Split the text into names at commas and blanks; return no names if any part is not a name."""
-    words = [_WORD.fullmatch(word) for word in re.split(r"\s*,\s*|\s+", text.strip())]
-    return [word[1] for word in words if word] if all(words) else []
+    matches = [_WORD.fullmatch(word) for word in re.split(r"\s*,\s*|\s+", text.strip())]
+    # Group 1 is the name without the optional prefix `node/`.
+    return [match[1] for match in matches if match] if all(matches) else []
 
 
 def select_node_names(
     texts: Sequence[str], labels: Mapping[str, Mapping[str, str]]
 ) -> tuple[set[str], list[str]]:
-    """Return the names of the Nodes that the values of `--nodes` select, and notes.
+    """Return the names of the Nodes that the values of `--nodes` select, and remarks for the user.
 
     `labels` has the labels of each Node, by its name. All given names are selected, but of several label
     selectors only the last counts, as for `kubectl -l`.
 
     Raises:
-        FivespotError: no Node has one of the names, or the labels of the selector.
+        FivespotError: a given name belongs to no Node, or the last selector matches no Node.
     """
     named_nodes: set[str] = set()
     selectors = []
@@ -68,7 +69,7 @@ def _nodes_matching(text: str, labels: Mapping[str, Mapping[str, str]]) -> set[s
     """
     try:
         requirements = parse_selector(text)
-    except InvalidSpec:  # names with blanks between them
+    except InvalidSpec:  # for example, `text` is a list of Node names with blanks between them
         return set()
     return {
         name for name, node_labels in labels.items() if all(each.holds(node_labels) for each in requirements)
@@ -79,6 +80,7 @@ def _unknown_node_error(name: str, labels: Mapping[str, Collection[str]]) -> str
     """Return the error for a word of `--nodes` that names no Node. `labels` has each Node's label keys."""
     is_label_key = any(name in keys for keys in labels.values())
     if is_label_key:
+        # The whole value of `--nodes` was tried as a selector first, and has matched no Node.
         return (
             f"--nodes: no Node is called {name}; as a label, it selects no Node together with the other words"
         )

@@ -37,7 +37,8 @@ def manifests_of(
     rows = sheet.rows
     row_machines = []
     problems = []
-    if "namespace" not in pattern.machine["metadata"] and any("namespace" in row.cells for row in rows):
+    has_default_namespace = "namespace" in pattern.machine["metadata"]
+    if not has_default_namespace and any("namespace" in row.cells for row in rows):
         remedy = "it is empty, unlike in other rows; fill it in, or set --namespace"
         problems += [_problem(file, row, "namespace", remedy) for row in rows if "namespace" not in row.cells]
     for row in rows:
@@ -94,7 +95,7 @@ def _machine_of_row(pattern: FleetPattern, values: Mapping[str, Any]) -> Mapping
             body = with_value(body, COLUMNS[name].field, value)
     if pattern.is_plain:
         return for_node(body, values["name"])
-    # Without sudo, only root can install the Node.
+    # Installing the Node needs root's rights, so any other SSH user needs sudo.
     if values.get("ssh_user", "root") != "root":
         return with_value(body, f"{HOST_SPEC_PATH}.useSudo", value=True)
     return body
@@ -110,7 +111,7 @@ def _duplicate_problems(
     seen: dict[tuple[object, ...], int] = {}
     for row, body in row_machines:
         metadata = body["metadata"]
-        if "node" in body["spec"]:
+        if "node" in body["spec"]:  # a plain Node: the column `name` is the Node, and there is no address
             keys = [("name", host_of(body))]
         else:
             keys = [("name", f"{metadata.get('namespace')}/{metadata['name']}"), ("address", host_of(body))]
@@ -151,13 +152,13 @@ def _lint_problems(
 ) -> Iterator[Problem]:
     """Lint the rows' machines, and yield the errors, and the warnings about cell values, as problems.
 
-    The row's line serves as the machine's file name, so that each finding can be traced back to its row.
+    A row's line number serves as its machine's file name, so that each finding can be traced back to its row.
     """
     rows = {str(row.line): row for row, _ in row_machines}
     documents = [Document(body, Origin(file=str(row.line))) for row, body in row_machines]
     for finding in lint(Fleet.from_documents(documents, allowed=allowed)):
         row = rows[finding.file]
-        field = finding.field.partition("[")[0]
+        field = finding.field.partition("[")[0]  # cut off a list index
         column = _column_of_field(field)
         if finding.level is Level.ERROR or (finding.level is Level.WARNING and column in row.cells):
             yield Problem(

@@ -42,9 +42,10 @@ def with_first_drains(
     that are certain. `may_drain` gets those that depend on a consent, a pause or a provider's answer. A
     machine whose Node the controller would not touch gets a warning.
 
-    `nodes` has the existing Nodes among `new_nodes`, by name; it is None if they were not read.
+    `found` is the simulated difference between the fleets. `nodes` has the existing Nodes that new machines
+    name, by name; it is None if they were not read.
     """
-    machines = list(_first_on_node(old, new, nodes))
+    machines = list(_one_new_machine_per_node(old, new, nodes))
     if not machines:
         return found
     explanations = _explanations(attrs.evolve(new, machines=tuple(machines)), found.start)
@@ -52,6 +53,7 @@ def with_first_drains(
     joining = dict(found.joining)
     may_drain = {}
     warnings = []
+    # The changes that depend on another answer of a provider, or on an owner being away.
     possible = dict(found.possible)
     for machine in machines:
         key = machine.key
@@ -66,10 +68,11 @@ def with_first_drains(
                 join_reason = joining.pop(key, None)
                 if join_reason and node is None:
                     joining[key] = f"if its Node registers and consents: {join_reason}"
+                # With `awayFor`, a possible join is listed in `possible`. A refused Node rules it out, too.
                 if machine.view.intent.away_for is not None and node is not None:
                     possible.pop(key, None)
                 if refused.reason != reasons.NO_CONSENT:
-                    continue
+                    continue  # predict a drain only if the refusal is for a missing consent
                 conditions = ["as soon as its Node consents"]
         if not _would_drain(machine, explanations[key], node):
             continue
@@ -94,10 +97,15 @@ def _added_plain_machines(old: Fleet, new: Fleet) -> list[Machine]:
     return [it for it in new.machines if it.view.intent.node_name and it.key not in known]
 
 
-def _first_on_node(old: Fleet, new: Fleet, nodes: Mapping[str, NodeView] | None) -> Iterator[Machine]:
+def _one_new_machine_per_node(
+    old: Fleet, new: Fleet, nodes: Mapping[str, NodeView] | None
+) -> Iterator[Machine]:
     """Yield one new machine for each Node that new machines name.
 
-    If the Node was read, that is the first machine that may touch it; without such a machine, the first.
+    `nodes` has the Nodes that were read from the controller's own cluster; None if none were read. For a Node
+    of that cluster, prefer a machine that the controller would allow to touch the Node. Otherwise yield the
+    Node's first machine.
+
     An unread Node that an old machine lends is skipped: the simulation of the old fleet covers its state.
     """
     old_hosts = {it.host_key for it in old.machines}
@@ -111,9 +119,12 @@ def _first_on_node(old: Fleet, new: Fleet, nodes: Mapping[str, NodeView] | None)
 
 
 def _explanations(fleet: Fleet, at: datetime) -> dict[str, Explanation]:
-    """Return whether and why each machine is wanted. Of machines that are alike, only one is explained."""
+    """Return whether and why each machine is wanted at `at`, by the machine's key.
+
+    Machines that behave alike form a group. All members get the explanation of the group's first machine.
+    """
     members_by_first = {
-        group.members[0].machine.key: group.members for group in group_machines(fleet.machines, {})
+        group.members[0].machine.key: group.members for group in group_machines(fleet.machines, script={})
     }
     first_machines = tuple(members[0].machine for members in members_by_first.values())
     explanations = {}
@@ -138,16 +149,17 @@ def _would_drain(machine: Machine, explanation: Explanation, node: NodeView | No
         return False
     if node is None:
         return True
-    # Without any answer of the provider or the agent, a Node stays open only if 5-Spot has opened it.
+    # While the first report of the agent or the first answer of the provider is awaited, a Node that 5-Spot
+    # has opened stays open. Any other open Node is drained.
     opened_by_us = not has_closed_taint(node) and keys.LENT_SINCE.value_on(node) is not None
-    may_stay_open = explanation.target.up or explanation.target.decider is Decider.NEVER_RESOLVED
-    return not is_closed(node) and not (opened_by_us and may_stay_open)
+    awaits_report_or_answer = explanation.target.up or explanation.target.decider is Decider.NEVER_RESOLVED
+    return not is_closed(node) and not (opened_by_us and awaits_report_or_answer)
 
 
 def _delay_clauses(machine: Machine, explanation: Explanation) -> list[str]:
     """Return the clauses that say what may delay or prevent the first drain, such as a pause."""
     if machine.view.intent.kill_switch:
-        return []
+        return []  # the kill switch waits for neither a pause nor a provider
     awaits_answer = awaits_first_answer(explanation.target, explanation.verdict)
     clauses = ["after its pause"] if machine.paused_by else []
     if awaits_answer:

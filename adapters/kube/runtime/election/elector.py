@@ -132,7 +132,7 @@ class Elector:
                 next_step_at = await self._step()
                 if self.leads():
                     next_step_at = min(next_step_at, self._electing.leads_until)
-                elif self._electing.led:
+                elif self._electing.led:  # this process was the leader earlier
                     raise self._leadership_lost_error()
                 if next_step_at > self._clock.monotonic():
                     await wait_for_event_or_time(self._lease_changed, self._clock, next_step_at)
@@ -189,7 +189,7 @@ class Elector:
                 body = await self._gateway.get(LEASES, self._namespace, self._name)
         except (ApiError, TimeoutError) as error:
             if isinstance(error, NotFound) and not error.kind_not_served:
-                self._observe(None)
+                self._observe(None)  # the Lease does not exist
                 return
             self._electing.on_read_failed(self._clock.monotonic())
             self._log_failure(error)
@@ -211,9 +211,10 @@ class Elector:
         except (Conflict, AlreadyExists):
             self._electing.require_read()
         except NotFound as error:
+            is_creation = not write.record.version
             if error.kind_not_served:
                 self._log_failure(error)
-            elif not write.record.version:
+            elif is_creation:
                 raise LeaseNamespaceMissing(
                     f"Lease {self._full_name} cannot be created: {error.message}; create the namespace, "
                     "or name another one with --lease-namespace"
@@ -249,7 +250,8 @@ class Elector:
     def _request_timeout(self) -> float:
         """Return the timeout for a request, in seconds.
 
-        It is at most half of `renew_deadline`, so that a second try fits in after a dead connection.
+        It is at most half of `renew_deadline`, so that a second try fits in after a dead connection. A
+        leader's request also ends when its leadership expires.
         """
         half_deadline = self._electing.timing.renew_deadline / 2
         seconds_left = self._electing.leads_until - self._clock.monotonic()

@@ -40,11 +40,11 @@ def next_leftover(
     """Return the next leftover infrastructure or bootstrap object to delete or wait for; None without one.
 
     Only objects for which `is_leftover` returns true are considered. With `hands_off`, as during a pause,
-    nothing is deleted.
+    nothing is deleted. If an object could not be read, the result only says why, in `unknown`.
     """
     # The order of deletion is Machine, infrastructure, bootstrap. Before an object is deleted, live reads
     # must confirm that the missing objects before it are really gone.
-    deleted_earlier: dict[Part, object] = {Part.MACHINE: context.capi}
+    missing_earlier_parts: dict[Part, object] = {Part.MACHINE: context.capi}
     for role, part, known in (
         (Role.INFRASTRUCTURE, Part.INFRASTRUCTURE, context.infrastructure),
         (Role.BOOTSTRAP, Part.BOOTSTRAP, context.bootstrap),
@@ -53,15 +53,16 @@ def next_leftover(
             return Remains(unknown=known)
         view = value_of(known)
         if view is None:
-            deleted_earlier[part] = known
+            missing_earlier_parts[part] = known
         elif is_leftover(role, view):
-            what = f"{view.kind} {view.metadata.name}"
+            kind_and_name = f"{view.kind} {view.metadata.name}"
             if view.metadata.deleting or hands_off:
-                return Remains(what=what)
+                return Remains(what=kind_and_name)
+            # `gone` is true only after a live read; a cache that lacks the object is no proof.
             parts_to_read = tuple(
-                earlier_part for earlier_part, seen in deleted_earlier.items() if not gone(seen)
+                earlier_part for earlier_part, seen in missing_earlier_parts.items() if not gone(seen)
             )
             if parts_to_read:
-                return Remains(what=what, parts_to_read=parts_to_read)
-            return Remains(what=what, groups=(required(Delete(role=role, target=reference(view))),))
+                return Remains(what=kind_and_name, parts_to_read=parts_to_read)
+            return Remains(what=kind_and_name, groups=(required(Delete(role=role, target=reference(view))),))
     return None

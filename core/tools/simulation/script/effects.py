@@ -26,7 +26,9 @@ from fivespot.core.tools.simulation.script.events import ScriptEvent, Verb
 
 
 def change_machine(fake: FakeCluster, event: ScriptEvent) -> str:
-    """Apply an event to the cluster of a machine. Return why it has no effect; empty if it has one.
+    """Apply a scripted event to a machine's simulated cluster.
+
+    Return why the event has no effect; empty if it has an effect.
 
     Raises:
         InvalidSpec: a cluster would refuse the edit.
@@ -44,7 +46,7 @@ def change_machine(fake: FakeCluster, event: ScriptEvent) -> str:
         case Verb.EDIT:
             fake.machine = _edited_machine(machine, event)
             if fake.machine.intent.cluster_name != machine.intent.cluster_name:
-                fake.cluster = Present(ClusterView())
+                fake.cluster = Present(ClusterView())  # assume that the newly named Cluster exists
             return ""
         case Verb.UNREADABLE | Verb.READABLE | Verb.ANSWER:
             return "this is no provider"
@@ -56,7 +58,8 @@ def _move_owner(fake: FakeCluster, event: ScriptEvent) -> str:
     """Let the owner arrive or leave. Return why that has no effect; empty if it has one."""
     present = event.verb is Verb.PRESENT
     spec = fake.machine.spec
-    fake.owner = fake.owner.with_presence(event.index, event.at, present=present)
+    visit_id = event.index  # the owner's visits to the desk may overlap
+    fake.owner = fake.owner.with_presence(visit_id, event.at, present=present)
     goes_unnoticed = present and not (spec and spec.has_agent)
     return f"no node agent notices the owner; give the machine spec.{AGENT_FIELDS}" if goes_unnoticed else ""
 
@@ -66,6 +69,7 @@ def _release(fake: FakeCluster) -> str:
     machine = fake.machine
     if not (hold := reclaimed(machine)):
         return "no reclaim keeps the machine out at this time"
+    # `hold.release` is the annotation value that ends this hold.
     annotations = {**machine.metadata.annotations, RECLAIM_RELEASE: hold.release}
     fake.machine = attrs.evolve(machine, metadata=attrs.evolve(machine.metadata, annotations=annotations))
     return ""
@@ -77,7 +81,8 @@ def _request_reclaim(fake: FakeCluster, event: ScriptEvent) -> str:
         return "the machine is reclaimed already"
     if not fake.machine.intent.reclaim_enabled:
         return "the machine ignores requests; give it spec.reclaim or spec.killIfCommands"
-    if fake.machine.intent.node_name and fake.machine.status.lent_since is None:
+    is_plain_node = bool(fake.machine.intent.node_name)
+    if is_plain_node and fake.machine.status.lent_since is None:
         return "its Node is not lent at this time"
     if fake.node is None:
         return "the machine is not in its cluster at this time"
@@ -120,10 +125,11 @@ def _edited_machine(machine: MachineView, event: ScriptEvent) -> MachineView:
         raise problems[0]
     metadata = attrs.evolve(meta, generation=meta.generation + 1)
     view = read_machine(new, kind=kind)
-    # A machine that is simulated for a whole group has placeholders as its host and its Node's name. Keep
-    # the name, and keep the host unless the edit has changed it.
+    # A machine that represents a group of alike machines has placeholders in `host` and `node_name`, while
+    # `view` has the values from the spec. Keep both placeholders, but take a host that the edit has changed.
     intent = attrs.evolve(view.intent, node_name=machine.intent.node_name)
-    host = machine.host if spec is not None and view.host == host_of(spec) else view.host
+    is_host_unchanged = spec is not None and view.host == host_of(spec)
+    host = machine.host if is_host_unchanged else view.host
     return attrs.evolve(view, metadata=metadata, intent=intent, status=machine.status, host=host)
 
 
@@ -159,6 +165,7 @@ def change_provider(simulated: SimulatedProvider, event: ScriptEvent) -> None:
         case Verb.ANSWER:
             simulated.set_answer(event.at, active=event.active)
         case Verb.UNREADABLE | Verb.READABLE:
+            # `outages` counts the ongoing outages, which may overlap.
             simulated.outages += 1 if event.verb is Verb.UNREADABLE else -1
         case Verb.RECLAIM | Verb.RELEASE | Verb.PRESENT | Verb.AWAY:
             return  # events of machines
