@@ -36,7 +36,7 @@ def escaped_output() -> Iterator[None]:
     Text from a cluster or a file then cannot send commands to the terminal. Long lines on standard error are
     also wrapped, and a write to the terminal stops the spinner.
     """
-    with escaped_streams(before_write=_clear_terminal):
+    with escaped_streams(before_write=_stop_spinner_before_write):
         fold_lines(sys.stderr)
         yield
 
@@ -67,17 +67,22 @@ def fold_lines(stream: Any, output: str = "text") -> None:
         width = terminal_width(stream)
         return fold(text, width) if width else text
 
+    # `lay_out` applies the function to each later write. `str` leaves the text as it is.
     lay_out(stream, layout if output in ("text", "table", "yaml") and terminal_width(stream) else str)
 
 
 def echo_warning(text: str) -> None:
-    """Print a warning on standard error. A terminal colours its first word, unless NO_COLOR is set."""
+    """Print a warning on standard error. `text` has to begin with the prefix `WARNING`.
+
+    On a terminal, the prefix is coloured, unless NO_COLOR is set or TERM is `dumb`.
+    """
     has_colour = not os.environ.get("NO_COLOR") and os.environ.get("TERM") != "dumb"
 
     def coloured(folded: str) -> str:
         """Colour the prefix with which the already wrapped warning begins."""
         return click.style(WARNING, fg="yellow", bold=True) + folded[len(WARNING) :]
 
+    # The width is 0 for a pipe. The style `str` leaves the text as it is.
     with styled(sys.stderr, coloured if has_colour and terminal_width(sys.stderr) else str):
         click.echo(text, err=True)
 
@@ -97,7 +102,7 @@ def folded_text(text: "Text", width: int) -> "Text":
     )
 
 
-def _clear_terminal(stream: TextIO) -> None:
+def _stop_spinner_before_write(stream: TextIO) -> None:
     """Stop the spinner before a write to a terminal."""
     if _spinners and stream.isatty():
         _stop_spinner()
@@ -133,7 +138,8 @@ def progress(doing: str, *, after_seconds: float = _PROGRESS_AFTER_SECONDS) -> I
 
     Any other output to the terminal stops the spinner.
     """
-    if _spinners or not sys.stderr or not sys.stderr.isatty():
+    already_spins = bool(_spinners)
+    if already_spins or not sys.stderr or not sys.stderr.isatty():
         yield
         return
     _start_spinner(doing, after_seconds)
@@ -176,7 +182,7 @@ def _spin(doing: str, after_seconds: float, done: threading.Event) -> None:
     """
     if done.wait(after_seconds):
         return
-    from rich.live import Live  # noqa: PLC0415 - likewise
+    from rich.live import Live  # noqa: PLC0415 - a quick command does not need rich
     from rich.spinner import Spinner  # noqa: PLC0415
     from rich.text import Text  # noqa: PLC0415
 

@@ -25,7 +25,7 @@ _TIMING: Final = (
 
 @functools.lru_cache(maxsize=256)
 def _intended_property(name: str) -> str:
-    """Return the property that a name seems to misspell, if that one decides when an event is; else empty."""
+    """Return the timing property, such as DTSTART, that `name` seems to misspell; else empty."""
     if name in _TIMING or name.startswith("X-"):
         return ""
     similar = difflib.get_close_matches(name, _TIMING, n=1, cutoff=0.78)
@@ -43,7 +43,11 @@ def _ignored_components(calendars: Sequence[Any]) -> Iterator[str]:
 
 
 def unread_parts(calendars: Sequence[Any]) -> Iterator[str]:
-    """Yield warnings on components that are no events, on broken lines, and on series that may get gaps."""
+    """Yield warnings about the parts of the calendars that are not read, or may be misread.
+
+    These are components other than events, broken or misspelt lines, and recurring events in which an
+    exception may remove one occurrence too many.
+    """
     others = set(_ignored_components(calendars))
     if others:
         yield (
@@ -53,6 +57,7 @@ def unread_parts(calendars: Sequence[Any]) -> Iterator[str]:
     events = [event for calendar in calendars for event in calendar.walk("VEVENT")]
     uids_with_moved_occurrence = {str(event.get("UID")) for event in events if "RECURRENCE-ID" in event}
     for event in events:
+        # An error without a property name belongs to a line that could not be parsed at all.
         if broken := [why for name, why in event.errors if not name]:
             yield f"{name_of(event)}: a line is left out ({one_line(broken[0], 200)}); correct that line"
         for name in event:
@@ -61,7 +66,8 @@ def unread_parts(calendars: Sequence[Any]) -> Iterator[str]:
         start = event["DTSTART"].dt
         has_exceptions = "EXDATE" in event or str(event.get("UID")) in uids_with_moved_occurrence
         # The iCalendar libraries compare an exception with both the local and the UTC time of each
-        # occurrence, so one exception may match two occurrences.
+        # occurrence. So one exception may match two occurrences, if these begin at different times of day
+        # (`has_other_times`). An all-day event, whose start is a mere date, is not affected.
         if has_exceptions and has_other_times(event) and isinstance(start, datetime):
             yield (
                 f"{name_of(event)}: outside UTC, an excluded or moved occurrence may also remove another "

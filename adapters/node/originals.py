@@ -36,14 +36,15 @@ class Originals:
     def __init__(self, file: Path, known: Container[Setting] | None = None) -> None:
         """Load the values that kernel settings had before `owner-first` changed them, to restore them later.
 
-        `file` keeps them across restarts, and is deleted if it has none. It may have only the settings in
-        `known`; None allows those of any control group.
+        `file` keeps the values across restarts, and is deleted if it has no values. `known` limits the
+        settings that are accepted from the file; None accepts the settings of any control group.
         """
         self._file = file
         self._known = known
+        # If the file is damaged, the log names `_LOSS` as the consequence.
         self.values: Values = read_state(file, self._parse, _LOSS, _MOST_BYTES) or {}
         if not self.values:
-            write_state(file, None)
+            write_state(file, content=None)  # deletes the file
 
     def _parse(self, content: bytes) -> Values:
         """Parse the file. If it is damaged, log that, and return the rows that are still valid."""
@@ -75,7 +76,8 @@ class Originals:
     def apply(self, planned: Changes, write: Callable[[Setting, int | None], object]) -> Values:
         """Write the planned kernel settings with `write`, and return them.
 
-        Their original values are stored in the file, so that a later process can restore them.
+        `planned.originals` are the values to restore later. They are stored in the file, so that a later
+        process can restore them, too.
 
         Raises:
             FivespotError: a value is refused. The others are written, and all originals are kept.
@@ -90,6 +92,7 @@ class Originals:
                 problems.append(f"{setting.name} of {setting.group} cannot be set to {value}: {error}")
         if problems:
             raise FivespotError("; ".join(problems))
+        # All writes have succeeded, so the earlier originals that `planned` does not list can be dropped.
         self._store(planned.originals)
         return planned.writes
 
@@ -99,6 +102,7 @@ class Originals:
             return
         content = json.dumps([[*key, value] for key, value in values.items()]).encode()
         if not write_state(self._file, content if values else None):
+            # `write_state` returns False only if a folder is in the place of the file.
             raise FivespotError(f"the original values cannot be stored; delete the folder {self._file}")
         self.values = values
 

@@ -90,7 +90,8 @@ class FleetGauges:
     def _troubled(self) -> list[_Judged]:
         """Return the machines with troubles.
 
-        No reconcile runs during a scrape, so only machines that have changed or are late are judged again.
+        A scrape blocks all reconciles, so it has to be quick. Therefore the troubles are cached, and computed
+        again only for a machine that has changed, or whose host is overdue to be given back.
         """
         now = self._clock.now()
         cached = self._judged_by_key
@@ -100,6 +101,7 @@ class FleetGauges:
             judged = cached.get(key)
             if judged is None or judged.view is not view or judged.is_late(now):
                 judged = _Judged(view, tuple(find_troubles(view.status, now)), due_back(view.status))
+            # The troubles of an overdue machine depend on the time, so they are not cached.
             if not judged.is_late(now):
                 self._judged_by_key[key] = judged
             if judged.troubles:
@@ -108,7 +110,8 @@ class FleetGauges:
 
     def _by_namespace(self, machines: Sequence[MachineView]) -> list[Sample]:
         """Count these machines by namespace, with a sample for every namespace that was ever seen."""
-        # A namespace without machines stays at 0: the query for machine-hours fills gaps with the last value.
+        # Report 0 for a namespace that has lost its machines. If its sample were missing, the Prometheus
+        # query for machine-hours would fill the gap with the last count.
         self._namespaces.update(view.metadata.namespace for view in self._machines.values())
         counted = Counter(view.metadata.namespace for view in machines)
         return [Sample((namespace,), counted[namespace]) for namespace in sorted(self._namespaces)]
@@ -125,7 +128,11 @@ class FleetGauges:
         counted: Counter[tuple[str, str, str]] = Counter()
         for judged in self._troubled():
             for trouble in judged.troubles:
-                if trouble.condition and _is_fault(trouble) and not _sleeps_closed(judged.view, trouble):
+                if (
+                    trouble.condition
+                    and _is_fault(trouble)
+                    and not _is_closed_node_not_ready(judged.view, trouble)
+                ):
                     counted[judged.view.metadata.namespace, trouble.condition, trouble.reason] += 1
         return [Sample(labels, count) for labels, count in counted.items()]
 
@@ -151,7 +158,7 @@ def _fails_to_join(machine: _Judged) -> bool:
     is not Ready counts if that trouble has the severity of a fault.
     """
     troubles = machine.troubles
-    if any(_sleeps_closed(machine.view, trouble) and _is_fault(trouble) for trouble in troubles):
+    if any(_is_closed_node_not_ready(machine.view, trouble) and _is_fault(trouble) for trouble in troubles):
         return True
     if not is_joining(machine.view.status):
         return False
@@ -162,10 +169,11 @@ def _is_fault(trouble: MachineTrouble) -> bool:
     return trouble.severity >= ReasonSeverity.FAULT
 
 
-def _sleeps_closed(machine: MachineView, trouble: MachineTrouble) -> bool:
+def _is_closed_node_not_ready(machine: MachineView, trouble: MachineTrouble) -> bool:
     """Whether a trouble is that a closed plain Node is not Ready, as when its host sleeps.
 
-    The gauges count it only as a failure to join, so that a site can turn that one alert off.
+    Only the gauge `machines_not_joining` counts this trouble, and `machine_faults` does not. So a site whose
+    hosts sleep has to turn off only one alert.
     """
     closed = bool(machine.intent.node_name) and not is_lent(machine.status)
     return closed and trouble.reason == reasons.NODE_NOT_READY
@@ -206,6 +214,7 @@ def _has_held_verdict(machine: MachineView) -> bool:
     """
     status = machine.status
     is_unresolved = status.spot_schedule is not None and not status.spot_schedule.resolved
-    # The kill switch of another machine with the same host also applies. This machine's spec lacks it.
+    # `is_switched_off` reads only this machine's spec. The kill switch of another machine with the same host
+    # also applies, and shows only in status.
     is_killed = status.decided_by == Decider.KILL_SWITCH.value and not is_lent(status)
     return is_unresolved and not is_switched_off(machine) and not is_killed

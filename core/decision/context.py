@@ -135,6 +135,7 @@ class ReconcileContext(ABC):
             return Goal.KILLED
         if self.facts.requested is not None or reclaims.in_progress(self.status.reclaim):
             return Goal.RECLAIMED
+        # No reclaim is in progress here, so `Decider.RECLAIM` means a hold, which counts as disabled.
         if not intent.enabled or self.target.decider is Decider.RECLAIM:
             return Goal.DISABLED
         return Goal.WANTED if self.target.up else Goal.UNSCHEDULED
@@ -143,7 +144,8 @@ class ReconcileContext(ABC):
     def is_due_back_now(self) -> bool:
         """Whether the host must be given back at once, without a drain.
 
-        True if the target demands an urgent removal, as the kill switch does, or if a hold decides it.
+        True if the target demands an urgent removal, as the kill switch does, or if a reclaim or its hold
+        decides the target.
         """
         return self.target.manner is Manner.NOW or self.target.decider is Decider.RECLAIM
 

@@ -24,8 +24,9 @@ def override_change(override: Override | None) -> FieldChange:
 def lasting_keep_out_advice(machine: Mapping[str, Any], name: str) -> str:
     """Return a sentence that advises a command which keeps the host out, and which no apply will undo.
 
-    It prefers `5spot override` to `5spot kill-switch`. It is empty if the machine's manifests undo both. Use
-    it when a manifest will undo the user's own command, to name another way until that is edited.
+    The sentence ends a warning that the next apply of a manifest will undo the user's command. Its "Until
+    then" means until the user has edited that manifest. It prefers `5spot override` to `5spot kill-switch`,
+    and is empty if an apply would undo both. `name` is the machine's name as the command should show it.
     """
     ways = {
         f"`5spot override {name} off` keeps the host out": override_change(Override(active=False)),

@@ -92,30 +92,34 @@ class InstallationCheck:
         except ApiError as error:
             if isinstance(error, Forbidden) and await self.is_controller():
                 return Running([ok("Deployments", "not checked: only other accounts may read them")])
-            return Running([could_not_check("Deployments", error)], CONTROLLER_ACCOUNT)
+            return Running([could_not_check("Deployments", error)], account=CONTROLLER_ACCOUNT)
         findings = list(replicas(deployments, self.namespace, has_leader=has_leader))
         if not our_deployments(deployments):
-            return Running(findings, await self._service_account(), outside=True)
+            return Running(findings, account=await self._service_account(), outside=True)
         try:
             nodes = list((await self.gateway.list(NODES)).each())
         except ApiError as error:
             return Running(
                 [*findings, could_not_check("Nodes for the pods of 5-Spot", error)],
-                controller_account(deployments),
+                account=controller_account(deployments),
             )
-        unplaced = list(
-            check_placement(deployments, nodes, {each.intent.node_name for each in machines}, self.namespace)
+        lent_node_names = {each.intent.node_name for each in machines}
+        placement_problems = list(check_placement(deployments, nodes, lent_node_names, self.namespace))
+        return Running(
+            findings + placement_problems,
+            account=controller_account(deployments),
+            movable=not placement_problems,  # whether a Node would take a new pod of each Deployment
         )
-        return Running(findings + unplaced, controller_account(deployments), movable=not unplaced)
 
     async def _service_account(self) -> str | None:
-        """Return the controller's ServiceAccount if it runs as a systemd service of a host; else None.
+        """Return the controller's ServiceAccount if 5-Spot runs as a systemd service of a host; else None.
 
         Only such an installation has a token Secret.
         """
         try:
             await self.gateway.get(SECRETS, self.namespace, CONTROLLER_TOKEN)
-        except ApiError:  # The check of permissions then tests our own user, and says so.
+        except ApiError:
+            # Without an account, `doctor` checks the permissions of the current user, and says so.
             return None
         return CONTROLLER_ACCOUNT
 
@@ -127,7 +131,8 @@ class InstallationCheck:
             user = await identity(self.gateway)
         except ApiError:
             return False
-        return user.startswith(user_of(self.namespace, ""))
+        service_account_prefix = user_of(self.namespace, name="")
+        return user.startswith(service_account_prefix)
 
     async def _check_leader(self) -> CheckResult:
         """Check that a controller holds the leader election's Lease, and has renewed it in time."""
@@ -135,7 +140,7 @@ class InstallationCheck:
         try:
             lease = read_lease(await self.gateway.get(LEASES, self.namespace, self.lease))
         except NotFound:
-            return checks.leader(name, "", None, timedelta(), self.clock.now())
+            return checks.leader(name, holder="", renewed=None, lasts=timedelta(), now=self.clock.now())
         except ApiError as error:
             return could_not_check(f"Lease {name}", error)
         lasts = timedelta(seconds=lease.duration)

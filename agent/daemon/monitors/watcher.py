@@ -48,7 +48,11 @@ class Watcher:
         host: HostMonitor,
         telemetry: Telemetry,
     ) -> None:
-        """Open the detector of new programs: the kernel's events, or polling."""
+        """Open the detector of new programs: the kernel's events, or polling, as `choice` says.
+
+        `store` has the agent's state, and passes events to the decision. `file` has the list of programs to
+        watch for, if a file supplies that list. `host` makes the readings of the host for `check`.
+        """
         self.scans: deque[BeginScan] = deque()
         """The scans that the decision has asked for, and that have not begun."""
         self._store = store
@@ -106,10 +110,11 @@ class Watcher:
         self._begin_requested_scans()
 
     def poll(self) -> None:
-        """Match the next program that starts, and then one process of a scan.
+        """Wait briefly for a program to start, and match it against the list. Then advance a running scan.
 
-        A scan must not delay the events, because a program may run for only a millisecond.
-        If the kernel has dropped events, the decision starts a scan of all processes instead.
+        A scan reads the processes that already run. It advances by only one process, so that it does not
+        delay the kernel's events: a program may run for only a millisecond. If the kernel has dropped events,
+        the decision asks for a scan of all processes instead.
         """
         source = self._detector.source
         try:
@@ -120,6 +125,7 @@ class Watcher:
             self._begin_requested_scans()
             return
         if pid is not None:
+            # `announces`: true for the kernel's events, which report a start at once; false for polling.
             self._programs.examine(pid, announced=source.announces)
         self._advance_scan()
 
@@ -132,7 +138,8 @@ class Watcher:
     def _longest_wait(self) -> float:
         """Return the seconds that `poll` may wait for a new program without delaying the scan of processes.
 
-        That is 0 if the scan can read a process now, a moment while it waits, and a second once it is done.
+        That is 0 if the scan can read a process now, `JOB_WAIT_SECONDS` while the scan is paused or waits for
+        a slow read, and `_CHECK_INTERVAL` once the scan is done.
         """
         if self._programs.can_read_next:
             return 0

@@ -61,6 +61,7 @@ class Session:
     @property
     def is_of_person(self) -> bool:
         """Whether it is a person's login, and not the session of a greeter or a service."""
+        # `role` is the class of the session in logind, such as `user`, `user-early` or `greeter`.
         return self.role.partition("-")[0] == "user"
 
     @property
@@ -111,8 +112,8 @@ class Session:
     def marked_if_displaced(self, sessions: Iterable["Session"]) -> "Session":
         """Return the session, marked as `displaced` if it is a desktop and another session has its seat.
 
-        The mark lets `request_reason` count it as an unlock when the desktop gets its screen back. A switch
-        to a text console without a session sets no mark.
+        When a marked desktop gets its screen back, `request_reason` counts that return as an unlock. A switch
+        to a text console at which no user is logged in sets no mark.
         """
         if self.displaced or not (self.is_desktop and _has_lost_seat(self, sessions)):
             return self
@@ -132,9 +133,9 @@ def _has_lost_seat(session: Session, sessions: Iterable[Session]) -> bool:
 def sign_of_use(session: Session, sessions: Iterable[Session]) -> PresenceSign | None:
     """Return why a person may be using this session; None if it is not in use.
 
-    An unlocked session is in use, unless it is local and another session is active on its seat. The active
-    session counts instead. So a desk counts as locked under light-locker, which reports no lock and only
-    switches to a greeter. If no session is active on the seat, the result is UNKNOWN.
+    An unlocked session is in use, unless it is local and another session is active on its seat. This
+    exception covers the screen locker light-locker, which reports no lock and only switches to a greeter.
+    For a local session on a seat without any active session, the result is UNKNOWN.
     """
     if not session.is_unlocked:
         return None
@@ -142,6 +143,7 @@ def sign_of_use(session: Session, sessions: Iterable[Session]) -> PresenceSign |
         return None if _has_lost_seat(session, sessions) else PresenceSign.UNKNOWN
     if session.is_console:
         return PresenceSign.CONSOLE
+    # A desktop that has never reported a lock may be locked without telling logind.
     return PresenceSign.UNLOCKED if session.has_locked else PresenceSign.LOCK_UNREPORTED
 
 
@@ -157,14 +159,16 @@ def request_reason(before: Session | None, after: Session, *, announced: bool) -
     Args:
         before: the session before the change; None for a new session.
         after: the session now.
-        announced: whether logind has reported this change. Otherwise a lock that is gone proves nothing:
-            logind forgets all locks when it restarts.
+        announced: whether logind has signalled this change. Only then does the end of a lock count as an
+            unlock, because logind also forgets all locks when it restarts.
     """
     if not after.is_desktop:
         return ""
+    # A different start time means that logind has reused the id for a new session.
     if before is None or before.started != after.started:
         return LOGIN
-    if after.is_graphical and not before.is_graphical:
+    has_started_desktop = after.is_graphical and not before.is_graphical
+    if has_started_desktop:
         return LOGIN
     if not after.is_unlocked:
         return ""
@@ -189,8 +193,8 @@ def lock_has_lasted(outage: float) -> bool:
 def is_at_desk(uid: int, sessions: Iterable[Session]) -> bool:
     """Whether a user has the active session of a local seat.
 
-    A session whose user has logged out does not count, although logind may still call it active.
-    The user at the screen may run `5spot-agent request` without sudo.
+    Such a user may run `5spot-agent request` without sudo. A session whose user has logged out does not
+    count, although logind may still call it active.
     """
     logins = [
         session

@@ -42,8 +42,10 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> CapiContext:
     capi_view = value_of(capi)
     cluster = value_of(obs.cluster)
     paused_by = _paused_by(machine, capi_view, cluster)
-    node = our_node(obs, meta, capi)
-    joined = joined_node(obs, meta, node, capi_view, paused=paused_by is not None)
+    # `linked_node` must have the provider id of our Machine. `joined` may also be a Node that still lacks
+    # this link, because such a Node can already have pods and a reclaim request.
+    linked_node = our_node(obs, meta, capi)
+    joined = joined_node(obs, meta, linked_node, capi_view, paused=paused_by is not None)
     request = reclaims.request_on(value_of(joined))
     accepted_request = None
     stale_request = None
@@ -52,17 +54,21 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> CapiContext:
             stale_request = request
         else:
             accepted_request = request
-    begun = _has_unrecorded_objects(status, capi_view, value_of(bootstrap), value_of(infrastructure))
-    # A Machine that could not be read may exist, and must not be removed.
-    may_exist = isinstance(capi, Unknown) or (capi_view is not None and not capi_view.metadata.deleting)
+    has_unrecorded_loan = _has_unrecorded_objects(
+        status, capi_view, value_of(bootstrap), value_of(infrastructure)
+    )
+    # A CAPI Machine that could not be read may exist, so the host may be lent.
+    capi_may_exist = isinstance(capi, Unknown) or (capi_view is not None and not capi_view.metadata.deleting)
     verdict, schedule_status, facts = targets.facts_of(
-        obs, now, policy, accepted_request, begun=begun, lent=may_exist
+        obs, now, policy, accepted_request, begun=has_unrecorded_loan, lent=capi_may_exist
     )
     target = targets.target_of(facts)
-    bootstrap = _absent_if_unserved(bootstrap, status.bootstrap_ref, capi, up=target.up)
-    infrastructure = _absent_if_unserved(infrastructure, status.infrastructure_ref, capi, up=target.up)
-    capi = _absent_if_unserved(capi, status.machine_ref, None, up=target.up)
-    check = current_check(obs, capi_view)
+    bootstrap = _absent_if_unserved(bootstrap, recorded=status.bootstrap_ref, capi=capi, wanted=target.up)
+    infrastructure = _absent_if_unserved(
+        infrastructure, recorded=status.infrastructure_ref, capi=capi, wanted=target.up
+    )
+    capi = _absent_if_unserved(capi, recorded=status.machine_ref, capi=None, wanted=target.up)
+    spec_check = current_check(obs, capi_view)
     return CapiContext(
         obs=obs,
         now=now,
@@ -76,21 +82,22 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> CapiContext:
         capi=capi,
         bootstrap=bootstrap,
         infrastructure=infrastructure,
-        node=node if target.up else joined,
+        # A machine becomes Active only with a linked Node. A removal must also handle an unlinked Node.
+        node=linked_node if target.up else joined,
         request=request,
         stale_reclaim_request=stale_request,
         foreign_roles=foreign,
         cluster=cluster,
         paused_by=paused_by,
         joined_node=value_of(joined),
-        spec_check=check,
-        check_at=next_dry_run_at(obs, check, now),
+        spec_check=spec_check,
+        check_at=next_dry_run_at(obs, spec_check, now),
         adoptions=ownership.adoptions(meta, capi, infrastructure, bootstrap),
     )
 
 
 def _absent_if_unserved(
-    known: "Known[T]", recorded: ObjectReference | None, capi: Known[CapiMachineView] | None, *, up: bool
+    known: "Known[T]", *, recorded: ObjectReference | None, capi: Known[CapiMachineView] | None, wanted: bool
 ) -> "Known[T]":
     """Return `known`, but turn Unknown into Absent if its kind is not served and no such object can exist.
 
@@ -98,14 +105,14 @@ def _absent_if_unserved(
         known: what was read of the object.
         recorded: the reference to the object in status.
         capi: the CAPI Machine of the object; None if the object is that Machine.
-        up: whether the machine is wanted.
+        wanted: whether the machine is wanted.
     """
     if not isinstance(known, Unknown) or known.served:
         return known
     if recorded is None:
         # Nothing was created, so a removal need not wait. A wanted machine needs the kind, so Unknown stays.
-        return known if up else Absent(live=True)
-    # Cluster API removes a Machine after its other objects. So if the Machine is gone, they are, too.
+        return known if wanted else Absent(live=True)
+    # Cluster API removes a Machine last. So if the Machine is gone, this object is gone, too.
     return Absent(live=capi.live) if isinstance(capi, Absent) else known
 
 
@@ -125,14 +132,15 @@ def _has_unrecorded_objects(
 ) -> bool:
     """Whether objects of the machine were created that status does not record yet, and no removal began.
 
-    `dependents` are the bootstrap and the infrastructure object. Objects that were created because of an
-    override do not count: they do not show that the provider's answer was active.
+    `dependents` are the bootstrap and the infrastructure object. The caller concludes from True that the
+    provider's answer was active. So `may_lack_record` rules out objects that an override has caused.
     """
     if not may_lack_record(status):
         return False
     if capi is not None:
         return not capi.metadata.deleting
-    # There is no Machine. An object that a Machine has owned is left from an earlier loan.
+    # There is no Machine. So a dependent with an owner reference to a Machine is left from an earlier loan,
+    # and does not count.
     return any(
         view is not None and not view.metadata.deleting and not ownership.has_capi_owner(view)
         for view in dependents

@@ -34,7 +34,7 @@ def plan_for(context: PlainContext) -> Plan:
     node = context.joined_node
     if isinstance(context.node, Unknown):
         plan = _report_unreadable_node(context, context.node)
-    elif node is None:
+    elif node is None:  # The Node does not exist, or the machine may not touch it.
         plan = _report_missing_or_refused_node(context)
     elif context.loan_goes_on:
         plan = keep_lent(context, node) if context.target.up else plan_closing(context, node)
@@ -44,8 +44,8 @@ def plan_for(context: PlainContext) -> Plan:
         plan = _clean_up_for_deletion(context, node)
     else:
         plan = _with_hold(context, keep_closed(context, node, Existence.GONE, *why_not_lent(context)))
-        plan = _with_silent_host(context, node, plan)
-    return _with_deletion_limited(context, _with_taints_of_others(context, plan))
+        plan = _with_host_off_reported(context, node, plan)
+    return _with_deletion_timeout(context, _with_taint_warning(context, plan))
 
 
 def tends_node(context: PlainContext) -> bool:
@@ -63,8 +63,8 @@ def node_to_stop(context: PlainContext) -> NodeView | None:
     return context.joined_node if context.is_due_back_now and context.loan_goes_on else None
 
 
-def _with_taints_of_others(context: PlainContext, plan: Plan) -> Plan:
-    """Add NodeUndisturbed to a plan if our taint was removed, or a Ready Node has `out-of-service`."""
+def _with_taint_warning(context: PlainContext, plan: Plan) -> Plan:
+    """Set NodeUndisturbed to False if our taint was removed, or a Ready Node is tainted `out-of-service`."""
     if (node := context.joined_node) is None:
         return plan
     if context.taint_was_removed:
@@ -76,7 +76,7 @@ def _with_taints_of_others(context: PlainContext, plan: Plan) -> Plan:
     return attrs.evolve(plan, disturbed=disturbed)
 
 
-def _with_silent_host(context: PlainContext, node: NodeView, plan: Plan) -> Plan:
+def _with_host_off_reported(context: PlainContext, node: NodeView, plan: Plan) -> Plan:
     """Make the plan report NodeNotReady if the agent is asked whether the owner is away, but the host is off.
 
     The Node stays closed until the agent replies, and an agent on a host that is off cannot reply.
@@ -90,7 +90,7 @@ def _with_silent_host(context: PlainContext, node: NodeView, plan: Plan) -> Plan
 def _with_hold(context: PlainContext, plan: Plan) -> Plan:
     """Extend the plan for a host that is back with its owner: turn a finished reclaim into a hold.
 
-    The hold lists the pods that still run.
+    The hold lists the pods that still run. If the pods cannot be read, it keeps the stored list.
     """
     record, events = hold_after_reclaim(context)
     message_describes_hold = plan.reason == reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE
@@ -107,6 +107,7 @@ def _with_hold(context: PlainContext, plan: Plan) -> Plan:
         message=f"{messages.pods_survive(running)}; {plan.message}" if running else plan.message,
         reclaim=record,
         events=plan.events + events,
+        # The message of the condition Scheduled. If it is empty, the target supplies the text.
         scheduled=plan.message if message_describes_hold else "",
         requeue_times=(*plan.requeue_times, until) if until is not None else plan.requeue_times,
     )
@@ -115,8 +116,8 @@ def _with_hold(context: PlainContext, plan: Plan) -> Plan:
 def _report_only(context: PlainContext, state: Existence | None, reason: str, message: str) -> Plan:
     """Return a plan without actions. While the host may be lent, status keeps what it knows of the loan.
 
-    It is for a Node that is missing, cannot be read, or may not be touched. `state` determines the phase;
-    None keeps the stored one.
+    The plan is for a Node that is missing, cannot be read, or may not be touched. `state` determines the
+    phase; None keeps the stored phase.
     """
     status = context.status
     lent = context.loan_goes_on
@@ -125,6 +126,7 @@ def _report_only(context: PlainContext, state: Existence | None, reason: str, me
         reason=reason,
         message=message,
         reclaim=reclaim_record(context),
+        # A removal in progress stays recorded, unless the machine is wanted again.
         shutdown=status.shutdown if lent and not context.target.up else None,
         node_ref=status.node_ref if lent else None,
         last_node=status.last_node,
@@ -134,15 +136,17 @@ def _report_only(context: PlainContext, state: Existence | None, reason: str, me
 def _report_unreadable_node(context: PlainContext, unknown: Unknown) -> Plan:
     """Return the plan for a Node that cannot be read: report why, and keep the stored loan.
 
-    A deleted machine loses its finalizer only if it has never had access, and so has never changed the Node.
+    A deleted machine loses its finalizer only if it has never had access to the Node's cluster, and so has
+    never changed the Node.
     """
     name = context.machine.intent.node_name
     status = context.status
-    # A cluster also counts as unreachable while the first list of its Nodes is merely slow. So a new machine
-    # does not begin as failing for this reason; its conditions still report the fault.
-    may_still_join = context.target.up and unknown.reason == reasons.CHILD_CLUSTER_UNREACHABLE
-    state = None
-    if status.phase is None:
+    state = None  # keeps the stored phase
+    is_new_machine = status.phase is None
+    if is_new_machine:
+        # A cluster also counts as unreachable while the first list of its Nodes is merely slow. So a wanted
+        # machine then begins as joining, not as failing. Its conditions still report the fault.
+        may_still_join = context.target.up and unknown.reason == reasons.CHILD_CLUSTER_UNREACHABLE
         state = Existence.JOINING if may_still_join else Existence.FAILING
     plan = _report_only(context, state, unknown.reason, messages.node_unreadable(name, unknown.why))
     # `status.lastNode` is written before the first change to the Node. Without it, nothing is left to undo.
@@ -168,6 +172,7 @@ def _report_missing_or_refused_node(context: PlainContext) -> Plan:
     refused = refusal(meta, node) if node is not None else None
     reason, message = refused or missing
     is_switched_off = not context.may_join and not meta.deleting  # disabled, or by its kill switch
+    # A machine that is switched off needs no Node, so a missing Node is no failure.
     if node is None and is_switched_off:
         plan = _report_only(context, Existence.GONE, *why_not_lent(context))
     elif context.loan_goes_on and meta.deleting:
@@ -176,6 +181,7 @@ def _report_missing_or_refused_node(context: PlainContext) -> Plan:
     else:
         still_open = messages.STILL_OPEN if context.loan_goes_on else ""
         plan = _report_only(context, Existence.FAILING, reason, still_open + message)
+    # `drop_finalizer` acts only on a deleted machine. `nothing_exists` drops the Node from status.
     plan = attrs.evolve(plan, groups=groups_of(drop_finalizer(context)), nothing_exists=True)
     return plan if context.loan_goes_on else _with_hold(context, plan)
 
@@ -183,7 +189,7 @@ def _report_missing_or_refused_node(context: PlainContext) -> Plan:
 def _clean_up_for_deletion(context: PlainContext, node: NodeView) -> Plan:
     """Return the plan for a deleted machine: wait for the pods, clean up the Node, remove the finalizer.
 
-    The Node stays closed. Otherwise it would be lent for ever.
+    The Node stays closed: if it were opened, no machine would be left to close it again.
     """
     has_used_node = context.status.last_node is not None
     may_have_unseen_pods = has_used_node and isinstance(context.obs.pods, Unknown)
@@ -191,22 +197,21 @@ def _clean_up_for_deletion(context: PlainContext, node: NodeView) -> Plan:
         text = messages.awaits_pods(node.name)
         return keep_closed(context, node, Existence.LEAVING, reasons.NODE_DRAINING, text)
     config = value_of(context.obs.agent_config)
-    removal = (DeleteAgentConfig(node=node.name, uid=config.uid),) if config is not None else ()
+    config_deletion = (DeleteAgentConfig(node=node.name, uid=config.uid),) if config is not None else ()
+    node_cleanup = required(*steps.leave(context, node))
     return Plan(
         state=Existence.GONE,
         reason=reasons.NODE_LEFT_CLOSED,
         message=messages.left_closed(node.name),
-        groups=groups_of(
-            best_effort(*removal), required(*steps.leave(context, node)), drop_finalizer(context)
-        ),
-        nothing_exists=True,
+        groups=groups_of(best_effort(*config_deletion), node_cleanup, drop_finalizer(context)),
+        nothing_exists=True,  # drops the Node and its taints from status
         disturbed=pods.condition_of(context, node),
         reclaim=context.status.reclaim,
         last_node=context.status.last_node,
     )
 
 
-def _with_deletion_limited(context: PlainContext, plan: Plan) -> Plan:
+def _with_deletion_timeout(context: PlainContext, plan: Plan) -> Plan:
     """Add a time-out to the plan of a machine that is being deleted.
 
     After the time-out, the plan removes our finalizer if the policy allows that and the Node is closed.

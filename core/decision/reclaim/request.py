@@ -43,8 +43,8 @@ def is_stale(request: Request, machine: MachineView, capi: CapiMachineView | Non
     """Whether a request is left from the previous Machine, so that the controller clears it and goes on.
 
     A stale request is on the previous Machine's Node, and is older than the present Machine, `capi`. If
-    `capi` is None, its creation time comes from status. No request is stale once status records a Node. Nor
-    is a request with a missing or malformed time, because workstation clocks are often wrong.
+    `capi` is None, status supplies the Machine's creation time and uid. No request is stale once status
+    records a Node. A request without a valid time is never stale: workstation clocks are often wrong.
     """
     status = machine.status
     if status.node_ref is not None:
@@ -57,7 +57,8 @@ def is_stale(request: Request, machine: MachineView, capi: CapiMachineView | Non
     recorded_uid = status.machine_ref.uid if status.machine_ref is not None else None
     machine_uid = capi.metadata.uid if capi is not None else recorded_uid
     if record is not None and record.stale_cleared_for == machine_uid:
-        # Only one request is cleared for each Machine. A request that is written after that one counts.
+        # A stale request was already cleared for this Machine, and `record` has its time. Only that same
+        # request is stale: a request with another time was written afterwards, and counts.
         return record.requested_at == request.requested_at
     return _had_earlier_machine(status, request.node_uid)
 
@@ -65,9 +66,11 @@ def is_stale(request: Request, machine: MachineView, capi: CapiMachineView | Non
 def _had_earlier_machine(status: ScheduledMachineStatus, node_uid: str) -> bool:
     """Whether status proves that the Node is left from an earlier Machine.
 
-    The proof is an earlier join or reclaim, together with this Node in `lastNode`. `lastNode` alone is not
-    enough: it also has the present Node if the ScheduledMachine was restored before its Machine. A young
-    Machine proves nothing, because a restore and `clusterctl move` give a running one a new creation time.
+    The proof is an earlier join or reclaim, together with this Node in `lastNode`. Two simpler tests fail:
+
+    * `lastNode` alone: it also names the present Node if the ScheduledMachine was restored from a backup
+      before its Machine was.
+    * The Machine's age: a restore and `clusterctl move` give a running Machine a new creation time.
     """
     joined_before = status.last_join is not None or bool(status.reclaim and status.reclaim.history)
     return joined_before and status.last_node is not None and status.last_node.uid == node_uid
@@ -92,12 +95,12 @@ def accepts_request(machine: MachineView) -> bool:
 
 
 def is_requested(machine: MachineView, node: NodeView | None) -> bool:
-    """Whether the Node has a request that can start a reclaim if the machine exists."""
+    """Whether the Node has a request that the machine accepts. Whether the host is lent is not checked."""
     return accepts_request(machine) and request_on(node) is not None
 
 
 def received_at(machine: MachineView, node: NodeView, now: datetime) -> datetime | None:
-    """Return since when the request on the Node has waited; None if it is new, or if that is unknown.
+    """Return since when the request on the Node has waited; None if it came just now, or if that is unknown.
 
     The time comes from the API server. It lets deadlines and metrics include the delay of a controller that
     was down or busy. A request from before the loan gives None.
@@ -107,8 +110,9 @@ def received_at(machine: MachineView, node: NodeView, now: datetime) -> datetime
     has_loan = status.machine_ref is not None or status.lent_since is not None
     if since is None or not has_loan:
         return None
-    loan_starts = (machine.metadata.created_at, status.last_scheduled_time)
-    if any(start is not None and since < start for start in loan_starts):
+    starts = (machine.metadata.created_at, status.last_scheduled_time)  # of the machine, and of its loan
+    predates_loan = any(start is not None and since < start for start in starts)
+    if predates_loan:
         return None
     has_unseen_edit = machine.metadata.generation != status.observed_generation
     if has_unseen_edit:
@@ -122,8 +126,9 @@ def begin_reclaim(
 ) -> Reclaim:
     """Return `status.reclaim` for a reclaim that begins now.
 
-    Its `observedAt` is later than that of all earlier reclaims, because a release identifies its hold by this
-    time.
+    `stored` is the previous `status.reclaim`. `received` is when the API server stored the request, if the
+    controller has noticed it late. The new `observedAt` is later than that of all earlier reclaims, because a
+    release identifies its hold by this time.
     """
     history = stored.history if stored else ()
     latest = max((entry.observed_at for entry in history if entry.observed_at), default=None)
@@ -143,9 +148,9 @@ def begin_reclaim(
 def hold(stored: Reclaim, now: datetime, rejoin_after: timedelta | None, repeats: int = 0) -> Reclaim:
     """Return `status.reclaim` after the machine has left: the state Held, and one more entry in the history.
 
-    `rejoin_after` is the length of the hold, and `repeats` is how often that length is doubled. If this
-    reclaim began soon after the last hold ended, `repeats` is ignored: the hold gets one more doubling than
-    the last one.
+    `stored` is the reclaim that has just finished. `rejoin_after` is the length of the hold, None for no end,
+    and `repeats` is how often that length is doubled. If this reclaim began soon after the previous hold
+    ended, the argument `repeats` is ignored: the new hold is doubled once more than the previous hold.
     """
     if stored.history:
         last = stored.history[-1]
@@ -174,7 +179,8 @@ def _capped_repeats(repeats: int | None) -> int:
 def _hold_end(record: ReclaimRecord, rejoin_after: timedelta | None) -> datetime | None:
     """Return when `rejoinAfter` ends a hold; None for never.
 
-    Each repeated reclaim doubles the length of the hold, up to the longest duration that the API allows.
+    Each repeated reclaim doubles the length of the hold, up to the longest duration that the API allows. The
+    doubling starts from at least `_LEAST_BACK_OFF`, so that a very short hold grows, too.
     """
     if rejoin_after is None or record.held_at is None:
         return None

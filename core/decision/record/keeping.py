@@ -37,26 +37,30 @@ _BLOCKS_PODS: Final = frozenset({*REASON_BY_PRESSURE_TAINT.values(), reasons.NOD
 def next_record(context: ReconcileContext, status: ScheduledMachineStatus) -> MachineRecord:
     """Return the new `status.record`, with the time since its last update added to its sums.
 
-    Call it only for a status that is written anyway. A damaged record is replaced by an empty one.
+    `status` is the new status. Call this only if it is written anyway, because the record changes with every
+    second. A missing or damaged record is replaced by an empty record.
     """
     now = context.now.replace(microsecond=0)
     stored = context.status.record
-    state = _present_use(context, status)
+    present_use = _present_use(context, status)
     if stored is None or not is_sound(stored):
         stored = MachineRecord(counted_until=now, use=Use.NOT_OFFERED.value)
     elif stored.counted_until < now:
-        present = _seen_now(context, state)
-        stretches = stretches_since(stored, context.status.conditions, now, context.obs.unseen, present)
+        present = _seen_now(context, present_use)
+        # A stretch is a span of time with one use of the host. An outage is a time without a controller.
+        stretches = stretches_since(
+            stored, context.status.conditions, now, outage=context.obs.unseen, present=present
+        )
         stored = with_stretches(stored, stretches)
     elif stored.counted_until > now:
-        stored = _after_setback(stored, now)
+        stored = _with_clock_set_back(stored, now)
     changes_at = _offer_changes_at(context, status)
     if changes_at is not None:
         changes_at = changes_at.replace(microsecond=0) if changes_at > now else None
     return attrs.evolve(
         stored,
-        use=state.use.value,
-        reason=state.reason,
+        use=present_use.use.value,
+        reason=present_use.reason,
         offer_changes_at=changes_at,
     )
 
@@ -68,9 +72,10 @@ def _present_use(context: ReconcileContext, status: ScheduledMachineStatus) -> U
     """
     if _override_on(context) is None:
         if _has_provider_stalled(context):
-            return UseAndReason(Use.UNWATCHED)
+            return UseAndReason(Use.UNWATCHED)  # It is unknown whether the host should be offered.
         if not context.schedule.active:
             return UseAndReason(Use.NOT_OFFERED)
+    # The schedule or an override offers the host. If the offer is still off, an administrator keeps it out.
     if not offer_of(context.facts).up:
         return UseAndReason(Use.ADMINISTRATOR)
     if context.target.decider in _OWNER_DECIDERS:
@@ -84,7 +89,10 @@ def _present_use(context: ReconcileContext, status: ScheduledMachineStatus) -> U
 
 
 def _has_provider_stalled(context: ReconcileContext) -> bool:
-    """Whether a provider that changes its answer on time is overdue with the change that it announced."""
+    """Whether a provider is overdue with the change of its answer that it has announced.
+
+    Only 5-Spot's own kinds of providers count (`is_punctual`): other kinds may announce mere estimates.
+    """
     overdue = overdue_at(context.verdict)
     return overdue is not None and context.now >= overdue and is_punctual(context.machine.intent.schedule)
 
@@ -105,15 +113,17 @@ def _use_of_open_node(context: ReconcileContext, status: ScheduledMachineStatus)
     """Return the category for the time of an open Node. A fault counts only if it keeps pods off the Node."""
     if value_of(context.node) is None:
         return UseAndReason(Use.UNKNOWN)
-    if (disturbed := reason_of(status, reasons.NODE_UNDISTURBED)) in _BLOCKS_PODS:
-        return UseAndReason(Use.FAULT, disturbed)
+    if (disturbance := reason_of(status, reasons.NODE_UNDISTURBED)) in _BLOCKS_PODS:
+        return UseAndReason(Use.FAULT, disturbance)
     taints = {each.key for each in status.applied_node_taints}
-    if AGENT_TAINT in taints:
-        agent = reason_of(status, reasons.AGENT_READY)
-        return UseAndReason(Use.FAULT, agent) if agent in AGENT_PROBLEMS else UseAndReason(Use.JOINING)
-    if MEMORY_TAINT in taints:
+    if AGENT_TAINT in taints:  # Pods are kept off until the agent is ready.
+        agent_reason = reason_of(status, reasons.AGENT_READY)
+        if agent_reason in AGENT_PROBLEMS:
+            return UseAndReason(Use.FAULT, agent_reason)
+        return UseAndReason(Use.JOINING)
+    if MEMORY_TAINT in taints:  # Pods are kept off because the owner needs the memory.
         return UseAndReason(Use.OWNER)
-    return UseAndReason(Use.ADMINISTRATOR if disturbed == reasons.FOREIGN_CORDON else Use.LENT)
+    return UseAndReason(Use.ADMINISTRATOR if disturbance == reasons.FOREIGN_CORDON else Use.LENT)
 
 
 def _override_on(context: ReconcileContext) -> Override | None:
@@ -129,9 +139,8 @@ def _override_on(context: ReconcileContext) -> Override | None:
 def _offer_changes_at(context: ReconcileContext, status: ScheduledMachineStatus) -> datetime | None:
     """Return when the schedule or an override `on` next starts or stops offering the host; None if unknown.
 
-    It is unknown if a window opens before the override ends.
-
     The record stores this time, so that an outage of the controller can be accounted for afterwards.
+    In status, `next_activation` is the start of the next window, and `next_cleanup` the end of this window.
     """
     if (override := _override_on(context)) is None:
         return status.next_cleanup if context.schedule.active else status.next_activation
@@ -140,6 +149,8 @@ def _offer_changes_at(context: ReconcileContext, status: ScheduledMachineStatus)
     if context.schedule.active:
         window_end = status.next_cleanup
         return None if window_end is None else max(window_end, override.until)
+    # If the next window opens before the override ends, the offer may last until the unknown end of that
+    # window.
     ends_before_next_window = status.next_activation is None or override.until < status.next_activation
     return override.until if ends_before_next_window else None
 
@@ -147,11 +158,12 @@ def _offer_changes_at(context: ReconcileContext, status: ScheduledMachineStatus)
 def _seen_now(context: ReconcileContext, state: UseAndReason) -> SeenNow:
     """Collect what this reconcile sees of the provider and the Node. `state` is the host's use from now on.
 
-    From this, the record infers how the host was used since its last update, also during an outage.
+    From the result, the record infers how the host was used since its last update, also during an outage.
     """
     node = value_of(context.node)
     answered_at = context.verdict.last_transition
-    is_same_loan = context.loan_goes_on and context.loan_began_at == context.status.last_scheduled_time
+    stored_loan_began_at = context.status.last_scheduled_time
+    is_same_loan = context.loan_goes_on and context.loan_began_at == stored_loan_began_at
     return SeenNow(
         state,
         answered_at=answered_at and answered_at.replace(microsecond=0),
@@ -160,8 +172,12 @@ def _seen_now(context: ReconcileContext, state: UseAndReason) -> SeenNow:
     )
 
 
-def _after_setback(record: MachineRecord, now: datetime) -> MachineRecord:
-    """Return the record adjusted to a clock that was set back. The sums and the present window are kept."""
+def _with_clock_set_back(record: MachineRecord, now: datetime) -> MachineRecord:
+    """Return the record adjusted to a clock that was set back, so that the record ends at `now`.
+
+    A window that was still being counted now ends at `now`. Months that begin after `now` are dropped. The
+    sums of the other months and of the windows are kept.
+    """
     windows = record.windows
     if windows and windows[-1].end == record.counted_until:
         last = windows[-1]

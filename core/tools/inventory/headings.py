@@ -46,7 +46,8 @@ def column_notes(sheet: Sheet, labels: Sequence[str]) -> list[str]:
     An ignored column gets a warning if its heading suggests that it was meant to have an effect. `labels` are
     the columns that become labels, and so are not ignored.
     """
-    # A name that is not in COLUMNS becomes a label. The note says so, because the name may be misspelt.
+    # `heading_by_column` has the columns that were found under another heading. A column that is not in
+    # COLUMNS becomes a label. The note says so, because the column's name may be misspelt.
     notes = [
         f"{'' if column in COLUMNS else 'the label '}{column} is read from the column {heading}"
         for column, heading in sheet.heading_by_column.items()
@@ -70,9 +71,11 @@ def _remedy(heading: str, sheet: Sheet) -> str:
 
     For example, `timezone` needs an option of `5spot init`, and `software` may mean the column `programs`.
     """
-    if re.fullmatch("column_[0-9]+", heading):
+    has_generated_heading = re.fullmatch("column_[0-9]+", heading)
+    if has_generated_heading:
         return "it has values, but no heading. If they belong to a list, put the whole list into one cell"
-    if re.fullmatch(_SWITCH, heading):
+    looks_like_on_off_switch = re.fullmatch(_SWITCH, heading)
+    if looks_like_on_off_switch:
         return "every row is lent. To leave a row out, begin it with #"
     for option, words in _FOR_ALL_ROWS.items():
         if re.fullmatch(words, heading):
@@ -80,6 +83,7 @@ def _remedy(heading: str, sheet: Sheet) -> str:
     column = _similar_column(heading, sheet)
     if column is None:
         return ""
+    # If two columns have the same heading, one of the two gets a name like "programs (column 7)".
     is_second_of_its_name = " (column " in heading
     if column in filled_columns(sheet.rows) or is_second_of_its_name:
         return (

@@ -33,14 +33,15 @@ def periods(providers: Providers, key: ProviderKey, at: datetime) -> Iterator[An
 
     There are at most `_MAX_PERIODS`, and none if the provider's answers cannot be computed.
     """
-    logic = providers[key].logic
+    logic = providers[key].logic  # the provider's compiled spec
     _kind, namespace, _name = key
-    members = providers.members(namespace)
+    members = providers.members(namespace)  # the providers to which a spec may refer
     prediction = logic.predict(at, Forecast(members, at)) if logic is not None else None
     if logic is None or prediction is None or prediction.active is None:
         return
     active = prediction.active
-    # `change` returns when the answer became `active` in a search of the past, and else when it ends.
+    # With `searches_past`, `find_change_time` returns when the answer became `active`; without it, when this
+    # answer ends. If the start is unknown, the first period begins at `at`.
     start = Forecast(members, at, searches_past=True).find_change_time(logic, active) or at
     for _ in range(_MAX_PERIODS):
         end = Forecast(members, max(start, at)).find_change_time(logic, active)
@@ -52,9 +53,9 @@ def periods(providers: Providers, key: ProviderKey, at: datetime) -> Iterator[An
 
 
 def next_window(providers: Providers, key: ProviderKey, after: datetime) -> datetime | None:
-    """Return the start of the first window after `after` that ends a hold with `rejoin: NextWindow`.
+    """Return the time at which a hold with `rejoin: NextWindow` would end; None if that is unknown.
 
-    Such a window follows a gap of at least `LEAST_GAP`. Return None if none is known.
+    That is the start of the first window later than `after` that follows a gap of at least `LEAST_GAP`.
     """
     gaps = (period for period in periods(providers, key, after) if not period.active)
     return next((gap.end for gap in gaps if gap.length >= LEAST_GAP), None)

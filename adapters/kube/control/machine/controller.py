@@ -112,6 +112,7 @@ class MachineController:
             urgency=lambda _: Urgency.NOW,
         )
         self._slots = Slots(caps or {}, policy, clock, lambda key: self._loop.enqueue([key]))
+        # These two postpone work that is not urgent: dry runs of specs, and the first status writes.
         self._dry_runs = LaterDryRuns(clock, self._loop.wait_until_quiet)
         self._reports = LaterReports(clock, self._loop.enqueue)
         self._router = WatchRouter(
@@ -159,10 +160,13 @@ class MachineController:
 
         self._watches.want("controller", [self._machines])
         try:
-            ended = await wait_to_lead()
-            recording = Recording(self._keeps_records, ended if isinstance(ended, datetime) else None)
-            ordinary, reserved = (self._reconciler(resource, recording, urgent=it) for it in (False, True))
+            last_renewal = await wait_to_lead()
+            led_until = last_renewal if isinstance(last_renewal, datetime) else None
+            recording = Recording(is_on=self._keeps_records, led_until=led_until)
+            ordinary = self._reconciler(resource, recording, urgent=False)
+            reserved = self._reconciler(resource, recording, urgent=True)
             self._gauges.leading = True
+            # The previous leader may have recreated objects that our watches last saw deleted.
             self._watches.forget_deletions()
             # Now leader: requeue all cached machines, at a lower priority than machines that change now.
             for key in self._views:
@@ -200,14 +204,15 @@ class MachineController:
         view = self._views[key]
         memory = self._memory.get(key)
         if memory is not None and memory.owner_waits_since is not None:
-            # The ordinary reconcile first has `HEAD_START` seconds to end the pods. Then a timer enqueues
-            # the key, and `stops_work` becomes true.
+            # The request or kill switch is already known. The ordinary reconcile first has `HEAD_START`
+            # seconds to end the pods. After that, a timer enqueues the key, and `stops_work` becomes true.
             due = memory.stops_work
         else:
-            # Only an estimate, which must miss nothing: `stop_work` decides.
+            # Look for a new request or kill switch. A false alarm is harmless: `stop_work` checks again.
             node = self._router.node_of(view) if view.intent.reclaim_enabled else None
-            asked = owner_waits(self._router.hosts.with_kill_switch(view), node)
-            due = must_leave_now(view.status, asked=asked)
+            # The kill switch of another machine with the same host applies, too.
+            is_owner_waiting = owner_waits(self._router.hosts.with_kill_switch(view), node)
+            due = must_leave_now(view.status, asked=is_owner_waiting)
         if due:
             self._stop_work_loop.enqueue([key])
 
@@ -251,9 +256,10 @@ class MachineController:
             policy=self._policy,
             metrics=metrics,
             check_later=self._dry_runs.add,
+            # During a burst of creations, `_reports` postpones the first status write of each machine.
             created=self._reports.created,
             reports_later=self._reports.waits,
-            dirty=self._loop.dirty,
+            dirty=self._loop.dirty,  # whether another reconcile of a key follows at once
             fleet_size=self._views.__len__,
             recording=recording,
             urgent=urgent,

@@ -81,6 +81,7 @@ class ManagementWrites:
         stream = role_stream(machine, action.role)
         reflector = self.watches.reflector(stream) if stream is not None else None
         if reflector is not None:
+            # Otherwise the cache could still call an object of this name deleted if the response is lost.
             reflector.expect_creation(namespace, action.name)
         try:
             self._put_into_cache(
@@ -92,7 +93,9 @@ class ManagementWrites:
             self._put_into_cache(stream, body)
             annotations = decode_metadata(body.get("metadata")).annotations
             # The next reconcile replaces an object that is being deleted, or was created from another spec.
-            if is_deleting(body) or changed_spec_fields(machine.made_of, annotations):
+            if is_deleting(body) or changed_spec_fields(
+                present_digests=machine.made_of, annotations=annotations
+            ):
                 raise Conflict(
                     error.request, status=error.status, reason=error.reason, message=error.message
                 ) from error
@@ -134,7 +137,7 @@ class ManagementWrites:
         """
         namespace = machine.metadata.namespace
         target = action.target
-        role = act.Role.MACHINE
+        role = act.Role.MACHINE  # Only `AdoptOwner` may name another object than the Machine.
         resource = await self._resource(target)
         meta: dict[str, Any] = {"uid": target.uid}
         patch = {"metadata": meta}
@@ -147,10 +150,10 @@ class ManagementWrites:
             self._put_into_cache(role_stream(machine, action.role), body)
             return
         elif await self._has_deletion_just_begun(machine):
-            # A deletion with `--cascade=orphan` may have removed our owner reference. If we added it again,
-            # the garbage collector would delete the object.
+            # Skip the adoption. A deletion of the ScheduledMachine with `--cascade=orphan` may have removed
+            # our owner reference. If we added it again, the garbage collector would delete the object.
             return
-        else:
+        else:  # `AdoptOwner` without `undo`
             role = action.role
             # Read live: a merge patch replaces all owner references, and the cache lacks some fields.
             found = await self.client.get(resource, namespace, target.name)
@@ -174,10 +177,11 @@ class ManagementWrites:
     async def _forget_host(self, machine: MachineView, action: act.ForgetHost) -> None:
         """Remove the address from our RemoteMachine, so that its deletion does not reset the host.
 
-        Another object uses that host now. An annotation records its name, `action.user`.
+        Another object uses that host now. An annotation records that object's name, `action.user`.
         """
         meta = {"resourceVersion": action.resource_version, "annotations": {HOST_IN_USE: action.user}}
-        # A pool would fill the address in again, and a job needs none.
+        # Also clear `pool`, from which the address would be filled in again, and `provisionJob`, which runs
+        # without an address. In a merge patch, None removes a field.
         patch = {"metadata": meta, "spec": dict.fromkeys(("address", "pool", "provisionJob"))}
         await self._patch_host(machine, action.target, patch, "removed the address of")
 
@@ -216,18 +220,22 @@ class ManagementWrites:
 
 
 def _owners_with_machine(body: Object, machine: MachineView, role: act.Role) -> list[dict[str, Any]]:
-    """Return the owner references of an object, with one for the machine.
+    """Return the owner references of an object, including a reference to the ScheduledMachine.
 
     If an owner has the machine's kind and name already, as after a restore, only its uid is corrected.
     """
     ours = owner_reference(machine.metadata, controller=role is act.Role.MACHINE)
     owners = (body.get("metadata") or {}).get("ownerReferences") or []
-    mine = [(owner.get("kind"), owner.get("name")) == (ours["kind"], ours["name"]) for owner in owners]
-    if not any(mine):
+
+    def names_machine(owner: dict[str, Any]) -> bool:
+        """Whether an owner reference has the machine's kind and name."""
+        return (owner.get("kind"), owner.get("name")) == (ours["kind"], ours["name"])
+
+    if not any(map(names_machine, owners)):
         # Cluster API makes the Cluster the owner of an orphan. Drop that reference: with a second owner, the
         # object would survive a foreground deletion of the ScheduledMachine (ADR/0037).
         return [*(owner for owner in owners if owner.get("kind") != "Cluster"), ours]
-    return [{**owner, "uid": ours["uid"]} if own else owner for owner, own in zip(owners, mine, strict=True)]
+    return [{**owner, "uid": ours["uid"]} if names_machine(owner) else owner for owner in owners]
 
 
 async def resource_for(client: Operations, action: act.Create) -> Resource:

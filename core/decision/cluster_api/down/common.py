@@ -77,6 +77,7 @@ def with_unmounts_limited(context: CapiContext, plan: Plan) -> Plan:
     if capi is None or not capi.metadata.deleting or context.paused_by is not None:
         return plan
     skip_volume_wait = annotate(capi, EXCLUDE_VOLUME_DETACH)  # None if the Machine has this annotation
+    # The value `FIELD_MANAGER` marks an annotation as ours. We limit only a deletion that we have prepared.
     we_skip_drain = capi.metadata.annotations.get(EXCLUDE_NODE_DRAINING) == FIELD_MANAGER
     if skip_volume_wait is None or not we_skip_drain or isinstance(context.node, Absent):
         return plan
@@ -97,18 +98,19 @@ def delete_machine(
 ) -> Plan:
     """Return the plan that deletes the Machine. Cluster API then deletes infrastructure, bootstrap and Node.
 
-    The Machine is first annotated, so that Cluster API does not drain it. `why` and `reason` go into status,
-    and the actions `after` follow the deletion.
+    The Machine is first annotated, so that Cluster API does not drain it. `reason` is the reason of the Ready
+    condition, and `why` the cause that its message names. `after` has actions that follow the deletion.
 
     If the last attempt to delete the Machine has failed, the plan also gets the removal's time-out.
     """
     delete = required(Delete(role=Role.MACHINE, target=reference(capi)))
     text = messages.deleting_machine(capi.metadata.name, why)
-    # After a finished drain, Cluster API need not wait for volumes, so the Machine gets all annotations.
-    # `annotate_to_skip_drain` reads the stored status, and would miss a drain that has ended just now.
-    annotating = (
-        annotate(capi, *REMOVAL_ANNOTATIONS) if shutdown.drained_at else annotate_to_skip_drain(context, capi)
-    )
+    if shutdown.drained_at:
+        # The drain has already waited for the volumes, so Cluster API skips that wait, too.
+        # `annotate_to_skip_drain` reads the stored status, and would miss a drain that has ended just now.
+        annotating = annotate(capi, *REMOVAL_ANNOTATIONS)
+    else:
+        annotating = annotate_to_skip_drain(context, capi)
     plan = leaving(context, shutdown, reason, text, annotating, delete, after)
     failure = context.obs.failure
     refused = failure is not None and failure.kind is StepKind.DELETE_MACHINE
@@ -118,31 +120,35 @@ def delete_machine(
 def wait_until_readable(context: CapiContext, shutdown: Shutdown, unknown: Unknown) -> Plan:
     """Return the plan that waits during a removal, because an object could not be read.
 
-    The references in status stay as stored. So does the phase, unless it is one of `PHASES_WITHOUT_OBJECTS`.
+    Status keeps its references to the objects. It also keeps its phase, unless that phase says that no object
+    exists: the unreadable object may exist.
     """
     plan = leaving(context, shutdown, unknown.reason, messages.unreadable(unknown.why))
     if context.status.phase not in PHASES_WITHOUT_OBJECTS:
-        plan = attrs.evolve(plan, state=None)
+        plan = attrs.evolve(plan, state=None)  # keeps the stored phase
     return with_removal_timeout(context, plan, shutdown.deadline, unknown)
 
 
 def wait_until_gone(context: CapiContext, shutdown: Shutdown) -> Plan:
-    """Wait for the deletion of the Machine. Then delete what Cluster API left, in its order.
+    """Wait until the Machine is gone. Then delete a leftover infrastructure object, then a bootstrap object.
 
     Once nothing is left, return the plan that ends the removal.
     """
     capi = value_of(context.capi)
     if capi is not None:
+        # After a pause has ended, Cluster API goes on with the Machine only when a patch requeues it.
         unpausing = best_effort(*unpause(context, capi))
         plan = _waiting_for(context, shutdown, f"Machine {capi.metadata.name}", unpausing)
         until = unmount_wait_deadline(context, capi)
-        if until is None or EXCLUDE_VOLUME_DETACH in capi.metadata.annotations:
+        skips_volume_wait = EXCLUDE_VOLUME_DETACH in capi.metadata.annotations
+        if until is None or skips_volume_wait:
             return plan
         return attrs.evolve(
             plan, message=f"{plan.message}; {messages.UNMOUNTING}", requeue_times=(*plan.requeue_times, until)
         )
+    # During a pause, only an urgent removal deletes objects.
     must_not_delete = context.paused_by is not None and shutdown.manner is Manner.GRACEFUL
-    leftover = next_leftover(context, lambda _role, _view: True, hands_off=must_not_delete)
+    leftover = next_leftover(context, is_leftover=lambda _role, _view: True, hands_off=must_not_delete)
     if leftover is None:
         return finish_removal(context)
     if leftover.unknown is not None:
@@ -153,7 +159,7 @@ def wait_until_gone(context: CapiContext, shutdown: Shutdown) -> Plan:
 
 
 def _waiting_for(context: CapiContext, shutdown: Shutdown, what: str, *groups: Group) -> Plan:
-    """Return the plan that waits for the deletion of the object that `what` names."""
+    """Return the plan that runs `groups` and waits for a deletion. `what` is the object's kind and name."""
     plan = leaving(context, shutdown, reasons.MACHINE_DELETED, messages.waiting_for_deletion(what), *groups)
     if plan.reclaim is not None and plan.reclaim.running_pods:
         plan = attrs.evolve(plan, message=f"{plan.message}; {running_until_reset(plan.reclaim.running_pods)}")
@@ -166,19 +172,21 @@ def with_removal_timeout(
     """Add the time-out of a removal to a plan that waits.
 
     After `deadline` plus `cleanup_grace`, the plan reports the time-out. If the ScheduledMachine is being
-    deleted, the plan also removes our finalizer if the policy allows that, or tells the user how to remove
-    it.
+    deleted and is not paused, the plan then also removes our finalizer if the policy allows that. If the
+    finalizer has to stay, the plan tells the user how to remove it.
 
     Args:
         context: the context of the reconcile.
         plan: the plan that waits.
-        deadline: when the removal has to end; None if its time has not begun to run.
+        deadline: when the removal has to end; None if it has no deadline yet.
         unknown: why an object could not be read, if the plan waits for that. If the cluster does not serve
-            the object's kind, the user gets the advice even before the time-out.
+            the object's kind, the user gets the advice on the finalizer even before the time-out.
     """
     times_out_at = None if deadline is None else add_clamped(deadline, context.policy.cleanup_grace)
     is_late = times_out_at is not None and context.now_on_removal_clock >= times_out_at
     kind_is_unserved = unknown is not None and not unknown.served
+    # If there is a time-out, it replaces the check for a stalled wait. So both branches clear
+    # `remedy_if_stalled`, and its advice is shown only after the time-out, as `remedy`.
     if is_late:
         remedy = f". {plan.remedy_if_stalled}" if plan.remedy_if_stalled else ""
         plan = attrs.evolve(
@@ -194,11 +202,11 @@ def with_removal_timeout(
     finalizer_removal = drop_finalizer(context)
     if finalizer_removal is None or context.paused_by is not None or not (is_late or kind_is_unserved):
         return plan
-    # Without our finalizer, Kubernetes garbage-collects the remaining objects.
-    # So the finalizer stays while one of them is only unreadable for the moment.
+    # Without our finalizer, Kubernetes garbage-collects the remaining objects. A passing read error must not
+    # cause that, so the finalizer stays while an object of a served kind cannot be read.
     may_be_readable_soon = unknown is not None and unknown.served
     if is_late and context.policy.force_finalizer_on_timeout and not may_be_readable_soon:
-        # Remove the finalizer first, because the API server may refuse the other actions again.
+        # Remove the finalizer first, so that a failure of the other actions cannot prevent this.
         return attrs.evolve(plan, groups=(finalizer_removal, *plan.groups))
     meta = context.machine.metadata
     command = shared.remove_finalizers("sm", meta.namespace, meta.name)
