@@ -15,13 +15,16 @@ _NEEDS_QUOTES: Final = re.compile(r'[,"\r\n]')
 
 def csv_line(values: Iterable[str | float | datetime | None]) -> str:
     """Return the values as one line of CSV. Times are RFC 3339 in UTC."""
-    # csv.writer looks at each character again, which takes as long as a whole simulation.
+    # `csv.writer` is too slow: it would scan repeated values each time, while `_cell` caches its results.
     return ",".join(map(_cell, values))
 
 
 @functools.lru_cache(maxsize=8192, typed=True)
 def _cell(value: str | float | datetime | None) -> str:
-    """Return a cell by RFC 4180. An apostrophe keeps a spreadsheet from running a user's text."""
+    """Return a value as a CSV cell (RFC 4180).
+
+    Where a text could begin a formula, an apostrophe is inserted, so that a spreadsheet does not run it.
+    """
     if isinstance(value, datetime):
         return format_instant(value)
     if isinstance(value, str):

@@ -103,10 +103,11 @@ class SlotAllocator(Protocol):
     """Limits how many machines join or drain at once. `SlotTable` documents the methods."""
 
     def ask(self, stage: Stage, machine: MachineView, *, failed: bool = False) -> Slot | None:
-        """Request a slot for the machine to join or to drain, and return whether it has one.
+        """Request a slot for the machine to join or to drain, and return GRANTED or WAITING.
 
-        Slots limit how many machines join or drain at once. None means that the allocator has not decided
-        yet; it enqueues the machine when it has. If the machine's last try has `failed`, others come first.
+        Slots limit how many machines join or drain at once. Return None if the allocator has not decided yet;
+        it enqueues the machine after its decision. `failed` says that the machine's last attempt has failed,
+        so other machines get a slot first.
         """
 
     def settled(self, key: str, status: ScheduledMachineStatus | None) -> None:
@@ -124,7 +125,10 @@ class ReconcileMetrics(Protocol):
     """Records the metrics of a reconcile that cannot be derived from status."""
 
     def resolved(self, machine: MachineView, answer: SpotScheduleStatus | None) -> None:
-        """Count in the metrics that a reconcile has read the machine's schedule, or has failed to."""
+        """Count in the metrics that a reconcile has read the machine's schedule, or has failed to.
+
+        `answer` is the result, in the form of `status.spotSchedule`. If it is None, nothing is counted.
+        """
 
     def record_reclaim_times(self, times: ReclaimTimes) -> None:
         """Record in the metrics how long it took to give a host back, once its CAPI Machine is deleted."""

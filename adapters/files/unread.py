@@ -27,11 +27,11 @@ def why_unread(path: Path, read: Collection[str]) -> str | None:
         return None
     if not os.path.isdir(path):  # noqa: PTH112 - Path.is_dir raises
         if path.name.endswith(ENDINGS):
-            # The reader takes every other file with such an ending.
+            # Named pipes are the only files with a manifest's ending that are skipped when a folder is read.
             return "it is a named pipe"
         return f"its name ends in none of {', '.join(ENDINGS)}" if _looks_like_ours(path) else None
     if not path.name.startswith("."):
-        # A real folder is unread only if it could not be opened, which the reader reports itself.
+        # A visible folder that is no link is skipped only if it cannot be opened, which is reported already.
         return "it is a link to a folder" if path.is_symlink() else None
     files = (Path(top, name) for top, _, names in os.walk(path) for name in names if name.endswith(ENDINGS))
     has_ours = any(_looks_like_ours(file) and os.path.realpath(file) not in read for file in files)
@@ -44,7 +44,7 @@ def _looks_like_ours(path: Path) -> bool:
         if not path.is_file():
             return False
         with path.open("rb") as file:
-            # This drops a byte order mark, and the second bytes of UTF-16.
+            # Keep only ASCII without NULs, so that a byte order mark or UTF-16 does not hide the text.
             text = file.read(_HEAD_BYTES).decode("ascii", "ignore").replace("\0", "")
     except OSError:
         return False

@@ -40,7 +40,7 @@ class Caller:
     groups: frozenset[int]
 
     def is_in(self, group: str) -> bool:
-        """Whether it is a member of the group with this name or number."""
+        """Whether the caller is a member of the group with this name or number."""
         try:
             return (int(group) if group.isdecimal() else grp.getgrnam(group).gr_gid) in self.groups
         except (KeyError, ValueError):
@@ -48,7 +48,7 @@ class Caller:
 
 
 def listen(path: Path) -> socket.socket:
-    """Return a socket to which every user can connect. It replaces the file of an agent that was killed.
+    """Return a socket to which every user can connect. Remove a stale socket file at `path` first.
 
     Raises:
         OSError: the folder is read-only, or another agent listens there.
@@ -83,7 +83,7 @@ def serve(server: socket.socket, answer: Callable[[bytes, Caller], bytes]) -> No
             thread = Thread(target=_answer, args=(connection, caller, answer), name="answer", daemon=True)
             uid_by_thread[thread] = caller.uid
             thread.start()
-        time.sleep(_PAUSE)
+        time.sleep(_PAUSE)  # limits the CPU time that callers can make the agent use
 
 
 def _next_to_answer(
@@ -160,7 +160,11 @@ def _accept_queued(server: socket.socket) -> dict[socket.socket, int]:
 
 
 def _surplus_connections(uids: dict[socket.socket, int]) -> Iterator[socket.socket]:
-    """Yield the oldest connection of the busiest user, until the rest fit. In a tie, root is spared."""
+    """Yield the connections to close, so that at most `_MAX_WAITING_CONNECTIONS` remain.
+
+    `uids` maps each connection to its user, oldest first. Each yielded connection is the oldest of the user
+    who has the most connections. In a tie, root is spared.
+    """
     connections_by_uid: dict[int, list[socket.socket]] = {}
     for connection, uid in uids.items():
         connections_by_uid.setdefault(uid, []).append(connection)
@@ -197,7 +201,8 @@ def _socket() -> socket.socket:
 
 def _credentials(connection: socket.socket) -> tuple[int, ...]:
     """Return the caller's pid, uid and gid."""
-    return struct.unpack("iII", connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))
+    size = 12  # of the kernel's `struct ucred`: three integers of 4 bytes
+    return struct.unpack("iII", connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, size))
 
 
 def _caller(connection: socket.socket) -> Caller:
@@ -206,7 +211,7 @@ def _caller(connection: socket.socket) -> Caller:
     try:
         packed = connection.getsockopt(socket.SOL_SOCKET, _SO_PEERGROUPS, _MOST_OPTION_BYTES)
         others = list(memoryview(packed).cast("I"))
-    except OSError:  # more groups, or an older kernel
+    except OSError:  # the caller has too many groups for the buffer, or the kernel lacks the option
         others = _groups_in_proc(pid, uid)
     return Caller(pid=pid, uid=uid, groups=frozenset({gid, *others}))
 

@@ -35,7 +35,7 @@ _CHUNK: Final = 16 * 1024
 _EXHAUSTED: Final = frozenset({errno.EMFILE, errno.ENFILE, errno.ENOMEM})
 """Errors of the agent itself. If they counted as processes that have ended, the agent would match nothing."""
 _OLD_PIDS: Final[dict[str, frozenset[int]]] = {}
-"""The pids of each proc file system when LIMIT_OLD was reached."""
+"""The pids of each proc file system when MAX_READS_IF_OLD_PROCESS was reached."""
 
 
 @attrs.frozen
@@ -50,7 +50,7 @@ class ProcessFiles:
     folder: int | None = None
 
     def content(self, name: str) -> bytes | None:
-        """Return a file that needs no lock of the process; None if it cannot be read."""
+        """Return the bytes of the process's file `name`; None on failure. This has no guard against hangs."""
         try:
             return _read_and_close(
                 os.open(self._path_to_open(name), os.O_RDONLY | os.O_CLOEXEC, dir_fd=self.folder)
@@ -70,8 +70,8 @@ class ProcessFiles:
     def stat_or_none(self) -> Stat | None:
         """Return the fields of `stat`; None if the process has ended, or if the read hangs.
 
-        A read that hangs waits for the process's exec. It is safe to skip the process then, because the
-        kernel announces it when the exec ends.
+        The read hangs only while the process is in an exec. Skipping the process then is safe, because the
+        kernel announces the process when its exec ends.
         """
         try:
             return self.stat()
@@ -95,8 +95,8 @@ class ProcessFiles:
         """Return `cmdline` or `environ`, which the kernel reads from the process's memory; None on failure.
 
         Such a read can block. Raise Hangs if it already hangs in another thread, or if too many reads wait.
-        `announced` says that the kernel has just reported the exec. Such a process hardly ever hangs, so it
-        is read even while more reads wait.
+        `announced` says that the kernel has just reported the process's exec. The read of such a process
+        hardly ever hangs, so it has the highest limit on waiting reads.
         """
         limit = MAX_READS_IF_ANNOUNCED if announced else self._memory_read_limit()
         return read_with_hang_guard(
@@ -104,7 +104,7 @@ class ProcessFiles:
         )
 
     def threads(self) -> list[int]:
-        """Return the numbers of its threads."""
+        """Return the ids of the process's threads; empty if they cannot be listed."""
         try:
             return list_pids(self._full_path("task"))
         except OSError as error:
@@ -114,13 +114,13 @@ class ProcessFiles:
     def _memory_read_limit(self) -> int:
         """Return a limit: this process's memory is read only while fewer reads than that are in flight.
 
-        Each read that hangs occupies one of a limited number of threads. A process in uninterruptible sleep
-        has the lowest limit, LIMIT_BLOCKED. A process that already ran when the reads reached LIMIT_OLD has
-        LIMIT_OLD. So the last threads, up to LIMIT_NEW, stay free for programs that the owner starts now.
+        Each read that hangs occupies one of a limited number of threads. So the limit is lowest for a process
+        in uninterruptible sleep, and higher for an old process: a process that already ran when the reads in
+        flight reached MAX_READS_IF_OLD_PROCESS. The last threads stay free for the owner's new programs.
         """
         waiting_reads = count_reads_in_flight()
         if waiting_reads < MAX_READS_IF_OLD_PROCESS:
-            _OLD_PIDS.pop(self.root, None)  # list the old processes anew when LIMIT_OLD is next reached
+            _OLD_PIDS.pop(self.root, None)  # list the old processes anew when that number is next reached
         elif self.pid in self._old_pids():
             return MAX_READS_IF_OLD_PROCESS
         if waiting_reads >= MAX_READS_IF_BLOCKED and self._is_blocked():
@@ -128,7 +128,10 @@ class ProcessFiles:
         return MAX_READS_IF_NEW_PROCESS
 
     def _old_pids(self) -> frozenset[int]:
-        """Return the pids that existed when LIMIT_OLD was reached. The first call after that lists them."""
+        """Return the pids that existed when the reads in flight reached MAX_READS_IF_OLD_PROCESS.
+
+        The first call lists the pids. Later calls return the same set, until `_memory_read_limit` drops it.
+        """
         if pids := _OLD_PIDS.get(self.root):
             return pids
         return _OLD_PIDS.setdefault(self.root, frozenset(list_pids(self.root)))
@@ -146,7 +149,10 @@ class ProcessFiles:
         return any(other is not None and other.state == "D" for other in others)
 
     def _program_identity(self) -> tuple[int, bytes] | bool:
-        """Return the start time and name, which change when the pid is reused or the program changes."""
+        """Return the start time and name, which change when the pid is reused or the program changes.
+
+        Return False if the process has ended.
+        """
         stat = self.stat()
         if stat is None:
             return False  # not None, which `read_with_hang_guard` takes for "not asked yet"
@@ -176,7 +182,7 @@ def open_process_files(root: str, pid: int) -> Iterator[ProcessFiles | None]:
 
 
 def list_pids(folder: str) -> list[int]:
-    """Return the numbers in a folder, in order. Raise OSError if it cannot be listed."""
+    """Return the pids that name the entries of a folder, sorted. Raise OSError if it cannot be listed."""
     return sorted([int(name) for name in os.listdir(folder) if name.isascii() and name.isdigit()])  # noqa: PTH208
 
 

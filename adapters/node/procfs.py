@@ -95,10 +95,8 @@ class Procfs:
         The result is None if the process has ended. `itself` identifies the agent's own processes, which do
         not count. `announced` says that the kernel has just reported the exec.
 
-        Three files rule out most processes by name; the others are read completely. After a hit, the
-        executable is read again: if an exec has changed it in between, the result is undecided. For a process
-        that ended before it was read, the result may be that of its fork. `earlier` is the last hit of a
-        process with this pid.
+        `earlier` is the last hit of a process with this pid. If the process has ended before its arguments
+        were read, the facts and the result may be those of a child that it has forked.
         """
 
         def examine() -> Examined | None:
@@ -112,10 +110,11 @@ class Procfs:
                 earlier_hit = earlier.hit_for(facts) if earlier else None
                 result = matcher.match(facts, itself, announced=announced, earlier=earlier_hit)
                 if not isinstance(result, Undecided):
-                    return facts, result
+                    return facts, result  # the program's name rules out most processes
                 facts = self._with_cgroup_and_ancestors(facts, files, with_lineage=itself.needs_lineage)
                 result = matcher.match(facts, itself, announced=announced, earlier=earlier_hit)
                 if isinstance(result, Hit) and files.exe() not in {None, facts.exe}:
+                    # An exec has changed the executable since `facts` were read, so the hit is stale.
                     return facts, Undecided()
                 if result == Miss(Exclusion.UNREAD):
                     return self._examine_surviving_child(facts, matcher, itself) or (facts, result)
@@ -128,10 +127,12 @@ class Procfs:
     ) -> Examined | None:
         """Look for a running child of a process that has ended, and return the match for it; else None.
 
-        A launcher may fork the owner's program and exit before the agent has read the launcher. The kernel
-        announces no forks, so this searches the pids that follow that of `ended`. If a child has the same
-        name and matches, return the child and its match. If another child was orphaned by `ended`, return
-        `ended`, matched again with `has_orphan`.
+        A launcher (`ended`) may fork the owner's program, and exit before the agent has read its arguments.
+        The kernel announces no forks, so this searches the pids that follow the launcher's pid:
+
+        * If a process has the launcher's name and is an owner's program, return that process and its hit.
+        * If the launcher has left another child behind, return the launcher and a new match for it, in which
+          the fact `has_orphan` is set.
         """
         for pid in range(ended.pid + 1, ended.pid + 1 + _CHILD_PID_RANGE):
             candidate = self._stat(pid)
@@ -139,7 +140,7 @@ class Procfs:
                 continue
             if candidate.started < ended.started:
                 continue
-            # A fork has the same arguments, until it executes another program.
+            # A fork keeps the launcher's name and arguments until it executes another program.
             fork = self.examine(pid, matcher, itself) if candidate.comm == ended.comm else None
             if fork is not None:
                 _fork_facts, result = fork
@@ -154,8 +155,9 @@ class Procfs:
     def with_links(self, facts: ProcessFacts, matcher: Matcher) -> ProcessFacts:
         """Return the facts with those configured program paths that are links to the process's executable.
 
-        So the pattern /usr/bin/java matches a process of the JDK to which it links. A path on a dead mount
-        cannot be resolved. It counts as such a link, because in doubt the owner wins.
+        The paths are stored in `links`. For example, the pattern /usr/bin/java then matches a process that
+        runs the file to which /usr/bin/java links. If resolving a path hangs, as on a dead mount, the path
+        counts as such a link: a needless reclaim is better than missing the owner's program.
         """
         links = []
         hangs = facts.read_hangs
@@ -179,8 +181,8 @@ class Procfs:
 
     def _real_path(self, path: bytes) -> bytes | None:
         """Resolve the links in a path as the host sees it, also from a pod; None for a loop of links."""
-        # In a pod, / is the image, and the host's / is the root of process 1. The agent's pod may read that
-        # root. So an agent that may not read it runs on the host, and uses its own /.
+        # The host's / is the root folder of process 1. An agent in a pod always has access to that folder.
+        # An agent without access therefore runs directly on the host, and needs no prefix (b"").
         host = os.fsencode(f"{self.root}/1/root")
         return real_path(path, host if os.access(host, os.X_OK) else b"")
 
@@ -196,7 +198,7 @@ class Procfs:
     def kubernetes_process(self, last: NamedProcess | None = None) -> NamedProcess | None:
         """Return a kubelet or a process of a pod; None if Kubernetes does not run on this host.
 
-        `last` is the previous result. While that process runs, no other is read.
+        `last` is the previous result. It is checked first, which usually saves reading the other processes.
         """
 
         def find() -> NamedProcess | None:
@@ -212,13 +214,13 @@ class Procfs:
         """Return whether the process with this pid and start has not ended. This reads no command line."""
         return self._exists(pid, lambda stat: stat.started == started and not stat.is_dead)
 
-    def _exists(self, pid: int, is_meant: Callable[[Stat], bool]) -> bool:
-        """Whether a process with this pid exists and satisfies `is_meant`. True also if the read hangs."""
+    def _exists(self, pid: int, condition: Callable[[Stat], bool]) -> bool:
+        """Whether a process with this pid exists and satisfies `condition`. True also if the read hangs."""
         try:
             stat = call_in_worker(ProcessFiles(self.root, pid).stat)
         except Hangs:
             return True
-        return stat is not None and is_meant(stat)
+        return stat is not None and condition(stat)
 
     def environment(self, pid: int) -> bytes | None:
         """Return the text of a process's variables; None if it cannot be read, or if the read hangs."""
@@ -232,8 +234,8 @@ class Procfs:
 
         A process whose read is slow is left out.
 
-        One worker reads them all, because a change of threads costs more than a read. If it stalls, another
-        one goes on with the rest.
+        A single worker thread reads all processes, because switching threads costs more than a read. If that
+        worker stalls, a new worker continues with the unread pids.
         """
         unread_pids = iter(self.pids())
         by_pid = dict[int, object]()
@@ -261,9 +263,10 @@ class Procfs:
             return 0
 
     def own_process_family(self) -> AgentIdentity:
-        """Return this process, its threads and its ancestors; `NO_AGENT_PROCESS` if this proc lacks it.
+        """Return this process, its threads and its ancestors.
 
-        The matcher needs these, so that it does not take the agent's own processes for the owner's programs.
+        The matcher needs the result, so that it does not take the agent's own processes for the owner's
+        programs. Return `NO_AGENT_PROCESS` if the proc file system at `root` does not show this process.
         """
         pid = self.own_pid()
         own = self.read(pid) if pid else None
@@ -287,15 +290,16 @@ class Procfs:
     ) -> ProcessFacts:
         """Return the facts with the process's cgroup and ancestors added, and `exiting` read again.
 
-        Cgroup and ancestors cost more reads than the name, and tell whether the process belongs to a pod or
-        to the agent. If `with_lineage` is false, the ancestors of a pod's process are not read.
+        Cgroup and ancestors tell whether the process belongs to a pod or to the agent. If `with_lineage` is
+        false and the process is in a pod, its ancestors are not read.
         """
         cpuset = files.content("cpuset")
         cgroup = files.content("cgroup")
-        # The exit may have begun since the first reading.
+        # Read `stat` again: the process may have begun to exit since `facts` were read.
         stat = files.stat_or_none()
         exiting = stat is None or stat.exiting
-        if cgroup is None and stat is not None:  # a kernel without cgroups
+        kernel_lacks_cgroups = cgroup is None and stat is not None  # the process exists, but not the file
+        if kernel_lacks_cgroups:
             cgroup = b""
         if exiting and cgroup and has_v1_hierarchy(cgroup):
             # cgroup v1 shows an exiting process in `/`. Find its pod in `cpuset`, or in its parent's cgroup.
@@ -308,7 +312,7 @@ class Procfs:
             cgroup=cgroup,
             ancestor_pids=lineage,
             ancestor_cgroups=tuple(map(self._cgroup, lineage or ())),
-            # A process whose arguments were read was running then, so it may match although it exits now.
+            # If its arguments were read in time, the process does not count as exiting, and can still match.
             exiting=exiting and not facts.argv,
         )
 

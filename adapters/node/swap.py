@@ -26,8 +26,8 @@ class SwapBans:
     def __init__(self, groups: MemoryGroups, state: Path) -> None:
         """Prepare to keep cgroups out of swap. The folder `state` keeps their original settings.
 
-        `_sampled_ban_settings` are a few bans that are read to notice that a reload of systemd has lifted
-        them.
+        A ban is a swap setting of 0. A reload of systemd lifts bans, so `enforce` rereads a sample of them,
+        `_sampled_ban_settings`.
         """
         self._groups = groups
         self._originals = Originals(state / "swap.json")
@@ -36,11 +36,11 @@ class SwapBans:
         self._sampled_ban_settings: list[Setting] = []
 
     def enforce(self, banned: Mapping[str, Party]) -> Values:
-        """Keep these groups out of swap, restore the others, and return the changes.
+        """Keep the `banned` cgroups out of swap, undo our other bans, and return the written values.
 
-        The kernel then drops page cache instead of swapping their programs. `banned` says of each cgroup
-        whether it is the owner's or a pod's. The same request is applied again only after an interval, to
-        find new groups, or if a reload of systemd has lifted a ban.
+        `banned` maps each cgroup to its party: the owner or a pod. Under memory pressure, the kernel then
+        drops page cache instead of swapping the programs in these cgroups. If `banned` is unchanged, nothing
+        is done until the next search for new child groups is due, or a reload of systemd has lifted a ban.
 
         Raises:
             FivespotError: a value is refused.
@@ -62,6 +62,7 @@ class SwapBans:
         return written
 
     def _ban_settings(self, banned: Mapping[str, Party]) -> dict[Setting, int]:
+        """Return the swap settings to write for the `banned` cgroups, each with the value 0: no swap."""
         file_name = "memory.swap.max" if self._groups.is_v2 else "memory.swappiness"
         settings = {}
         for top, party in banned.items():

@@ -88,12 +88,13 @@ def command(
     ]
     fleet = Fleet.from_documents(documents, problems, allowed)
     require_valid_fleet(fleet, paths, "applied")
-    if paths or start:
+    plays_demo = not paths and not start
+    if plays_demo:
+        begin = demo.START
+        script = [*demo.SCRIPT]  # the demo's events: a reclaim, and the outage of a provider
+    else:
         begin = instant_of(start, "--start", fleet) if start else current_time()
         script = []
-    else:
-        begin = demo.START
-        script = [*demo.SCRIPT]
     length = instant_of(end, "--to", fleet, after=begin) - begin if end else None
     if length is not None and length <= timedelta():
         raise click.UsageError("the end is not after the start; check --from and --to")

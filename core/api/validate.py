@@ -33,6 +33,7 @@ def _checker(schema: Schema) -> _Check:
     type_problem_of = _TYPE_CHECKS[schema.type]
     check_children = _children_checker(schema)
     bound_tests = list(_bound_tests(schema))
+    # A transition rule compares a value with its previous version, which is not known here.
     rules = [rule for rule in (*bounds.rules, *map(forbidden_rule, bounds.forbidden)) if not rule.transition]
 
     def check(value: Any, path: str) -> Sequence[InvalidSpec]:
@@ -124,7 +125,7 @@ def _duplicate_entries(bounds: Bounds, value: Any, path: str) -> Iterator[Invali
 
 
 def _bound_tests(schema: Schema) -> Iterator[tuple[Callable[[Any], object], str]]:
-    """Yield a test and its remedy for each bound of the schema."""
+    """For each bound of the schema, yield a test that valid values pass, and the advice if it fails."""
     bounds = schema.bounds
     if bounds.enum:
         yield bounds.enum.__contains__, f"write one of {', '.join(bounds.enum)}"
@@ -137,7 +138,7 @@ def _bound_tests(schema: Schema) -> Iterator[tuple[Callable[[Any], object], str]
             f"write a whole number from {low} to {high}",
         )
     if bounds.pattern is not None:
-        # Replace a final `$` with `\Z`: Python's `$` also matches before a last newline, the server's not.
+        # Replace a final `$` with `\Z`. Unlike the server's `$`, Python's matches before a last newline.
         pattern = re.compile(re.sub(r"\$$", r"\\Z", bounds.pattern))
         yield pattern.search, f"it must match {bounds.pattern}"
     if bounds.format == "date-time":

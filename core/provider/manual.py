@@ -26,17 +26,18 @@ class Manual(StandaloneLogic):
     def answer(self, now: datetime, inputs: Inputs) -> LogicAnswer:  # noqa: ARG002 - it needs none
         """Return `spec.active` before `spec.until`, and afterwards `spec.then`, which may be to abstain."""
         if self.until is None or now < self.until:
-            return self._answer_until(self.until, active=self.active, changes=self.active is not self.then)
-        if self.then is None:
+            changes_at_until = self.active is not self.then
+            return self._answer_until(self.until, active=self.active, changes=changes_at_until)
+        if self.then is None:  # `spec.then` is Abstain
             text = f"no answer since {format_instant(self.until)}, because spec.then is Abstain"
             return LogicAnswer(active=None, reason=reasons.EXPIRED, message=text)
-        return self._answer_until(None, active=self.then, changes=False)
+        return self._answer_until(until=None, active=self.then, changes=False)
 
     def predict(self, at: datetime, forecast: Outlook) -> Prediction | None:
         """Return a ManualSpotSchedule's answer at `at`, so that a composite can find its own transitions.
 
-        The prediction's `edge` says until when the answer lasts. In a search of the past it says since when:
-        the answer of `spec.then` has applied since `spec.until`.
+        Normally the prediction's `may_change_at` says until when the answer lasts. If the composite searches
+        backwards in time, that field says when the answer began. The answer `spec.then` began at `until`.
         """
         prediction = super().predict(at, forecast)
         has_ended = self.until is not None and at >= self.until
@@ -68,4 +69,5 @@ def read_manual(spec: Mapping[str, Any]) -> Manual:
     if until is not None and until.microsecond:
         # A status has whole seconds: round up to the first second after `until`.
         until = add_clamped(until.replace(microsecond=0), timedelta(seconds=1))
-    return Manual(decoded.active, until, _THEN[decoded.then] if decoded.then is not None else None)
+    active_afterwards = _THEN[decoded.then] if decoded.then is not None else None  # None: abstain
+    return Manual(active=decoded.active, until=until, then=active_afterwards)

@@ -108,7 +108,7 @@ class EventRecorder:
         note = _cut_to_bytes(event.message, _NOTE_BYTES)
         content = _Content(uid=about.uid, type=event.severity.value, reason=event.reason, note=note)
         now = self._clock.monotonic()
-        at = self._clock.now()
+        wall_time = self._clock.now()
         series = self._series.get(content)
         if series is None or now - series.last_monotonic >= SERIES_GAP_SECONDS:
             self._drop_old_series(now)
@@ -119,12 +119,12 @@ class EventRecorder:
                 kind=kind,
                 name=f"{about.name[:_NAME_LENGTH]}.{secrets.token_hex(8)}",
                 last_monotonic=now,
-                first_at=at,
-                last_at=at,
+                first_at=wall_time,
+                last_at=wall_time,
             )
         series.count += 1
         series.last_monotonic = now
-        series.last_at = at
+        series.last_at = wall_time
         skips_repetition = series.count > 1 and not self._repeats
         if series.is_queued or skips_repetition:
             return
@@ -137,7 +137,7 @@ class EventRecorder:
     def _drop_old_series(self, now: float) -> None:
         """Forget the Events that have not repeated for `SERIES_GAP_SECONDS`, so that memory stays bounded.
 
-        To keep that cheap, do so only each time their number has doubled.
+        To save work, do nothing until the number of remembered series has doubled since the last sweep.
         """
         if len(self._series) >= self._sweep_at_size:
             self._series = {
@@ -184,7 +184,8 @@ class EventRecorder:
     def _end_series(self, series: _Series) -> None:
         """Forget a series whose publication has failed, so that its next repetition creates a new Event.
 
-        A recorder that publishes no repetitions (`_repeats`) keeps the series, and so does not retry.
+        If this recorder publishes no repetitions (`_repeats` is false), keep the series: the failed Event is
+        not tried again. A newer series with the same content stays, too.
         """
         if self._repeats and self._series.get(series.content) is series:
             del self._series[series.content]
@@ -198,7 +199,7 @@ class EventRecorder:
         if series.count > 1 and self._repeats:
             series_field = {"count": series.count, "lastObservedTime": micro_time(series.last_at)}
         if series.is_stored:
-            # The server deletes Events after an hour, and users may delete them: create the Event again.
+            # After NotFound, go on and create the Event again: it has expired, or a user has deleted it.
             with contextlib.suppress(NotFound):
                 await self._gateway.merge_patch(
                     EVENTS, namespace, series.name, {"series": series_field}, field_manager=self._controller
@@ -214,7 +215,7 @@ class EventRecorder:
         content = series.content
         about = series.about
         return {
-            # The Events of a cluster-wide object are in this namespace (client-go).
+            # As in client-go, the Events of a cluster-wide object go to the namespace `default`.
             "metadata": {"name": series.name, "namespace": about.namespace or "default"},
             "eventTime": micro_time(series.first_at),
             "reportingController": self._controller,

@@ -23,29 +23,30 @@ _BY_HAND: Final = (
 
 
 def maintain_host_services(host_root: str, kubeconfig: str | None, node_name: str, flags: list[str]) -> None:
-    """Keep the service as the cluster configures it, and repair it once a minute. It never returns.
+    """Install the agent on the host as a systemd service, and repair it once a minute. Never return.
 
-    This is the main loop of the DaemonSet's pod. It uninstalls the service if the configuration names no
-    program and no trigger, and leaves an installation by hand alone. `flags` are further options for
-    `install`.
+    This is the main loop of the DaemonSet's pod. If the cluster's configuration names no program and no
+    trigger, the service is uninstalled. A service that a person has installed by hand is left alone. `flags`
+    are further options for `install`.
     """
     telemetry = Telemetry(as_json=not sys.stderr.isatty())
-    # With --while-labelled, the service removes itself when the Node loses its label. This pod cannot do
-    # that: it may have ended by then.
+    # With --while-labelled, the service uninstalls itself when the Node loses the label that selects it for
+    # the DaemonSet. This pod cannot uninstall the service then, because the pod may already have ended.
     install_arguments = ["install", "--config", _STDIN, "--node-name", node_name, "--while-labelled", *flags]
     if kubeconfig:
         install_arguments += ["--kubeconfig", kubeconfig]
     # Always install once at the start: this pod may have a new version of the agent.
     applied_setup = None
     stamps = None
-    for setup in host_setups(functools.partial(find_access, None), node_name, telemetry):
+    find_pod_access = functools.partial(find_access, kubeconfig=None)
+    for setup in host_setups(find_pod_access, node_name, telemetry):
         by_hand = is_by_hand(service.installed_unit(host_root))
         telemetry.set_problem("installation", _BY_HAND if by_hand else "", level="warning")
         if by_hand:
             continue
-        armed = parse(setup.text).has_program_or_trigger
+        needs_service = parse(setup.text).has_program_or_trigger
         if setup == applied_setup:
-            if not armed:
+            if not needs_service:
                 continue
             are_files_unchanged = stamps == _stamps(host_root)
             if are_files_unchanged and service.is_running(host_root, owner_first=setup.owner_first):
@@ -54,7 +55,8 @@ def maintain_host_services(host_root: str, kubeconfig: str | None, node_name: st
                 "warning", "a service of the agent was stopped, changed or removed; installing it again"
             )
         options = ["--owner-first"] if setup.owner_first else []
-        _call_itself([*install_arguments, *options] if armed else ["uninstall"], host_root, setup.text)
+        arguments = [*install_arguments, *options] if needs_service else ["uninstall"]
+        _call_itself(arguments, host_root, setup.text)
         applied_setup = setup
         stamps = _stamps(host_root)
 

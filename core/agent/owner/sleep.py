@@ -51,7 +51,11 @@ def sleep_asked_by(node: NodeState | None, now: datetime, *, owner_there: bool) 
 
     While a loan is only expected, the host is kept awake only if its owner is not there.
     """
-    if node is None or node.is_kept(now) or (node.has_reclaim_request and not node.is_closed_and_idle):
+    if node is None or node.is_kept(now):
+        return Sleep.ALLOWED
+    # A request on a closed Node without pods to end has nothing left to give back.
+    is_being_reclaimed = node.has_reclaim_request and not node.is_closed_and_idle
+    if is_being_reclaimed:
         return Sleep.ALLOWED
     if (until := lock_end(node)) is not None:
         return Sleep.BLOCKED if now < until else Sleep.EXPIRED
@@ -93,8 +97,10 @@ def is_owed_suspend_due(since: datetime | None, lid: Lid, now: datetime) -> bool
 def has_to_suspend(lid: Lid, sessions: Collection[Session]) -> bool:
     """Whether the agent itself has to suspend the host, to make up for a prevented suspend.
 
-    With a closed lid, it has to if the desktop handles the lid: a desktop asks only once, but logind retries.
-    Otherwise it has to if the owner is away, and a desktop or login screen would have asked for a suspend.
+    With a closed lid, the agent has to suspend if the desktop handles the lid, because a desktop asks for a
+    suspend only once. If logind handles the lid, logind retries by itself. In the other case the host runs on
+    battery. Then the agent has to suspend if the owner is away, and a desktop or login screen is running:
+    that program would have suspended the idle host.
     """
     if lid.wants_sleep:
         return lid is Lid.CLOSED_FOR_DESKTOP

@@ -43,18 +43,19 @@ def wanted_sleep(state: AgentState, clocks: Clocks) -> Sleep:
     A reclaim request allows sleep at once, even before it has reached the Node.
     The controller's `awake-until` is a lease: the lock expires if its value is not renewed in time.
     """
-    if state.requests.waiting_matches:
+    if state.requests.waiting_matches:  # reclaim requests that are not on the Node yet
         return Sleep.ALLOWED
     node = node_with_keep(state, clocks)
     wanted = sleep.sleep_asked_by(node, clocks.now, owner_there=bool(presence_now(state, clocks).signs))
-    # A wrong wall clock, here or on the controller, must not extend the lease.
-    if wanted is Sleep.BLOCKED and clocks.uptime - state.sleep_lock.lease_seen_at >= LEASE.total_seconds():
+    # Measure the lease by the uptime, too, so that a wrong wall clock cannot extend it.
+    seconds_since_renewal = clocks.uptime - state.sleep_lock.lease_seen_at
+    if wanted is Sleep.BLOCKED and seconds_since_renewal >= LEASE.total_seconds():
         return Sleep.EXPIRED
     # If the owner runs `request` while the host waits for a loan, allow sleep. `node` cannot show such a
     # request, because the agent writes none on a closed Node.
     by_hand_at = state.requests.by_hand_at
     if wanted is Sleep.AWAITS_LOAN and by_hand_at is not None:
-        waiting_since = loan_alarms(node)[0]  # the first alarm for the loan begins the wait
+        waiting_since = loan_alarms(node)[0]  # the host waits from its first wake-up for the loan
         if waiting_since <= by_hand_at <= clocks.now:
             return Sleep.ALLOWED
     return wanted
@@ -63,7 +64,8 @@ def wanted_sleep(state: AgentState, clocks: Clocks) -> Sleep:
 def plan(state: AgentState, clocks: Clocks) -> StepResult:
     """Start a check of the sleep lock if the wanted state has changed, or if a regular check is due.
 
-    Regular checks happen only while the lock is in use.
+    Checks happen only while the lock is in use, and no call to logind is in flight. An agent that runs with
+    `--once` makes no checks.
     """
     lock = state.sleep_lock
     if lock.call_in_flight is not None or state.settings.once:
@@ -85,6 +87,7 @@ def on_node_read(state: AgentState, event: NodeRead, clocks: Clocks) -> StepResu
     seen, so that a wrong wall clock cannot keep the host awake.
     """
     node = event.node
+    # Convert the time to the cluster's clock, so that a change of the host's clock is no renewal.
     lease = None if node.awake_until is None else add_clamped(node.awake_until, node.clock_skew)
     if lease == state.sleep_lock.awake_until:
         return StepResult(state)
@@ -102,8 +105,8 @@ def on_power_read(state: AgentState, event: PowerRead, clocks: Clocks) -> StepRe
     old_lock = state.sleep_lock
     lid = lid_after(old_lock.lid, event.lid, on_battery=event.on_battery)
     needed = sleep.needed_sleep(lid, on_battery=event.on_battery)
-    # On mains power, a closed lid asks for a suspend only if the agent has seen it open before. A laptop
-    # whose lid was closed all along has not been refused a suspend.
+    # The agent can have prevented a suspend only if the desktop had a cause for it: the host runs on battery,
+    # or the lid was open at the last check. A lid that was closed all along has caused no suspend.
     has_prevented = old_lock.kept_awake and (event.on_battery or old_lock.lid is Lid.OPEN)
     owed_since = sleep.suspend_owed_since(
         old_lock.suspend_owed_since, needed, clocks.now, kept_awake=has_prevented
@@ -131,9 +134,9 @@ def _take_or_release_lock(state: AgentState, needed: Sleep | None, *, is_lock_cu
     lock = state.sleep_lock
     is_lock_wanted = lock.wanted in LOCK_REASONS
     if not is_lock_wanted:
-        return _enter_lock_state(state, lock.wanted)
+        return _enter_lock_state(state, lock.wanted)  # releases the lock
     if needed is not None:
-        return _enter_lock_state(state, needed)
+        return _enter_lock_state(state, needed)  # releases the lock
     if lock.wanted is lock.state and is_lock_current:
         return StepResult(state)
     return _start_call(state, TakeLock(LOCK_REASONS[lock.wanted], lock.blocks_idle))
@@ -151,9 +154,10 @@ def on_lock_answered(state: AgentState, event: LockAnswered, _clocks: Clocks) ->
 
 
 def on_suspend_answered(state: AgentState, event: SuspendAnswered, _clocks: Clocks) -> StepResult:
-    """Handle logind's reply to a suspend with which the agent makes up for one that it has prevented.
+    """Handle logind's reply to the agent's request to suspend the host.
 
-    After a refusal, report it in /readyz. The next check tries again.
+    The agent sends that request to make up for a prevented suspend. A refusal is reported in /readyz, and the
+    next check tries again.
     """
     why = state.sleep_lock.call_in_flight.why if isinstance(state.sleep_lock.call_in_flight, Suspend) else ""
     state = evolve(state, sleep_lock=evolve(state.sleep_lock, call_in_flight=None))
@@ -166,12 +170,15 @@ def on_suspend_answered(state: AgentState, event: SuspendAnswered, _clocks: Cloc
 
 def awaits_logind(state: AgentState) -> bool:
     """Whether a loan asks for the sleep lock, and logind has yet to answer. The heartbeat waits for that."""
-    return lock_end(state.node) is not None and state.sleep_lock.state is Sleep.ALLOWED
+    loan_asks_for_lock = lock_end(state.node) is not None
+    # The state leaves ALLOWED when logind grants or refuses the lock.
+    return loan_asks_for_lock and state.sleep_lock.state is Sleep.ALLOWED
 
 
 def heartbeat_part(state: AgentState) -> Heartbeat:
     """Return what a heartbeat says about `keepAwake`."""
-    if lock_end(state.node) is None:
+    loan_asks_for_lock = lock_end(state.node) is not None
+    if not loan_asks_for_lock:
         return EMPTY_HEARTBEAT
     return heartbeat_for_feature(KEEP_AWAKE, works=state.sleep_lock.state is not Sleep.REFUSED)
 
@@ -179,8 +186,8 @@ def heartbeat_part(state: AgentState) -> Heartbeat:
 def _is_in_use(state: AgentState) -> bool:
     """Whether the sleep lock needs regular checks. If not, the agent does not ask logind about it.
 
-    It does if the Node asks for a lock or a wake-up timer, or if an earlier lock state, an owed suspend or a
-    docked lid remains.
+    Checks are needed if the Node asks for a lock or a wake-up timer. They go on while the lock's state is not
+    ALLOWED, the agent owes a suspend, or the laptop's lid is closed in a dock.
     """
     node = state.node
     if node is not None and (node.wants_timer or lock_end(node) is not None):
@@ -190,14 +197,18 @@ def _is_in_use(state: AgentState) -> bool:
 
 
 def _start_check(state: AgentState, wanted: Sleep, clocks: Clocks) -> StepResult:
-    """Release the sleep lock if it is not `wanted`, and read lid and battery if they matter."""
+    """Begin a check: release the sleep lock unless the state `wanted` has a lock, and read lid and battery.
+
+    The read is skipped if its result cannot change anything. `on_power_read` continues with that result.
+    """
     state, actions = _record_check(state, wanted, clocks)
     lock = state.sleep_lock
-    if wanted not in LOCK_REASONS:
+    is_lock_wanted = wanted in LOCK_REASONS
+    if not is_lock_wanted:
         state, actions = _enter_lock_state(state, wanted).with_earlier_actions(*actions)
     owes_suspend = lock.suspend_owed_since is not None
     # A docked lid is read even without a lock, to notice when the laptop leaves its dock.
-    if wanted in LOCK_REASONS or lock.kept_awake or owes_suspend or lock.lid is Lid.DOCKED:
+    if is_lock_wanted or lock.kept_awake or owes_suspend or lock.lid is Lid.DOCKED:
         with_sessions = owes_suspend or clocks.uptime >= lock.sessions_due_at
         return _start_call(state, ReadPower(with_sessions)).with_earlier_actions(*actions)
     return StepResult(state, actions)
@@ -210,17 +221,18 @@ def _record_check(state: AgentState, wanted: Sleep, clocks: Clocks) -> StepResul
     the agent no longer owes the earlier suspend.
     """
     last_check = state.sleep_lock.checked_at
-    kept_awake = state.sleep_lock.state in LOCK_REASONS
+    holds_lock = state.sleep_lock.state in LOCK_REASONS
     has_slept = last_check is not None and clocks.has_slept_since(last_check)
     lid = state.sleep_lock.lid
-    if lid is Lid.OPEN and (has_slept or not kept_awake):
+    if lid is Lid.OPEN and (has_slept or not holds_lock):
         lid = None  # unknown: it may have been closed while the agent did not watch it
     actions: tuple[Action, ...] = ()
+    kept_awake = holds_lock
     if last_check is not None and has_slept:
         state, actions = _forget_owed_suspend(state)
-        kept_awake = was_woken(
-            node_with_keep(state, clocks), last_check.now, clocks.now, state.host_stop.alarm.at
-        )
+        # After a sleep, the host is awake because of 5-Spot only if the wake-up timer has woken it.
+        extra_alarm = state.host_stop.alarm.at
+        kept_awake = was_woken(node_with_keep(state, clocks), last_check.now, clocks.now, extra_alarm)
     due_at = clocks.uptime + _CHECK_INTERVAL
     lock = evolve(
         state.sleep_lock, wanted=wanted, checked_at=clocks, due_at=due_at, kept_awake=kept_awake, lid=lid
@@ -231,14 +243,15 @@ def _record_check(state: AgentState, wanted: Sleep, clocks: Clocks) -> StepResul
 def _with_idle_blocking(lock: SleepLock, power: PowerRead, clocks: Clocks) -> SleepLock:
     """Return the lock's state with `blocks_idle` updated, if `power` has a new read of the sessions.
 
-    KDE Plasma ignores our weak sleep lock: it would try to suspend the idle host, and ask for a password. It
-    does respect a lock for `idle`. The agent blocks `idle` only while a Plasma's screen is locked, because
-    the lock then does not keep the screen on.
+    The desktop KDE Plasma ignores the agent's sleep lock: it would try to suspend the idle host, and ask for
+    a password. Plasma does respect a lock that also blocks `idle`. But such a lock would keep an unlocked
+    screen on, so the agent blocks `idle` only while Plasma's screen is locked.
     """
     has_read_sessions = lock.call_in_flight == ReadPower(with_sessions=True) and not power.problem
     if not has_read_sessions:
         return lock
     plasmas = [session for session in power.sessions if is_plasma(session, power.lid_takers)]
+    # While Plasma runs, read the sessions at every check, to notice when its screen is locked or unlocked.
     due_at = clocks.uptime if plasmas else clocks.uptime + _SESSIONS_INTERVAL
     return evolve(lock, blocks_idle=any(session.locked for session in plasmas), sessions_due_at=due_at)
 
@@ -263,8 +276,8 @@ def _enter_lock_state(state: AgentState, new: Sleep) -> StepResult:
 def _suspend_if_due(state: AgentState, power: PowerRead, clocks: Clocks) -> StepResult:
     """Suspend the host to make up for a prevented suspend, if that is due and is the agent's job.
 
-    It waits while the agent still has to read the time of the next loan. If logind will suspend the host, or
-    a person uses it, the owed suspend is forgotten.
+    The suspend is put off while the agent waits to learn from the Node when the next loan starts. The owed
+    suspend is forgotten if the agent need not suspend, as when logind will do so, or a person uses the host.
     """
     if not sleep.is_owed_suspend_due(state.sleep_lock.suspend_owed_since, power.lid, clocks.now):
         return StepResult(state)

@@ -18,7 +18,8 @@ REMOVAL_ANNOTATIONS = (names.SKIP_REMEDIATION, names.EXCLUDE_NODE_DRAINING, name
 def unpause(context: CapiContext, capi: CapiMachineView) -> tuple[AnnotateMachine, ...]:
     """Return the annotation patch that makes Cluster API requeue a Machine which still reports a pause.
 
-    Cluster API does not requeue the Machine by itself when its Cluster is unpaused.
+    Cluster API does not requeue the Machine by itself when its Cluster is unpaused, but it does after any
+    change of the Machine. The value is the Cluster's generation, so that each unpause causes one patch.
     """
     if not capi.paused_condition or context.paused_by is not None or context.cluster is None:
         return ()
@@ -31,9 +32,10 @@ def unpause(context: CapiContext, capi: CapiMachineView) -> tuple[AnnotateMachin
 
 
 def removal_annotations(context: CapiContext, capi: CapiMachineView) -> dict[str, str | None]:
-    """Return the patch that removes the annotations which our removal has set on the Machine.
+    """Return the patch that deletes the annotations which the controller set to prepare a Machine's removal.
 
-    The same annotations stay if a user has set them.
+    The controller's annotations have the value `FIELD_MANAGER`, or are empty if 5-Spot's first release wrote
+    them. An annotation with the same key stays if a user has set it. In the patch, None deletes a key.
     """
     ours = [key for key in REMOVAL_ANNOTATIONS if capi.metadata.annotations.get(key) == names.FIELD_MANAGER]
     return dict.fromkeys([*ours, *empty_annotations(context, capi)])
@@ -48,11 +50,12 @@ def machine_actions(context: CapiContext, capi: CapiMachineView) -> tuple[Action
     if context.paused_by is not None:
         return ()
     actions: list[Action] = list(unpause(context, capi))
-    if undone := removal_annotations(context, capi):
-        actions.append(AnnotateMachine(target=reference(capi), annotations=undone))
+    if deletions := removal_annotations(context, capi):
+        actions.append(AnnotateMachine(target=reference(capi), annotations=deletions))
     spec = context.machine.spec
     if spec is not None and (spec.machine_template or names.TEMPLATE_KEYS in capi.metadata.annotations):
         template = spec.machine_template or EmbeddedMetadata()
+        # The annotation lists the keys that we have set from the template: `LABEL,LABEL;ANNOTATION,...`.
         our_keys = capi.metadata.annotations.get(names.TEMPLATE_KEYS, "")
         our_label_keys, _, our_annotation_keys = our_keys.partition(";")
         labels = _template_patch(template.labels, capi.metadata.labels, our_label_keys)
@@ -68,8 +71,8 @@ def _template_patch(
 ) -> dict[str, str | None]:
     """Return the patch that brings a Machine's labels or annotations in line with its template.
 
-    `recorded` has the keys that we set earlier, separated by commas. Only those are removed, by None, if they
-    are no longer wanted. The keys of others stay.
+    `recorded` has the keys that we set earlier, separated by commas. If such a key is no longer `wanted`, the
+    patch removes it with the value None. Keys that other programs or users have set stay.
     """
     unwanted = {key: None for key in recorded.split(",") if key in present and key not in wanted}
     return {**minimal_patch(present, wanted), **unwanted}

@@ -69,7 +69,7 @@ def replacing_incomplete(machine: str, role: str) -> str:
 
 
 def replacing_displaced(machine: str, user: str) -> str:
-    """Say that a Machine is deleted without a reset, because the RemoteMachine `user` has its host."""
+    """Say that a Machine is deleted without a reset, because the RemoteMachine named `user` uses its host."""
     return f"deleting Machine {machine} without a reset: its host belongs to RemoteMachine {user}"
 
 
@@ -78,7 +78,7 @@ def health_check_failed(machine: str, why: str) -> str:
 
 
 def spec_differs(fields: Sequence[str]) -> str:
-    """Say that edits of these `fields` do not reach the running Machine, and wait for the next one."""
+    """Say that edits of these `fields` apply only to the next CAPI Machine, not to the running Machine."""
     return f"changes of {_spec_fields(fields)} take effect when the machine is created again"
 
 
@@ -210,7 +210,7 @@ def orphaned_node_paused(node: str, pause: str) -> str:
 
 
 def unproven_node(node: str) -> str:
-    """Report a Node that may be left from this machine, and is not deleted for lack of proof."""
+    """Report a Node that may be a leftover of this machine. Without proof, 5-Spot does not delete it."""
     return (
         f"Node {node} has no Machine, but nothing on it proves that it was this machine's: "
         f"if it is not in use, run kubectl delete node {node}"
@@ -288,7 +288,7 @@ def host_unreachable(node: str, bootstrap_kind: str) -> str:
 
 
 def host_left_alone(node: str, bootstrap_kind: str) -> str:
-    """Warn that a deleted machine leaves a host whose kubelet is still installed, and say how to clean up."""
+    """Warn that the kubelet stays installed on the host of a deleted machine, and say how to clean up."""
     return (
         f"the host of Node {node} has missed its reset, and this machine is deleted: after each boot, the "
         f"Node may take work, and ignores reclaims. To clean up, {_how_to_reset(bootstrap_kind)}, "

@@ -9,9 +9,10 @@ from fivespot.core.decision.observation import CapiMachineView
 def failure_of(context: CapiContext, capi: CapiMachineView) -> str:
     """Return why the Machine fails; empty if it does not.
 
-    Cluster API copies failures from the infrastructure and bootstrap objects to the Machine. But it never
-    clears the copy, and copies none from k0smotron 2.x. So a failure on those two objects is preferred. Once
-    the host is provisioned, a failure counts only while both the Machine and one of those objects report it.
+    The providers report failures on the infrastructure and bootstrap objects. Cluster API copies such a
+    failure to the Machine, but never clears the copy, and does not copy the failures of k0smotron 2.x. So the
+    providers' failure is preferred to the Machine's. Once the host is provisioned, a failure counts only
+    while both the Machine and a provider report a failure.
     """
     infrastructure = value_of(context.infrastructure)
     bootstrap = value_of(context.bootstrap)

@@ -19,7 +19,8 @@ def awake_upkeep(context: ReconcileContext) -> tuple[tuple[SetLabels, ...], tupl
     """Return the action that sets, renews or removes the label `awake-until`, and when to renew it next.
 
     With `spec.reclaim.keepAwake`, the agent keeps the host from sleeping until that time. The time runs out
-    if no controller renews it. The patch that ends a loan removes the label, too.
+    if no controller renews it. At the end of a loan nothing is returned: the patch that ends the loan
+    removes the label.
     """
     node = context.joined_node
     spec = context.machine.spec
@@ -35,6 +36,7 @@ def awake_upkeep(context: ReconcileContext) -> tuple[tuple[SetLabels, ...], tupl
     wanted = lease_end(present, now, context.policy)
     if wanted != present:
         return _set_awake_until(node, str(to_unix_seconds(wanted))), ()
+    # `renew_marks` is false in a simulation, where the label never expires.
     renewals = (renewal_due_at(wanted),) if context.policy.renew_marks else ()
     return (), renewals
 

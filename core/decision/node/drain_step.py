@@ -53,7 +53,7 @@ class DrainStep:
 
 
 def drain_step(context: ReconcileContext, shutdown: Shutdown, node: NodeView) -> DrainStep:
-    """Return the state of the drain. Each reconcile checks all pods again, because some come back.
+    """Return the state of the drain, from all pods on the Node now: an evicted pod may have been replaced.
 
     The state tells the caller whether to evict, to read the volumes first, or to end the loan because the
     Node is empty or the time is up. The result also has `shutdown` with the drain's progress.
@@ -97,8 +97,10 @@ def with_volumes(context: ReconcileContext, drain: Drain, node: NodeView) -> Dra
     volumes, the VolumeAttachments decide.
     """
     obs = context.obs
-    if drain.remaining_pods or not node.unschedulable or not node.reachable:
-        return drain
+    if drain.remaining_pods or not node.unschedulable:
+        return drain  # volumes matter only once the Node is cordoned and has no pods
+    if not node.reachable:
+        return drain  # the VolumeAttachments of an unreachable Node are not consulted
     if not drain.volumes and not obs.had_volumes:
         return drain
     if isinstance(obs.volumes, Present):
@@ -122,7 +124,8 @@ def timeout_deletions(drain: Drain, node: NodeView) -> list[DeletePod]:
 def overdue_deletions(drain: Drain, node: NodeView) -> list[DeletePod]:
     """Return the deletions of the pods that are left after a drain's deadline.
 
-    Pods that their controller keeps replacing on this Node are skipped during their back-off.
+    Only the pods in `drain.due` are deleted. It lacks a pod whose controller keeps recreating it on this
+    Node, until a back-off has passed.
     """
     return [deletion for deletion in timeout_deletions(drain, node) if deletion.uid in drain.due]
 
@@ -135,7 +138,7 @@ def evict(context: ReconcileContext, step: DrainStep, node: NodeView, before_evi
     """
     drain = step.drain
     volumes = context.obs.volumes
-    has_timed_out = step.state is DrainState.HELD
+    has_timed_out = step.state is DrainState.HELD  # past the deadline, with `onDrainTimeout: Hold`
     message = messages.draining(
         node.name,
         step.left,
@@ -163,7 +166,7 @@ def evict(context: ReconcileContext, step: DrainStep, node: NodeView, before_evi
 
 def _blocked_events(context: ReconcileContext, drain: Drain) -> tuple[Event, ...]:
     """Return the Event that a PodDisruptionBudget blocks the drain, unless status already shows that."""
-    before = context.status.shutdown.blocked_by if context.status.shutdown else ()
-    if not drain.blocked_by or before:
+    already_reported = context.status.shutdown.blocked_by if context.status.shutdown else ()
+    if not drain.blocked_by or already_reported:
         return ()
     return (Event(reasons.DRAIN_BLOCKED, messages.drain_blocked(drain.blocked_by)),)

@@ -38,9 +38,9 @@ class _Copy(ReclaimRecord):
 
 
 def has_copy(machine: MachineView) -> bool:
-    """Whether the ScheduledMachine's annotation has the copy of a hold that is meant for this machine.
+    """Whether the ScheduledMachine has an annotation with a backup copy of its own hold.
 
-    The copy shows the hold even after a restore has dropped status.
+    The copy shows the hold even after a restore from a backup has dropped the machine's status.
     """
     return _copy_on(machine) is not None
 
@@ -54,8 +54,10 @@ def _copy_on(machine: MachineView) -> _Copy | None:
     if (text := meta.annotations.get(RECLAIM_HOLD)) is None:
         return None
     copy = _parse_copy(text)
-    if copy.machine in (None, meta.key) or machine.spec is None:
+    if copy.machine in (None, meta.key):
         return copy
+    if machine.spec is None:
+        return copy  # without a valid spec, the hosts cannot be compared, so keep the hold
     # The copy names another machine, but may be ours after a move to another namespace. So compare the hosts;
     # if the copy has no host, compare the machines' names.
     is_same_host = copy.host == machine.host if copy.host else str(copy.machine).endswith(f"/{meta.name}")
@@ -81,7 +83,8 @@ def restored_hold(context: ReconcileContext) -> Reclaim | None:
     text = context.hold_copy_on_node
     on_node = _parse_copy(text) if text is not None else None
     if on_node is not None:
-        # Of the Node's reason, use only what ends the hold by the present spec: an absence, or a keep's end.
+        # Keep the Node's reason only if, by the present spec, it decides how the hold ends: when the owner is
+        # away, or when the owner's keep expires. Any other reason is replaced by a general text.
         reason = ends_of_hold(context.machine, on_node.reason).reason_for_host
         on_node = attrs.evolve(on_node, reason=reason or messages.HELD_BY_NODE)
     for copy in (on_machine, on_node):
@@ -95,12 +98,12 @@ def restored_hold(context: ReconcileContext) -> Reclaim | None:
 def copy_for_host(context: ReconcileContext, record: Reclaim | None) -> str | None:
     """Return the value of the hold's annotation on a plain Node; None if there is no hold.
 
-    `record` is the machine's `status.reclaim`.
-
-    The Node keeps the hold for a machine that is deleted and created again. Borrowers can read Nodes, so the
-    value has only the hold's time, and what ends it.
+    `record` is the machine's `status.reclaim`. The annotation preserves the hold if the machine is deleted
+    and created again. The cluster's users can read Nodes, so the value has only the time of the reclaim, and
+    as much of the reason as decides how the hold ends.
     """
-    hold = record if record is not None and record.state is not None else restored_hold(context)
+    status_has_hold = record is not None and record.state is not None
+    hold = record if status_has_hold else restored_hold(context)
     if hold is None:
         return None
     reason = ends_of_hold(context.machine, hold.reason).reason_for_host
@@ -115,12 +118,12 @@ def _hold_from(context: ReconcileContext, copy: _Copy) -> Reclaim | None:
     machine = context.machine
     stored = context.status.reclaim
     if copy.observed_at and stored and any(past.observed_at == copy.observed_at for past in stored.history):
-        # Status has released this hold, and the annotation could not be removed before.
+        # The history in status has this hold, so it is over. Only its annotation is not removed yet.
         return None
     since = copy.observed_at or machine.metadata.created_at or context.now
     reason = one_line(copy.reason or messages.HOLD_UNREADABLE, REASON_LENGTH)
     begun = attrs.evolve(stored or Reclaim(), observed_at=since, reason=reason)
-    record = reclaims.hold(begun, since, None, copy.repeats or 0)
+    record = reclaims.hold(begun, now=since, rejoin_after=None, repeats=copy.repeats or 0)
     with_hold = attrs.evolve(machine, status=attrs.evolve(context.status, reclaim=record))
     return None if is_hold_over(with_hold, context.now) else record
 
@@ -144,8 +147,8 @@ def copy_hold(context: ReconcileContext) -> tuple[CopyHold, ...]:
     """
     meta = context.machine.metadata
     record = reclaim_record(context)
-    text = None
-    if record is not None and record.state is not None:
+    text = None  # removes the annotation
+    if record is not None and record.state is not None:  # a reclaim has a state until its hold is released
         copy = _Copy(
             observed_at=record.observed_at,
             reason=record.reason,

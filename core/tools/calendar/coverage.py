@@ -17,6 +17,7 @@ _DAY: Final = timedelta(days=1)
 def days_of_events(events: Collection[CalendarEvent], zone: ZoneInfo) -> Days:
     """Return the first and the last day that one of the events touches."""
     start = min(event.start for event in events)
+    # An event's end is exclusive: an event that ends at midnight does not touch the next day.
     end = max(event.end for event in events) - timedelta.resolution
     return start.astimezone(zone).date(), end.astimezone(zone).date()
 
@@ -24,9 +25,9 @@ def days_of_events(events: Collection[CalendarEvent], zone: ZoneInfo) -> Days:
 def last_event_remark(calendar: EventCalendar, *, is_schedule: bool) -> str:
     """Return a remark that names the day on which the last event ends.
 
-    It is empty if there is no event, or the last one ends after the calendar's days. `is_schedule` says that
-    the output is a whole schedule. Users are alerted only `WARN_BEFORE_END` before a schedule ends. So the
-    remark is a warning if the events run out earlier than that.
+    The remark is empty if there is no event, or if the last event ends after `calendar.last`. Usually it is a
+    note. It is a warning if the command writes a whole schedule (`is_schedule`), and the events end more than
+    `WARN_BEFORE_END` before `calendar.last`. The alert for an expiring schedule would then come too late.
     """
     if not calendar.events:
         return ""
@@ -62,6 +63,7 @@ def coverage_warnings(calendar: EventCalendar) -> Iterator[str]:
     not cover it. In both cases, the schedule may lend hosts at the wrong times.
     """
     yield from _cut_event_warnings(calendar)
+    # The years whose days from January 1 to December 31 all lie in the range.
     whole_years = range((calendar.first - _DAY).year + 1, (calendar.last + _DAY).year)
     if not calendar.events:
         return
@@ -74,6 +76,7 @@ def coverage_warnings(calendar: EventCalendar) -> Iterator[str]:
 
 
 def _cut_event_warnings(calendar: EventCalendar) -> Iterator[str]:
+    """Yield a warning for the events that cross the start of the calendar's days, and one for the end."""
     begins, ends = calendar.covered_interval()
     if cut := [event for event in calendar.events if event.start < begins < event.end]:
         first, _ = days_of_events(cut, calendar.zone)

@@ -32,7 +32,7 @@ def blocking_taints(node: Object) -> list[Barrier]:
 
 
 def tolerates(pod: Object, taint: Barrier) -> bool:
-    """Whether a pod tolerates a taint."""
+    """Whether a pod tolerates a taint. A toleration without a key or effect matches any key or effect."""
     return any(
         (each.get("key") or taint.key) == taint.key
         and (each.get("effect") or taint.effect) == taint.effect

@@ -111,12 +111,12 @@ class MachineStory:
         changes: tuple[Change, ...] | None = None,
         intervals: tuple[PhaseInterval, ...] | None = None,
     ) -> None:
-        """Create the simulation result of one machine, which shares its history with its `group`.
+        """Create the simulation result of one machine. A `group` of equal machines is simulated only once.
 
-        `history` is that of the machine that was simulated for the group. `member` has this machine's own
-        names for the messages in it, and `shift` moves its reclaim to this machine's time. `source` has these
-        parts of an earlier result, as defaults. `changes` and `intervals` are deprecated, and replace the
-        history.
+        `history` is the result of that one simulation. `member` has this machine's names, which replace the
+        placeholders in the history's messages. `shift` moves the reclaim in the history to the time of this
+        machine's own reclaim. `changes` and `intervals` are deprecated, and replace the history. If any of
+        these arguments is omitted, its value comes from `source`, the data of an earlier MachineStory.
         """
         # `attrs.evolve` passes the old `source`, and the parts to replace in it.
         old = source or _NO_SOURCE
@@ -160,9 +160,12 @@ class MachineStory:
         """
         source = self._source
         member = self._source.member
-        if source.changes is not None or not (member and source.history):
-            return source.changes or ()
+        if source.changes is not None:
+            return source.changes or ()  # given by the constructor's deprecated argument
+        if not (member and source.history):
+            return ()
         key = self.key
+        # The simulated machine had placeholders for its names, and for the message in its initial status.
         words = {
             MESSAGE_PLACEHOLDER: member.message,
             **member.placeholder_values,
@@ -178,13 +181,14 @@ class MachineStory:
                 decided_by=step.decided_by,
                 verdict=step.verdict,
                 summary=fill_placeholders(step.summary, words),
+                # A step that shows the initial message also shows this machine's initial reason.
                 reason=member.reason if step.cause == MESSAGE_PLACEHOLDER else step.reason,
             )
             for at, step in self._steps(source.history)
         )
 
     def _steps(self, history: History) -> Steps:
-        """Return the phase changes of the shared history, moved to the time of this machine's own reclaim."""
+        """Return the phase changes of the shared history. A reclaim in it is moved to this machine's time."""
         steps = history.steps(self.end)
         return self._source.shift.apply_to(steps) if self._source.shift else steps
 
@@ -220,8 +224,8 @@ class MachineStory:
     def representative(self) -> "MachineStory":
         """The result of the one machine that was simulated for all that behave like this one.
 
-        If there are several, its messages have placeholders for names. Callers format it once for the group,
-        and fill in each machine's names with `with_names`.
+        If the group has several machines, the result's messages have placeholders instead of names. Callers
+        format the result once for the group, and fill in each machine's names with `with_names`.
         """
         source = self._source
         if source.member is None:
