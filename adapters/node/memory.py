@@ -52,10 +52,10 @@ class MemoryLimits:
 
         `groups` says of each control group whether it has the pods or the owner's programs. The folder
         `state` keeps the original limits, and the reports for the agent. In the file `own_pods`, the agent
-        names the Node's own pods, which give way last. The other paths are the kernel's file systems.
+        names the Node's own pods, which are ended last. The other paths are the kernel's file systems.
         """
         self._groups = MemoryGroups(mount)
-        self._cpu = mount if self._groups.is_v2 else mount / "cpu"
+        self._cpu_hierarchy = mount if self._groups.is_v2 else mount / "cpu"
         self._state = state
         self._own_pods = own_pods
         self._proc = proc
@@ -63,15 +63,18 @@ class MemoryLimits:
         self._zram_stat_paths: list[str] = []
         """The file `mm_stat` of each zram device that is swap."""
         self._originals = Originals(state / "memory.json")
-        self._shortages = {group: Shortage() for group, party in groups.items() if party is Party.PODS}
-        self._recent_use_by_group = dict.fromkeys(self._shortages, RecentUse())
+        self._shortage_by_group = {
+            group: Shortage() for group, party in groups.items() if party is Party.PODS
+        }
+        self._recent_use_by_group = dict.fromkeys(self._shortage_by_group, RecentUse())
         self._owner_groups = {group: party for group, party in groups.items() if party is Party.OWNER}
         self._swap_bans = SwapBans(self._groups, state)
         self._rooms: dict[str, Room] = {}
         """The last reading of each limited group, by its path, and of `_HOST`."""
         self._exceeded: dict[Setting, int] = {}
+        """The written limits that their cgroups still exceed."""
         self.shortage_report = ""
-        """What the heartbeat should say."""
+        """The words about a memory shortage for the agent's heartbeat; empty with nothing to report."""
         self.pause = float("inf")
         """The seconds after which `is_outdated` must be called again."""
 
@@ -88,14 +91,15 @@ class MemoryLimits:
         """Limit the pods to the memory that the rest of the host leaves now, and return the changed values.
 
         In a shortage, single pods get lower limits, and the agent gets a report. On a host with swap, this
-        also keeps those pods and the owner's programs out of swap, as far as needed. A closed Node on which
-        only its own pods run gets no limit. The flag file NO_LIMIT tells the agent of a failure.
+        also keeps those pods and the owner's programs out of swap, as far as needed. A closed Node gets no
+        limit while only its own pods, such as those of DaemonSets, run. After a failure, the file
+        NO_MEMORY_LIMIT_FLAG_FILE tells the agent that the pods are not limited.
 
         Raises:
             FivespotError: a value is refused, or a group of pods has no limit.
         """
         own_pods = read_own_pods(self._own_pods)
-        current_limits = self._read_limits(self._shortages)
+        current_limits = self._read_limits(self._shortage_by_group)
         wanted_limits: dict[Setting, int] = {}
         self._rooms = {}
         self.pause = float("inf")
@@ -104,14 +108,15 @@ class MemoryLimits:
             f"{self._block_devices_folder}/{name}/mm_stat" for name in memory.zram_swaps(swaps)
         ]
         banned_from_swap: dict[str, Party] = {}
-        for group in self._shortages:
+        for group in self._shortage_by_group:
             setting = self._limit_setting(group)
             if setting not in current_limits or not self._needs_limit(group, own_pods):
-                self._shortages[group] = Shortage()
+                self._shortage_by_group[group] = Shortage()
                 continue
             limits, bans_owner_swap = self._plan_group(group, own_pods, current_limits[setting])
             wanted_limits |= limits
             if self._rooms[_HOST].has_swap:
+                # Apart from the limit of `group` itself, each entry of `limits` is that of a single pod.
                 limited_pods = [limited.group for limited in limits if limited.group != group]
                 banned_from_swap |= dict.fromkeys(limited_pods, Party.PODS)
                 if bans_owner_swap and self._groups.runs(group):
@@ -135,7 +140,7 @@ class MemoryLimits:
         """
         set_flag_file(self._state / NO_MEMORY_LIMIT_FLAG_FILE, on=False)
         write_state(self._state / SHORTAGE_REPORT_FILE, None)
-        return self._apply_bans_and_limits({}, {})
+        return self._apply_bans_and_limits(banned={}, wanted={})
 
     def _apply_bans_and_limits(self, banned: Mapping[str, Party], wanted: dict[Setting, int]) -> Values:
         """Apply the swap bans and then the memory limits, and return the written values.
@@ -157,7 +162,7 @@ class MemoryLimits:
         `current` is the group's present limit. The second result says whether to keep the owner's programs
         out of swap. This also updates the group's shortage, and `pause`.
         """
-        last_shortage = self._shortages[group]
+        last_shortage = self._shortage_by_group[group]
         freeable_bytes = {}
         group_by_uid = {}
         room, usage = self._measure(group)
@@ -170,7 +175,7 @@ class MemoryLimits:
             # used, so another pod would be ended without need.
             room, usage = self._measure(group)
         now = time.monotonic()
-        limit_by_uid, self._shortages[group] = choose_pods_to_limit(
+        limit_by_uid, self._shortage_by_group[group] = choose_pods_to_limit(
             room, usage, freeable_bytes, own.uids, last_shortage, now
         )
         self._recent_use_by_group[group] = self._recent_use_by_group[group].after(usage, now)
@@ -184,8 +189,8 @@ class MemoryLimits:
     def _measure(self, group: str) -> tuple[Room, MemoryUsage]:
         """Measure the memory that a cgroup of pods shares with other programs, and the pods' own usage.
 
-        The candidates are the host, and each parent group that has a limit. The candidate with the least to
-        spare is returned. All readings are kept for `is_outdated`.
+        A Room is the size and usage of such shared memory: of the host, or of a parent group with a limit.
+        Return the Room in which the pods may grow least. Keep all Rooms for `is_outdated`.
         """
         usage_before = self._groups.usage(group)
         rooms = {_HOST: self._room(_HOST)}
@@ -194,12 +199,13 @@ class MemoryLimits:
             if size is not None and size < rooms[_HOST].size:
                 rooms[parent] = self._room(parent, size)
         self._rooms |= rooms
-        # Pods may grow or end between the readings. Their memory must not count as the owner's.
+        # Pods may grow or end while the Rooms are read. Take the larger of the usages before and after, so
+        # that none of the pods' memory counts as the owner's.
         pods = max(usage_before, self._groups.usage(group), key=lambda usage: usage.unreclaimable_bytes)
         return min(rooms.values(), key=lambda room: room.bytes_pods_may_grow(pods)), pods
 
     def _room(self, group: str, size: int = 0) -> Room:
-        """Return size and usage of a cgroup whose memory limit is `size`, or those of `_HOST`."""
+        """Return the size and usage of a cgroup with the memory limit `size`, or of the host for `_HOST`."""
         if group != _HOST:
             return Room(size, self._groups.usage(group))
         meminfo = kernel_text(f"{self._proc}/meminfo")
@@ -219,9 +225,9 @@ class MemoryLimits:
         The agent copies these words into its heartbeat. With nothing to report, the file is deleted.
         """
         pods_to_end: set[str] = set()
-        for shortage in self._shortages.values():
+        for shortage in self._shortage_by_group.values():
             pods_to_end.update(shortage.named)
-        is_short = any(shortage.needed for shortage in self._shortages.values())
+        is_short = any(shortage.needed for shortage in self._shortage_by_group.values())
         words = Heartbeat(memory_short=is_short, pods_to_end=frozenset(pods_to_end)).words
         if not words:
             write_state(self._state / SHORTAGE_REPORT_FILE, None)
@@ -237,7 +243,8 @@ class MemoryLimits:
         """
         current = self._read_limits(setting.group for setting in (*wanted, *self._originals.values))
         planned = memory.limit_changes(current, self._originals.values, wanted)
-        # A group of cgroup v2 has its limit at once, but needs further writes until it fits.
+        # With cgroup v2, a limit reads as set at once, but the usage may need further writes to fall below
+        # it. `planned.originals` has the settings in which our limit replaces the original one.
         retries = {
             exceeded: wanted[exceeded]
             for exceeded in self._exceeded
@@ -263,9 +270,12 @@ class MemoryLimits:
             self._exceeded[setting] = limit
 
     def _require_memory_controller(self, readable_limits: Values) -> None:
-        """Raise FivespotError if a group of pods exists, but lacks the cgroup memory controller."""
-        for setting in map(self._limit_setting, self._shortages):
-            if setting not in readable_limits and (self._cpu / setting.group).is_dir():
+        """Raise FivespotError if a group of pods exists, but lacks the cgroup memory controller.
+
+        `readable_limits` has each group with that controller. The CPU hierarchy shows which groups exist.
+        """
+        for setting in map(self._limit_setting, self._shortage_by_group):
+            if setting not in readable_limits and (self._cpu_hierarchy / setting.group).is_dir():
                 raise FivespotError(
                     f"the control group {setting.group} has no {setting.name}, so the memory of the pods is "
                     "not limited; enable the memory controller for it"

@@ -71,8 +71,8 @@ def read_keep(folder: Path) -> Keep | None:
     The file `PENDING_KEEP_FILE_NAME` has only the end of a keep that is not yet written to the Node.
     `KEEP_RECORD_FILE_NAME` has the full record, whose `node_uid` is set once the Node has the keep.
 
-    An agent of 0.4.0 writes only the file `PENDING_KEEP_FILE_NAME`. If that differs from the full record, its
-    time is used.
+    An agent of 0.4.0 writes only the file `PENDING_KEEP_FILE_NAME`. If that file and the full record differ,
+    the end time in that file is used.
     """
     waiting_path = folder / PENDING_KEEP_FILE_NAME
     unsent_until = read_state(
@@ -82,7 +82,7 @@ def read_keep(folder: Path) -> Keep | None:
     if unsent_until is None:
         # Use the record if the Node has its keep, or if `PENDING_KEEP_FILE_NAME` exists but is damaged.
         # Otherwise the record is stale: an agent of 0.4.0 has written the keep to the Node, and deleted only
-        # that file.
+        # `PENDING_KEEP_FILE_NAME`.
         if record and (record.node_uid or waiting_path.exists()):
             return record
         return None
@@ -105,15 +105,18 @@ def _parse_keep(content: bytes) -> Keep:
         stored_seconds(stored["seconds"]),
         None if uptime is None else stored_seconds(uptime),
         require_type(stored["node_uid"], str),
-        tuple((require_type(uid, int), stored_seconds(before)) for uid, before in stored.get("authors", ())),
+        tuple(
+            (require_type(user_id, int), stored_seconds(seconds_before_end))
+            for user_id, seconds_before_end in stored.get("authors", ())
+        ),
     )
 
 
 def write_keep(folder: Path, keep: Keep | None) -> None:
     """Store the keep, or delete its files. Raise OSError if that fails.
 
-    Until the Node has the keep, its end is also in the file `PENDING_KEEP_FILE_NAME`, which agents of 0.4.0
-    read.
+    Until the keep is written to the Node, the file `PENDING_KEEP_FILE_NAME` also has the keep's end time. An
+    agent of version 0.4.0 reads only that file.
     """
     if keep is None:
         write_state(folder / KEEP_RECORD_FILE_NAME, None)
@@ -123,7 +126,7 @@ def write_keep(folder: Path, keep: Keep | None) -> None:
         write_state(
             folder / KEEP_RECORD_FILE_NAME, json.dumps(record, default=format_instant).encode(), 0o600
         )
-    if keep is None or keep.node_uid:
+    if keep is None or keep.node_uid:  # `node_uid` is set once the Node has the keep
         write_state(folder / PENDING_KEEP_FILE_NAME, None)
     else:
         write_state(folder / PENDING_KEEP_FILE_NAME, f"{format_instant(keep.until)}\n".encode())

@@ -33,7 +33,7 @@ class _Read:
 
     @property
     def hangs(self) -> bool:
-        """Whether this read of a file has not returned within DEADLINE seconds."""
+        """Whether this read of a file has not returned within HANG_AFTER_SECONDS."""
         return not self.ended and time.monotonic() - self.begun > HANG_AFTER_SECONDS
 
 
@@ -55,7 +55,7 @@ class _Attempt(Generic[T]):
         self.function = function
         self.error: Exception | None = None
         self.read: _Read | None = None
-        """The read that it waits for."""
+        """The last read that this run has waited for: its own, or that of another thread."""
         self.is_queued = True
         self.running = threading.Lock()
         self.running.acquire()
@@ -81,7 +81,7 @@ class Job(Generic[T]):
 
     @property
     def is_queued(self) -> bool:
-        """Whether no worker has begun it yet."""
+        """Whether the job still waits for a worker thread."""
         return self._attempt.is_queued
 
     def wait(self, seconds: float) -> bool:
@@ -89,9 +89,10 @@ class Job(Generic[T]):
 
         Restart the job in two cases:
 
-        * Its `read_with_hang_guard` read hangs. The stuck thread stays behind, and in the new run that read
-        raises Hangs. * Its run has ended with Busy, and the other thread's read that caused this has ended or
-        hangs.
+        * The job hangs in `read_with_hang_guard`. The stuck thread stays behind, and in the new run the same
+          read raises Hangs.
+        * The job has raised Busy because another thread was in the same read, and that read has now ended or
+          hangs.
         """
         attempt = self._attempt
         has_run_ended = attempt.running.acquire(timeout=seconds)
@@ -120,14 +121,14 @@ def call_in_worker(function: Callable[[], T]) -> T:
     """Run a function in a worker thread, so that no `read_with_hang_guard` in it blocks the caller for ever.
 
     Return its value. Inside a worker thread, call the function directly. Each read that begins to hang delays
-    the result by DEADLINE.
+    the result by HANG_AFTER_SECONDS.
     """
     is_in_worker = _CURRENT.attempt is not None
     return function() if is_in_worker else Job(function).result()
 
 
 def count_reads_in_flight() -> int:
-    """Return how many reads of /proc run or hang now. Callers limit it, since each takes a thread."""
+    """Return how many reads of /proc run or hang now. Callers limit this number, as each takes a thread."""
     return len(_READS)
 
 
@@ -136,18 +137,19 @@ def read_with_hang_guard(
 ) -> T:
     """Return the value of a read that can hang. Call this through `Job` or `call_in_worker`.
 
-    The read is registered while it runs, so that no second thread gets stuck in the same one. Busy means that
-    another thread is in it. Hangs means that it hangs there, or that too many reads wait.
+    The read is registered in `_READS` while it runs, so that no second thread gets stuck in the same read.
 
     Args:
         name: identifies the read, for example by its path.
         read: the function that performs the read.
-        subject: returns the identity of the thing that `name` refers to now. While a read hangs, the pid in
-            its path may pass to another process, whose read may begin. The default returns a constant.
+        subject: returns the identity of the thing that `name` refers to now, such as the process behind a
+            pid. A hanging read blocks only reads of the same subject, because a new process may reuse the
+            pid. The default, `bool()`, always returns the same identity.
         limit: the read does not begin while this many others wait.
 
     Raises:
-        Hangs, Busy: the read was not begun.
+        Busy: another thread is in the same read.
+        Hangs: the same read hangs in another thread, or too many reads wait.
     """
     attempt = _CURRENT.attempt
     own_read = _Read(time.monotonic())
@@ -157,6 +159,7 @@ def read_with_hang_guard(
             attempt.read = other_read
             raise Busy
         current_subject = subject()
+        # A read learns its subject only here, when a second thread first finds that it hangs.
         if other_read.subject is None:
             other_read.subject = current_subject
         if other_read.subject == current_subject:

@@ -43,7 +43,7 @@ def loss_lines(difference: Difference, quoted: Quote) -> list[str]:
         for key, losses in difference.lost_protection.items()
         for loss in losses
     )
-    return _lines_that_fit(rows, (100, 10, 1), quoted)
+    return _lines_that_fit(rows, limits_per_field=(100, 10, 1), quoted=quoted)
 
 
 def field_lines(difference: Difference, quoted: Quote) -> list[str]:
@@ -57,21 +57,22 @@ def field_lines(difference: Difference, quoted: Quote) -> list[str]:
         for edit in edits
         if not (kind == MACHINE_KIND and edit.label)
     )
-    return _lines_that_fit(rows, (10, 1), quoted)
+    return _lines_that_fit(rows, limits_per_field=(10, 1), quoted=quoted)
 
 
-def _lines_that_fit(rows: Iterable[_Row], limits: Sequence[int], quoted: Quote) -> list[str]:
+def _lines_that_fit(rows: Iterable[_Row], limits_per_field: Sequence[int], quoted: Quote) -> list[str]:
     """Return the rows as lines of at most `_MAX_CHARACTERS` characters in total.
 
-    Each of `limits` is tried in turn as the number of lines per field. Only if the last one does not fit
-    either are whole fields left out.
+    Try each of `limits_per_field` in turn as the number of edits to show of each field. If the lines are too
+    long even with the last limit, omit whole fields.
 
     The report of `5spot diff` must fit into a comment on GitHub. A row is one edit or lost protection of one
     object; equal rows of several objects share a line. `quoted` escapes a user's text.
     """
     equal_rows = grouped(rows, lambda row: (row.kind, row.field, row.text)).values()
+    # The entries of a list count as one field: `windows[0]` and `windows[1]` both become `windows[]`.
     edits_by_field = grouped(equal_rows, lambda same: (same[0].kind, _INDEX.sub("[]", same[0].field)))
-    for limit in limits:
+    for limit in limits_per_field:
         lines = list[str]()
         omitted_fields = len(edits_by_field)
         for (_, field), groups in edits_by_field.items():
@@ -93,8 +94,8 @@ def _lines_of_field(field: str, groups: list[list[_Row]], limit: int, quoted: Qu
 
     def line(rows: list[_Row], text: str) -> str:
         """Return the report's line for the objects of `rows`: their kind and names, then the edit `text`."""
-        names = one_line(f"{rows[0].kind} {name_ranges({row.name for row in rows}, 6)}")
-        # `one_line` would hide an edit of blanks.
+        names = one_line(f"{rows[0].kind} {name_ranges({row.name for row in rows}, limit=6)}")
+        # Escape unprintable characters. `one_line` would collapse whitespace, and so hide an edit of it.
         text = "".join(char if char.isprintable() else json.dumps(char)[1:-1] for char in text)
         return f"{rows[0].title}{quoted(names)}: {quoted(text)}"
 
@@ -138,6 +139,6 @@ def _value_text(value: object) -> str:
     """Return a field's value for the report, as JSON. The placeholder of a secret gets no quotes."""
     if value is None:
         return "(not set)"
-    if isinstance(value, list):  # the encoder is fast only for a single text
+    if isinstance(value, list):  # encode each entry alone, because the JSON encoder is slow for a list
         return f"[{', '.join(map(_value_text, value))}]"
     return HIDDEN if value == HIDDEN else _JSON.encode(value)

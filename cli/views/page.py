@@ -39,6 +39,7 @@ def page_of(overview: Overview, display_tz: str | None, scope: str = "") -> str:
         totals=_totals(overview, timezone, peak_at, peak),
         legend=_legend(overview),
         peak=peak,
+        # An SVG path in steps: x is the time, and y the number of lent machines, negated to point up.
         capacity=f"M{data.seconds(overview.start)} 0"
         + "".join(f"H{data.seconds(at)}V{-count}" for at, count in capacity),
         data=data.as_json(),

@@ -41,7 +41,7 @@ def loan_of(state: AgentState, clocks: Clocks, asked_at: float, *, runs_kubernet
     Args:
         state: the state of the agent.
         clocks: the current time.
-        asked_at: the uptime of the user's question. What the agent has read before may be wrong by now.
+        asked_at: the host's uptime when the user ran the command. An earlier read of the Node may be stale.
         runs_kubernetes: whether a kubelet or a pod runs although the agent has no Node.
     """
     known = state.known_node
@@ -81,6 +81,7 @@ def status_of(state: AgentState, clocks: Clocks, loan: Loan) -> list[str]:
     failures = {}
     for trigger, trigger_state in triggers.items():
         problem = trigger_state.problem
+        # `problem` is None while the trigger's monitor starts, and empty if the trigger works.
         failures[trigger] = f"{trigger.heartbeat_word} has not answered yet" if problem is None else problem
     lines = status_lines(
         loan,
@@ -107,17 +108,18 @@ def _shown_node(state: AgentState) -> NodeState | None:
 def _waiting_until(state: AgentState, clocks: Clocks) -> datetime | None:
     """Return the end of a `request --until` that has yet to reach the Node; None if there is none."""
     node = state.known_node.node
-    # A Node that has registered again gets the keep only after its machine has claimed it.
+    # A Node that has registered again is not marked as plain until its machine has claimed it. Only then does
+    # it get the keep.
     is_unclaimed = node is not None and not node.is_plain and node.kept_until is None
     has_no_node = bool(state.known_node.why_no_node)
     if has_no_node or is_unclaimed:
-        # No Node has the keep, so it waits even if an earlier Node had it.
+        # The keep has to be written again, even if it was written to an earlier Node.
         return keeps.owner_keep_end(state, clocks)
     return keeps.undelivered_end(state, clocks)
 
 
 def _expects_loan(state: AgentState, clocks: Clocks) -> bool:
-    """Whether the host has yet to wake for an announced loan, outside the owner's keep.
+    """Whether an alarm for an announced loan is still ahead, at a time that no keep covers.
 
     If no such loan is ahead, `5spot-agent status` says that the timer wakes the host only to read its Node.
     """

@@ -33,7 +33,8 @@ class Week:
     def state(self, local: int) -> bool:
         """Return whether this weekly schedule is active at `local`, in seconds of the local clock since 1970.
 
-        The week begins in the state `wraps`, and each of its `edges` flips the state.
+        `wraps` says whether the schedule is active as the previous week ends. Each of the `edges` is a second
+        of the week at which the state flips.
         """
         edges_passed = bisect_right(self.edges, (local + _EPOCH_AFTER_MONDAY) % WEEK_SECONDS)
         return self.wraps ^ (edges_passed % 2 == 1)

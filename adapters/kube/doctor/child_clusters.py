@@ -31,8 +31,8 @@ async def child_clusters(
     """Check the Secret, the connection and the permissions of each cluster that machines join."""
     by_cluster: dict[ChildKey, list[MachineView]] = {}
     for machine in machines:
-        lends_foreign_node = machine.intent.node_name and not machine.intent.in_own_cluster
-        if machine.intent.cluster_name or lends_foreign_node:
+        lends_node_of_other_cluster = machine.intent.node_name and not machine.intent.in_own_cluster
+        if machine.intent.cluster_name or lends_node_of_other_cluster:
             by_cluster.setdefault(child_key(machine), []).append(machine)
     slots = asyncio.Semaphore(_AT_ONCE)
 
@@ -80,7 +80,7 @@ async def _check_child_cluster(
 async def child_gateway(management: Gateway, key: ChildKey, *, allow_local: bool) -> Gateway:
     """Return a client for a child cluster, from the kubeconfig in its Secret, as the controller would.
 
-    Like the controller, list the Secret by name: the account may have no right on other Secrets. Raise
+    Like the controller, list only this Secret, because the account may have no right on others. Raise
     SecretMissing if the Secret or its key does not exist.
     """
     stream = secret_stream(key.namespace, key.secret)

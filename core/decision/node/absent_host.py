@@ -34,7 +34,8 @@ def is_absent(node: NodeView) -> bool:
 def with_pods_ended(context: ReconcileContext, plan: Plan) -> Plan:
     """Extend a plan by the pod deletions that are due on a host that sleeps, shuts down or is unreachable.
 
-    They replace the plan's evictions of the same pods, which a PodDisruptionBudget may refuse.
+    The deletions replace the plan's evictions of the same pods, because a PodDisruptionBudget may refuse an
+    eviction.
     """
     node = context.joined_node
     if node is None or not is_absent(node) or context.paused_by is not None:
@@ -44,9 +45,11 @@ def with_pods_ended(context: ReconcileContext, plan: Plan) -> Plan:
     due_pods = [pod for pod, at in times if at <= context.now and pod.uid not in already_deleted]
     due_uids = {pod.uid for pod in due_pods}
     groups = [_without_evictions(group, due_uids) for group in plan.groups]
-    deletions = best_effort(*with_disruption_cause(map(confirmed_deletion, due_pods), cause, node, due_pods))
-    wakes = (*plan.requeue_times, *(at for _, at in times))
-    return attrs.evolve(plan, groups=groups_of(*groups, deletions), requeue_times=wakes)
+    # `confirmed_deletion` leaves a pod in the API until its kubelet confirms that the pod has ended.
+    deletions = with_disruption_cause(map(confirmed_deletion, due_pods), cause, node, pods=due_pods)
+    deletion_group = best_effort(*deletions)
+    requeue_times = (*plan.requeue_times, *(at for _, at in times))
+    return attrs.evolve(plan, groups=groups_of(*groups, deletion_group), requeue_times=requeue_times)
 
 
 def _without_evictions(group: Group, pod_uids: set[str]) -> Group:
@@ -61,12 +64,13 @@ def _deletion_times(
 ) -> tuple[PodEndCause, list[tuple[PodView, datetime]]]:
     """Return why the pods of an absent host are ended, and each running pod with the time of its deletion.
 
-    If the host has announced a suspend or a shutdown, they are due at once, apart from a back-off. If it is
-    only unreachable, each is due shortly before its toleration ends: our short grace period has to come
-    before Kubernetes' own deletion.
+    If the host has announced a suspend or a shutdown, the pods are due at once, apart from a back-off. If the
+    host is only unreachable, each pod is due shortly before its toleration ends. Kubernetes would then delete
+    the pod with a longer grace period, and a kubelet keeps the first grace period that it sees.
     """
     spec = context.machine.spec
     if announces_stop(node) and context.loan_goes_on and spec is not None and spec.has_agent:
+        # `stop_times` leaves out jumps of the wall clock. Add them (`clock_set_by`) to get wall-clock times.
         return PodEndCause.HOST_STOPS, [
             (pod, add_clamped(at, context.obs.clock_set_by)) for pod, at in stop_times(context)
         ]

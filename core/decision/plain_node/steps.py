@@ -35,7 +35,10 @@ Kubernetes reads only the key.
 
 
 def has_closed_taint(node: NodeView) -> bool:
-    """Whether the Node has our taint `closed`. It is ours also if the kubelet has registered with it."""
+    """Whether the Node has our taint `closed`.
+
+    The taint also counts as ours if the kubelet has set it when it registered the Node.
+    """
     return any(map(_is_our_taint, node.taints))
 
 
@@ -60,8 +63,9 @@ def claim(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
 def annotate_pods(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
     """Return the patch that updates `has-pods` on a closed, claimed Node, and removes a finished request.
 
-    That annotation tells the agent, and so the owner, whether borrowers' pods are left. It has to stay
-    current while the machine is paused, so the controller sends this patch then. There is none during a loan.
+    That annotation tells the agent, and so the owner, whether borrowers' pods are left. The controller
+    sends this patch while the machine is paused, so that the annotation stays current. During a loan, there
+    is no patch.
     """
     if context.loan_goes_on or names.CLAIMED_BY_ANNOTATION not in node.annotations:
         return ()
@@ -78,8 +82,8 @@ def annotate_pods(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ..
 def lend(context: PlainContext, node: NodeView, *, and_open: bool) -> tuple[ChangeNode, ...]:
     """Return the patch that begins a loan. With `and_open`, it also removes our taint.
 
-    It clears the old request and heartbeat. So each later request counts, and the next heartbeat proves a new
-    scan of the host.
+    The patch removes the old reclaim request and heartbeat. So any request on the Node afterwards belongs to
+    this loan, and any heartbeat shows that the agent has scanned the host again.
     """
     since = format_instant(context.now.replace(microsecond=0))
     return _patch_with_claim(
@@ -110,8 +114,8 @@ def close(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
 def give_back(context: PlainContext, node: NodeView, record: Reclaim | None) -> tuple[ChangeNode, ...]:
     """Return the patch that ends the loan of a drained Node: it removes the loan's labels and annotations.
 
-    `record` is the new `status.reclaim`. A reclaim or hold in it is copied to the Node, so that it outlasts
-    the ScheduledMachine.
+    `record` is the new `status.reclaim`. If it shows a reclaim or a hold, the patch records that on the Node,
+    where it survives a deletion of the ScheduledMachine.
     """
     ended = {
         **removed_by(NodeStep.RETURN, KeyLocation.ANNOTATION),
@@ -123,14 +127,17 @@ def give_back(context: PlainContext, node: NodeView, record: Reclaim | None) -> 
 def leave(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
     """Return the patch that removes 5-Spot's labels, annotations and taints from a closed Node.
 
-    The taint that keeps the Node closed stays, and so does the copy of a hold.
+    The taint that keeps the Node closed stays, and so does the annotation that records a hold.
     """
+    # The label `exclude-disruption` is removed only if it has our value. Another value is an administrator's.
     exclusion = node.labels.get(names.EXCLUDE_DISRUPTION)
     return _patch_with_claim(
         context,
         node,
         NodeStep.LEAVE,
-        taints=plan_taints((), _with_taint(node), applied_taints(node.annotations)).taints,
+        taints=plan_taints(
+            wanted=(), present=_with_taint(node), applied=applied_taints(node.annotations)
+        ).taints,
         labels={
             **removed_by(NodeStep.LEAVE, KeyLocation.LABEL),
             names.EXCLUDE_DISRUPTION: None if exclusion == OUR_EXCLUSION else exclusion,
@@ -156,12 +163,14 @@ def _without_taint(node: NodeView) -> tuple[FoundTaint, ...]:
 def _cordon_change(context: PlainContext, node: NodeView, step: NodeStep) -> bool | None:
     """Return True if the step sets our cordon, False if it lifts it, and None if it does neither.
 
-    CLOSE sets the cordon, and CLAIM leaves it as it is. The other steps lift it, because on a closed Node it
-    would hide an administrator's cordon. But RETURN keeps it if the taint does not keep pods away (ADR/0058).
+    CLOSE sets the cordon, and CLAIM leaves it as it is. The other steps lift our cordon: if it stayed on a
+    closed Node, we could not see that an administrator cordons the Node, too. But RETURN leaves our cordon in
+    place if our taint alone does not keep pods away (ADR/0058).
     """
     if step is NodeStep.CLOSE:
         return None if node.unschedulable else True
-    # `had_placed`: the drain met a pod whose creator set `nodeName`. Such a program heeds at most a cordon.
+    # `had_placed`: the drain met a pod whose creator set `nodeName`, and so bypassed the scheduler. Such a
+    # creator ignores taints, but may respect a cordon.
     taint_is_not_enough = context.obs.had_placed or not has_closed_taint(node)
     cordon_stays = step is NodeStep.CLAIM or (step is NodeStep.RETURN and taint_is_not_enough)
     return False if has_our_cordon(node) and not cordon_stays else None
@@ -176,14 +185,14 @@ def _patch_with_claim(
     labels: _Texts | None = None,
     annotations: _Texts | None = None,
 ) -> tuple[ChangeNode, ...]:
-    """Return the patch that gives the Node these values and the claim; none if it has them all.
+    """Return the patch that gives the Node these values and the claim; no patch if nothing would change.
 
     The claim is the annotations that say which machine lends the Node. Every step of a plain Node goes
     through here, so that each is one atomic patch. The patch also sets or lifts our cordon, as `step`
     requires. If `taints` is None, the Node keeps its taints.
     """
-    # Without this label, Kubernetes takes many sleeping desks for a network outage. It then stops evicting
-    # pods from failed servers, too.
+    # Without the label `exclude-disruption`, Kubernetes mistakes many sleeping desks for a network outage. It
+    # then stops evicting pods from failed servers, too. An existing value of the label is kept.
     exclusion = node.labels.get(names.EXCLUDE_DISRUPTION, OUR_EXCLUSION)
     cordoned = _cordon_change(context, node, step)
     # If a person has lifted our cordon, `cordoned-by` is removed. Otherwise a later cordon would seem ours.
@@ -209,6 +218,7 @@ def _claim_annotations(
     is_lent_after = step is NodeStep.LEND or (context.loan_goes_on and step is not NodeStep.RETURN)
     about_owner = owner_annotations(context, node, step)
     about_pods = {} if is_lent_after else pod_annotations(context, node)
+    # `wanted-until` on a closed Node means that the loan begins once the agent reports the owner as away.
     waits_for_owner = not is_lent_after and about_owner[names.WANTED_UNTIL_ANNOTATION] is not None
     return {
         **about_owner,

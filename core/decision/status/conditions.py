@@ -63,6 +63,8 @@ def conditions_of(sources: Sources, phase: str | None) -> tuple[tuple[Condition,
     by_type = {entry.type: entry for entry in stored}
     has_changed = False
     warnings = []
+    # Each row has the function that computes one type of condition. If that returns None, `is_removed`
+    # decides whether the stored condition is removed or stays.
     for of_type, state_of, is_removed, warns in _TABLE:
         state = state_of(sources)
         old = by_type.get(of_type)
@@ -75,6 +77,7 @@ def conditions_of(sources: Sources, phase: str | None) -> tuple[tuple[Condition,
             has_new_message = old is None or old.message != by_type[of_type].message
             if warns and _is_problem(state) and has_new_message:
                 warnings.append(Event(state.reason, state.message))
+    # AsWanted comes last, because it sums up the other conditions.
     has_changed |= _set_condition(context, by_type, reasons.AS_WANTED, as_wanted(phase, by_type))
     if not has_changed:
         return stored, ()
@@ -123,7 +126,11 @@ def _set_condition(
 
 
 def _provider_events(context: ReconcileContext) -> tuple[Event, ...]:
-    """Return an Event for a provider that has become unsteady or unreadable."""
+    """Return an Event for a provider that has become unreadable, or so unsteady that its answer is ignored.
+
+    There is no Event for a machine that may not join anyway: one that is disabled, has its kill switch
+    on, or is being deleted.
+    """
     stored = context.status.spot_schedule
     schedule_status = context.schedule_status
     became_unsteady = schedule_status.ignored_answer is not None and (
@@ -136,12 +143,16 @@ def _provider_events(context: ReconcileContext) -> tuple[Event, ...]:
 
 
 def _override_events(context: ReconcileContext) -> tuple[Event, ...]:
-    """Return an Event if an override was removed before its end, as `kubectl replace` does silently."""
+    """Return an Event if an override was removed before its end, as `kubectl replace` does silently.
+
+    The stored condition OverrideValid shows that there was an override which had not ended.
+    """
     if context.facts.override is not None:
         return ()
     before = condition(context.status.conditions, reasons.OVERRIDE_VALID)
     if before is None and decided_by_override(context.status):
-        before = condition(context.status.conditions, reasons.SCHEDULED)  # the status of an earlier release
+        # An earlier release wrote no OverrideValid, so take the override's message from Scheduled.
+        before = condition(context.status.conditions, reasons.SCHEDULED)
     if before is None or before.reason == reasons.OVERRIDE_IGNORED:
         return ()
     return (Event(reasons.OVERRIDE_REMOVED, messages.override_removed(before.message, context.target.why)),)
@@ -154,12 +165,13 @@ def _scheduled(sources: Sources) -> ConditionState:
     """
     target = sources.context.target
     override = sources.context.facts.override
-    text = sources.plan.scheduled or target.why
+    text = sources.plan.scheduled or target.why  # the plan may have its own message for this condition
     if isinstance(override, InvalidSpec):
         text = f"{text}; {override}"
     if target.up:
         return ConditionState("True", reasons.SCHEDULE_ACTIVE, text)
-    if target.decider is Decider.RECLAIM and sources.plan.state is Existence.GONE:
+    is_held_after_reclaim = target.decider is Decider.RECLAIM and sources.plan.state is Existence.GONE
+    if is_held_after_reclaim:
         return ConditionState("False", reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE, text)
     if target.decider is Decider.OWNER:
         return ConditionState("False", sources.context.facts.owner_need.reason, text)
@@ -170,10 +182,11 @@ def _resolved(sources: Sources) -> ConditionState | None:
     """Return the condition SpotScheduleResolved; None to keep the stored one.
 
     It says whether the provider has a usable answer, and warns if an announced change is overdue. The stored
-    one stays while an answer is only briefly stale.
+    condition stays while there is no usable answer, but `status.spotSchedule` does not report that yet.
     """
     context = sources.context
     schedule_status = context.schedule_status  # the new `status.spotSchedule`
+    # The new status is the very object that is stored if the decision has left it untouched.
     keeps_stored_answer = schedule_status is context.status.spot_schedule
     is_briefly_stale = context.verdict.active is None and keeps_stored_answer
     if schedule_status.reason is None or is_briefly_stale:
@@ -189,7 +202,8 @@ def _resolved(sources: Sources) -> ConditionState | None:
 def _machine_ready(sources: Sources) -> ConditionState | None:
     """Return the condition MachineReady: the plan's own, else False with the plan's reason.
 
-    Return None to keep the stored one if the plan has no condition, and does not know the machine's state.
+    If the plan has neither that condition nor a known state of the machine, return None. The stored condition
+    then stays.
     """
     plan = sources.plan
     if plan.machine_ready is not None or plan.state is None:
@@ -248,11 +262,13 @@ def _reclaim_honoured(sources: Sources) -> ConditionState | None:
 
 
 def _node_tainted(sources: Sources) -> ConditionState | None:
+    """Return the condition NodeTainted; None if nothing is left of the machine, or no taints are planned."""
     plan = sources.plan
     return None if plan.nothing_exists or plan.taints is None else plan.taints.condition
 
 
 def _agent_projected(sources: Sources) -> ConditionState | None:
+    """Return the condition about the agent's configuration; None if nothing is left of the machine."""
     return None if sources.plan.nothing_exists else agent_condition(sources.context)
 
 
@@ -286,7 +302,10 @@ def _override_valid(sources: Sources) -> ConditionState | None:
 
 
 def _node_is_read(sources: Sources) -> bool:
-    """Whether the Node was read, or nothing exists. Only then may a condition about the Node be removed."""
+    """Whether the Node was read, or the plan says that nothing is left of the machine.
+
+    Only then may a condition about the Node be removed.
+    """
     return sources.plan.nothing_exists or isinstance(sources.context.node, Present)
 
 

@@ -89,12 +89,13 @@ def spec_of_events(calendar: EventCalendar, *, alone: bool = True) -> dict[str, 
 
     Args:
         calendar: the events.
-        alone: False if the caller copies only the overrides into another schedule. Its windows are not known
-            here, and may last overnight. So the day before a closed morning is made to end at midnight.
+        alone: False if the caller copies only the overrides into another schedule. That schedule may have
+            overnight windows. So if a morning is closed, the day before gets an override that ends at 24:00.
 
     Raises:
-        InvalidSpec: no override can express this. The field is the day, and the value names the events.
+        InvalidSpec: no override can express the events of a day. The error names the day and its events.
     """
+    # A Shape lists the open windows of a day. `usual` is that of a day without events.
     usual: Shape = () if calendar.is_open_during_events else (_ALL_DAY,)
     by_day = _events_by_day(calendar)
     changes: dict[date, dict[str, Any]] = {}
@@ -103,6 +104,7 @@ def spec_of_events(calendar: EventCalendar, *, alone: bool = True) -> dict[str, 
         if shape == usual:
             continue
         entry = override_for_windows(shape, usual)
+        # An override with `windows` would replace the other schedule's windows, instead of shortening them.
         if not alone and not calendar.is_open_during_events and entry.get("windows"):
             remedy = (
                 "an override closes a day's morning, its evening or all of it; make it one of these, "
@@ -124,7 +126,10 @@ def spec_of_events(calendar: EventCalendar, *, alone: bool = True) -> dict[str, 
 def _require_exact(
     spec: Mapping[str, Any], calendar: EventCalendar, by_day: Mapping[date, list[CalendarEvent]]
 ) -> None:
-    """Raise InvalidSpec unless the schedule of `spec` is open exactly when the calendar is."""
+    """Raise InvalidSpec unless the schedule of `spec` is open exactly when the calendar is.
+
+    The two can differ when daylight saving time ends, because the local clock then shows an hour twice.
+    """
     if mismatches := differences(TIME_BASED, spec, calendar.open_intervals(), calendar.covered_interval()):
         day = mismatches[0].start.astimezone(calendar.zone).date()
         remedy = "the clock reads these minutes twice, so no window can say which; move the event by an hour"
@@ -162,14 +167,14 @@ def _events_by_day(calendar: EventCalendar) -> Mapping[date, list[CalendarEvent]
 def _open_windows(day: date, events: list[CalendarEvent], calendar: EventCalendar) -> Shape:
     """Return the open windows of a day that has these events, in minutes after local midnight."""
     begins, ends = interval_of_days(day, day, calendar.zone)
-    shown = _describe_events(events, calendar.zone)
+    events_for_error = _describe_events(events, calendar.zone)
 
     def minute(edge: datetime) -> int:
         """Return an instant of this day in minutes after local midnight, by the wall clock."""
-        # In some zones the clock skips midnight, so the day begins at 01:00.
+        # The start of the day is always minute 0, even where the clock skips from midnight to 01:00.
         if edge in (begins, ends):
             return 0 if edge == begins else DAY_MINUTES
-        return minute_of(day, edge.astimezone(calendar.zone), shown)
+        return minute_of(day, edge.astimezone(calendar.zone), events_for_error)
 
     opens = calendar.open_between(events, begins, ends)
     return tuple(merged((minute(start), minute(end)) for start, end in opens))

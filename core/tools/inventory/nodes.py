@@ -62,10 +62,10 @@ def with_node_labels(
 ) -> tuple[list[Manifest], list[str]]:
     """Copy the labels `keys` from each Node to its machine; return the machines, and warnings.
 
-    `nodes` has the labels of each Node.
+    `nodes` has the labels of each Node, by its name. A warning names the Nodes that lack a label.
 
     Raises:
-        FivespotError: none of the machines' Nodes has one of the keys.
+        FivespotError: `keys` has a label that no Node of these machines has.
     """
     labels_by_host = {name: nodes.get(name, {}) for name in map(host_of, machines)}
     notes = []

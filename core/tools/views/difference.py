@@ -110,7 +110,10 @@ class Difference:
 
     @property
     def differs(self) -> bool:
-        """Whether a machine is added, removed, or lent at other times: now, after a pause, or possibly."""
+        """Whether a machine is added, removed, or lent at other times.
+
+        A change also counts if a pause delays it, or if it depends on a provider's answer or on an owner.
+        """
         certain = (self.leaving, self.joining, self.added, self.removed, self.shifts)
         return any((*certain, self.after_pause, self.possible, self.other_times))
 
@@ -146,6 +149,7 @@ def _with_pauses(difference: Difference, old: Fleet, new: Fleet, timezone: str |
         if key not in paused:
             leaving_now[key] = why
         elif paused[key].view.intent.kill_switch:
+            # The kill switch stops the pods despite the pause. Other paused machines do not leave now.
             leaving_now[key] = f"{why}; its pods stop, but its Node stays until the pause ends"
     after_pause = {key: f"paused by {machine.paused_by}" for key, machine in paused.items() if key in changed}
     return attrs.evolve(difference, leaving=leaving_now, after_pause=after_pause)
@@ -154,7 +158,8 @@ def _with_pauses(difference: Difference, old: Fleet, new: Fleet, timezone: str |
 def _pause_delays(machine: Machine) -> bool:
     """Whether a pause delays the machine's changes. The kill switch closes a plain Node despite a pause."""
     intent = machine.view.intent
-    return bool(machine.paused_by) and not (intent.node_name and intent.kill_switch)
+    lends_plain_node = bool(intent.node_name)
+    return bool(machine.paused_by) and not (lends_plain_node and intent.kill_switch)
 
 
 def shared_host_warnings(machines: Iterable[Machine], compared: Collection[str]) -> Iterator[str]:
@@ -193,7 +198,8 @@ def _if_owners_are_away(difference: Difference, new: Fleet) -> Difference:
 def _effects_of_other_answers(old: Fleet, new: Fleet, difference: Difference) -> dict[str, str]:
     """Return the effects on each machine that occur only with other answers of providers.
 
-    `difference` knows at most one answer of each provider that cannot be computed. This tries the others.
+    Some providers' answers cannot be computed in advance, such as those of a Prometheus query. `difference`
+    assumes at most one answer for each of them. Each scenario here assumes another combination of answers.
     """
     certain_effects = _effects_in_words(difference)
     possible = dict[str, str]()
@@ -205,7 +211,7 @@ def _effects_of_other_answers(old: Fleet, new: Fleet, difference: Difference) ->
             # The first effect is kept, unless a later one is immediate and the first is not.
             if key not in possible or (_NOW in effect and _NOW not in possible[key]):
                 possible[key] = f"if {scenario.condition(key)}: {effect}"
-        if difference.edited:
+        if difference.edited:  # without an edited spec, the untried combinations need no warning
             for key, unknowns in scenario.unknowns.items():
                 if len(unknowns) > MAX_COMBINED_UNKNOWNS:
                     possible.setdefault(key, "too many unknown answers to compare all combinations")
@@ -232,7 +238,7 @@ def _with_edits(difference: Difference, old: Fleet, new: Fleet) -> Difference:
     lose.
     """
     fields = edited_fields(old, new)
-    losses, other_times = compare_protection(old, new)
+    losses, may_change_lent_times = compare_protection(old, new)
     before, after = ({provider.label for provider in fleet.providers} for fleet in (old, new))
     return attrs.evolve(
         difference,
@@ -242,7 +248,7 @@ def _with_edits(difference: Difference, old: Fleet, new: Fleet) -> Difference:
         added_schedules=tuple(sorted(after - before)),
         removed_schedules=tuple(sorted(before - after)),
         lost_protection=losses,
-        other_times=other_times,
+        other_times=may_change_lent_times,
     )
 
 
@@ -261,22 +267,24 @@ def _unpaused(fleet: Fleet) -> Fleet:
 def _compare_lent_time(
     old: Fleet, new: Fleet, start: datetime, end: datetime, timezone: str | None
 ) -> Difference:
-    """Simulate both fleets, and return the differences in lent time, without those in fields."""
+    """Simulate both fleets, and return the differences in lent time. Edited fields are not compared."""
     old_timelines, old_targets = _forecast(old, start, end)
     new_timelines, new_targets = _forecast(new, start, end)
-    # If a machine's new provider has no answer, a cluster keeps the last one. Simulate again with that.
+    # If a machine's new provider has no answer, the controller holds the old provider's last answer. A
+    # manifest lacks that answer, so add it and simulate again.
     if last_answers := held_answers(old_targets, new_targets):
         new_timelines, new_targets = _forecast(with_answers(new, last_answers), start, end)
     # The timelines say what is lent, and the targets only what is wanted. The two can differ:
     # a wanted machine may wait for its host, and a paused one stays as it is.
-    lent_now = _lent_at(start, old_timelines)
-    will_be_lent = _lent_at(start, new_timelines)
+    lent_before = _lent_at(start, old_timelines)
+    lent_after = _lent_at(start, new_timelines)
     # A machine does not leave if it remains lent, or if it was wanted but not lent yet.
     not_leaving = {
         key
         for key in old_targets
-        if key in will_be_lent or (old_targets[key].target.up and key not in lent_now)
+        if key in lent_after or (old_targets[key].target.up and key not in lent_before)
     }
+    # Many machines have the same pair of old and new timeline, so compare each pair only once.
     keys_by_pair = grouped(
         sorted(old_timelines.keys() | new_timelines.keys()),
         lambda key: (old_timelines.get(key), new_timelines.get(key)),
@@ -286,7 +294,7 @@ def _compare_lent_time(
         if shift := _gain_and_loss(*pair, keys):
             shifts[pair] = shift
     if not timezone:
-        relevant_pairs = shifts or keys_by_pair
+        relevant_pairs = shifts or keys_by_pair  # the pairs that differ; all pairs if none does
         timezone = main_zone(timeline for pair in relevant_pairs for timeline in pair if timeline is not None)
     return Difference(
         start=start,
@@ -295,7 +303,7 @@ def _compare_lent_time(
         leaving={
             key: why for key, why in leaving(old_targets, new_targets).items() if key not in not_leaving
         },
-        joining={key: new_targets[key].target.why for key in sorted(will_be_lent - lent_now)},
+        joining={key: new_targets[key].target.why for key in sorted(lent_after - lent_before)},
         added=tuple(sorted(new_timelines.keys() - old_timelines.keys())),
         removed=tuple(sorted(old_timelines.keys() - new_timelines.keys())),
         warnings=unknown_answers(new, through=end - timedelta.resolution),

@@ -26,8 +26,8 @@ class LaterReports:
         self._clock = clock
         self._wake = wake
         self._waiting: set[str] = set()
-        self._begun = asyncio.Event()
-        self._lull_at = float("-inf")
+        self._has_waiting = asyncio.Event()
+        self._burst_ends_at = float("-inf")
 
     def waits(self, key: str) -> bool:
         """Return whether the first status write of a machine has to wait.
@@ -37,15 +37,16 @@ class LaterReports:
         return key in self._waiting
 
     def created(self, key: str) -> None:
-        """Record that a machine's objects were created. Delay its status if another's were just created.
+        """Record that a machine's objects were created. During a burst, delay its status write.
 
-        In a burst, the creations then go first: a status is the slowest write, and no host waits for it.
+        A burst means that the previous creation was less than `_BURST_END_SECONDS` ago. The creations then go
+        first, because a status is the slowest write, and no host waits for it.
         """
         now = self._clock.monotonic()
-        if now < self._lull_at:
+        if now < self._burst_ends_at:
             self._waiting.add(key)
-            self._begun.set()
-        self._lull_at = now + _BURST_END_SECONDS
+            self._has_waiting.set()
+        self._burst_ends_at = now + _BURST_END_SECONDS
 
     async def run(self) -> None:
         """Requeue the machines whose first status write was delayed by a burst of creations.
@@ -53,11 +54,11 @@ class LaterReports:
         That happens when the creations pause, or after `_MAX_DELAY_SECONDS` seconds. Run until cancelled.
         """
         while True:
-            await self._begun.wait()
+            await self._has_waiting.wait()
             latest = self._clock.monotonic() + _MAX_DELAY_SECONDS
-            while (until := min(self._lull_at, latest)) > self._clock.monotonic():
+            while (until := min(self._burst_ends_at, latest)) > self._clock.monotonic():
                 await self._clock.sleep_until(until)
             keys = self._waiting
             self._waiting = set()
-            self._begun.clear()
+            self._has_waiting.clear()
             self._wake(keys)

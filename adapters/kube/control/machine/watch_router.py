@@ -150,7 +150,8 @@ class WatchRouter:
             return node
         # Status may lack the Node because it could not be written. The CAPI Machine still names the Node.
         capi = value_of(machines.get(view.metadata.namespace, view.metadata.name))
-        present_node, _left_over_node = way.find_nodes(view, capi, child, "")
+        former_provider_id = ""  # needed only to find the left-over Node
+        present_node, _left_over_node = way.find_nodes(view, capi, child, former_provider_id)
         return value_of(present_node)
 
     def _needs_access(self, key: str) -> bool:
@@ -159,7 +160,7 @@ class WatchRouter:
         If so, the connection to its child cluster is kept even after the kubeconfig is lost.
         """
         if (view := self._views.get(key)) is None:
-            # It cannot be decoded for now, and may be lent.
+            # The machine cannot be decoded for now, so its host may still be lent.
             return True
         return needs_access(view, self.node_of(view), created=self._has_capi_machine(view))
 
@@ -178,19 +179,19 @@ class WatchRouter:
     def _installed_host(self, view: MachineView) -> str:
         """Return the host in the machine's cached infrastructure object; empty without one.
 
-        After an edit, it may differ from the host in the spec.
+        After an edit of the spec, that host may differ from the one that the spec names.
         """
         stream = dependent_stream(view, Role.INFRASTRUCTURE)
         meta = view.metadata
-        hosts = self.watches.reflector(stream) if stream is not None else None
-        found = value_of(hosts.get(meta.namespace, meta.name)) if hosts is not None else None
+        cache = self.watches.reflector(stream) if stream is not None else None
+        found = value_of(cache.get(meta.namespace, meta.name)) if cache is not None else None
         return found.host if found is not None else ""
 
     def _capi_machine_state(self, view: MachineView) -> tuple[bool, bool]:
         """Return two flags: whether the CAPI Machine is in use, and whether it is released.
 
-        It is released if its deletion was seen, or if it leaves without a drain. Any other one that exists is
-        in use.
+        Released means that Cluster API frees the host: the Machine was seen to vanish, or leaves without a
+        drain. Any other existing Machine is in use. Both flags are False if no Machine is known.
         """
         machines = self._capi_machines(view)
         meta = view.metadata
@@ -215,11 +216,12 @@ class WatchRouter:
             # the object's own name.
             views = [found.value for found in (old, new) if isinstance(found, Present)]
             names = {view.metadata.labels.get(stream.label) for view in views} | {name}
-            keys = {f"{namespace}/{named}" for named in names if named}
+            keys = {f"{namespace}/{machine_name}" for machine_name in names if machine_name}
             for key in keys & self._views.keys():
                 if stream == CAPI_MACHINES:
                     self._index_node(key, self._views[key])
                 self.hosts.changed(key)
+            # Also requeue the other machines that name the host of a changed infrastructure object.
             for host in {view.host for view in views if isinstance(view, DependentView)}:
                 keys.update(self.hosts.keys_with(namespace, host))
             self._loop.enqueue(keys)
@@ -229,7 +231,10 @@ class WatchRouter:
             self._loop.enqueue(self._by_provider.keys_referring_to((stream, namespace, name)))
 
     def _machine_changed(self, key: str, new: Known[MachineView] | None) -> None:
-        """Store the new view of a ScheduledMachine, update the indexes, and enqueue it. None: it is gone."""
+        """Store the new view of a ScheduledMachine, update the indexes, and enqueue the machine.
+
+        `new` is None if the machine is deleted.
+        """
         if new is None:
             self._forget(key)
             return
@@ -277,9 +282,8 @@ class WatchRouter:
         found = reflector.get(view.metadata.namespace, view.metadata.name) if reflector is not None else None
         capi = value_of(found)
         memory = self._memory.get(key)
-        lookup_keys = way_of(view).node_lookup_keys(
-            view, capi, memory.provider_id if memory is not None else ""
-        )
+        former_provider_id = memory.provider_id if memory is not None else ""
+        lookup_keys = way_of(view).node_lookup_keys(view, capi, former_provider_id)
         child = child_key(view)
         self._by_node.put(key, [(child, lookup_key) for lookup_key in lookup_keys])
 
@@ -288,18 +292,21 @@ class WatchRouter:
         self._views.pop(key, None)
         self._memory.pop(key, None)
         self.rewrites.pop(key, None)
-        self._slots.settled(key, None)
+        self._slots.settled(key, status=None)
         for index in (self._by_provider, self._by_cluster, self._by_node):
             index.put(key, ())
         self.hosts.changed(key)
-        self.watches.want(key, ())
+        self.watches.want(key, streams=())
         self.children.want(key, None)
         self._loop.reset_backoff(key)
 
     def _child_changed(
         self, child: ChildKey, stream: WatchSpec[Any], of: Key, old: Known[Any] | None, new: Known[Any] | None
     ) -> None:
-        """Requeue the machines that have, or had, the Node of a changed Node, pod or agent's ConfigMap."""
+        """Requeue the machines that a changed Node, pod or agent's ConfigMap in a child cluster affects.
+
+        Each such object belongs to one Node. The affected machines are those that have, or had, that Node.
+        """
         _namespace, object_name = of
         if stream == AGENT_CONFIGS:
             names = {object_name.removeprefix(AGENT_CONFIG_PREFIX)}

@@ -43,8 +43,8 @@ def await_deletion(context: CapiContext, plan: Plan) -> Plan:
         or remote_machine.metadata.deleting_since is None
     ):
         return plan
-    # `_unblock` may replace the RemoteMachine's SSH key by the one in the spec. Wait longer if the present
-    # key has worked, because then the spec may have the wrong one.
+    # Give k0smotron time to finish by itself. Wait longer if the RemoteMachine's SSH key has worked, because
+    # `_unblock` may replace it by the key in the spec, which may be wrong.
     key_has_worked = remote_machine.done and not remote_machine.failure
     timeout = context.policy.stalled_after if key_has_worked else _K0SMOTRON_HEAD_START
     unblock_at = add_clamped(remote_machine.metadata.deleting_since, timeout)
@@ -60,7 +60,7 @@ def _unblock(context: CapiContext, plan: Plan, remote_machine: DependentView, ac
     corrected SSH Secret, so that k0smotron can clean up.
     """
     if access.pooled:
-        if context.obs.pooled_host is None:
+        if context.obs.pooled_host is None:  # not read yet
             return read_live_first(Part.POOLED_HOST)
         # No watch reports a change of the host's entry in k0smotron's pool, so poll it.
         plan = attrs.evolve(
@@ -70,6 +70,7 @@ def _unblock(context: CapiContext, plan: Plan, remote_machine: DependentView, ac
         target=reference(remote_machine), resource_version=remote_machine.metadata.resource_version
     )
     if _never_provisioned(context, remote_machine, access):
+        # A stale cache may hide bootstrap data, so decide again after a live read.
         if not context.obs.machine_confirmed:
             return read_live_first(Part.MACHINE, Part.BOOTSTRAP)
         other_finalizers = tuple(
@@ -91,6 +92,7 @@ def _never_provisioned(context: CapiContext, remote_machine: DependentView, acce
     capi = value_of(context.capi)
     bootstrap = value_of(context.bootstrap)
     has_unread_object = context.first_unreadable_part is not None
+    # `foreign_roles` lists the objects that have our names, but do not belong to this ScheduledMachine.
     may_serve_foreign_machine = context.foreign_roles and has_capi_owner(remote_machine)
     if remote_machine.done or has_unread_object or may_serve_foreign_machine:
         return False
@@ -101,10 +103,11 @@ def _never_provisioned(context: CapiContext, remote_machine: DependentView, acce
     if capi is not None:
         return not capi.bootstrapped
     if bootstrap is not None:
-        # The bootstrap object decides even if a Machine existed. A Machine that is deleted before Cluster API
-        # has seen it vanishes at once, without any bootstrap data.
+        # The CAPI Machine is gone, so the bootstrap object shows whether there was bootstrap data. That a
+        # Machine existed proves nothing: if it is deleted before Cluster API sees it, it never gets any data.
         return not bootstrap.done and not remote_machine.failure
-    # The garbage collector removes the owner reference to a deleted Machine, so look for other traces, too.
+    # Both objects are gone. k0smotron has run nothing if there never was a CAPI Machine. The garbage
+    # collector removes the owner reference to a deleted Machine, so look for other traces of one, too.
     had_machine = (
         has_capi_owner(remote_machine) or context.status.machine_ref is not None or remote_machine.failure
     )
@@ -114,8 +117,8 @@ def _never_provisioned(context: CapiContext, remote_machine: DependentView, acce
 def _wanted_ssh_secret(context: CapiContext, access: HostAccess) -> str:
     """Return the name of the SSH Secret that the host's pool or the machine's spec has now; empty for none.
 
-    Also return empty if the address there differs from the RemoteMachine's, `access.address`. The old address
-    may have been a mistake, and with a working key k0smotron would reset an unrelated host.
+    Also return empty if the pool or the spec now has another address than the RemoteMachine (`access`). The
+    RemoteMachine's address may be a mistake, and with a working key k0smotron would reset an unrelated host.
     """
     spec = context.machine.spec
     wanted = value_of(context.obs.pooled_host)
