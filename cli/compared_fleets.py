@@ -131,15 +131,17 @@ async def from_cluster(
             (in_namespace(each, default_namespace) for each in documents), allowed
         )
         if not named_namespaces:
+            # The manifests have no valid machine or provider. This call ends the command, and says why.
             require_valid_fleet(Fleet.from_documents(documents, allowed=allowed), [path], "compared")
+        # The namespaces to compare; None stands for all namespaces.
         scopes = (
             [selection.scope()] if selection.namespace or selection.all_namespaces else [*named_namespaces]
         )
         selections = [Selection(namespace=each, all_namespaces=each is None) for each in scopes]
         old = _checked_fleet(_joined(*[await read_fleet(gateway, each, allowed) for each in selections]))
-        edited_pauses = applied_pauses(in_namespace(each, default_namespace) for each in documents)
-        placed = (in_namespace(each, default_namespace) for each in documents)
-        preview = await preview_apply(gateway, placed, old, flags, scopes)
+        pauses_in_manifests = applied_pauses(in_namespace(each, default_namespace) for each in documents)
+        namespaced_documents = (in_namespace(each, default_namespace) for each in documents)
+        preview = await preview_apply(gateway, namespaced_documents, old, flags, scopes)
         new = applied(
             _consume_into_namespace(documents, default_namespace),
             old,
@@ -166,16 +168,17 @@ async def from_cluster(
                 obstacles = attrs.evolve(obstacles, unread=(*obstacles.unread, unknown))
         await use_sandbox_clock_if_any(gateway)
     guesses = tuple(_guess_warnings(preview, old, new, allowed))
-    new = new.with_pauses(obstacles.pauses).with_pauses(edited_pauses)
+    new = new.with_pauses(obstacles.pauses).with_pauses(pauses_in_manifests)
     return FleetChange(old.with_pauses(obstacles.pauses), new, obstacles, others, guesses, nodes)
 
 
 async def _with_missing_providers(
     gateway: "Gateway", old: Fleet, new: Fleet, scopes: Sequence[str | None]
 ) -> tuple[Fleet, Fleet]:
-    """If a new machine names a provider that was not read, read the missing ones into both fleets.
+    """Return `old` and `new`, both with the stored providers that `new` lacks and its machines may name.
 
-    That provider may be of a third-party kind that no stored machine uses.
+    Such a provider may have been left unread because no stored machine uses its third-party kind. `scopes`
+    are the namespaces to read; None stands for all namespaces.
     """
     from fivespot.adapters.kube.client.fleet import with_providers  # noqa: PLC0415 - not for two paths
 
@@ -199,7 +202,8 @@ def _guess_warnings(preview: "Preview", old: Fleet, new: Fleet, allowed: Allowed
     for why, labels in sorted(preview.guessed.items()):
         yield f"the result for {join_first_names(sorted(labels))} is a guess: {why}"
     if preview.unrecorded:
-        # The fields that kubectl keeps are those in which its result differs from the manifests alone.
+        # `new` is kubectl's result. In `replaced`, the manifests replace the stored specs instead. So the two
+        # differ in the fields that kubectl keeps.
         replaced = applied(preview.unrecorded, old, prune=True, allowed=allowed)
         if kept := edited_specs(edited_fields(new, replaced)):
             yield (
@@ -229,7 +233,7 @@ def selected(old: Fleet, new: Fleet, selection: Selection) -> tuple[Fleet, Fleet
                 "no ScheduledMachine matches, so nothing was compared; check -n and -l"
             )
         echo_remarks(warnings=["no ScheduledMachine was compared; check -n and -l"])
-    # Also keep the machines that share a host with a match: it cannot join while one of them has the host.
+    # Also keep each machine that shares its host with a matching machine: only one of the two can join.
     hosts = {machine.host_key for machine in matching.machines if machine.view.host}
     sharing_host = (machine for machine in _joined(old, new).machines if machine.host_key in hosts)
     machine_keys = {machine.key for machine in (*matching.machines, *sharing_host)}

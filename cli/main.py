@@ -93,6 +93,7 @@ def main() -> None:
         # The output must not depend on the locale.
         sys.stdout.reconfigure(encoding="utf-8", errors="backslashreplace")
     if _COMPLETION in os.environ:
+        # A shell asks for tab completions. Click prints them and exits.
         cli.main(prog_name=_NAME)
     sys.exit(run(sys.argv[1:]))
 

@@ -28,7 +28,7 @@ async def warn_of_lent_nodes(
 
     If the API server does not respond, use the `cached` machines.
     """
-    # Also with --log-level error: these are the last words of the process.
+    # Raise the level so that the warnings appear even with --log-level error: no later message reports them.
     level = max(logging.WARNING, _LOG.getEffectiveLevel())
     for warning in await _warnings(gateway, allowed, cached):
         _LOG.log(level, "%s", warning, extra={"cluster": gateway.label})
@@ -37,12 +37,13 @@ async def warn_of_lent_nodes(
 async def _warnings(gateway: Gateway, allowed: AllowedGroups, machines: Collection[MachineView]) -> list[str]:
     """Read the machines and their Nodes, and return warnings about the hosts that stay lent at shutdown.
 
-    If the read fails or times out, use the last known `machines`. If there are none, warn that they could not
-    be read.
+    If the read fails or times out, judge by the last known `machines`. If no machine is known either, warn
+    that the machines could not be read, unless their CRD is missing. Give the same warning if the read
+    succeeds only in part.
     """
     try:
         async with asyncio.timeout(_READ_SECONDS):
-            # A user who may not list the machines can still find out that their CRD is missing.
+            # This raises KindNotServed if the CRD is missing, even for a user who may not list the machines.
             await gateway.resolve(MACHINES.group, MACHINES.kind, MACHINES.version)
             fleet = await read_machines(gateway, Selection(all_namespaces=True), allowed)
             machines = [machine.view for machine in fleet.machines]

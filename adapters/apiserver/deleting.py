@@ -42,7 +42,7 @@ def _delete(world: ApiWorld, target: ApiTarget, options: Object) -> Object:
     if "deletionTimestamp" in metadata:
         if _is_repetition_ignored(metadata, grace_seconds):
             return item
-        policy_finalizer = ""
+        policy_finalizer = ""  # only the first deletion applies a propagation policy
     if policy_finalizer:
         finalizers.append(policy_finalizer)
     is_removable = not finalizers and not grace_seconds
@@ -60,7 +60,10 @@ def _delete(world: ApiWorld, target: ApiTarget, options: Object) -> Object:
 
 
 def _is_repetition_ignored(metadata: Object, grace_seconds: int) -> bool:
-    """Whether deleting a terminating object again changes nothing: it can only shorten the grace period."""
+    """Whether a second deletion, with `grace_seconds`, leaves a terminating object as it is.
+
+    A second deletion can only shorten the grace period, or remove an object that waits for nothing.
+    """
     previous_seconds = metadata.get("deletionGracePeriodSeconds") or 0
     if not previous_seconds:
         # No grace period is left. The object stays as it is if it waits for finalizers.
@@ -71,6 +74,7 @@ def _is_repetition_ignored(metadata: Object, grace_seconds: int) -> bool:
 def _marked_as_deleted(
     world: ApiWorld, metadata: Object, grace_seconds: int, finalizers: list[str]
 ) -> Object:
+    """Return the metadata with a deletion timestamp. The first deletion also increases the generation."""
     marked = {
         **metadata,
         "deletionTimestamp": world.time_text_after(grace_seconds),

@@ -29,7 +29,7 @@ def selector(kind: ApiKind, labels: str, fields: str) -> Selector:
 
 
 def matches_label_selector(wanted: Mapping[str, Any] | None, item: Object) -> bool:
-    """Whether an object's LabelSelector selects `item`. An empty selector matches all objects, None none."""
+    """Whether the LabelSelector `wanted` selects `item`. `{}` selects every object, and None no object."""
     if wanted is None:
         return False
     if unknown := set(wanted) - {"matchLabels", "matchExpressions"}:
@@ -57,9 +57,9 @@ def _label_predicates(text: str) -> list[Selector]:
 def _satisfies_expression(labels: Mapping[str, str], key: str, operator: str, values: list[str]) -> bool:
     """Whether labels satisfy one entry of `matchExpressions`. `operator` is in lower case."""
     if operator in ("in", "notin"):
-        return Requirement(key, values, operator == "notin").holds(labels)
+        return Requirement(key, values, negated=operator == "notin").holds(labels)
     if operator in ("exists", "doesnotexist"):
-        return Requirement(key, None, operator == "doesnotexist").holds(labels)
+        return Requirement(key, values=None, negated=operator == "doesnotexist").holds(labels)
     raise NotUnderstood(f"the label operator {operator}")
 
 

@@ -32,17 +32,19 @@ def command(paths: tuple[str, ...], output: str) -> None:
     from fivespot.core.tools.fleet import Fleet  # noqa: PLC0415
     from fivespot.core.tools.migration import loss_warning, migrate, without_credentials  # noqa: PLC0415
 
-    texts: dict[str, bytes] = {}
-    documents, problems = load_documents(paths, lambda text: texts.update({text.file: text.content}))
+    content_by_file: dict[str, bytes] = {}  # to find the comments, which the parsed documents lack
+    documents, problems = load_documents(
+        paths, on_text=lambda text: content_by_file.update({text.file: text.content})
+    )
     migrated = list(migrate(documents))
     require_valid_fleet(Fleet.from_documents(migrated, problems), paths, "migrated")
     converted = [without_credentials(document.body) for document in migrated]
     echo_manifests((body for body, _ in converted), output)
     notes = [note for _, note in converted if note]
     files = {document.origin.file for document in documents}
-    if with_comments := [file for file in files if has_comments(texts[file])]:
+    if with_comments := [file for file in files if has_comments(content_by_file[file])]:
         notes.append(
-            f"Note: the comments of {join_first_names(with_comments, 10)} are left out; "
+            f"Note: the comments of {join_first_names(with_comments, limit=10)} are left out; "
             "copy those that you need"
         )
     losses = filter(None, (loss_warning(document.body) for document in documents))

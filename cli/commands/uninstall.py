@@ -90,7 +90,7 @@ def command(
     """
     require_one_scope(selection)
 
-    drain_timeout = timeout if yes else None
+    drain_timeout = timeout if yes else None  # None makes it a dry run
     machines, cleanups, summary = asyncio.run(
         _uninstall(cluster, selection.scope(), drain_timeout, open_nodes)
     )
@@ -147,26 +147,33 @@ async def _uninstall(
         except KindNotServed:
             if not open_nodes:
                 raise
-            cleanups = await clean_nodes(gateway, namespace, (), (), dry_run=not is_confirmed)
+            cleanups = await clean_nodes(
+                gateway, namespace, machines=(), deleted=(), dry_run=not is_confirmed
+            )
             return [], cleanups, "\n".join([_NO_CRD, *cleanup_notes(cleanups, (), done=is_confirmed)])
         machines = list((await gateway.list(resource, namespace)).each())
         count = count_with_noun(len(machines), "ScheduledMachine")
         keys = set(map(name_of, machines))
-        # Print the remarks now. They come from the machines' status, which is lost with the deletion, even if
-        # the command fails afterwards.
+        # Print the remarks before the deletion. They come from the machines' status, so after a deletion and
+        # a failure of this command, a second run could not print them.
         _echo_machine_remarks(machines)
         # Do this dry run also with --yes, so that a user who may not read Nodes fails before any deletion.
-        cleanups = await clean_nodes(gateway, namespace, (), keys, dry_run=True) if open_nodes else []
+        cleanups = (
+            await clean_nodes(gateway, namespace, machines=(), deleted=keys, dry_run=True)
+            if open_nodes
+            else []
+        )
         if drain_timeout is None:
             summary = f"Nothing was changed. --yes deletes {count}; what stays is in the last column."
             if open_nodes:
                 notes = cleanup_notes(cleanups, machines, done=False)
             else:
-                notes = closed_node_notes(machines, None)
+                notes = closed_node_notes(machines, seen=None)
             return machines, cleanups, "\n".join([summary, *notes])
         with progress(f"deleting {count}"):
             for machine in machines:
-                await release(gateway, resource, machine, lambda text: echo_remarks(warnings=[text]))
+                # Delete the ScheduledMachine, but orphan the objects that have to stay.
+                await release(gateway, resource, machine, warn=lambda text: echo_remarks(warnings=[text]))
             capi_machines = [each for each in machines if not plain_node_name(each)]
             await _wait_for_collector(gateway, resource, namespace, capi_machines)
         plain_machines = [*filter(plain_node_name, machines)]
@@ -179,7 +186,8 @@ async def _uninstall(
             notes = cleanup_notes(cleanups, plain_machines, done=True)
         else:
             notes = await _notes_on_closed_nodes(gateway, plain_machines)
-        next_step = await _next_step(gateway, resource, _DELETE_REST_OF_TRIAL if open_nodes else _DELETE_REST)
+        how_to_delete_rest = _DELETE_REST_OF_TRIAL if open_nodes else _DELETE_REST
+        next_step = await _next_step(gateway, resource, how_to_delete_rest)
         return machines, cleanups, "\n".join([f"{count} deleted", *notes, next_step])
 
 
@@ -192,9 +200,10 @@ def _echo_machine_remarks(machines: "Sequence[Object]") -> None:
 
 
 async def _next_step(gateway: "Gateway", resource: "Resource", advice: str) -> str:
-    """Return `advice`, on deleting the CRDs, if no namespace has a machine; else advice to keep them.
+    """Return `advice`, which says how to delete the rest of 5-Spot, if no machine is left in any namespace.
 
-    A GitOps tool may have created some of the deleted machines again.
+    If machines are left or cannot be listed, advise the user to keep the CRDs. Even the namespaces that were
+    just emptied are checked, because a GitOps tool may have created their machines again.
     """
     from fivespot.adapters.kube.client.errors import ApiError  # noqa: PLC0415 - not for --help
 
@@ -257,10 +266,11 @@ async def _notes_on_closed_nodes(gateway: "Gateway", machines: "Sequence[Object]
     # A machine that is gone does not prove that its Node is closed: the controller also removes the finalizer
     # if it may not change the Node. So read the Nodes.
     try:
-        bodies = () if all(map(secret_of, machines)) else (await gateway.list(NODES)).each()
+        are_all_in_other_clusters = all(map(secret_of, machines))
+        bodies = () if are_all_in_other_clusters else (await gateway.list(NODES)).each()
         return closed_node_notes(machines, {node.name: node for node in map(read_node, bodies)})
     except ApiError as error:
-        return [f"The Nodes could not be checked: {error.message}", *closed_node_notes(machines, None)]
+        return [f"The Nodes could not be checked: {error.message}", *closed_node_notes(machines, seen=None)]
 
 
 async def _wait_for_collector(

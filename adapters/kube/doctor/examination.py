@@ -84,7 +84,8 @@ class Examination:
     async def sections(self) -> AsyncIterator[Section]:
         """Run all checks of `5spot doctor`, and yield each section of the report as soon as it is done.
 
-        An unreachable server gives only the first section.
+        An unreachable server gives only the first section. A sandbox has its own clock and runs the
+        controllers itself, so its installation and outages are not checked.
         """
         reached = await check_connection(self.gateway)
         if reached.level is CheckLevel.FAILED:
@@ -97,6 +98,7 @@ class Examination:
         in_service = [machine for machine in machines if not is_switched_off(machine)]
         own_kinds = await self._check_own_kinds(in_service)
         in_own_cluster = [machine for machine in machines if machine.intent.in_own_cluster]
+        # How 5-Spot is installed and runs, with the check results for that.
         running = (
             Running([_SANDBOX]) if in_sandbox else await self.installation.check_how_it_runs(in_own_cluster)
         )
@@ -113,14 +115,14 @@ class Examination:
         yield Section(title="machines", findings=tuple(shortened(findings)))
 
         account = self._account_to_check(running)
-        findings, embedded = await self._check_cluster_api_if_needed(machines, now, account)
+        findings, embedded_kinds = await self._check_cluster_api_if_needed(machines, now, account)
         yield Section(title="Cluster API", findings=tuple(shortened(findings)))
 
-        # A machine with spec.node keeps its Node closed, also while it is switched off.
+        # The controller still manages a switched-off machine with spec.node: it keeps that Node closed.
         managed = [
             machine for machine in machines if machine.intent.node_name or not is_switched_off(machine)
         ]
-        findings = await self._check_permissions(managed, embedded, account)
+        findings = await self._check_permissions(managed, embedded_kinds, account)
         yield Section(title="permissions", findings=tuple(findings))
 
         if in_service:
@@ -135,7 +137,7 @@ class Examination:
             yield Section(title="child clusters", findings=tuple(findings))
 
     async def roles(self) -> list[dict[str, Any]]:
-        """Return the Roles that let the controller read the kubeconfigs of the machines' present clusters.
+        """Return the Roles and RoleBindings that let the controller read the machines' kubeconfig Secrets.
 
         Raises:
             FivespotError: the machines could not be read.
@@ -174,8 +176,8 @@ class Examination:
     ) -> list[CheckResult]:
         """Return the problems in the machines' statuses, and their pauses in Cluster API."""
         machines = [Machine(view=view) for view in views]
-        # The next section reports it if the objects of Cluster API cannot be read.
-        pauses, _ = await read_pauses(self.gateway, machines)
+        # Ignore read failures: the report's section "Cluster API" has them.
+        pauses, _read_failures = await read_pauses(self.gateway, machines)
         return list(fleet_health.problems((each.with_pauses(pauses) for each in machines), providers, now))
 
     async def _check_outages(self, machines: list[MachineView]) -> list[CheckResult]:
@@ -209,7 +211,12 @@ class Examination:
     async def _check_cluster_api_if_needed(
         self, machines: list[MachineView], now: datetime, account: tuple[str, str] | None
     ) -> tuple[list[CheckResult], set[Resource]]:
-        """Run `_check_cluster_api` and the dry runs, unless there are machines and all have `spec.node`."""
+        """Check Cluster API, and check by dry runs that the machines' objects can be created.
+
+        Return the check results, and the bootstrap and infrastructure kinds that the machines embed. Skip the
+        checks if there are machines and all have `spec.node`. `account` is the namespace and name of the
+        controller's ServiceAccount; None for our own user.
+        """
         capi_machines = [machine for machine in machines if not machine.intent.node_name]
         if machines and not capi_machines:
             return [_NO_CLUSTER_API], set()
@@ -223,9 +230,8 @@ class Examination:
     ) -> tuple[list[CheckResult], set[Resource]]:
         """Check that Cluster API is installed and working, and serves the kinds that the machines embed.
 
-        Return the check results, and the resources of these kinds. If Cluster API is missing, the rights of
-        `account` decide whether the controller is of use without it. `account` is the namespace and name of
-        its ServiceAccount; None for our own user.
+        Return the check results, and the resources of these kinds. `account` is the namespace and name of the
+        controller's ServiceAccount; None for our own user.
         """
         findings: list[CheckResult] = []
         try:
@@ -237,9 +243,10 @@ class Examination:
             in_service = (each for each in machines if not is_switched_off(each))
             findings += checks.check_clusters(in_service, await self._read_all(CLUSTERS))
         except KindNotServed as error:
-            # Only a controller that may lend the Nodes of its own cluster is of use without Cluster API.
-            rights = await check_permissions(self.gateway, PLAIN_NODE_RIGHTS, "permissions", account)
-            needed = bool(machines) or any(each.level is CheckLevel.FAILED for each in rights)
+            # Without Cluster API, the controller can only lend plain Nodes. So Cluster API is needed if a
+            # machine uses it, or if the controller lacks the permissions for plain Nodes.
+            results = await check_permissions(self.gateway, PLAIN_NODE_RIGHTS, "permissions", account)
+            needed = bool(machines) or any(each.level is CheckLevel.FAILED for each in results)
             findings.append(checks.cluster_api_missing(str(error), needed=needed))
         except FivespotError as error:
             findings.append(could_not_check("Cluster API", error))
@@ -281,10 +288,10 @@ class Examination:
     async def _check_permissions(
         self, machines: list[MachineView], embedded: set[Resource], account: tuple[str, str] | None
     ) -> list[CheckResult]:
-        """Check the permissions of the controller's account; without one, as in a terminal, check ours.
+        """Check that the controller has the permissions that these machines need.
 
-        Only rights that the machines need are checked. `embedded` has the bootstrap and infrastructure kinds
-        that they embed. `account` is the namespace and name of the ServiceAccount.
+        `embedded` has the bootstrap and infrastructure kinds that the machines embed. `account` is the
+        namespace and name of the controller's ServiceAccount. If it is None, our own user is checked.
         """
         kinds = {(resource.group, resource.plural) for resource in embedded}
         kinds |= {(kind.group, kind.plural) for kind in KINDS if kind.group == PROVIDER_GROUP}
@@ -309,9 +316,9 @@ class Examination:
     ) -> list[CheckResult]:
         """Check what the machines with Nodes in the controller's own cluster need there.
 
-        That is the permissions of `account` (None: our user), the agent's admission policy, the DaemonSets
-        and volumes on these Nodes, and that no pod of 5-Spot runs on a Node that may be lent. `running` says
-        how 5-Spot is installed.
+        The checks cover the permissions of `account` (None: our user), the agent's admission policy, and the
+        DaemonSets and volumes on these Nodes. They also check that no pod of 5-Spot runs on a Node that may
+        be lent. `running` says how 5-Spot is installed.
         """
         findings = await check_permissions(
             self.gateway, node_cluster_rights(machines), "permissions", account, GRANT_NODE_RIGHTS_REMEDY
@@ -322,11 +329,12 @@ class Examination:
                 admission.CHILD_CLUSTER_POLICIES,
                 admission.SUBJECT,
                 as_controller=await self.installation.is_controller(),
-                # The policy comes with the manifests of the agent.
+                # The policy is installed with the agent's DaemonSet. It is optional if 5-Spot runs outside
+                # the cluster, as in a terminal, and that DaemonSet is not installed.
                 optional=running.outside and await lacks_agent_pods(self.gateway),
             )
         findings += await check_users_of_nodes(self.gateway, machines)
-        if not running.outside:
+        if not running.outside:  # 5-Spot may have Deployments, and so pods, in the cluster
             findings += await check_own_pods(
                 self.gateway, self.installation.namespace, movable=running.movable
             )
@@ -367,6 +375,7 @@ class Examination:
         """
         resource = await self.gateway.resolve(stream.group, stream.kind, stream.version)
         listed = await self.gateway.list(resource, label_selector=stream.label)
+        # The second argument of `read` is the object's previous value in a cache. There is no cache here.
         return {key: stream.read(item, None) for item in listed.each() if (key := key_of(item)) is not None}
 
 

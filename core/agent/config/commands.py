@@ -130,6 +130,7 @@ def _entry_pattern(entry: str) -> EntryPattern:
 def _meaning(pattern: Pattern) -> str:
     """Return what a pattern matches, as the end of a sentence that begins with its entry."""
     if pattern.in_command_line:
+        # Why the text is not taken for a program's name, such as "contains a slash".
         why = why_no_name(pattern.text) or f"is written {ARGV_PREFIX}"
         meaning = f"{why}: looked for in the command line{', as whole arguments' if pattern.exact else ''}"
     else:

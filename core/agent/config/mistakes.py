@@ -54,7 +54,8 @@ def mistakes(entries: tuple[str, ...]) -> tuple[tuple[int, str], ...]:
         warning = _warning_for(entry, pattern, exceptions)
         if warning:
             warnings.append((index, warning))
-    if entries and exceptions == patterns:
+    has_only_exceptions = bool(entries) and exceptions == patterns
+    if has_only_exceptions:
         warnings.append((0, "the list has only exceptions, so no program counts; add the owner's programs"))
     return tuple(warnings)
 
@@ -75,7 +76,7 @@ def _warning_for(entry: str, pattern: Pattern, exceptions: list[Pattern]) -> str
 def config_mistakes(config: AgentConfig) -> list[str]:
     """Return each doubtful entry of an agent's configuration, with its mistake and remedy.
 
-    Return none if the configuration is not `armed`, that is, if it makes the agent watch for nothing.
+    Return an empty list if the configuration makes the agent watch for nothing.
     """
     entries = (*config.match_commands, *(pattern.entry for pattern in config.programs))
     return (
@@ -91,15 +92,16 @@ def may_be_list(entry: str) -> bool:
     For example, the list `java blender` looks like the single command `npm start`.
     """
     text = read_entry(entry).text
-    is_command = _OPTION.search(text) and not _AFTER_COMMAND.search(text)
-    return ARGV_PREFIX not in entry and not _PLAIN.fullmatch(text) and not is_command
+    is_name_or_path = _PLAIN.fullmatch(text)
+    is_one_command_with_options = _OPTION.search(text) and not _AFTER_COMMAND.search(text)
+    return ARGV_PREFIX not in entry and not is_name_or_path and not is_one_command_with_options
 
 
 def _split_into_programs(text: str) -> list[str]:
     """Split an entry that looks like several programs, such as `java, excel`, so that a warning names each.
 
-    Return any other text as the only item. A conjunction splits the text only once, and not inside a path,
-    the arguments of a command, or a title.
+    Return any other text as the only item. A conjunction, such as `and` or `&`, splits the text only once,
+    and not inside a path, the arguments of a command, or a program's title such as `Mount & Blade`.
     """
     has_option = _OPTION.search(text) is not None
     # In a command with options, punctuation may belong to an argument, as in `--cpus=1,2`.
@@ -115,17 +117,23 @@ def _split_into_programs(text: str) -> list[str]:
 
 
 def _separates_programs(before: str, word: str, after: str, *, has_option: bool) -> bool:
-    """Whether a conjunction is between two programs, and not part of a path, of arguments, or of a title."""
+    """Whether a conjunction is between two programs, and not part of a path, of arguments, or of a title.
+
+    `word` is the conjunction, such as `and` or `&`. `before` and `after` are the entry's text on its two
+    sides. `has_option` says whether the entry has a command-line option.
+    """
     # As in `/opt/Tom & Jerry/run`.
-    if word != "/" and re.search(r"[/\\]", before) and _REST_OF_PATH.match(after):
+    is_inside_path = word != "/" and re.search(r"[/\\]", before) and _REST_OF_PATH.match(after)
+    if is_inside_path:
         return False
-    # As in `find / -name`, `tar -f - home` and `sh -c make && run`.
-    if has_option and before and (word == "-" or " -c " in before or not after[:1].isalpha()):
+    # As in `tar -f - home`, `sh -c make && run` and `find / -name`.
+    looks_like_argument = word == "-" or " -c " in before or not after[:1].isalpha()
+    if has_option and before and looks_like_argument:
         return False
-    # As in `Mount & Blade` and `/games/Half-Life - Source.exe`.
-    is_title = before[:1].isupper() and after[:1].isupper()
-    is_file = before.startswith("/") and after[:1].isalnum()
-    return not (word in _IN_TITLES and (is_title or is_file))
+    is_title = before[:1].isupper() and after[:1].isupper()  # as in `Mount & Blade`
+    is_file = before.startswith("/") and after[:1].isalnum()  # as in `/games/Half-Life - Source.exe`
+    is_inside_name = word in _IN_TITLES and (is_title or is_file)
+    return not is_inside_name
 
 
 def _without_typography(text: str) -> str:
@@ -151,9 +159,10 @@ def _cancels(exception: Pattern, pattern: Pattern) -> bool:
 
 
 def _suggested_entries(pattern: Pattern) -> list[str]:
-    """Return the entries that a warning suggests instead of a mistyped pattern; none without a good guess.
+    """Return the entries to suggest instead of a mistyped pattern; an empty list without a good guess.
 
-    Each suggestion is checked again, because an entry may have several mistakes.
+    An entry may have several typos, so each correction is corrected again. The recursion ends at a pattern
+    without a typo, which is suggested itself if it is valid.
     """
     typo = _first_typo(pattern)
     if typo is None:
@@ -182,9 +191,9 @@ def _first_typo(pattern: Pattern) -> _Typo | None:
     if _VARIABLE.search(text):
         return _Typo("the node agent does not expand ~ or variables", [_VARIABLE.split(text)[-1]])
     if _WILDCARD.search(text):
-        longest = max(_WILDCARD.split(text), key=len).rstrip("-_.")
-        # The rest of `[Jj]ava` or `*.exe` would pass this check, but match nothing.
-        corrections = [] if _END_OF_NAME.search(text) else [longest]
+        longest_literal = max(_WILDCARD.split(text), key=len).rstrip("-_.")
+        # Of `[Jj]ava` or `*.exe`, only the end of a name is left. Do not suggest that: it matches nothing.
+        corrections = [] if _END_OF_NAME.search(text) else [longest_literal]
         return _Typo("the node agent knows no wildcards or regular expressions", corrections)
     unquoted = " ".join(_QUOTE.sub("", text).split())
     if unquoted != text:

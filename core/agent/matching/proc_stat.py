@@ -41,7 +41,8 @@ class Stat:
 def parse_stat(text: bytes) -> Stat | None:
     """Parse the text of /proc/PID/stat; None if it is incomplete or malformed.
 
-    `comm` is in parentheses, and may contain some, so the other fields begin after the last one.
+    `comm`, the process's name, is in parentheses and may itself contain parentheses. So the other fields
+    begin after the last `)`.
     """
     opening = text.find(b"(")
     closing = text.rfind(b")")
@@ -56,6 +57,7 @@ def parse_stat(text: bytes) -> Stat | None:
             group=int(fields[_GROUP]),
             session=int(fields[_SESSION]),
             is_kernel_thread=bool(int(fields[_FLAGS]) & _PF_KTHREAD),
+            # The exit signal is -1 for each thread but the main one. A slice allows for a missing field.
             is_thread=fields[_EXIT_SIGNAL : _EXIT_SIGNAL + 1] == [b"-1"],
             threads=int(fields[_THREADS]),
             started=int(fields[_STARTED]),
@@ -66,9 +68,10 @@ def parse_stat(text: bytes) -> Stat | None:
 
 
 def is_orphan_of(ended: ProcessFacts, other: Stat, parent: Stat | None) -> bool:
-    """Whether an ended process seems to have started the younger process `other`, whose parent is `parent`.
+    """Whether the process `ended` seems to have started the younger process `other`.
 
-    If a listed launcher has ended but has left such a child, the owner still needs the host.
+    `parent` is the present parent of `other`; None if it is unknown. If a launcher in the owner's list of
+    programs has ended but has left such a child, the owner still needs the host.
     """
     if other.ppid == ended.pid:
         return True

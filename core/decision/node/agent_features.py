@@ -50,12 +50,12 @@ def features_to_confirm(spec: ScheduledMachineSpec, node: NodeView) -> tuple[Age
     The controller requests three features through the Node: to report the owner's absence, to keep the host
     awake, and to wake it.
     """
-    asked = (
+    requested = (
         (AWAY_FOR, WANTED_UNTIL_ANNOTATION in node.annotations),
-        (KEEP_AWAKE, AWAKE_UNTIL_ANNOTATION in node.labels),
+        (KEEP_AWAKE, AWAKE_UNTIL_ANNOTATION in node.labels),  # this key is a label, in spite of its name
         (WAKE_UP, WAKE_AT_ANNOTATION in node.annotations),
     )
-    return (*spec.triggers, *(feature for feature, is_on in asked if is_on))
+    return (*spec.triggers, *(feature for feature, is_requested in requested if is_requested))
 
 
 def watches_programs_of_spec(spec: ScheduledMachineSpec, beat: Heartbeat) -> bool:
@@ -80,9 +80,11 @@ def ignored_triggers(triggers: Iterable[Trigger], node: NodeView) -> tuple[Trigg
 def is_overdue(trigger: Trigger, spec: ScheduledMachineSpec, node: NodeView, repeated_for: timedelta) -> bool:
     """Whether an agent that supports `trigger` would have confirmed it by now.
 
-    `repeated_for` is how long the heartbeats have kept reporting the same triggers. That time counts only if
-    the Node has the trigger, in an annotation of its own or in the agent's configuration. During a pause,
-    the controller writes no edit of the spec to the Node.
+    To confirm a trigger, the agent reports in its heartbeat that it watches for that trigger. `repeated_for`
+    is how long the heartbeats have kept reporting the same triggers.
+
+    A trigger is never overdue before the controller has written it to the Node, in an annotation of its own
+    or in the agent's configuration. During a pause, the controller does not write it.
     """
     if trigger.annotation:
         return trigger.annotation in node.annotations and repeated_for >= _ANNOTATION_TIMEOUT

@@ -63,16 +63,19 @@ class _RuleInputs(NamedTuple):
 
 
 def _waits_while_closed(inputs: _RuleInputs) -> bool:
-    """Whether a closed Node waits for its owner: it does until the agent reports that the owner is away."""
-    # The controller cannot ask the agent on a Node that is not Ready, or begin an ask during a pause. Other
-    # rules keep such a Node closed, and report the real cause instead of the owner.
+    """Whether a closed Node waits for its owner.
+
+    The wait ends once the Node has the closed taint and its agent reports that the owner is away.
+    """
+    # In the next two cases, the controller cannot ask the agent. Other rules keep the Node closed then, and
+    # report the real cause, so the owner is not given as the cause.
     if not inputs.node.ready:
         return False
-    if names.CAPI_PAUSED_ANNOTATION in inputs.obs.machine.metadata.annotations and not is_asked(
-        inputs.node, inputs.now
-    ):
+    is_paused = names.CAPI_PAUSED_ANNOTATION in inputs.obs.machine.metadata.annotations
+    if is_paused and not is_asked(inputs.node, inputs.now):
         return False
-    return not (inputs.away and has_closed_taint(inputs.node))
+    may_open = inputs.away and has_closed_taint(inputs.node)
+    return not may_open
 
 
 def _cancels_opening(inputs: _RuleInputs) -> bool:
@@ -81,6 +84,7 @@ def _cancels_opening(inputs: _RuleInputs) -> bool:
     The repetition is needed because the first report may be from an agent that has died since. A heartbeat
     that does not report the owner as away calls the opening off before the deadline.
     """
+    # The deadline is None if the loan seems to begin in the future, as after the clock was set back.
     if inputs.opening_deadline is None or inputs.now >= inputs.opening_deadline:
         return True
     has_reported = keys.HEARTBEAT.value_on(inputs.node) is not None
@@ -107,7 +111,8 @@ def _keeps_ignoring_trigger(inputs: _RuleInputs) -> bool:
     removal = inputs.obs.machine.status.shutdown
     is_closing_for_owner = removal is not None and removal.cause == Decider.OWNER.value
     if is_closing_for_owner:
-        # A restart of the controller resets `repeated_for`, which must not cancel this removal.
+        # Do not check again whether a trigger is overdue: a restart of the controller resets the time that
+        # `is_overdue` gets, and that must not cancel the removal.
         return True
     beat = inputs.obs.heartbeat
     return beat is not None and any(
@@ -119,12 +124,15 @@ def _keeps_draining(inputs: _RuleInputs) -> bool:
     """Whether the drain continues: only a fresh report that the owner is away cancels it."""
     beat = inputs.obs.heartbeat
     removal = inputs.obs.machine.status.shutdown
+    # Unless this process has seen the heartbeat change (`renewed`), the heartbeat may be older than `age`.
     if not inputs.away or beat is None or not beat.renewed or beat.age >= _AGENT_REPLY_LIFETIME:
         return True
-    # The report cancels a removal only if it came after the start of that removal. There may be no removal
-    # to cancel, because none starts during a pause.
-    answered_at = inputs.now - inputs.obs.clock_set_by - beat.age
-    return removal is not None and (removal.started_at is None or answered_at < removal.started_at)
+    # Undo any change of the wall clock during the removal, to compare this time with `started_at`.
+    reported_at = inputs.now - inputs.obs.clock_set_by - beat.age
+    if removal is None:  # as during a pause, in which no removal starts
+        return False
+    # A report from before the start of the removal does not cancel the removal.
+    return removal.started_at is None or reported_at < removal.started_at
 
 
 _OWNER_WAITS: Final[Mapping[_State, Callable[[_RuleInputs], bool]]] = {
@@ -143,7 +151,8 @@ def owner_facts(
     `since` is when the loan began; None if the host is not lent.
 
     The report has the end of the owner's keep, whether `spec.reclaim.awayFor` keeps the Node closed and why,
-    and when to check again. If the Node cannot be read, it is rebuilt from status.
+    and when to check again. `node` is None if the Node is absent or unreadable. For an unreadable Node, the
+    report is rebuilt from the machine's status.
     """
     machine = obs.machine
     away_for = obs.machine.intent.away_for
@@ -156,7 +165,8 @@ def owner_facts(
     away = reply is not None and reply.is_away
     opening_deadline = None
     if state is _State.OPENING and since is not None and since <= now:
-        # The agent has `scan_wait` to repeat that the owner is away. Once it has, the Node gets more time.
+        # The agent must repeat within `scan_wait` that the owner is away. After that repetition, the Node may
+        # open for as long as a reply of the agent is valid.
         opening_deadline = add_clamped(since, _AGENT_REPLY_LIFETIME if away else policy.scan_wait)
     check_at = _next_check(node, opening_deadline, now, policy)
     owner_has_host = _OWNER_WAITS[state](_RuleInputs(obs, node, now, away, opening_deadline))
@@ -178,9 +188,15 @@ def _next_check(
 
 
 def _waiting_message(machine: MachineView, node: NodeView, reply: Heartbeat | None, away_for: str) -> str:
-    """Say what the Node waits for: the confirmation of a trigger, its agent's reply, or the owner."""
-    if machine.spec is not None and (ignored := ignored_triggers(machine.spec.triggers, node)):
-        return messages.awaits_trigger(node.name, ignored[0])
+    """Return the message that says whether the Node waits for its agent or for the owner to leave.
+
+    `reply` is the heartbeat that reports whether the owner is away; None without a valid one. `away_for` is
+    the text of `spec.reclaim.awayFor`.
+    """
+    unwatched_triggers = () if machine.spec is None else ignored_triggers(machine.spec.triggers, node)
+    if unwatched_triggers:
+        # The spec has a trigger for which the agent does not report that it watches.
+        return messages.awaits_trigger(node.name, unwatched_triggers[0])
     if reply is None or reply.is_away:  # if the Node waits in spite of "away", it needs a newer reply
         return messages.awaits_agent(node.name, away_for)
     lock_unreported = reply.owner_report is OwnerReport.LOCK_UNREPORTED
@@ -219,7 +235,10 @@ def _kept_until(machine: MachineView, node: NodeView, now: datetime) -> datetime
 
 
 def _valid_reply(machine: MachineView, node: NodeView, now: datetime) -> Heartbeat | None:
-    """Return the heartbeat if it is a valid reply to the present ask whether the owner is away; else None."""
+    """Return the heartbeat if it validly reports whether the owner is away; else None.
+
+    The Node must be asked now, with the spec's `awayFor`. The agent must watch for all that the spec names.
+    """
     spec = machine.spec
     away_for = machine.intent.away_for
     beat = keys.HEARTBEAT.value_on(node)

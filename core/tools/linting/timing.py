@@ -14,25 +14,30 @@ from fivespot.core.tools.simulation.schedules import ProviderKey, Providers
 def timing_pitfalls(
     fleet: Fleet, providers: Providers, at: datetime | None
 ) -> Iterator[tuple[Machine, str, str, str]]:
-    """Yield machine, field, value and advice for each `notice` or `rejoin` that its provider defeats.
+    """Yield machine, field, value and advice for each `notice` or `rejoin` that cannot work.
 
-    The windows and gaps are measured from `at` on. If `at` is None, their lengths are not checked.
+    A notice needs a provider that announces the end of its windows, and a window that is longer than the
+    notice. A rejoin needs a gap of an hour between two windows. The windows and gaps are measured from `at`
+    on. If `at` is None, their lengths are not checked.
     """
 
     @functools.cache
     def longest_if_too_short(key: ProviderKey, needed: timedelta, *, active: bool) -> timedelta | None:
         """Return the length of the longest coming window (if `active`) or gap, if all are below `needed`.
 
-        Return None if one of them is long enough, or may be.
+        Return None if a window or gap is long enough, or may be, or if the lengths are unknown.
         """
         if at is None:
             return None
         lengths = []
         for period in periods(providers, key, at):
-            lengths.append(period.length if period.active is active else timedelta())
-            # Without a schedule, a person or a query may end an open period, and a longer one may follow.
-            if lengths[-1] >= needed or (period.end is None and providers[key].schedule is None):
+            length = period.length if period.active is active else timedelta()
+            # A provider without a schedule follows a person or a query. They may end a period at any time,
+            # and a long enough period may follow.
+            is_unpredictable = period.end is None and providers[key].schedule is None
+            if length >= needed or is_unpredictable:
                 return None
+            lengths.append(length)
         return max(lengths, default=None)
 
     for machine in fleet.machines:
@@ -44,16 +49,17 @@ def timing_pitfalls(
         name = spec.schedule.label
         if spec.notice is not None:
             provider_kind, _, _ = key
+            # One second more, because a window exactly as long as the notice is also too short.
             longer_than_notice = timedelta(seconds=spec.notice.seconds + 1)
             if provider_kind == PROMETHEUS.name:
                 text = (
                     f"{name} announces no end, so the Node gets neither label nor taint; remove spec.notice"
                 )
                 yield machine, "spec.notice", spec.notice.text, text
-            elif window := longest_if_too_short(key, longer_than_notice, active=True):
+            elif longest_window := longest_if_too_short(key, longer_than_notice, active=True):
                 text = (
                     f"no window of {name} is longer, so the Node is always tainted and gets no pods; "
-                    f"shorten spec.notice to less than {window // timedelta(minutes=1)}m"
+                    f"shorten spec.notice to less than {longest_window // timedelta(minutes=1)}m"
                 )
                 yield machine, "spec.notice", spec.notice.text, text
         if rejoin is not None and longest_if_too_short(key, LEAST_GAP, active=False) is not None:

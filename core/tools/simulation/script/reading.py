@@ -74,8 +74,11 @@ class _Reader:
     def events(self, index: int, entry: Any) -> Iterator[ScriptEvent]:
         """Yield the events for the script's entry number `index`: one for each object that it names.
 
-        An outage or a visit of the owner that has an end gets a second event for that. Times without a zone
-        are in that of the objects' schedules. Raise InvalidSpec if the entry is invalid, or before the start.
+        If an outage or a visit of the owner has an end, a second event ends it. A time without a zone is read
+        in the zone of the objects' schedules. An entry that is a ScriptEvent already is yielded as it is.
+
+        Raises:
+            InvalidSpec: the entry is invalid, or its time is before the start of the simulation.
         """
         if isinstance(entry, ScriptEvent):
             if entry.target not in self._provider_of or entry.at < self._start:
@@ -87,7 +90,7 @@ class _Reader:
         verb = _read_verb(entry)
         names = entry[verb.value]
         if not isinstance(names, list | tuple) or not names:
-            names = [names]
+            names = [names]  # an empty list is wrapped, too, so that `_resolve_target` refuses it
         targets = [self._resolve_target(verb, name) for name in names]
         zones = self._zones_of(targets)
         at = self._read_instant(entry, "at", zones, self._start)
@@ -111,7 +114,7 @@ class _Reader:
         """Return the time zones of these objects' schedules."""
         keys = {self._provider_of[target] for target in targets}
         zones = self._providers.timezones(key for key in keys if key is not None and key in self._providers)
-        # A query has no time zone. Its author thinks in that of the other schedules.
+        # A provider such as a Prometheus query has no time zone. Use the zones of all schedules then.
         return zones or self._providers.timezones(self._providers)
 
     def _read_instant(
@@ -120,6 +123,7 @@ class _Reader:
         """Return the instant of the field `at` or `until` of an entry.
 
         Durations and weekdays count from `since`. A time of day counts from the last `at` that was read.
+        `zones` are the time zones in which to read a time that names no zone.
         """
         value = entry.get(field)
         if isinstance(value, datetime):
@@ -130,8 +134,8 @@ class _Reader:
             typed = parse_time(str(value) if isinstance(value, str | int | date) else "")
             is_duration = typed.span is not None
             if not is_duration:
-                # `resolve` searches strictly after `since`. Step back, so that two events can share a time.
                 earliest = since if typed.weekday is not None else self._previous_at
+                # `resolve` searches strictly after `since`. Step back, so that two events can share a time.
                 since = add_clamped(earliest, -timedelta.resolution)
             return typed.resolve(self._start, zones, after=since)
         except InvalidSpec as error:
@@ -195,11 +199,13 @@ class _Reader:
 
     def _why_inapplicable(self, verb: Verb, key: _Key) -> str:
         """Return why a verb does not apply to an object; empty if it does."""
-        if key not in self._providers:
+        is_machine = key not in self._providers
+        if is_machine:
             return "this is a machine; name a provider" if verb in (Verb.UNREADABLE, Verb.ANSWER) else ""
         if verb in (Verb.RECLAIM, Verb.RELEASE, Verb.PRESENT):
             return "this is a provider; name a machine"
         kind, _, _ = key
+        # The simulation either computes a provider's answer from its spec, or takes it from the script.
         answer_is_computed = self._providers[key].logic is not None
         if verb is Verb.EDIT and not answer_is_computed:
             return f"a simulation does not use the spec of this {kind}; use `answer`"
@@ -209,10 +215,11 @@ class _Reader:
 
 
 def _matches_qualifiers(key: _Key, qualifiers: list[str]) -> bool:
-    """Return whether the parts before a name are the object's kind, its namespace, both, or none."""
+    """Whether the `qualifiers`, the parts before NAME in `[KIND/][NAMESPACE/]NAME`, fit the object `key`."""
     kind, namespace, _ = key
     if qualifiers in ([], [namespace]):
         return True
+    # KIND may be a short or plural name, and may have its API group after a dot, as for kubectl.
     kind_word = qualifiers[0].lower().partition(".")[0]
     return _KIND_NAMES.get(kind_word, kind_word) == kind.lower() and qualifiers[1:] in ([], [namespace])
 
