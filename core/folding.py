@@ -37,13 +37,15 @@ class _Part(NamedTuple):
 def wrap_into_rows(line: str, width: int) -> list[FoldedRow]:
     """Split a line of output into rows of at most `width` characters, so that a terminal breaks no word.
 
-    A longer word gets a longer row. Further rows are indented, in a table to its last column. A shell command
-    stays in one row if it fits. Otherwise its rows end with a backslash, so that a shell joins them.
+    A word longer than `width` gets a longer row. The rows after the first are indented. A shell command stays
+    in one row if it fits. Otherwise its rows end with a backslash, so that a shell joins them.
     """
     if len(line.rstrip()) <= width:
         return [FoldedRow("", 0, len(line))]
+    # In a line of a table, wide gaps separate the columns. Any other line gets 0 here.
     last_column = max((gap.end() for gap in _COLUMN.finditer(line)), default=0)
-    # Further rows begin below the last column of a table. If that is too narrow, the cell begins a row.
+    # Indent the later rows to the last column if it has at least half the width. Otherwise the whole last
+    # cell moves to a new row (`begins_narrow_cell`).
     column_has_room = 0 < last_column <= width // 2
     line_indent = len(line) - len(line.lstrip())
     indent = last_column if column_has_room else min(line_indent + _EXTRA_INDENT, width // 2)
@@ -56,8 +58,10 @@ def wrap_into_rows(line: str, width: int) -> list[FoldedRow]:
         backslash_width = len(_CONTINUED) if part.command_continues else 0
         overflows = len(padding) + part.end - row_start + backslash_width > width
         begins_narrow_cell = part.start == last_column and not column_has_room
-        if row_end > row_start and (overflows or begins_narrow_cell):
+        row_has_text = row_end > row_start
+        if row_has_text and (overflows or begins_narrow_cell):
             rows.append(FoldedRow(padding, row_start, row_end, _CONTINUED if in_command else ""))
+            # Indent the new row less if its first part would not fit otherwise.
             spare_width = width - (part.end - part.start) - backslash_width
             padding = " " * max(0, min(indent, spare_width))
             row_start = part.start
@@ -87,15 +91,18 @@ def folded_comments(text: str, width: int) -> str:
 
 
 def _unbreakable_parts(line: str, room: int) -> Iterator[_Part]:
-    """Yield the words of a line. A shell command that fits into `room` characters is one part."""
-    position = 0
+    """Yield the words of a line. A shell command that fits into `room` characters is one part.
+
+    A longer command is split into its shell words, so that a quoted argument stays whole.
+    """
+    position = 0  # the line has been yielded up to here
     for command in _COMMAND.finditer(line):
-        # Punctuation stays with the command.
+        # Extend the command to the nearest blanks, so that backticks and punctuation stay with it.
         blank_before = line.rfind(" ", 0, command.start("command"))
         blank_after = line.find(" ", command.end("command"))
         start = max(position, blank_before + 1)
         end = blank_after if blank_after >= 0 else len(line)
-        if end <= position:
+        if end <= position:  # the extended previous command has covered this command
             continue
         for word in _WORD.finditer(line, position, start):
             yield _Part(word.start(), word.end())

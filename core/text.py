@@ -31,7 +31,7 @@ def one_line(said: str, most: int | None = None) -> str:
         said: the text; line ends of every kind become blanks.
         most: maximum length in characters; a longer text is cut and ends in `...`. None for no limit.
     """
-    # Clean only the beginning, since the text may be a megabyte.
+    # Clean only the beginning, since the text may be a megabyte. Twice `most` allows for blanks that merge.
     beginning = said if most is None else said[: 2 * most]
     line = " ".join("".join(letter if letter.isprintable() else " " for letter in beginning).split())
     return line if most is None or len(line) <= most else f"{line[: most - 3]}..."

@@ -89,11 +89,12 @@ class ApiServer(RequestHandler):
         self._listener = None
         for connection in list(web_server.connections):
             reset(connection.transport)
-        # asyncio leaks a connection that it has accepted, but not set up before the listener closes.
+        # If the listener closes between accepting a connection and setting it up, asyncio leaks the
+        # connection. So stop accepting, give asyncio one turn to finish the setup, and only then close.
         with contextlib.closing(listener):
             asyncio.get_running_loop().remove_reader(listener.sockets[0].fileno())
             await asyncio.sleep(0)
-        await web_server.shutdown(0.1)
+        await web_server.shutdown(timeout=0.1)
 
     def kubeconfig(self, token: str) -> str:
         """Return a kubeconfig with the token and the CA certificate inline."""

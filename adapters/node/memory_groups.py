@@ -42,14 +42,15 @@ class MemoryGroups:
         return kernel_text(f"{self.top}/{group}/{name}")
 
     def usage(self, group: str) -> MemoryUsage:
-        """Return the memory of a group, and of those in it."""
+        """Return the memory usage of a cgroup, including that of the cgroups below it."""
         in_swap = int(self.read(group, "memory.swap.current") or 0) if self.is_v2 else 0
         return memory.group_usage(self._charged_bytes(group), self.read(group, "memory.stat"), in_swap)
 
     def bytes_freed_by_ending(self, group: str) -> int:
         """Return the bytes that ending the pod in this group would free.
 
-        Its tmpfs does not count once its last process has ended: only the pod's deletion frees that.
+        If the pod's last process has ended, its tmpfs (`usage.shared`) does not count: only the deletion of
+        the pod frees that memory.
         """
         usage = self.usage(group)
         if usage.shared and not self.runs(group):
@@ -58,6 +59,7 @@ class MemoryGroups:
 
     def has_limit(self, group: str) -> bool:
         """Whether a group has a hard limit or a `memory.high`, at which the kernel reclaims its memory."""
+        # `parse_weight` returns the number in any cgroup file, and None for `max`.
         limits = (parse_weight(self.read(group, name)) for name in (self.limit_file, "memory.high"))
         return any(limit is not None and limit < _UNLIMITED for limit in limits)
 
@@ -90,9 +92,10 @@ class MemoryGroups:
         return self._charged_bytes(group) > limit and self.runs(group)
 
     def set_limit(self, group: str, limit: int | None) -> None:
-        """Set a cgroup's memory limit in bytes; None lifts it. If the group still `exceeds` it, call again.
+        """Set a cgroup's memory limit in bytes; None lifts the limit.
 
-        A limit below the usage makes the kernel drop cache, and then kill a process of the group.
+        A limit below the usage makes the kernel drop cache, and then kill a process of the group. One call
+        may not be enough for that, so call again for as long as `exceeds` returns True.
         """
         file = self.top / group / self.limit_file
         try:
@@ -103,7 +106,7 @@ class MemoryGroups:
             else:
                 self._force_limit_v1(group, file, limit)
         except OSError as error:
-            # The group is still too large for cgroup v1, or its pod has gone.
+            # EBUSY: cgroup v1 refuses a limit below the usage. ENOENT, ENODEV: the group's pod has gone.
             if error.errno not in {errno.EBUSY, errno.ENOENT, errno.ENODEV}:
                 raise
 
@@ -114,13 +117,13 @@ class MemoryGroups:
     def _force_limit_v2(self, group: str, file: Path, limit: int) -> None:
         """Write a limit below the group's usage in cgroup v2, and interrupt the write after a short time.
 
-        The write drops cache, kills a process, and then spins on the core that this process needs to exit. A
-        signal ends the write, and the limit stays. If the time was too short for a kill, the next call gets
-        twice as long. A timer of processor time would not do: the kernel may send its signal only after the
-        write.
+        During the write, the kernel drops cache, kills a process of the group, and then spins on the core
+        that the killed process needs to exit. SIGALRM ends the write, and the limit stays. If the time was
+        too short for a kill, the next call gets twice as long.
         """
         oom_events_before = self._oom_events(group)
         signal.signal(signal.SIGALRM, lambda *_: None)
+        # Use real time: the signal of a timer of processor time may arrive only after the write has ended.
         signal.setitimer(signal.ITIMER_REAL, self._write_seconds)
         try:
             file.write_text(str(limit))
@@ -138,8 +141,9 @@ class MemoryGroups:
     def _force_limit_v1(self, group: str, file: Path, limit: int) -> None:
         """Write a limit below the group's usage in cgroup v1, and provoke an OOM kill if that is refused.
 
-        The write itself only drops cache. The kernel kills a process only when the group needs memory at its
-        limit. So this sets the lowest limit that is accepted, and allocates memory in the group.
+        The write only drops cache, and fails with EBUSY if the usage stays above `limit`. The kernel kills a
+        process only when the group needs memory at its limit. So after EBUSY, this lowers the limit to just
+        above the usage, allocates memory in the group, and then tries `limit` again.
         """
         try:
             file.write_text(str(limit))
@@ -158,13 +162,14 @@ class MemoryGroups:
 def _allocate_in(group: Path) -> None:
     """Allocate memory in a group of cgroup v1, in a child process, to provoke an OOM kill there.
 
-    The kernel spares the child itself, because of the OOMScoreAdjust in our unit.
+    The kernel spares the child itself, because of OOMScoreAdjust in the agent's systemd unit.
     """
     child_pid = os.fork()
     if child_pid != 0:
         _pid, wait_status = os.waitpid(child_pid, 0)
         if wait_status != 0:
-            # A signal has ended the child. Leave the core to the killed pod, so that it can free memory.
+            # A signal, as from a timer below, has ended the child. Sleep, so that the pod that the kernel has
+            # killed gets the processor and can free its memory.
             time.sleep(_CPU_TURN_SECONDS)
         return
     try:

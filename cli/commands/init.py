@@ -235,10 +235,7 @@ def command(
             "--like takes the schedule and the version from its file; remove --timezone and --k0s-version"
         )
     if like is not None:
-        # --nodes needs plain Nodes, and a sheet with --cluster needs Cluster API.
-        has_nodes_option = sheet is None
-        file_decides = not has_nodes_option and cluster_name is None
-        for_nodes = None if file_decides else has_nodes_option
+        for_nodes = _needs_plain_nodes(has_nodes_option=sheet is None, cluster_name=cluster_name)
         pattern, notes = file_pattern(like, allowed, for_nodes=for_nodes)
     else:
         pattern, notes = built_in_pattern(cluster_name, timezone, k0s_version)
@@ -261,7 +258,7 @@ def command(
         AWAY_FOR.field: away_for,
         KEEP_AWAKE.field: keep_awake or wake_up,
         WAKE_UP.field: wake_up,
-        # --on-load needs it: busy pods could keep the owner's programs from reaching that load.
+        # --on-load implies ownerFirst: busy pods could keep the owner's programs from reaching that load.
         "ownerFirst": owner_first or bool(triggers[LOAD.key]),
     }
     if reclaim := _without_unset({**rejoin, **reclaim_options}):
@@ -272,11 +269,11 @@ def command(
     secret = pattern.machine["spec"].get("kubeconfigSecretRef")
     if pattern.is_plain and secret:
         notes.append(f"the Nodes must be those of the cluster in Secret {secret['name']}")
-    stock = StockSchedule(has_name=schedule is not None, has_zone=timezone is not None)
+    built_in_schedule = StockSchedule(has_name=schedule is not None, has_zone=timezone is not None)
     init_options = InitOptions(
         pattern=pattern,
         notes=notes,
-        stock=stock if like is None else None,
+        stock=built_in_schedule if like is None else None,
         programs=[*dict.fromkeys(programs)],
         labels=label_columns,
         overwrite=overwrite,
@@ -287,6 +284,13 @@ def command(
         print_machines(with_programs(init_options), cluster, nodes)
     else:
         print_rows(with_programs(init_options), cluster, sheet, mapped)
+
+
+def _needs_plain_nodes(*, has_nodes_option: bool, cluster_name: str | None) -> bool | None:
+    """Return True if the options need plain Nodes, False if they need Cluster API, None if either fits."""
+    if has_nodes_option:
+        return True
+    return False if cluster_name is not None else None
 
 
 def _without_unset(values: Mapping[str, Any]) -> dict[str, Any]:

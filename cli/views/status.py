@@ -49,8 +49,8 @@ def as_text(overview: Overview, display_tz: str | None, scope: str, width: int) 
         ]
         yield legend(totals, width)
         hours = format_hours_number(machine_hours(overview.groups))
-        assumed = owners_away_suffix(overview.fleet.awaits_owners)
-        yield Text(f"{hours} machine-hours to be lent in the next {FORECAST.days} days{assumed}")
+        assumption = owners_away_suffix(overview.fleet.awaits_owners)
+        yield Text(f"{hours} machine-hours to be lent in the next {FORECAST.days} days{assumption}")
     if overview.fleet.machines or overview.attention:
         yield Text()
         yield from _attention(overview, width)
@@ -65,7 +65,7 @@ def _attention(overview: Overview, width: int) -> Iterator[Text]:
         yield from _findings(overview.attention, width)
     if overview.unchecked:
         yield Text("Unknown" if overview.attention else "No problem was found, but this is unknown", "bold")
-        yield from _findings(overview.unchecked, width, ("?   ", "dim"))
+        yield from _findings(overview.unchecked, width, mark=("?   ", "dim"))
     if not overview.attention and not overview.unchecked:
         yield Text("Nothing needs attention.", "green")
 
@@ -100,7 +100,7 @@ def _next_changes(overview: Overview, timezone: str) -> Iterator[Text]:
                 format_day_and_time(change.at, timezone),
                 f"in {format_duration(minutes * _MINUTE)}",
                 count_with_noun(len(change.machines), singular, plural),
-                name_ranges(change.machines, 1),
+                name_ranges(change.machines, limit=1),
             )
         )
     if not rows:
@@ -112,9 +112,9 @@ def _next_changes(overview: Overview, timezone: str) -> Iterator[Text]:
 
 def as_json(overview: Overview) -> dict[str, Any]:
     """Return the facts of `as_text` as a JSON value. Each change has the names of all its machines."""
-    # A fleet without `awayFor` keeps the keys of earlier releases.
-    has_owner_state = overview.fleet.awaits_owners or Activity.WITH_OWNER in overview.totals
-    activities = [each for each in Activity if has_owner_state or each is not Activity.WITH_OWNER]
+    # Earlier releases had no total for WITH_OWNER. A fleet that does not use `awayFor` keeps their JSON keys.
+    shows_owner_total = overview.fleet.awaits_owners or Activity.WITH_OWNER in overview.totals
+    activities = [each for each in Activity if shows_owner_total or each is not Activity.WITH_OWNER]
     return {
         "at": format_instant(overview.start),
         "machines": len(overview.fleet.machines),

@@ -53,18 +53,18 @@ def compute_publication(
 
     Args:
         logic: the compiled spec of the provider, or the error if the spec is refused.
-        members: the other providers of its namespace.
+        members: the other providers in the namespace, whose answers a composite schedule combines.
         generation: `metadata.generation` of the spec that was read.
         stored: the stored status.
-        now: the present instant, aware.
-        query_history: the results of the logic's query.
-        clock_trusted_from: the earliest plausible time. Before it the clock must be wrong, so there is no
-            answer: a wrong one would start or stop machines. None if time is virtual.
+        now: the present time, with a time zone.
+        query_history: the results of the provider's Prometheus query, if it has a query.
+        clock_trusted_from: the earliest plausible time. If `now` is earlier, the provider gives no answer,
+            because a wrong clock could start or stop machines. None if time is simulated.
     """
     now = now.replace(microsecond=0)  # metav1.Time has whole seconds
     inputs = Inputs(members=members, query_history=query_history, published_active=stored.active)
     answer = _answer(logic, inputs, now, clock_trusted_from)
-    if not answer.settled:  # it is uncertain for a moment, so the stored status stays
+    if not answer.settled:  # the answer is uncertain for a moment, so the stored status stays
         return Publication(status=stored, answer=None, wake_at=answer.wake_at)
     active = stored.active if answer.active is None else answer.active
     return Publication(
@@ -102,7 +102,7 @@ def _answer(
 
 
 def _events(stored: ProviderStatus, generation: int, answer: LogicAnswer) -> Iterator[Event]:
-    """Return Events for a changed answer, and for a new reason why there is none."""
+    """Yield an Event if the provider's answer has changed, or if it has no answer for a new reason."""
     if answer.active is not None:
         if stored.active is not None and stored.active is not answer.active:
             reason = reasons.WINDOW_OPENED if answer.active else reasons.WINDOW_CLOSED
@@ -110,7 +110,7 @@ def _events(stored: ProviderStatus, generation: int, answer: LogicAnswer) -> Ite
         return
     ready = condition(stored.conditions, reasons.READY)
     is_reported = ready is not None and ready.status == "False" and ready.reason == answer.reason
-    # A new generation that is refused again may have another error.
+    # An edited spec that is still invalid may have another error under the same reason, so report it again.
     is_refused_again = answer.reason == reasons.INVALID_SPEC and stored.observed_generation != generation
     if not is_reported or is_refused_again:
         severity = EventType.NORMAL if answer.reason == reasons.EXPIRED else EventType.WARNING

@@ -119,7 +119,7 @@ class Memory:
             return None
         if self.owner_waits_since is None:
             self.owner_waits_since = now
-            # The back-off of a graceful drain must not keep the owner waiting.
+            # Clear the back-off for pods that came back after an eviction: the owner must not wait for it.
             self.drain = attrs.evolve(self.drain, returning=())
         head_start_ends = self.owner_waits_since + HEAD_START
         self.stops_work = now >= head_start_ends
@@ -135,12 +135,13 @@ class Memory:
         process keeps `status.record`, the machine's history.
         """
         capi_machine = value_of(obs.capi_machine)
-        if capi_machine is not None and is_ours(capi_machine.metadata, obs.machine.metadata, None):
+        if capi_machine is not None and is_ours(capi_machine.metadata, obs.machine.metadata, recorded=None):
             self.provider_id = capi_machine.provider_id or self.provider_id
         if self.spec_check is not None and not is_unstored_result(self.spec_check, obs.machine):
-            self.spec_check = None
+            self.spec_check = None  # status now has this result of a dry run, or the result is outdated
         clock_jump = self._clock_jump(now, monotonic, removing=obs.machine.status.shutdown is not None)
-        self._update_drain_history(obs.pods, now - clock_jump)
+        now_without_jump = now - clock_jump
+        self._update_drain_history(obs.pods, now_without_jump)
         pods = self._with_our_evictions(obs.pods)
         return attrs.evolve(
             obs,
@@ -183,15 +184,14 @@ class Memory:
             return None
         node = value_of(obs.node)
         changed_at = node.ready_changed_at if node is not None else None
-        # Remember a change of the Node's readiness that happened during the period. A stale cache may show it
-        # only after the period has ended, at `status_found_correct_at`.
-        if changed_at is not None and (
-            self.status_found_correct_at is None or changed_at <= self.status_found_correct_at
-        ):
+        period_end = self.status_found_correct_at  # None while the period lasts
+        # Remember a change of the Node's readiness that happened during the period, even if a stale cache
+        # shows the change only afterwards.
+        if changed_at is not None and (period_end is None or changed_at <= period_end):
             self.ready_changed_at = changed_at
         return Unseen(
             since=recording.led_until,
-            until=self.status_found_correct_at,
+            until=period_end,
             ready_changed_at=self.ready_changed_at,
         )
 
@@ -206,21 +206,22 @@ class Memory:
 
     def remember_outcome(self, outcome: Outcome, now: datetime) -> bool:
         """Store the outcome of the actions for the next observation. Return whether to requeue at once."""
-        blocked = tuple(sorted(outcome.blocked, key=lambda entry: entry.uid))
-        blocked_have_changed = blocked != self.blocked
-        self.blocked = blocked
-        self.tries = self.tries + 1 if blocked else 0
+        refused_evictions = tuple(sorted(outcome.blocked, key=lambda entry: entry.uid))
+        refusals_have_changed = refused_evictions != self.blocked
+        self.blocked = refused_evictions
+        self.tries = self.tries + 1 if refused_evictions else 0
         if outcome.evicted:
             self.evicted |= outcome.evicted
+            # `forcing` has the pods that the decision meant to delete with a short grace period.
             self.forced |= self.forcing & outcome.evicted
         had_failure = self.failure is not None
         if outcome.failed is not None:
             self._remember_failure(outcome.failed, now)
-        elif not outcome.outdated:
+        elif not outcome.outdated:  # after a failed precondition, the earlier failure may still apply
             self.failure = None
         failure_has_ended = had_failure and self.failure is None
         # Requeue after an eviction too: the watch of the pods may not have begun, and would not report it.
-        return blocked_have_changed or bool(outcome.evicted) or failure_has_ended
+        return refusals_have_changed or bool(outcome.evicted) or failure_has_ended
 
     def _remember_failure(self, failed: StepFailed, now: datetime) -> None:
         """Store a failure. If the same step failed last time, it keeps the time of its first failure."""
@@ -234,7 +235,8 @@ class Memory:
         """Whether to write an unchanged status again, because the API server has dropped fields of it.
 
         An outdated CRD causes that. Only the response to a write shows whether the server stores all fields
-        now. So a new process writes once if the status reports the fault, and then retries at intervals.
+        now. So a new process writes once if the status has the condition StatusStored, which reports dropped
+        fields. After that, it retries at intervals.
         """
         if self.status_written_at is None:
             return condition(status.conditions, reasons.STATUS_STORED) is not None
@@ -297,7 +299,7 @@ class Memory:
         if not self.evicted or not isinstance(pods, Present):
             return pods
         self.evicted &= {pod.uid for pod in pods.value}
-        self.forced &= self.evicted
+        self.forced &= self.evicted  # those evicted pods that got a short grace period
         marked = [self._as_being_deleted(pod) if pod.uid in self.evicted else pod for pod in pods.value]
         return Present(tuple(marked))
 
@@ -307,8 +309,9 @@ class Memory:
             self.drain = DrainHistory()
         elif isinstance(pods, Present):
             # Limit the history: the pods of a closed Node are watched for as long as it stays closed.
-            past_pods = len(self.drain.owners) - len(pods.value)
-            if past_pods > _MOST_PAST_PODS:
+            pods_ever_seen = len(self.drain.owners)
+            pods_gone = pods_ever_seen - len(pods.value)
+            if pods_gone > _MOST_PAST_PODS:
                 self.drain = DrainHistory()
             self.drain = self.drain.after_listing(pods.value, self.evicted, now)
 
@@ -319,16 +322,17 @@ class Memory:
         """
         if pod.uid not in self.forced:
             return attrs.evolve(pod, deleting=True)
-        # `pod.forced` means that the pod's first deletion was short. If the pod was being deleted already,
-        # ours was not the first, and has only shortened the grace period.
-        return attrs.evolve(pod, deleting=True, forced=pod.forced or not pod.deleting, shortened=True)
+        # `pod.forced` means that the pod's first deletion had a short grace period. A later short deletion
+        # sets only `shortened`.
+        our_deletion_is_first = not pod.deleting
+        return attrs.evolve(pod, deleting=True, forced=pod.forced or our_deletion_is_first, shortened=True)
 
     def _pod_ages(self, obs: Observation, now: datetime, monotonic: float) -> Mapping[str, timedelta]:
         """Return for how long this process has seen each pod that a drain has to end, by uid.
 
         `pods_first_seen_at` remembers when each pod was first seen. If it is empty, as after a restart of the
-        controller, a pod begins with the time for which status has reported it. The age of a pod restarts if
-        the pod gains or loses the label that skips drains.
+        controller, each pod's initial age is estimated from the machine's status. The age of a pod restarts
+        if the pod gains or loses the label that skips drains.
         """
         if isinstance(obs.pods, Unknown):
             return {}
@@ -347,10 +351,11 @@ class Memory:
 def _waits_for_a_duration(status: ScheduledMachineStatus) -> bool:
     """Whether the machine waits for a length of time, and not for a time of day.
 
-    That is so during a removal, and while a provider's new answer is ignored until it has been steady.
+    That is so during a removal, and while a provider's new answer has not yet lasted long enough to count.
     """
-    spot = status.spot_schedule
-    return status.shutdown is not None or (spot is not None and spot.ignored_answer is not None)
+    is_removing = status.shutdown is not None
+    schedule = status.spot_schedule
+    return is_removing or (schedule is not None and schedule.ignored_answer is not None)
 
 
 def _is_short_deletion(action: Action) -> TypeGuard[DeletePod | EvictPod]:

@@ -60,23 +60,23 @@ def lint_schedule(kind: str, spec: object, *, at: datetime | None = None) -> lis
     """
     checked = read_spec(kind, spec)
     model: type = type(checked)
-    written: Mapping[str, Any] = without_nulls(schema_of(model), spec)
-    line = compile_local_timeline(checked)
+    written: Mapping[str, Any] = without_nulls(schema_of(model), spec)  # the advice quotes these values
+    timeline = compile_local_timeline(checked)
     today = to_unix_seconds(at) // DAY_SECONDS if at is not None else None
-    after_every_date = -EARLIEST_DAY
+    after_every_date = -EARLIEST_DAY  # days count from 1970, so EARLIEST_DAY is far below 0
     from_today = Days(EARLIEST_DAY if today is None else today, after_every_date)
     return [
         *_lint_timezone(checked),
         *_lint_hour_ranges(checked, written),
         *_lint_24_hour_windows(written),
-        *(Advice(*gap) for gap in short_gaps(checked, line)),
+        *(Advice(*gap) for gap in short_gaps(checked, timeline)),
         *_lint_ignored_fields(checked, written),
         *_lint_early_closes(written),
         *_lint_overrides(checked, written),
-        *(Advice(*remark, is_often_harmless=True) for remark in dates_still_open(checked, line, today)),
+        *(Advice(*remark, is_often_harmless=True) for remark in dates_still_open(checked, timeline, today)),
         *(Advice(*remark, is_often_harmless=True) for remark in reopened_holidays(checked, from_today)),
-        *_lint_never_active(checked, line, at),
-        *_lint_repeated_transitions(checked, line, at),
+        *_lint_never_active(checked, timeline, at),
+        *_lint_repeated_transitions(checked, timeline, at),
     ]
 
 
@@ -127,10 +127,11 @@ def _lint_hour_ranges(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterato
         for index, entry in enumerate(fields["hoursOfDay"]):
             field = f"{path}hoursOfDay[{index}]"
             for first, last in grammar.ranges(entry):
+                # A range up to hour 23 ends at midnight, as its author expects.
                 if first < last < _LAST_HOUR:
                     text = f"the last hour is included: {first}-{last} ends at {last:02}:59:59"
                     yield Advice(field, entry, text, is_often_harmless=True)
-                elif last < first and not every_day:
+                elif last < first and not every_day:  # with all seven days, no night is cut at midnight
                     yield Advice(
                         field,
                         entry,
@@ -198,8 +199,9 @@ def _lint_overrides(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[
                 entry["close"],
                 "not later than open, so the schedule is closed on these dates",
             )
-        # To end a window at midnight is no attempt to open its date.
-        if override.windows is None and (override.open, override.close) != (None, "24:00"):
+        # `close: "24:00"` alone only ends a window at midnight, so it is not meant to reopen a holiday.
+        only_closes_at_midnight = override.open is None and override.close == "24:00"
+        if override.windows is None and not only_closes_at_midnight:
             for position, days in enumerate(map(days_of, override.dates)):
                 if any(common_days(days, holiday) for holiday in holidays):
                     text = (
@@ -209,12 +211,12 @@ def _lint_overrides(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[
                     yield Advice(f"{field}.dates[{position}]", entry["dates"][position], text)
 
 
-def _lint_never_active(checked: ScheduleSpec, line: Line, at: datetime | None) -> Iterator[Advice]:
+def _lint_never_active(checked: ScheduleSpec, timeline: Line, at: datetime | None) -> Iterator[Advice]:
     """Yield advice if the schedule is never active, or never again after `at`."""
     if isinstance(checked, TimeBasedSpec) and not checked.enabled:
         yield Advice("enabled", checked.enabled, "never active, because this is false")
         return
-    schedule = Schedule(checked.timezone, line)
+    schedule = Schedule(checked.timezone, timeline)
     if not schedule.active_s(FIRST_SECOND) and schedule.next_transition_s(FIRST_SECOND) is None:
         yield Advice(_usual_hours_field(checked), None, "never active: no local time is inside")
     elif at is not None and not schedule.active(at) and schedule.next_transition(at) is None:
@@ -225,19 +227,23 @@ def _lint_never_active(checked: ScheduleSpec, line: Line, at: datetime | None) -
         )
 
 
-def _lint_repeated_transitions(checked: ScheduleSpec, line: Line, at: datetime | None) -> Iterator[Advice]:
+def _lint_repeated_transitions(
+    checked: ScheduleSpec, timeline: Line, at: datetime | None
+) -> Iterator[Advice]:
     """Yield advice about transitions in the next two years that occur twice, because the clock goes back."""
     if at is None:
         return
     zone_offsets = offsets(checked.timezone)
     second = to_unix_seconds(at)
     end = second + _TWO_YEARS
+    # `zone_offsets.at` returns the start and end of a period with one UTC offset, and that offset.
     _, changes_at, old_offset = zone_offsets.at(second)
     while changes_at < end:
         _, next_change, new_offset = zone_offsets.at(changes_at)
+        # The local times that occur twice. If the clock goes forward, this range is empty.
         repeats_from = changes_at + new_offset
         repeats_until = changes_at + old_offset
-        edge = line.after(repeats_from)  # the local time at which the schedule next opens or closes
+        edge = timeline.after(repeats_from)  # the local time at which the schedule next opens or closes
         if edge is not None and edge < repeats_until:
             text = (
                 f"at {format_instant(from_unix_seconds(changes_at))} the clock in {checked.timezone} "

@@ -65,12 +65,14 @@ def tools_that_would_undo(machine: Mapping[str, Any], change: FieldChange) -> di
     """
     values = {manager: written["value"] for manager, written in _last_written_values(machine, change).items()}
     if (value := value_at(last_applied(machine), *change.path)) is not None:
+        # A client-side apply leaves its manifest in an annotation. Both kubectl and Argo CD apply that way.
         by_argo = any(entry.get("manager") == _ARGO_CD for entry in edits(mapping_field(machine, "metadata")))
         values.setdefault(_ARGO_CD if by_argo else "kubectl", value)
     if _is_skipped_by_flux(machine):
         values.pop(_FLUX, None)
     if _HELM_RELEASE not in _appliers(machine):
-        # Without a server-side apply, the value may be a mere default. `_may_be_drift` covers that case.
+        # If Flux's helm-controller wrote without server-side apply, its value may be only the field's
+        # default, and not from the chart. `_may_be_drift` covers that case.
         values.pop(_HELM_RELEASE, None)
     return {
         _TOOLS.get(manager, f"the field manager {manager}"): value
@@ -164,14 +166,17 @@ def needs_ownership(machine: Mapping[str, Any], change: FieldChange) -> bool:
 def _may_be_drift(machine: Mapping[str, Any], change: FieldChange) -> bool:
     """Whether a HelmRelease has written another value to the field, and so may undo the change as drift.
 
-    That value may have been only the default of the field.
+    This is uncertain: the written value may be only the field's default, and not come from the chart.
     """
     written = _last_written_values(machine, change).get(_HELM_RELEASE)
     return written is not None and written["value"] != change.value
 
 
 def _hides_manifest(machine: Mapping[str, Any], change: FieldChange) -> bool:
-    """Whether a kubectl edit owns the field, so that `managedFields` do not show if a manifest has it."""
+    """Whether an edit with kubectl has taken over the field, so that a manifest may have it unnoticed.
+
+    That needs a tool that applies the machine, and no evidence of which value any tool last wrote.
+    """
     edited = any(
         _owns_field(entry, change)
         and entry.get("manager") in ("kubectl-patch", "kubectl-edit", "kubectl-annotate")
@@ -227,7 +232,8 @@ def _replaced_values(machine: Mapping[str, Any], change: FieldChange) -> dict[st
     current: dict[str, Mapping[str, Any]] = {}
     for manager, entry in _undoing_managers(machine).items():
         record = mapping_field(records, manager)
-        if "value" in record and record.get("time") == entry.get("time"):
+        has_applied_again = record.get("time") != entry.get("time")
+        if "value" in record and not has_applied_again:
             current[manager] = record
     return current
 
@@ -246,11 +252,9 @@ def _evidence_by_field(machine: Mapping[str, Any]) -> Mapping[str, Any]:
 
 def _is_skipped_by_flux(machine: Mapping[str, Any]) -> bool:
     """Whether a label or annotation tells Flux to skip the machine, so that Flux undoes no change."""
+    metadata = mapping_field(machine, "metadata")
     return any(
-        text_of(
-            mapping_field(mapping_field(machine, "metadata"), place), f"kustomize.toolkit.fluxcd.io/{key}"
-        ).lower()
-        == value
+        text_of(mapping_field(metadata, place), f"kustomize.toolkit.fluxcd.io/{key}").lower() == value
         for place in ("labels", "annotations")
         for key, value in _SKIPPED_BY_FLUX
     )

@@ -40,12 +40,12 @@ class NameCheck:
     ) -> aiohttp.ClientResponse:
         """Refuse a request if the server's name resolves to a local address; an aiohttp client middleware.
 
-        It guards a tenant's server behind a proxy, where this process opens no socket to the server itself.
-        After the first check that passes, it checks no more.
+        A tenant writes that name. Behind a proxy, this process opens no socket to the server, so there is no
+        socket address to check instead. Once a request has passed, later requests are not checked.
         """
         if not self._passed:
             try:
-                # All of them: the proxy may choose any.
+                # Check every address, because the proxy may connect to any of them.
                 for address in await _addresses(request.host):
                     refuse_local(address)
             except OSError as error:

@@ -144,17 +144,21 @@ class Watching(Generic[V]):
     def apply_list(self, items: Iterable[Object], version: str) -> list[CacheChange[V]]:
         """Replace the cache by the items of a list at `version`, and return the difference.
 
-        Our own writes and deletions stay in effect if they are newer than the list. They count as older if
-        they happened before the list was requested, or if versions went back after a restore of etcd.
-        If `items` raises, nothing changes.
+        Our own writes and deletions stay in effect if they are newer than the list. The list overrules them,
+        whatever their versions, if they happened before it was requested, or if versions went back after a
+        restore of etcd. If `items` raises, nothing changes.
         """
         overruled = self._overruled_by_list(version)
-        deletions = {
+        valid_deletions = {
             key: stamp
             for key, stamp in self._undelivered_deletions.items()
             if overruled.deletions.get(key) != stamp
         }
-        still_undelivered = {key: stamp for key, stamp in deletions.items() if older(version, stamp.version)}
+        # Keep each deletion that the watch has yet to deliver: its object is newer than the list, or (in the
+        # loop below) the list still has the object.
+        still_undelivered = {
+            key: stamp for key, stamp in valid_deletions.items() if older(version, stamp.version)
+        }
         objects: dict[Key, V] = {}
         stamps: dict[Key, _Stamp] = {}
         for item in items:
@@ -162,7 +166,7 @@ class Watching(Generic[V]):
             if key is None:
                 continue
             stamp = _with_content_hash(_stamp_of(item), item)
-            if key in deletions and self._is_known_deleted(key, stamp):
+            if key in valid_deletions and self._is_known_deleted(key, stamp):
                 still_undelivered[key] = self._undelivered_deletions[key]
                 continue
             stamps[key] = stamp
@@ -170,14 +174,14 @@ class Watching(Generic[V]):
             # `_read` gets None as the previous value, so that it reuses no part of it:
             # after a restore of etcd, the same generation may have another content.
             objects[key] = self.objects[key] if is_unchanged else self._read(item, None)
-        ahead = self._keys_ahead_of_list(version, overruled)
-        for key in ahead:
+        keys_of_newer_writes = self._keys_ahead_of_list(version, overruled)
+        for key in keys_of_newer_writes:
             objects[key] = self.objects[key]
             stamps[key] = self._stamps[key]
         self.version = version
         self._reached_version = version
         self.served = True
-        self._keys_ahead_of_watch = ahead
+        self._keys_ahead_of_watch = keys_of_newer_writes
         self._undelivered_deletions = still_undelivered
         self._undelivered_before_list = _Undelivered(writes={}, deletions={})
         return self._replace_cache(objects, stamps)
@@ -185,6 +189,7 @@ class Watching(Generic[V]):
     def _overruled_by_list(self, version: str) -> _Undelivered:
         """Return the writes and deletions that a list at `version` overrules, whatever their versions."""
         if self.went_back(version):
+            # After a restore of etcd, the list overrules every cached object and every deletion.
             return _Undelivered(writes=self._stamps, deletions=self._undelivered_deletions)
         return self._undelivered_before_list
 
@@ -217,7 +222,7 @@ class Watching(Generic[V]):
         return [self.objects[key] for key in self._index.keys_referring_to(index_key)]
 
     def is_gone(self, key: Key) -> bool:
-        """Whether the server reported this name's object deleted, and no other of that name since."""
+        """Whether the object with this key was reported deleted, and the key has had no new object since."""
         return key in self._gone
 
     def expect_creation(self, key: Key) -> None:
@@ -247,8 +252,9 @@ class Watching(Generic[V]):
     def apply_own_write(self, item: Object) -> CacheChange[V] | None:
         """Put the response to our own write into the cache, so that the next reconcile sees it.
 
-        Ignore it, and return None, if the cache has this or a later version, or the object was deleted since.
-        Otherwise the key is ahead of the watch, whose older events about it are then ignored.
+        Return None and change nothing if the server does not serve the kind, if the cache has this or a later
+        version, or if the object was deleted since. Otherwise the cache is now ahead of the watch for this
+        object, and ignores older events about it.
         """
         if not self.served:
             return None
@@ -289,7 +295,7 @@ class Watching(Generic[V]):
         return self._drop(key)
 
     def drop_expired_version(self) -> None:
-        """Drop a version that is too old: the next step is a list. The cache stays until then."""
+        """Forget the watch's expired resourceVersion, so that a list follows. The cached objects stay."""
         self.version = None
 
     def mark_unserved(self) -> bool:
@@ -326,6 +332,7 @@ class Watching(Generic[V]):
             self._keys_ahead_of_watch.discard(key)
             if _is_same_version(cached_stamp, stamp):
                 return None
+        # The watch reports a new object of this name, so it has passed the deletion of the earlier object.
         self._undelivered_deletions.pop(key, None)
         return self._put(key, stamp, item)
 
@@ -345,7 +352,7 @@ class Watching(Generic[V]):
             key in self._keys_ahead_of_watch and older(stamp.version, cached_stamp.version)
         ):
             return None
-        # The server also sends DELETED when an object only loses the label that the watch selects.
+        # If the watch has a label selector (`_labelled`), DELETED may only mean that the object lost a label.
         is_surely_deleted = not self._labelled or (item.get("metadata") or {}).get("deletionTimestamp")
         if is_surely_deleted:
             self._note_gone(key)
@@ -388,7 +395,7 @@ class Watching(Generic[V]):
 
 
 def key_of(item: Object) -> Key | None:
-    """Return the key of an object; None if it has no name. No API server sends such an object."""
+    """Return an object's namespace and name; None if it has no name, which only a faulty server causes."""
     metadata = item.get("metadata")
     if not isinstance(metadata, dict):
         return None
@@ -410,7 +417,7 @@ def _stamp_of(item: Object) -> _Stamp:
     fields: dict[str, Any] = metadata if isinstance(metadata, dict) else {}
     uid = fields.get("uid")
     version = fields.get("resourceVersion")
-    # Save memory: other objects refer to this one by the same uid.
+    # Intern the uid to save memory: other cached objects refer to this object by the same string.
     return _Stamp(
         sys.intern(uid) if isinstance(uid, str) else "", version if isinstance(version, str) else ""
     )

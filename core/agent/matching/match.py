@@ -105,8 +105,9 @@ class Matcher:
     def possible_links(self, facts: ProcessFacts) -> list[bytes]:
         """Return the paths in patterns that may be symbolic links to the process's executable.
 
-        The caller resolves them, and adds those that are to `facts.links`. Only paths with the name by which
-        the process was started are returned: `/usr/bin/vi` may link to busybox, which is also `ls`.
+        The caller resolves each path, and adds it to `facts.links` if it leads to the executable. A path is
+        returned only if the process was started under its file name. Otherwise the pattern `/usr/bin/vi`, a
+        link to busybox, would also match a busybox that runs as `ls`.
         """
         if not self._paths_by_file_name or facts.exe is None:
             return []
@@ -131,11 +132,13 @@ class Matcher:
             facts: the process.
             itself: the agent, which never counts.
             announced: whether the kernel has just reported that this process became another program.
-            earlier: a hit of the same process. A launcher still counts when it has become another program.
+            earlier: an earlier hit of the same process. It applies if no pattern matches now, so that a
+                listed launcher still counts after its exec of another program.
         """
         excluded = excluded_by_nature(facts, announced=announced)
         if excluded is not None:
             return Miss(excluded)
+        # After the kernel has reported the exec, `comm` already names the new program.
         in_exec = facts.in_exec and not announced
         if facts.is_of_windows:
             wanted, exceptions = self._windows_wanted, self._windows_exceptions
@@ -175,10 +178,10 @@ class Matcher:
         return _first_hit(wanted, facts, comm_is_old=False)
 
     def entries_of(self, hit: Hit) -> frozenset[Pattern]:
-        """Return the patterns that may have caused a hit: its text with any prefix, such as `exact:`.
+        """Return the patterns that may have caused a hit: those with its text, whatever their options.
 
-        After a change of the program list, the caller compares these to decide whether an earlier hit still
-        counts.
+        Options are prefixes such as `exact:`. After a change of the program list, the caller compares these
+        patterns to decide whether an earlier hit still counts.
         """
         return frozenset(
             pattern
@@ -212,11 +215,11 @@ class _Group:
             else:
                 self._patterns_by_name.setdefault(folded, pattern.text)
         self._names_cut_in_comm = [name for name in self._patterns_by_name if len(name) > COMM_BYTES]
-        # Do not search runtimes in folder names: /usr/lib/jvm/java-17/bin/javac is not java.
-        runtimes = [name for name in self._patterns_by_name if interpreter(name) in INTERPRETERS]
-        self._word_in_file_name = _whole_word_regex(runtimes)
+        # Search for an interpreter only in the file name: /usr/lib/jvm/java-17/bin/javac is not java.
+        interpreters = [name for name in self._patterns_by_name if interpreter(name) in INTERPRETERS]
+        self._word_in_file_name = _whole_word_regex(interpreters)
         self._word_in_path = _whole_word_regex(
-            [name for name in self._patterns_by_name if name not in runtimes]
+            [name for name in self._patterns_by_name if name not in interpreters]
         )
 
     def hit(self, facts: ProcessFacts, *, comm_is_old: bool) -> Hit | None:
@@ -258,7 +261,8 @@ class _Group:
     def _may_have_full_name(self, facts: ProcessFacts, name: bytes) -> bool:
         """Whether a process may be called `name`, of which `comm` has room for only the beginning.
 
-        argv[0] decides. If the read of the arguments hangs, the beginning has to be enough.
+        The caller has found that beginning in `comm`, and argv[0] must have the full name. Without argv,
+        return True only if reading it hangs, because then the full name cannot be checked.
         """
         if not facts.argv:
             return facts.read_hangs
@@ -280,7 +284,7 @@ class _Group:
         return None
 
     def _pattern_in_path(self, path: bytes) -> str | None:
-        """Return the pattern that is a whole word in a path. A runtime counts only in the file name."""
+        """Return the pattern that is a whole word in a path. An interpreter counts only in the file name."""
         folded = self._fold(path)
         match = None
         if self._word_in_path is not None:
@@ -299,7 +303,7 @@ class _Group:
         return None
 
     def words_in(self, argument: bytes) -> Iterator[str]:
-        """Yield the listed program names that are whole words in one argument. That alone is no match."""
+        """Yield the patterns' program names that are whole words in one argument, to report near misses."""
         for regex in (self._word_in_path, self._word_in_file_name):
             if regex is None:
                 continue
@@ -311,13 +315,14 @@ def _apply_exceptions(exceptions: Sequence[_Group], facts: ProcessFacts) -> Miss
     """Apply the `except:` patterns to a matching process. Return None if the process still counts.
 
     Return a Miss if an exception matches, or if the process has ended before its arguments were read and has
-    left no child running. Return Undecided while it has no arguments yet.
+    left no child running. Return Undecided during an exec, when its arguments cannot be read yet.
     """
     if facts.in_exec and not facts.is_dead:
         return UNDECIDED  # an exception may be in the arguments
     if _first_hit(exceptions, facts, comm_is_old=False):
         return Miss(Exclusion.EXCEPTION)
-    # A program that has ended and left nothing running does not need the machine.
+    # Without its arguments, an exception cannot be ruled out. A program that has ended and left no child
+    # running does not need the host anyway.
     if facts.is_dead and not facts.argv and not facts.has_orphan:
         return Miss(Exclusion.UNREAD)
     return None
@@ -402,10 +407,11 @@ def mentions_only(facts: ProcessFacts, exe: bytes) -> bool:
     name = basename(exe)
     kind = interpreter(name)
     if kind not in INTERPRETERS:
+        # `only_mentions` looks the program up in the list of launchers, viewers, editors and the like.
         return only_mentions(name, facts.comm)
     program = started_program(kind, facts.argv)
     if is_shell(kind):
-        return program.from_code
+        return program.from_code  # True for `sh -c CODE`, False for `sh SCRIPT`
     if only_mentions(kind, facts.comm):
         return True
     if kind == b"busybox" and program.operand is not None:
@@ -416,4 +422,4 @@ def mentions_only(facts: ProcessFacts, exe: bytes) -> bool:
 def _applet_mentions(applet: bytes, argv: tuple[bytes, ...]) -> bool:
     """Whether the arguments of a busybox applet only name other programs, as for `vi` or `sh -c`."""
     name = basename(applet)
-    return started_program(name, argv).from_code if is_shell(name) else only_mentions(name, b"")
+    return started_program(name, argv).from_code if is_shell(name) else only_mentions(name, comm=b"")

@@ -19,8 +19,9 @@ def keep_ends_after_request(
 ) -> dict[int, datetime]:
     """Return until when each user keeps the host, by uid, after `asker` has run `request --until`.
 
-    An `until` in the past cancels. A privileged user shortens all `ends`. Other users change only their own
-    end. Their first request adds no end if another user's end is later.
+    `ends` has these times before the request. An `until` in the past cancels the asker's keep. A privileged
+    asker also shortens the keeps of all other users to `until`. An asker without a keep gets no entry if
+    another user's keep lasts beyond `until`.
     """
     new_ends = {uid: end for uid, end in ends.items() if now < end}
     if asker.is_privileged:

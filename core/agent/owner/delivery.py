@@ -41,13 +41,15 @@ class Match:
 def was_lent_at_match(match: Match, node: NodeState, uptime: float) -> bool:
     """Whether the Node's present loan had already begun when the match happened.
 
-    A match from before the loan must not end it. Only durations are compared, so a wrong clock on the host
-    does no harm. `uptime` is the present time.
+    A match is a cause to request the host, such as the start of the owner's program. A match from before the
+    loan must not end that loan. Only durations are compared, so a wrong clock on the host does no harm.
+    `uptime` is the host's present uptime in seconds.
     """
     if node.closed:
         return not node.is_closed_and_idle  # while pods of borrowers remain, each match counts
     match_age = uptime - match.uptime
-    if node.lent_since:
+    is_plain_node = bool(node.lent_since)  # a Node of Cluster API has no such annotation
+    if is_plain_node:
         return _was_plain_node_lent(match, node, match_age)
     return _did_node_exist(match, node, match_age)
 
@@ -59,23 +61,25 @@ def _was_plain_node_lent(match: Match, node: NodeState, match_age: float) -> boo
     """
     if node.lent_seconds is None or node.lent_seconds < 0:
         return True
-    # `match.uid` is the loan that the agent knew at the match. It is only the Node's uid if the Node was
-    # already open before the controller began the loan.
-    was_loan_known = match.uid in {node.loan_id, node.uid}
-    return was_loan_known or match_age <= max(_IN_DOUBT, node.lent_seconds + _ROUNDING)
+    loan_id_at_match = match.uid
+    # If the Node was open but had no `lent_since` yet, its loan id was just its uid.
+    was_loan_known = loan_id_at_match in {node.loan_id, node.uid}
+    longest_loan_age = node.lent_seconds + _ROUNDING  # the API server rounds its times to seconds
+    # A match of the last `_IN_DOUBT` seconds always counts, because the controller's clock may be ahead.
+    return was_loan_known or match_age <= max(_IN_DOUBT, longest_loan_age)
 
 
 def _did_node_exist(match: Match, node: NodeState, match_age: float) -> bool:
     """Whether the match happened after the creation of a Node of Cluster API, which begins its loan.
 
-    `match_age` and `node.age` are seconds until now. `match.uid` identifies the Node that the agent had read
-    before the match. A match younger than `_AT_ONCE` has caused the present read, and gets the benefit of the
-    doubt unless the agent knew another Node.
+    `match_age` and `node.age` are in seconds. `match.uid` identifies the Node that the agent had read before
+    the match. Each match makes the agent read the Node again, which takes up to `_AT_ONCE` seconds. A Node
+    found within that time counts as older than the match, unless the agent had read a different Node before.
     """
     if match.uid is None:  # the agent had not read the Node
         return match_age <= max(_AT_ONCE, node.age)
     least_node_age = node.age - _ROUNDING  # the API server rounds its times to seconds
-    if not match.uid:  # the agent had found no loan
+    if not match.uid:  # "": the agent had found no Node, or a closed Node
         return match_age <= max(_AT_ONCE, least_node_age)
     return match.uid == node.uid or match_age <= least_node_age
 
@@ -86,13 +90,14 @@ def awaits_kubelet(
     """Whether a cause to request the host (`match`) should wait until the kubelet reports the new boot id.
 
     The agent writes no request to a Node whose ids differ from the host's, as the boot id does after a
-    reboot. The wait is limited. It counts from the match or from `online_since`, whichever is later: that is
-    the uptime since which the API server has been reachable, and the kubelet could not report before.
+    reboot. The wait lasts at most `_KUBELET_START` seconds, from the match or from `online_since`, whichever
+    is later. `online_since` is the uptime at which the API server became reachable, for the kubelet too.
     """
     if node.is_closed_and_idle:  # a request would end no pods
         return False
     identity_after_report = attrs.evolve(node.identity, boot_id=host.boot_id)
-    is_other_host = bool(identity_problem("", host, identity_after_report))
+    # If the ids would differ even with the new boot id, waiting is useless. The name is only for a message.
+    is_other_host = bool(identity_problem(name="", host=host, node=identity_after_report))
     if is_other_host:
         return False
     seconds_waited = uptime - max(match.uptime, online_since)

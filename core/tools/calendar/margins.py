@@ -47,17 +47,20 @@ def around_sessions(calendar: SessionCalendar, margins: Margins, *, active: bool
     """Return a calendar that is open during the sessions and margins; if not `active`, at all other times.
 
     Raises:
-        InvalidSpec: it would never be open.
+        InvalidSpec: the resulting calendar would never be open.
     """
     if active and not margins:
         return calendar
     zone = calendar.zone
     sessions = dict(calendar.sessions)
-    # The margins of the day before and the day after the range may reach into it. If the calendar lacks such
-    # a day, assume the sessions of the same weekday, one week further inside the range.
+    # The calendar covers the days from `first` to `last`, but the margins of the two adjacent days may reach
+    # into that range. If such a day has no entry, copy the sessions of the nearest same weekday in the range.
     for day, shift in ((calendar.first - _DAY, -_WEEK), (calendar.last + _DAY, _WEEK)):
-        usual = tuple((start + shift, end + shift) for start, end in sessions.get(day - shift, ()))
-        sessions.setdefault(day, usual)
+        same_weekday = day - shift
+        assumed_sessions = tuple(
+            (start + shift, end + shift) for start, end in sessions.get(same_weekday, ())
+        )
+        sessions.setdefault(day, assumed_sessions)
     open_by_day = {}
     for day in days(calendar.first, calendar.last):
         nearby_sessions = (

@@ -29,9 +29,9 @@ def limited_statements(remarks: Sequence[MachineMessage], reason: str) -> list[S
 def sentence(statement: Statement, *, glue: str = ": ", example: bool = True) -> str:
     """Return the message of a check result for machines with the same trouble, with some of their names.
 
-    If all have the same message, it is quoted once. Otherwise the result is a count and a summary, and with
-    `example` also the first machine's message, unless the causes differ. `glue` is between a name and its
-    message.
+    If all machines have the same message, it is quoted once. Otherwise the result has their count and a
+    summary. `example` adds the first machine's message to that, unless the machines' causes differ. `glue`
+    is the text between a machine's name and its message.
     """
     first, *others = statement.remarks
     if statement.is_quote:
@@ -41,7 +41,8 @@ def sentence(statement: Statement, *, glue: str = ": ", example: bool = True) ->
         f"{count_with_noun(len(statement.remarks), 'machine')} ({join_first_names(statement.machines)}): "
         f"{statement.text}"
     )
-    if any(each.summary != statement.text for each in statement.remarks):
+    causes_differ = any(each.summary != statement.text for each in statement.remarks)
+    if causes_differ:
         return f"{text}; their causes differ"
     return f"{text}. For example, {first.machine}{glue}{first.message}" if example else text
 

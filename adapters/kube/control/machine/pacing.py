@@ -40,8 +40,8 @@ class Pacing:
     def failure(self, machine: str, *, urgent: bool) -> StepFailed | None:
         """Return the failure to report if another program keeps undoing the writes to a machine's Node.
 
-        `urgent` selects the writes for a reclaim or the kill switch. A timer enqueues the machine when the
-        failure expires.
+        `urgent` selects the writes for a reclaim or the kill switch. If there is a failure, this also sets a
+        timer that enqueues the machine when the failure expires.
         """
         history = self._writes.get(machine)
         if history is None or (report := history.report(self.now(), urgent=urgent)) is None:
@@ -61,7 +61,7 @@ class Pacing:
             )
 
     def forget(self, machine: str) -> None:
-        """Drop the writes of a machine that is gone."""
+        """Drop the history of Node writes for a machine that is gone."""
         self._writes.pop(machine, None)
 
     async def close(self) -> None:

@@ -36,11 +36,12 @@ class RunningWrites:
     async def perform(self, child: ChildKey, action: Action, send: Send) -> Outcome:
         """Start a write unless it is in progress, and await it. Cancelling this call does not cancel it.
 
-        A reconcile may stop waiting, and the next one joins the same write. Otherwise no write with a short
-        time-out would ever pass a slow webhook.
+        A reconcile may time out while a slow webhook delays the write. If that cancelled the write, it would
+        never succeed. So the write goes on, and the next reconcile awaits the same write.
         """
         if (write := self._writes.get((child, action))) is None:
-            task = asyncio.create_task(_outcome_of(action, send), name=step_of(action)[1])
+            _kind, description = step_of(action)
+            task = asyncio.create_task(_outcome_of(action, send), name=description)
             write = self._writes[child, action] = _Write(task)
             task.add_done_callback(lambda _: self._forget(child, action))
         write.waiters += 1
@@ -60,12 +61,16 @@ class RunningWrites:
         await cancel_and_wait(*(write.task for write in self._writes.values()))
 
     def _forget(self, child: ChildKey, action: Action) -> None:
-        """Remove an ended write from those in progress. Log its error if no reconcile waits to report it."""
+        """Remove an ended write from those in progress. Log its error if no reconcile waits to report it.
+
+        A failed precondition (`Outdated`) is not logged.
+        """
         write = self._writes.pop((child, action))
         error = None if write.task.cancelled() else write.task.exception()
         if error is not None and not write.waiters and not isinstance(error, Outdated):
-            trace = None if isinstance(error, FivespotError) else error
-            _LOG.warning("could not %s: %s", step_of(action)[1], error, exc_info=trace)
+            unexpected_error = None if isinstance(error, FivespotError) else error
+            _kind, description = step_of(action)
+            _LOG.warning("could not %s: %s", description, error, exc_info=unexpected_error)
 
 
 async def _outcome_of(action: Action, send: Send) -> Outcome:
