@@ -19,7 +19,7 @@ def kubeconfig(url: str, authority: CertificateAuthority | None, token: str) -> 
     if authority is not None:
         cluster["certificate-authority-data"] = b64encode(authority.certificate).decode()
     else:
-        # Without this setting, each client would load all CA certificates of the machine, which takes longer
+        # Without this setting, each client would load all CA certificates of the system, which takes longer
         # than all other work of a test.
         cluster["insecure-skip-tls-verify"] = True
     return json.dumps(
@@ -38,6 +38,7 @@ def reset(transport: asyncio.BaseTransport | None) -> None:
     """Reset a connection, as the kernel does when a process dies with unread data."""
     if isinstance(transport, asyncio.Transport):
         if (connection := transport.get_extra_info("socket")) is not None:
+            # With lingering on (1) for 0 seconds, closing the socket sends a TCP reset.
             connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
         transport.abort()
 

@@ -95,7 +95,8 @@ def unrecognized(kind: str, why: str) -> Refused:
 
 def patch_makes_no_object(why: str) -> Refused:
     """Return the 422 error for a patch whose result is not a valid object of the kind."""
-    return invalid("", "", "", ("FieldValueInvalid", "patch", f'Invalid value: "...": {why}'))
+    group = kind = name = ""  # this error names no object
+    return invalid(group, kind, name, ("FieldValueInvalid", "patch", f'Invalid value: "...": {why}'))
 
 
 def precondition_failed(group: str, plural: str, etcd_key: str, wanted_uid: str, stored_uid: str) -> Refused:

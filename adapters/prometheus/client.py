@@ -61,21 +61,22 @@ class Prometheus:
 
         Raise QueryError if the query fails, or is meant for another server.
         """
+        # `own_server` says which Prometheus server the schedule is meant for.
         if refusal := query.own_server.refusal(self._url):
             raise QueryError(reasons.PROMETHEUS_NOT_CONFIGURED, refusal)
         return await self.query(query.text, hold_if_empty=query.hold_if_empty)
 
     async def query(self, query: str, *, hold_if_empty: bool = False) -> bool:
-        """Return whether a PromQL query counts as true. Raise QueryError without a true or false answer.
+        """Return whether a PromQL query counts as true. Raise QueryError if it has no usable result.
 
-        With `hold_if_empty`, an empty result is such an error instead of false, so the schedule keeps its
-        last answer.
+        An empty result counts as false. With `hold_if_empty`, it raises QueryError instead, so that the
+        schedule keeps its last answer.
         """
         status, body = await self._post(query)
         return truth_of(self._decode(status, body), hold_if_empty=hold_if_empty)
 
     async def _post(self, query: str) -> tuple[int, bytes]:
-        """Send a query, and return the HTTP code and the body. Raise QueryError without a response."""
+        """Send a query, and return the HTTP code and the body. Raise QueryError if no response arrives."""
         try:
             # POST, since a query may be longer than proxies accept in a URL.
             async with self._session.post(
@@ -129,7 +130,10 @@ class Prometheus:
         return {"Authorization": f"Bearer {token}"}
 
     def _tls_settings(self) -> ssl.SSLContext | bool:
-        """Return the TLS settings. They are made anew when the file has changed."""
+        """Return the TLS context that trusts the CA file; without that file, True (aiohttp's default).
+
+        The context is made anew when the file's content has changed.
+        """
         if self._ca_file is not None:
             try:
                 ca = self._ca_file.read_bytes()

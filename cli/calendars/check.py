@@ -27,7 +27,10 @@ _MAX_SHOWN: Final = 20
 
 @defer_skip_notes()
 def compare_manifest(path: str, ics: Path | None) -> None:
-    """Compare the schedules of a manifest with the file `ics`, or without it with their exchanges.
+    """Compare the generated schedules in the manifest `path` with the calendars that they were made from.
+
+    With `ics`, compare the schedules that were made from that iCalendar file. Without it, compare those that
+    were made from an exchange's calendar.
 
     Raises:
         click.exceptions.Exit: a schedule differs. The status is 1.
@@ -43,6 +46,7 @@ def compare_manifest(path: str, ics: Path | None) -> None:
         )
     file_name = ics.name if ics is not None else None
     fold_lines(sys.stdout)
+    # `origin.file` is None for an exchange, so without `ics` this chooses the schedules of exchanges.
     chosen = [origin for origin in origins if origin.file == file_name]
     other_sources = ", ".join(sorted({origin.calendar for origin in origins if origin.file != file_name}))
     if not chosen and ics is None:
@@ -82,6 +86,7 @@ def _report_differences(origin: CalendarOrigin, ics: Path | None) -> bool:
     """
     provider = origin.provider
     spec = origin.provider.body["spec"]
+    # The first and the last day, the value of --during, and the margins around each interval.
     days, during, margins = origin.options()
     calendar: SessionCalendar | EventCalendar
     if ics is None:

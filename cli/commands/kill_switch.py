@@ -67,6 +67,7 @@ def command(
     """  # noqa: D301 - click keeps the lines after a backspace
     require_one_selector_kind(selection, everything=everything)
     is_bulk = len(selection.names) != 1
+    # Without --yes, turning on the switch of several machines is only a dry run.
     unconfirmed = is_bulk and not (yes or clear or dry_run)
     dry_run |= unconfirmed
     change = kill_switch_change(on=not clear)
@@ -88,7 +89,9 @@ def command(
         state = _state_when_off(machine) if clear else _state_when_on(machine)
         if not clear and _why_node_stays_open(machine):
             still_open.append(key)
+        # Even with the same value, the patch is a change if it takes over a field that Flux would remove.
         is_changed = machine.intent.kill_switch != change.value or needs_ownership(stored, change)
+        # If a tool will undo the switch, the warning advises another command that keeps the host out.
         alternative = "" if clear else lasting_keep_out_advice(stored, "NAME" if is_bulk else key)
         return MachineResult(
             key,
@@ -98,6 +101,7 @@ def command(
         )
 
     lease = (lease_namespace, lease_name)
+    # `by_patch` reads the machines with an empty patch, for users who may only patch them.
     outcomes = asyncio.run(
         change_selected_machines(
             cluster, selection, "setting kill switches", set_switch, lease, by_patch=not dry_run
@@ -129,9 +133,10 @@ def _state_when_on(machine: MachineView) -> str:
 
 def _state_when_off(machine: MachineView) -> str:
     """Return the end of the message after the kill switch was turned off: which rule decides now."""
-    if killed_by(machine):
+    if killed_by(machine):  # a kill switch keeps all machines of its host out
         return "off, but that of another machine with the same host is on"
-    after = attrs.evolve(machine, intent=attrs.evolve(machine.intent, kill_switch=False))
+    switched_off = attrs.evolve(machine, intent=attrs.evolve(machine.intent, kill_switch=False))
     override = current_override(machine, current_time())
     decider = f"override '{override}'" if override else "schedule"
-    return f"off: its {decider} decides{stronger_rule_text(after)}{owner_first(after)}"
+    # Append a sentence each if another rule, or the owner, may still keep the machine out.
+    return f"off: its {decider} decides{stronger_rule_text(switched_off)}{owner_first(switched_off)}"

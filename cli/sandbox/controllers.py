@@ -31,7 +31,11 @@ from fivespot.core.tools.simulation.prerequisites import missing_objects
 _BEGIN: Final = datetime.min.replace(tzinfo=UTC)
 _POLICY: Final = Policy(agent_silent_after=None)
 """The stand-in for node agents renews no heartbeat."""
-_SYSTEM: Final = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": SYSTEM_NAMESPACE}}
+_SYSTEM_NAMESPACE_MANIFEST: Final = {
+    "apiVersion": "v1",
+    "kind": "Namespace",
+    "metadata": {"name": SYSTEM_NAMESPACE},
+}
 
 
 @attrs.frozen(kw_only=True)
@@ -84,7 +88,7 @@ async def sandbox(
     async with cluster(clock) as api_cluster:
         api_cluster.serve_kinds(manifests.documents, manifests.allowed)
         created = missing_objects(manifests.fleet, manifests.documents, api_cluster.kubeconfig)
-        api_cluster.apply([_SYSTEM, *created])
+        api_cluster.apply([_SYSTEM_NAMESPACE_MANIFEST, *created])
         try:
             skipped = api_cluster.apply(manifests.documents)
         except Refused as refused:
@@ -124,7 +128,7 @@ async def _run_controllers(
     The stand-ins simulate Cluster API, the hosts and their agents; `delays` says how long hosts take to start
     and stop. They use the client `other_client`, and the controllers use `gateway`.
     """
-    # No resync: a virtual week would spend most of its time on a thousand of them.
+    # No periodic resync: a virtual week would have a thousand resyncs, and spend most of its time on them.
     controllers: list[Controller] = [
         MachineController(
             gateway, clock, policy=_POLICY, allowed=manifests.allowed, allow_local_child=True, resync=None
@@ -135,6 +139,7 @@ async def _run_controllers(
             for kind in PROVIDER_KINDS
         ),
     ]
+    # If several machines name one Node, only the first gets it, so its status determines the simulated owner.
     first_machines = (first.view for first, *_ in by_node(manifests.fleet.machines))
     owners = {machine.intent.node_name: owner_from_status(machine, clock.now()) for machine in first_machines}
     async with asyncio.TaskGroup() as group:

@@ -16,8 +16,9 @@ def reports_owner_not_first(status: ScheduledMachineStatus) -> Condition | None:
 
 
 def reports_kept_connection(reachable: Condition) -> bool:
-    """Whether ChildClusterReachable says that the controller can still give hosts back by its old connection.
+    """Whether ChildClusterReachable says that the controller keeps a connection to give hosts back.
 
-    Release 0.5.0 reported this only in the message. It is the fallback for a status without `connectionKept`.
+    Release 0.5.0 reported this only in the condition's message. Use this function for a status that lacks
+    `connectionKept`.
     """
     return "the controller keeps its connection to give hosts back" in reachable.message

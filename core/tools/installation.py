@@ -24,7 +24,11 @@ def for_trial(manifests: Iterable[dict[str, Any]]) -> list[dict[str, Any]]:
 
 
 def configured(manifest: dict[str, Any], image: str, allowed: AllowedGroups) -> dict[str, Any]:
-    """Return an object of deploy/ with this image, and with the flags and permissions for these groups."""
+    """Return a copy of a manifest from deploy/ that uses `image`, and allows the API groups in `allowed`.
+
+    These are the groups of Cluster API's bootstrap and infrastructure objects. They go into the controller's
+    flags and into its RBAC rules.
+    """
     manifest = copy.deepcopy(manifest)
     if manifest["kind"] in ("Deployment", "DaemonSet"):
         for container in manifest["spec"]["template"]["spec"]["containers"]:
@@ -32,13 +36,14 @@ def configured(manifest: dict[str, Any], image: str, allowed: AllowedGroups) -> 
             if container["name"] == "controller":
                 container["args"] += _group_flags(allowed)
     for rule in manifest.get("rules", ()):
+        # An RBAC rule that names exactly the default groups gets the allowed groups instead.
         if set(rule["apiGroups"]) == set(DEFAULT_GROUPS.every):
             rule["apiGroups"] = sorted(allowed.every)
     return manifest
 
 
 def _group_flags(allowed: AllowedGroups) -> list[str]:
-    """Return the controller's flags for the allowed API groups; none for a list that has its default."""
+    """Return the controller's flags for the allowed API groups. Omit a flag that would set its default."""
     options = (
         ("--bootstrap-group", allowed.bootstrap, DEFAULT_GROUPS.bootstrap),
         ("--infrastructure-group", allowed.infrastructure, DEFAULT_GROUPS.infrastructure),

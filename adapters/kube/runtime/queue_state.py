@@ -10,8 +10,7 @@ A key is in one of these states:
   more afterwards, no matter how often it was added.
 * A dirty key may run again at once (`claim_rerun`), unless a more urgent key waits.
 * An appointment (`add_at`, `add_at_wall_time`) adds the key at a later time. For each clock, only the
-earliest one
-  counts. Taking a key cancels its appointments, so each run has to make a new one.
+  earliest one counts. Taking a key cancels its appointments, so each run has to make a new one.
 * The most urgent key is taken first. Tenants with equally urgent keys take turns, each with the key that has
   waited longest. Every FAIR-th take serves the least urgent keys first, so that they never starve.
 * A flow is the urgent keys of one tenant, or its removals, or its other keys. A spare worker serves only
@@ -56,16 +55,16 @@ class Queue(Generic[K]):
 
     def __attrs_post_init__(self) -> None:
         """Start empty. A key is ready, being processed (dirty if added again), or due at a later time."""
-        # One lane for each urgency, by tenant. Dictionaries are ordered sets here: first in, first out.
+        # A lane has the ready keys of one urgency, by tenant (a namespace), in the order of their arrival.
         # The keys are in an OrderedDict, because a plain dict is slow to find its first key after removals.
         self._lanes: tuple[dict[str, OrderedDict[K, None]], ...] = tuple({} for _ in Urgency)
         self._ready: dict[K, Urgency] = {}
-        self._processing: dict[K, tuple[str, Urgency]] = {}
+        self._processing: dict[K, tuple[str, Urgency]] = {}  # each key's tenant and urgency class
         self._dirty: dict[K, Urgency] = {}
         self._due: _Appointments[K, float] = _Appointments()  # by the monotonic clock
         self._dates: _Appointments[K, datetime] = _Appointments()  # by the wall clock
         self._failures: dict[K, int] = {}
-        self._regular_takes = 0
+        self._regular_takes = 0  # counted so that every FAIR-th take can prefer the least urgent keys
 
     def __len__(self) -> int:
         """The number of keys that can be taken now. A dirty key counts only after `done`."""
@@ -115,8 +114,8 @@ class Queue(Generic[K]):
     def retry(self, key: K, now: float, random: Random, at_least: float = 0.0) -> float:
         """Requeue a failed key after a back-off that grows with each failure in a row. Return its seconds.
 
-        Urgent keys and removals have shorter back-offs. `at_least` is a server's Retry-After, which counts up
-        to the longest back-off.
+        Urgent keys and removals have shorter back-offs. `at_least` is a server's Retry-After in seconds. It
+        lengthens the delay, but not beyond the longest back-off.
         """
         failures = self._failures.get(key, 0) + 1
         self._failures[key] = failures
@@ -146,8 +145,8 @@ class Queue(Generic[K]):
             now: the monotonic clock, for the appointments of `add_at`.
             at: the wall clock, for the appointments of `add_at_wall_time`.
             min_urgency: keys that are less urgent than this are not taken.
-            min_busy_workers: for a spare worker, the number of regular ones. It takes nothing while fewer are
-                busy.
+            min_busy_workers: 0 for a regular worker. A spare worker passes the number of regular workers,
+                and takes nothing while fewer keys than that are in progress.
         """
         self._add_due_keys(now, at)
         order = _MOST_URGENT_FIRST[: min_urgency + 1]  # down to and including `min_urgency`
@@ -158,6 +157,7 @@ class Queue(Generic[K]):
                 order = order[::-1]
         key = self._peek(order, min_busy_workers)
         if key is not None:
+            # Record the key's flow (tenant and urgency class), which spare workers now skip.
             self._processing[key] = _flow(self._tenant(key), self._ready[key])
             self._leave_lane(key)
             self._drop_appointments(key)
@@ -172,8 +172,13 @@ class Queue(Generic[K]):
                 self.add(key)
 
     def ready(self, min_urgency: Urgency, min_busy_workers: int = 0) -> bool:
-        """Whether a key waits that `take` would return."""
-        return self._peek(_MOST_URGENT_FIRST[: min_urgency + 1], min_busy_workers) is not None
+        """Whether a key waits that is at least as urgent as `min_urgency`, and that the worker may take.
+
+        `min_busy_workers` is 0 for a regular worker. A spare worker passes the number of regular workers,
+        because it takes a key only while they are all busy.
+        """
+        order = _MOST_URGENT_FIRST[: min_urgency + 1]  # down to and including `min_urgency`
+        return self._peek(order, min_busy_workers) is not None
 
     def _peek(self, order: tuple[Urgency, ...], min_busy_workers: int) -> K | None:
         """Return the next ready key by the urgencies in `order`, without taking it; else None.
@@ -198,15 +203,17 @@ class Queue(Generic[K]):
     def lower_urgency(self, key: K, urgency: Urgency) -> None:
         """Lower the urgency of the next run of a key that was added again while it is being processed.
 
-        The present run may have done the urgent part. The rest must not occupy a worker for urgent keys.
+        The present run may have done the urgent part of the work. The next run must then not occupy a worker
+        that is reserved for urgent keys.
         """
         if key in self._dirty:
-            self._dirty[key] = max(self._dirty[key], urgency)
+            self._dirty[key] = max(self._dirty[key], urgency)  # a higher Urgency is less urgent
 
     def claim_rerun(self, key: K, min_urgency: Urgency = Urgency.ROUTINE) -> bool:
-        """Whether a key in progress has to run again at once: it is dirty, and no more urgent key waits.
+        """Return whether the worker that processes `key` has to run it again at once.
 
-        If so, the key is no longer dirty. A key below `min_urgency` is left to other workers, as in `take`.
+        It has to if the key is dirty (added again during its run), is at least as urgent as `min_urgency`,
+        and no more urgent key waits. The key is then no longer dirty. A lower Urgency is more urgent.
         """
         urgency = self._dirty.get(key)
         if urgency is None or urgency > min_urgency:
@@ -219,9 +226,9 @@ class Queue(Generic[K]):
         return True
 
     def _drop_appointments(self, key: K) -> None:
-        """Cancel the delayed adds of a key that is about to run. Each run schedules its own."""
-        self._due.drop(key)
-        self._dates.drop(key)
+        """Cancel the delayed adds of a key that is about to run. The run has to request them anew."""
+        self._due.drop(key)  # by the monotonic clock
+        self._dates.drop(key)  # by the wall clock
 
     def done(self, key: K) -> None:
         """End the processing of a key, after a success or a failure. A dirty key is enqueued again.
@@ -245,9 +252,10 @@ class Queue(Generic[K]):
 
 
 def _flow(tenant: str, urgency: Urgency) -> tuple[str, Urgency]:
-    """Return a key's flow: its tenant, and whether it is urgent, a removal, or any other key.
+    """Return a key's flow: its tenant (a namespace), and whether it is urgent, a removal, or any other key.
 
-    Keys of one flow tend to hang together, so a spare worker skips flows that are being processed.
+    If the run of one key blocks, other keys of its flow would probably block, too. So a spare worker takes no
+    key from a flow that has a key in progress.
     """
     return tenant, min(urgency, Urgency.CHANGE)  # ROUTINE, the highest value, counts as CHANGE
 
@@ -273,7 +281,10 @@ class _Appointments(Generic[K, W]):
             self._drop_stale_entries()
 
     def _drop_stale_entries(self) -> None:
-        """Rebuild the heap. Each reconcile leaves a stale entry, which could stay for months."""
+        """Rebuild the heap without the entries of times that were cancelled or replaced.
+
+        Each reconcile leaves such an entry, which could otherwise stay in the heap for months.
+        """
         live = {key: (when, number, key) for when, number, key in self._heap if self._when.get(key) == when}
         self._heap = sorted(live.values())
 

@@ -15,7 +15,8 @@ from fivespot.core.agent.install.units import HIDDEN_FOLDERS
 def hidden_file_problem(kubeconfigs: Sequence[str], text: bytes | None) -> str:
     """Return an error message if systemd would hide a file that the service needs; else an empty text.
 
-    The service needs one of the `kubeconfigs`, the files that it names, and the program list `text`.
+    The files checked are the `kubeconfigs`, the files that they refer to, and the program list. `text` is the
+    content that `install` will write to the program list; None if it writes no list.
     """
     for path, what, remedy in _needed_files(kubeconfigs, text):
         if folder := _hiding_folder(path):
@@ -26,7 +27,7 @@ def hidden_file_problem(kubeconfigs: Sequence[str], text: bytes | None) -> str:
 def _needed_files(kubeconfigs: Sequence[str], text: bytes | None) -> Iterator[tuple[str, str, str]]:
     """Yield each file that the service needs: its path, its description, and the remedy if it is hidden.
 
-    `text` is the content that `install` will write to the program list CONFIG; None if it writes no list.
+    `text` is what `install` will write to the program list CONFIG_PATH; None if it writes no list.
     """
     for path in kubeconfigs:
         remedy = f"copy it to a folder such as {CONFIG_PATH.parent}, and name the copy"
@@ -34,8 +35,8 @@ def _needed_files(kubeconfigs: Sequence[str], text: bytes | None) -> Iterator[tu
         for field, named in _named_files(path):
             yield named, f"{named}, the {field} of {path}", f"{remedy} in the kubeconfig"
     if text is not None:
-        # CONFIG may be a link into a hidden folder. If its content changes, `install` replaces the link by a
-        # file, so only the folder has to be checked.
+        # CONFIG_PATH may be a link into a hidden folder. If its content is unchanged, the link stays, and has
+        # to be checked. Otherwise `install` replaces the link by a file, so only its folder is checked.
         list_path = CONFIG_PATH if read_file(CONFIG_PATH) == text else CONFIG_PATH.parent
         yield str(list_path), f"the list {CONFIG_PATH}", "replace the link by a copy"
 
@@ -47,6 +48,7 @@ def _named_files(kubeconfig: str) -> Iterator[tuple[str, str]]:
     """
     with suppress(NoCluster):
         merged = merge([kubeconfig], Files())
+        # Without a current context, take the first one by name.
         context_name = merged.current or min(merged.contexts, default="")
         context = merged.contexts.get(context_name, Entry())
         cluster = merged.clusters.get(context.text("cluster"), Entry())
@@ -61,8 +63,10 @@ def _named_files(kubeconfig: str) -> Iterator[tuple[str, str]]:
 
 
 def _hiding_folder(path: str) -> str:
-    """Return the folder that systemd hides and through which `path` leads, also by links; else empty."""
+    """Return the folder of HIDDEN_FOLDERS that `path` leads through, also by way of links; else empty."""
     visited: list[bytes] = []
     real_path(os.fsencode(path), root=b"", visit=visited.append)  # collect each folder on the way
     # Resolve the hidden folders, too: /home may be a link to /var/home.
-    return next((folder for folder in HIDDEN_FOLDERS if real_path(os.fsencode(folder), b"") in visited), "")
+    return next(
+        (folder for folder in HIDDEN_FOLDERS if real_path(os.fsencode(folder), root=b"") in visited), ""
+    )

@@ -77,7 +77,7 @@ class Programs:
         self._paused_until = 0.0
         """The monotonic time at which this scan's only pause ends; 0 until that pause has begun."""
         self._slow_reads: list[_Reading] = []
-        """The unfinished reads. It is replaced and never changed, because any thread may read it."""
+        """The unfinished reads. The list is replaced and never changed, because any thread may read it."""
         self._matching: dict[int, _MatchingProcess] = {}
         self._pids_to_reread: set[int] = set()
         self._logged_hangs: dict[int, int] = {}
@@ -99,9 +99,9 @@ class Programs:
 
     @property
     def oldest_read_started_at(self) -> float:
-        """The monotonic start of the oldest unfinished read of /proc, which reveals a hang; else infinity.
+        """The monotonic time at which the oldest unfinished read of /proc began; else infinity.
 
-        Any thread may ask.
+        A time long ago reveals a hang. Any thread may read this property.
         """
         return min((reading.job.begun_at for reading in self._slow_reads), default=math.inf)
 
@@ -111,7 +111,7 @@ class Programs:
         return _TOO_MANY_HANGS if count_reads_in_flight() >= MAX_READS_IF_OLD_PROCESS else ""
 
     def switch_list(self, config: AgentConfig) -> None:
-        """Switch to another program list. Forget the processes that matched by an entry which it lacks."""
+        """Use the program list in `config`. Forget the processes that matched by a pattern now removed."""
         old_matcher = self._matcher
         self._matcher = Matcher(config)
         self._matching = {
@@ -123,9 +123,10 @@ class Programs:
     def _is_still_listed(self, process: _MatchingProcess, old_matcher: Matcher) -> bool:
         """Whether a process stays a match after the program list has changed.
 
-        It does if the new list has all patterns of `old_matcher` that may have caused its hit.
+        It does if the new list still has each pattern of `old_matcher` by which the process may have matched.
+        A process whose match is only a guess, because its read has hung, stays a match too.
         """
-        if process.earlier is None:  # no hit is recorded, because the read hung
+        if process.earlier is None:  # `earlier` is the last hit; a guess is not recorded there
             return True
         hit = process.earlier.hit
         return old_matcher.entries_of(hit).issubset(self._matcher.entries_of(hit))
@@ -139,10 +140,10 @@ class Programs:
             process.is_reported = False
 
     def begin_scan(self, *, whole: bool) -> None:
-        """Begin a scan of all processes, or of those that are due. `advance_scan` does the reading.
+        """Begin a scan of all processes (`whole`), or of those that are due. `advance_scan` does the reading.
 
-        Due are the new, the matching and the undecided processes, the rest of the last scan, and some older
-        processes in turn.
+        A process is due if it is new, matches, was undecided, or was not reached by the last scan. So are a
+        few of the other processes, which take turns.
         """
         self._scan = next_scan(self._scan, self._procfs.pids())
         self._forget_ended_processes(running=self._scan.listed)
@@ -202,21 +203,25 @@ class Programs:
         return False
 
     def _handle_finished_read(self, reading: _Reading) -> None:
-        """Remember and report a process that matches, and forget one that no longer does."""
+        """Remember and report a process that matches, and forget a process that no longer matches.
+
+        If a file in /proc has hung, the result rests on the process's name alone. The next scan reads such a
+        process again, and also a process whose result is undecided.
+        """
         if reading.matcher is not self._matcher:
             # The program list has changed during the read.
             self.examine(reading.pid, announced=reading.announced)
             return
         examined = reading.job.result()
         if examined is None:
-            return
+            return  # the process has ended
         facts, result = examined
         if facts.read_hangs or isinstance(result, Undecided):
             self._pids_to_reread.add(facts.pid)
         if facts.read_hangs:
             self._log_hang(facts)
             if self._was_excluded_by_arguments(facts):
-                return
+                return  # an earlier, complete read counts for more than the name
         else:
             self._update_exclusion_by_arguments(facts, result)
         if isinstance(result, Hit):
@@ -239,7 +244,10 @@ class Programs:
             self._excluded_by_arguments.pop(facts.pid, None)
 
     def _handle_miss(self, pid: int, reading: _Reading) -> None:
-        """Forget the match that was known when the read began. A match that was found since then stays."""
+        """Forget the match of a process that `reading` has found not to match.
+
+        If another read has recorded a new match for this pid since `reading` began, keep that newer match.
+        """
         if self._matching.get(pid) is reading.known_match:
             self._matching.pop(pid, None)
 
@@ -263,14 +271,19 @@ class Programs:
             process = _MatchingProcess(facts.started)
             self._matching[facts.pid] = process
         is_new_hit = process.earlier is None or process.earlier.hit != hit
-        # Store the hit for later reads of this process. After a hang, it is only a guess from the name.
+        # Store the hit for later reads of this process. Do not store it if the read has hung: the hit is then
+        # only a guess from the process's name.
         if is_new_hit and not facts.read_hangs:
             process.earlier = EarlierHit(hit, facts.started, facts.exe, facts.comm)
         return process
 
     def _pause_scan_once(self) -> None:
-        """Pause after a scan's first report, so that the thread of the request gets the interpreter."""
-        if not self._paused_until:
+        """Pause the scan after its first report of a match; later reports cause no pause.
+
+        The pause frees the GIL for the thread that sends the reclaim request.
+        """
+        has_paused = bool(self._paused_until)
+        if not has_paused:
             self._paused_until = time.monotonic() + _PAUSE_AFTER_REPORT
 
     def _log_match(self, facts: ProcessFacts, hit: Hit, at: datetime) -> None:

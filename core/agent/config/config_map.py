@@ -83,10 +83,10 @@ def config_text_in(data: Mapping[str, Any]) -> str:
 
 
 def widened(config: AgentConfig) -> AgentConfig:
-    """Return a configuration without `programs` that matches every process which `config` matches.
+    """Return a configuration without the key `programs` that matches every process which `config` matches.
 
-    It is for old agents, which refuse that key. Exceptions and `exact:` are dropped, so such an agent may
-    request the host too often, but misses no program of the owner.
+    The result is for old agents, which refuse that key. Patterns that exclude a process, and the prefix
+    `exact:`, are dropped. So an old agent may request the host too often, but misses no program of the owner.
     """
     wanted = [pattern for pattern in config.patterns if not pattern.is_exception]
     return attrs.evolve(

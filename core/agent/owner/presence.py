@@ -62,9 +62,10 @@ class Presence:
         return Presence(self.signs | {PresenceSign.UNKNOWN}, self.since, self.checked)
 
     def away_seconds(self, now: float) -> float:
-        """Return the seconds for which the owner was away at the last check.
+        """Return for how many seconds the owner had been away at the last check.
 
-        Return 0 if that check has found a sign of the owner, or is too old at the uptime `now`.
+        Return 0 if that check has found a sign of the owner, or if it lies more than `_GAP` seconds before
+        the uptime `now`.
         """
         return 0.0 if self.signs or now - self.checked > _GAP else self.checked - self.since
 
@@ -72,29 +73,34 @@ class Presence:
         """Return the part of a heartbeat that tells the controller whether the owner is away.
 
         `now` is the uptime, and `at` is the same instant by the host's wall clock.
-        It is empty unless the Node has `awayFor` and `wanted-until`. The owner is reported as away only while
-        the controller asks, so that the cluster does not learn the owner's hours.
+        The result is empty unless the Node has `awayFor` and `wanted-until`. The owner is reported as away
+        only while the controller asks, so that the cluster does not learn the owner's hours.
         """
         if node is None or node.away_for is None or node.wanted_until is None:
             return EMPTY_HEARTBEAT
         if not node.asks_if_owner_is_away(at):
             return presence_heartbeat(away=False)
         away = self.away_seconds(now) >= needed_absence(node.away_for.seconds)
-        return presence_heartbeat(
-            away=away, lock_unreported=bool(self.signs & {PresenceSign.LOCK_UNREPORTED, PresenceSign.CONSOLE})
-        )
+        # A login on a text console reports no screen lock either.
+        lock_unreported = bool(self.signs & {PresenceSign.LOCK_UNREPORTED, PresenceSign.CONSOLE})
+        return presence_heartbeat(away=away, lock_unreported=lock_unreported)
 
 
 def needed_absence(away_for: int) -> int:
     """Return the seconds after which the owner counts as away: `awayFor`, but at least a minimum.
 
-    The minimum keeps a program that starts again and again from flooding the API server with heartbeats.
+    Without the minimum, a program that starts again and again would switch the owner between present and
+    away, and flood the API server with heartbeats.
     """
     return max(away_for, LEAST_ABSENCE)
 
 
 def presence_heartbeat(*, away: bool, lock_unreported: bool = False) -> Heartbeat:
-    """Return the part of a heartbeat that says that the owner is away, or that no screen lock is reported."""
+    """Return the part of a heartbeat that says that `awayFor` works, with the agent's report on the owner.
+
+    The report is AWAY if the owner is `away`. Else it is LOCK_UNREPORTED if a session does not tell when its
+    screen is locked (`lock_unreported`). Otherwise there is no report.
+    """
     if away:
         return heartbeat_for_feature(AWAY_FOR, answer=OwnerReport.AWAY)
     return heartbeat_for_feature(AWAY_FOR, answer=OwnerReport.LOCK_UNREPORTED if lock_unreported else None)

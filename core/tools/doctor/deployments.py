@@ -67,7 +67,8 @@ def our_deployments(found: Sequence[Deployment]) -> list[Deployment]:
 def replicas(found: Sequence[Deployment], namespace: str, *, has_leader: bool) -> Iterator[CheckResult]:
     """Check that the Deployments of the controller and the providers exist and have available replicas.
 
-    If there is a leader, a missing Deployment is no failure: 5-Spot may run outside the cluster.
+    `has_leader` says that a controller holds the leader's Lease. A missing Deployment is then no failure,
+    because 5-Spot may run outside the cluster.
     """
     if not our_deployments(found):
         if not has_leader:
@@ -100,7 +101,7 @@ def check_placement(
         for node in nodes:
             refusal = _why_unschedulable(deployment.pod, node, lent)
             nodes_by_refusal.setdefault(refusal, []).append(name_of(node))
-        fits_a_node = "" in nodes_by_refusal
+        fits_a_node = "" in nodes_by_refusal  # an empty refusal means that the Node takes the pod
         if nodes_by_refusal and not fits_a_node:
             why = "; ".join(
                 f"{join_first_names(names)}: {refusal}" for refusal, names in sorted(nodes_by_refusal.items())
@@ -127,7 +128,10 @@ def _why_unschedulable(pod: Object, node: Object, lent: Collection[str]) -> str:
 
 
 def _check_availability(deployment: Deployment, namespace: str) -> CheckResult:
-    """Check that a Deployment of 5-Spot has all its replicas. It fails with none, and warns with too few."""
+    """Check that a Deployment of 5-Spot has all its replicas.
+
+    The check fails if no replica is available. It warns if some are missing, or the Deployment has a failure.
+    """
     subject = f"Deployment {namespace}/{deployment.name}"
     if not deployment.wanted:
         fix = f"kubectl scale deployment {deployment.name} -n {namespace} --replicas=2"

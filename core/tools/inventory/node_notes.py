@@ -18,7 +18,7 @@ from fivespot.core.tools.inventory.nodes import machine_name
 
 _MAX_PODS_NAMED: Final = 10
 _LIST_PODS: Final = "kubectl get pods -A --field-selector spec.nodeName="
-_CONSENT_FOLLOWS: Final = "5-Spot touches a Node only after this consent:"
+_CONSENT_COMMAND_HEADING: Final = "5-Spot touches a Node only after this consent:"
 
 
 def system_notes(nodes: Iterable[Mapping[str, Any]]) -> list[str]:
@@ -54,8 +54,9 @@ def drain_notes(
 ) -> list[str]:
     """Return notes on the pods that the first drain will evict from the open Nodes.
 
-    `pods` has the pods of some of these Nodes, by Node name; a value is None if they could not be read.
-    `at_once` says that an open Node is drained even within its hours, because no agent has reported yet.
+    `pods` has the pods of some of the open Nodes, by Node name; a value is None if they could not be read.
+    The other open Nodes are only counted. `at_once` says that an open Node is drained even within its hours:
+    its machine waits for the owner to be away, which no agent has reported yet.
     """
     if not nodes:
         return []
@@ -81,7 +82,10 @@ def drain_notes(
 
 
 def _eviction_text(node: str, pods: Sequence[PodView] | None) -> str:
-    """Name the pods that a drain evicts from the Node; empty if there are none. None means unread pods."""
+    """Return a text that names the pods which a drain evicts from the Node; empty if it evicts no pod.
+
+    `pods` is None if the Node's pods could not be read.
+    """
     see_pods = f"; see `{_LIST_PODS}{node}`"
     if pods is None:
         return f"5-Spot will evict the pods of {node}, which could not be read{see_pods}"
@@ -101,8 +105,9 @@ def consent_notes(
 ) -> list[str]:
     """Return notes on what the Nodes need before they can be lent from `namespace`.
 
-    The last note is the command that sets the consent label, unless all Nodes have it. `with_machine` names
-    the Nodes that have a machine already; if they have consented, they need nothing.
+    A Node consents by a label whose value is the namespace. The last note is the command that sets this
+    label, unless all Nodes have it. `with_machine` names the Nodes that have a machine already; such a Node
+    gets no note if it has consented.
     """
     nodes = [
         node for node in nodes if node.name not in with_machine or node.labels.get(CONSENT_LABEL) != namespace
@@ -112,6 +117,7 @@ def consent_notes(
     flag = f"--register-with-taints={CLOSED_TAINT}:NoSchedule"
     notes = [f"start each kubelet with {flag}, or a Node that registers anew is open"]
     for node in nodes:
+        # Warn if the controller would refuse the Node even after its consent.
         consenting = attrs.evolve(node, labels={**node.labels, CONSENT_LABEL: namespace})
         if refused := refusal(Metadata(name=machine_name(node.name), namespace=namespace), consenting):
             notes.append(warning(refused.message))
@@ -130,7 +136,7 @@ def consent_notes(
             )
         )
     if missing := [name for name, consent in consents.items() if consent != namespace]:
-        notes.append(_CONSENT_FOLLOWS)
+        notes.append(_CONSENT_COMMAND_HEADING)
         notes.append(messages.consent_command(missing, namespace))
     return notes
 
@@ -139,6 +145,6 @@ def unchecked_notes(names: Mapping[str, Sequence[str]]) -> list[str]:
     """Return the notes for Nodes that could not be read. `names` has the Node names of each namespace."""
     return [
         warning("the names of the Nodes are not checked, and 5-Spot will evict the pods that run there"),
-        _CONSENT_FOLLOWS,
+        _CONSENT_COMMAND_HEADING,
         *(messages.consent_command(nodes, namespace) for namespace, nodes in names.items()),
     ]

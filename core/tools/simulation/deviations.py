@@ -42,8 +42,8 @@ def deviations(
     Args:
         run: the simulation.
         seen: the phases of each machine, `namespace/name`, with the instants at which they began, in order.
-        settled: the instant from which phases are compared. A simulation begins with machines that have
-            joined long ago.
+        settled: the instant from which phases are compared. Earlier ones may differ, because simulated
+            machines have joined before the start, and real machines still have to join.
         tolerance: how much earlier or later than in the simulation a phase may begin.
     """
     first_deviations = (
@@ -73,6 +73,9 @@ def _first_deviation(
 def _phases_between(
     seen: Sequence[tuple[datetime, Phase]], start: datetime, end: datetime
 ) -> list[tuple[datetime, Phase | None]]:
-    """Return the phase at `start`, and the later ones before `end`."""
+    """Return the phase at `start`, and each later phase that begins before `end`, with their start times.
+
+    `seen` has each phase with the time at which it began. The phase at `start` is None if none had begun.
+    """
     before = [phase for at, phase in seen if at <= start]
     return [(start, before[-1] if before else None), *((at, phase) for at, phase in seen if start < at < end)]

@@ -38,7 +38,10 @@ _NEVER_AWAY: Final = SimulatedOwner(ongoing_visit_ids=frozenset({-1}))
 
 
 def is_left_alone(machine: MachineView) -> bool:
-    """Whether the stored status says that the machine may not touch its Node. Only a person can end that."""
+    """Whether the stored status says that the machine may not touch its Node, as without the Node's consent.
+
+    Only a person can remove such a cause.
+    """
     return reason_of(machine.status) in NODE_LEFT_ALONE_REASONS
 
 
@@ -74,7 +77,8 @@ def awaits_absence(machine: MachineView) -> bool:
 def owner_from_status(machine: MachineView, start: datetime) -> SimulatedOwner:
     """Return the simulated owner of a machine's Node, as the stored status suggests.
 
-    An owner who is present leaves at `start`; or never, if the agent cannot report or the host is off.
+    If the machine does not wait for its owner to be away, the owner is always away. Otherwise the owner
+    leaves at `start`; or never, if the agent cannot report or the host is off.
     """
     if not awaits_absence(machine):
         return ALWAYS_AWAY
@@ -90,9 +94,11 @@ def with_simulated_heartbeat(machine: MachineView, node: NodeView | None, now: d
     """
     if node is None or machine.spec is None or machine.intent.away_for is None:
         return node
+    # Combine the heartbeat of a healthy agent with its report on the owner.
     beat = expected_heartbeat(agent_file(machine.spec)) | presence_heartbeat(away=not awaits_absence(machine))
     annotations = {
         names.AWAY_FOR_ANNOTATION: machine.intent.away_for.text,
+        # An agent reports only while the controller asks, so let the ask end in the future.
         names.WANTED_UNTIL_ANNOTATION: format_instant(add_clamped(now, timedelta(hours=1))),
         names.AGENT_HEARTBEAT: beat.text(now),
     }
@@ -100,12 +106,13 @@ def with_simulated_heartbeat(machine: MachineView, node: NodeView | None, now: d
 
 
 def _kept_until(machine: MachineView) -> datetime | None:
-    """Return the end of the owner's `5spot-agent request --until`; None without such a request.
+    """Return until when the owner keeps the host by `5spot-agent request --until`; else None.
 
     If status has a hold from such a request, but no `keptUntil`, assume the longest keep that is allowed.
     """
     hold = reclaimed(machine)
     latest_end = None
+    # Only a hold from `request --until` ends when a keep expires.
     if hold and ends_of_hold(machine, hold.reason).when_keep_expires:
         latest_end = add_clamped(hold.since, LONGEST_KEEP)
     return stored_kept_until(machine) or latest_end
@@ -123,10 +130,10 @@ def by_node(machines: Iterable[Machine]) -> list[list[Machine]]:
 
 
 def _claim_order(machine: Machine) -> tuple[bool | str, ...]:
-    """Return the sort key for machines that name one Node. The first machine gets it in a simulation.
+    """Return the sort key for machines that name one Node. The first machine gets the Node in a simulation.
 
-    One that the controller has refused comes last. Before that, a lent machine wins, then one with a status,
-    then one that is not paused.
+    A machine that may not touch its Node comes last. Among the others, prefer a lent machine, then a machine
+    with a phase, then a machine that is not paused. False sorts before True.
     """
     view = machine.view
     status = machine.view.status
@@ -159,7 +166,8 @@ def node_of(machine: MachineView) -> NodeView | None:
         system_uuid=f"system-{name}",
         ready=True,
         taints=tuple(taints),
-        # Every refusal has the same phases as a missing consent.
+        # If the machine may not touch its Node, for any reason, simulate that by a missing consent label.
+        # The phases are the same.
         labels={} if is_left_alone(machine) else {names.CONSENT_LABEL: meta.namespace},
         annotations=annotations,
     )

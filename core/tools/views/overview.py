@@ -58,7 +58,11 @@ class Overview:
     warnings: tuple[str, ...] = ()
 
     def explanations(self) -> Mapping[Timeline, Explanation]:
-        """Return why each timeline's machines are lent or out at `start`, from its first machine."""
+        """Return why each timeline's machines are lent or out at `start`.
+
+        The machines of a timeline behave alike, so only its first machine is explained. A timeline without
+        machines is left out.
+        """
         timeline_by_first = {group.machines[0]: group for group in self.groups if group.names}
         first_machines = tuple(each for each in self.fleet.machines if each.key in timeline_by_first)
         explanations = verdicts(
@@ -82,9 +86,10 @@ class Overview:
         groups_by_change: dict[tuple[datetime, bool, str], list[Timeline]] = {}
         for group in self.groups:
             if not group.names:
-                continue
+                continue  # the timeline of a provider without machines
             for joins_at, leaves_at in group.spans(*JOINING_OR_LENT):
                 for at, joins in ((joins_at, True), (leaves_at, False)):
+                    # A span that reaches the edge of the overview has no change there.
                     if self.start < at < self.end:
                         groups_by_change.setdefault((at, joins, group.namespace), []).append(group)
         for (at, joins, _), groups in sorted(groups_by_change.items()):
@@ -95,6 +100,7 @@ class Overview:
 def of_run(fleet: Fleet, run: Run) -> Overview:
     """Return the overview of a simulation of this fleet."""
     groups = timelines(run, dict(_reported_causes(fleet)))
+    # Count each machine under the activity with which its timeline begins.
     totals = Counter(group.periods[0].activity for group in groups if group.periods for _ in group.names)
     return Overview(
         fleet=fleet,
@@ -121,13 +127,17 @@ def _reported_causes(fleet: Fleet) -> Iterator[tuple[str, tuple[str | None, ...]
     )
     groups = grouped(waiting, lambda it: (it.view.status.phase, reason_of(it.view.status), it.paused_by))
     for (phase, reason, paused_by), machines in groups.items():
-        remarks = [remark_on(each.view, reason, each.view.status.message or "") for each in machines]
-        for statement in statements(remarks, reason):
+        messages = [remark_on(each.view, reason, each.view.status.message or "") for each in machines]
+        # A statement is one text for all machines whose messages are equal or similar.
+        for statement in statements(messages, reason):
             yield from ((key, (phase, reason, paused_by, statement.text)) for key in statement.machines)
 
 
 def of_cluster(fleet: Fleet, now: datetime, obstacles: Obstacles | None = None) -> Overview:
-    """Return the overview of a live cluster: the present from the statuses, and a forecast from there."""
+    """Return the overview of a live cluster: the present from the statuses, and a forecast from there.
+
+    `obstacles` are the pauses and outages that were found in the cluster.
+    """
     obstacles = obstacles or Obstacles()
     fleet = fleet.with_pauses(obstacles.pauses)
     statuses = (each.view.status for each in fleet.machines)
@@ -140,6 +150,7 @@ def of_cluster(fleet: Fleet, now: datetime, obstacles: Obstacles | None = None) 
         live=True,
         totals=Counter(activity_of(status.phase, status.decided_by) for status in statuses),
         groups=timelines(simulate(fleet, start=now, end=now + FORECAST), dict(_reported_causes(fleet))),
+        # Failures come first.
         attention=tuple(sorted(findings, key=lambda each: each.level is not CheckLevel.FAILED)),
         unchecked=obstacles.unchecked,
     )

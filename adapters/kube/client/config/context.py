@@ -74,10 +74,10 @@ class Context:
         )
 
     def complete_trust(self, tls: ssl.SSLContext) -> None:
-        """Make `tls` verify servers as Go does.
+        """Make `tls` verify servers as Go, and thus kubectl, does.
 
-        An intermediate certificate may serve as the authority. Without an authority, the system's are
-        trusted.
+        An intermediate certificate may serve as the certificate authority. If the context has no authority
+        and verification is on, the system's authorities are trusted.
         """
         tls.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
         if not self.authority.content and not self.insecure:
@@ -104,14 +104,16 @@ class ContextChoice:
 def find_context(kubeconfig: str | None, choice: ContextChoice, pod: InCluster | None) -> Context:
     """Return the context that kubectl would use. This reads files, but runs no plugin.
 
-    Read `kubeconfig`, else $KUBECONFIG, else ~/.kube/config. If they name no cluster, use the access in
-    `pod`.
+    Read `kubeconfig`, else $KUBECONFIG, else ~/.kube/config. `choice` has the flags --context and --as.
+    `pod` is the ServiceAccount's access if this process runs in a pod. That access is used if `kubeconfig` is
+    not given, and the files name no cluster.
 
     Raises:
         NoCluster: there is no such context, or it cannot be used. The message names file, field and remedy.
     """
     merged = merge(_kubeconfig_paths(kubeconfig), Files())
     name = choice.context or merged.current
+    # None means that the named context does not exist. That is an error, even in a pod.
     entry = merged.contexts.get(name) if name else Entry()
     if pod is not None and not kubeconfig and entry is not None and not entry.text("cluster"):
         namespace = entry.text("namespace") or pod.namespace
@@ -154,7 +156,7 @@ def kubeconfig_advice(distributions: Iterable[Distribution] = DISTRIBUTIONS) -> 
         try:
             Path(path).open("rb").close()
         except PermissionError:
-            # A folder that this user cannot enter hides whether the file exists, as on a worker.
+            # If this user cannot enter the folder, the file may not exist: a worker Node has no such file.
             has = "has" if os.path.exists(path) else "may have"  # noqa: PTH110 - pathlib may raise
             copy_path = f"~/{name.lower()}.kubeconfig"
             command = f'sudo install -m 600 -o "$USER" {path} {copy_path} && export KUBECONFIG={copy_path}'
@@ -171,6 +173,7 @@ def pod_context(pod: InCluster, choice: ContextChoice) -> Context:
     merged = Merged()
     merged.add(Entry(pod.kubeconfig, "the ServiceAccount of this pod"))
     context = resolve(merged, attrs.evolve(choice, context=None))
+    # The context has no name that the user knows, so messages show its origin instead.
     return attrs.evolve(context, name="", namespace=pod.namespace)
 
 
@@ -218,7 +221,7 @@ def _why_no_context(merged: Merged, choice: ContextChoice) -> str:
         return "has no contexts; name another kubeconfig with --kubeconfig"
     name = choice.context or merged.current
     missing = f"context {name!r}" if name else "current-context"
-    # A chosen context may come from another flag, such as --child-context.
+    # If the user has chosen a context, name no flag: the user may have used another, such as --child-context.
     how = "" if choice.context else " with --context"
     return f"has no {missing}; choose one of these{how}: {join_first_names(merged.contexts, 20)}"
 
@@ -308,7 +311,11 @@ def _with_credentials(context: Context, cluster: Entry, user: Entry) -> Context:
 
 
 def _token(user: Entry, files: Files) -> str:
-    """Return the token in `tokenFile`, else `token`, else that of the auth-provider oidc."""
+    """Return the token in `tokenFile`, else `token`, else that of the auth-provider oidc; else "".
+
+    An unreadable `tokenFile` raises NoCluster only if there is no other token. An unsupported auth-provider
+    and a malformed token always raise it.
+    """
     field_to_blame = "token"
     token = user.text("token")
     provider = user.part("auth-provider")

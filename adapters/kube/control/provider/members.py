@@ -43,29 +43,32 @@ def _members_stream(api_version: str, kind: str) -> WatchSpec[Known[ProviderView
     For our own kinds, the cache also keeps each parsed spec, from which a composite forecasts its answer.
     """
     stream = providers_stream(api_version, kind)
-    known = PROVIDER_KIND_BY_NAME.get(kind)
-    if known is None or known.kind.api_version != api_version:
-        return stream
+    our_kind = PROVIDER_KIND_BY_NAME.get(kind)
+    if our_kind is None or our_kind.kind.api_version != api_version:
+        return stream  # a third party's kind
 
     def read(item: Object, before: Known[ProviderView] | None) -> Known[ProviderView]:
-        """Return a provider's view with its parsed spec. Parse again only for a new uid or generation."""
-        found = stream.read(item, None)
+        """Return a provider's view with its parsed spec (`logic`).
+
+        `before` is the cached view. Its parsed spec is reused, unless the uid or the generation has changed.
+        """
+        found = stream.read(item, None)  # None: the plain view is read without a previous one
         old = value_of(before)
         if not isinstance(found, Present):
             return found
         uid = str(item["metadata"].get("uid"))
         view = found.value
-        same = isinstance(old, _Member) and (old.uid, old.generation) == (uid, view.generation)
-        logic = old.logic if isinstance(old, _Member) and same else _logic(known, item)
+        same_spec = isinstance(old, _Member) and (old.uid, old.generation) == (uid, view.generation)
+        logic = old.logic if isinstance(old, _Member) and same_spec else _logic(our_kind, item)
         return Present(_Member(generation=view.generation, status=view.status, uid=uid, logic=logic))
 
     return attrs.evolve(stream, read=read)
 
 
-def _logic(known: ProviderKind, item: Object) -> Logic | None:
-    """Parse the spec of a provider of the kind `known`; None if the spec is invalid."""
+def _logic(kind: ProviderKind, item: Object) -> Logic | None:
+    """Parse the spec of a provider of this kind; None if the spec is invalid."""
     with contextlib.suppress(InvalidSpec):
-        return known.read(item.get("spec") or {})
+        return kind.read(item.get("spec") or {})
     return None
 
 
@@ -88,9 +91,9 @@ class MemberWatches:
 
     def __attrs_post_init__(self) -> None:
         """Set up the watches of members, and the index from each member to the composites that use it."""
-        self._shared: dict[str, Shared] = {}
+        self._shared: dict[str, Shared] = {}  # the cached forecasts of each namespace
         self._users: ReverseIndex[str, _Place] = ReverseIndex()
-        self._stale: dict[_Place, datetime] = {}
+        self._stale: dict[_Place, datetime] = {}  # since when a member's status has lagged behind its spec
         self._watches = Watches(
             self._gateway,
             self._clock,
@@ -116,9 +119,9 @@ class MemberWatches:
         self._watches.want(key, [stream for stream, _, _ in places])
 
     def spec_changed(self, namespace: str, name: str) -> None:
-        """Requeue the composite providers that contain this one, at any level, after its spec has changed.
+        """Requeue the composites that contain the named provider, at any level, after a change of its spec.
 
-        Their forecast or nesting may differ now, so the namespace's cached results are dropped, too.
+        Their forecast or nesting may differ now, so the namespace's cached forecasts are dropped, too.
         """
         self._shared.pop(namespace, None)
         self._on_news(self._containing_composites((self._own, namespace, name), MAX_NESTING_DEPTH))
@@ -131,7 +134,8 @@ class MemberWatches:
         namespace, _ = of
         is_composite = stream == self._own
         if is_composite:
-            # Only the next level reads a composite's status. `spec_changed` handles a change of its spec.
+            # A composite's status is read only by the composites that contain it directly, so one level is
+            # enough. `spec_changed` handles a change of its spec.
             self._on_news(self._containing_composites((stream, *of), levels=1))
         else:
             # The change can alter the forecasts at every level, so drop the namespace's cached ones.
@@ -149,15 +153,17 @@ class MemberWatches:
         `place` is the provider's stream, namespace and name. A composite may be a member of another one;
         `levels` says how far to follow that.
         """
-        above: dict[str, None] = {}
-        due = [place]
+        namespace = place[1]
+        found: dict[str, None] = {}  # an ordered set of keys, each `namespace/name`
+        members = [place]
         for _ in range(levels):
-            users = dict.fromkeys(
-                user for at in due for user in self._users.keys_referring_to(at) if user not in above
+            composites = dict.fromkeys(
+                key for member in members for key in self._users.keys_referring_to(member) if key not in found
             )
-            above |= users
-            due = [(self._own, place[1], user.partition("/")[2]) for user in users]
-        return list(above)
+            found |= composites
+            # These composites are the members of the next level. `_own` is the stream of their kind.
+            members = [(self._own, namespace, key.partition("/")[2]) for key in composites]
+        return list(found)
 
     def pending(self, key: str) -> bool:
         """Return whether a kind of member that this composite needs has not been listed yet."""
@@ -198,7 +204,7 @@ class MemberWatches:
         Return None if the provider is missing, is invalid, or is of a third party's kind.
         """
         stream = _members_stream(reference.api_version, reference.kind)
-        if stream == self._own:
+        if stream == self._own:  # the member is itself a composite, which the controller has cached
             return self._logic_of(namespace, reference)
         reflector = self._watches.reflector(stream)
         member = value_of(reflector.get(namespace, reference.name)) if reflector is not None else None

@@ -44,7 +44,7 @@ def plan_down(context: CapiContext) -> Plan:
     It begins or continues the removal, or reports that nothing is left. A deletion with `--cascade=orphan`
     leaves the CAPI Machine running instead.
     """
-    if is_orphaning_machine(context):
+    if is_orphaning_machine(context):  # a deletion with `--cascade=orphan`
         return leave_machine(context)
     if context.nothing_exists:
         return finish_removal(context)
@@ -53,8 +53,8 @@ def plan_down(context: CapiContext) -> Plan:
     shutdown = current_removal(context)
     if context.machine.intent.kill_switch:
         # Status need not be stored first, because the spec already records the cause.
-        return _with_reclaim(context, plan_urgent_removal(context, shutdown))
-    if storing := _store_reclaim(context, shutdown) or _store_removal(context, shutdown):
+        return _with_reclaim_record(context, plan_urgent_removal(context, shutdown))
+    if storing := _plan_to_store_reclaim(context, shutdown) or _plan_to_store_removal(context, shutdown):
         return storing
     return (
         _drain(context, shutdown)
@@ -68,20 +68,22 @@ def plan_replacement(context: CapiContext, kept: Plan) -> Plan:
 
     The replacement has its own drain: a stored removal with another cause is ignored.
 
-    `kept` is the plan that has kept the Machine so far, and now asks for the replacement. It supplies the
-    message and the count of attempts.
+    `kept` is the plan for the wanted machine, which has asked for the replacement. The result takes the
+    reason for the removal (`message`) and the count of attempts (`provisioning`) from that plan.
     """
     stored = context.status.shutdown
-    stored = stored if stored is not None and stored.cause == REPLACEMENT else None
+    stored_replacement = stored if stored is not None and stored.cause == REPLACEMENT else None
     # The steps of a removal expect an unwanted machine, so they get a context that describes one.
     as_unwanted = attrs.evolve(
         context,
-        status=attrs.evolve(context.status, shutdown=stored),
+        status=attrs.evolve(context.status, shutdown=stored_replacement),
         target=attrs.evolve(context.target, up=False, why=kept.message),
+        # Unlike `node`, `joined_node` may be a Node that is not linked to the Machine yet, but has pods.
         node=Present(context.joined_node) if context.joined_node is not None else context.node,
     )
     shutdown = attrs.evolve(current_removal(as_unwanted), cause=REPLACEMENT)
-    plan = _store_removal(as_unwanted, shutdown) or _drain(as_unwanted, shutdown)
+    plan = _plan_to_store_removal(as_unwanted, shutdown) or _drain(as_unwanted, shutdown)
+    # The machine is still wanted, so it counts as joining while its old Machine is removed.
     return attrs.evolve(plan, state=Existence.JOINING, provisioning=kept.provisioning)
 
 
@@ -89,8 +91,8 @@ def _wait_if_unreadable(context: CapiContext) -> Plan | None:
     """Return a plan that waits if none of the machine's objects was found, and some could not be read.
 
     The caller has ruled out that all objects are absent. Phase and references stay as stored.
-    Return None if the removal can go on: it has begun, an object was found, or it is urgent and status names
-    the Machine.
+    Return None if the removal can go on: it has begun, an object was found, or the removal is urgent and
+    status has the uid of the unreadable Machine.
     """
     if context.status.shutdown is not None or any(isinstance(part, Present) for _, part in context.parts):
         return None
@@ -98,7 +100,7 @@ def _wait_if_unreadable(context: CapiContext) -> Plan | None:
         return None  # the uid in status is enough to delete the Machine
     unknown = context.first_unreadable_part or Unknown(reasons.MACHINE_MISSING)
     plan = Plan(
-        state=None,
+        state=None,  # keep the stored phase
         reason=unknown.reason,
         message=messages.unreadable(unknown.why),
         remedy_if_stalled=shared.RUN_DOCTOR if is_lent(context.status) else "",
@@ -110,12 +112,12 @@ def _wait_if_unreadable(context: CapiContext) -> Plan | None:
     )
     deleting_since = context.machine.metadata.deleting_since
     timeout = timedelta(seconds=context.machine.intent.graceful_shutdown_timeout.seconds)
-    return with_removal_timeout(
-        context, plan, add_clamped(deleting_since, timeout) if deleting_since else None, unknown
-    )
+    # The wait has a deadline only if the ScheduledMachine is being deleted.
+    deadline = add_clamped(deleting_since, timeout) if deleting_since else None
+    return with_removal_timeout(context, plan, deadline, unknown)
 
 
-def _store_reclaim(context: CapiContext, shutdown: Shutdown) -> Plan | None:
+def _plan_to_store_reclaim(context: CapiContext, shutdown: Shutdown) -> Plan | None:
     """Return the plan that stores a new reclaim request in status; None without such a request."""
     if context.facts.requested is None:
         return None
@@ -123,14 +125,21 @@ def _store_reclaim(context: CapiContext, shutdown: Shutdown) -> Plan | None:
     # If the message changed, they would have to write status again before they delete the pods.
     why = reclaim_in_progress(context.facts.requested.reason)
     shutdown = _with_pod_count(context, shutdown)
-    group = None if shutdown.remaining_pods else _prepare_deletion(context)
-    plan = leaving(context, shutdown, "", shared.leaving(why), group, events=_adoption_events(context))
-    plan = _with_reclaim(context, plan)
+    # Without pods to stop, the next step is to delete the Machine, so prepare that deletion now.
+    preparation = None if shutdown.remaining_pods else _prepare_deletion(context)
+    reason = ""  # `leaving` sets the reason of an urgent removal
+    message = shared.leaving(why)
+    plan = leaving(context, shutdown, reason, message, preparation, events=_adoption_events(context))
+    plan = _with_reclaim_record(context, plan)
+    # If the reclaim decides the target, `why` is also the message of the condition Scheduled.
     return attrs.evolve(plan, scheduled=why) if context.target.decider is Decider.RECLAIM else plan
 
 
 def _prepare_deletion(context: CapiContext) -> Group | None:
-    """Return the group that annotates a running Machine for its deletion, and keeps its Node empty."""
+    """Return the actions that let a running Machine's deletion skip the drain, and that cordon its Node.
+
+    Return None if no Machine runs.
+    """
     if context.running_capi_machine is None:
         return None
     actions: list[Action] = []
@@ -144,7 +153,7 @@ def _prepare_deletion(context: CapiContext) -> Group | None:
     return best_effort(*actions)
 
 
-def _store_removal(context: CapiContext, shutdown: Shutdown) -> Plan | None:
+def _plan_to_store_removal(context: CapiContext, shutdown: Shutdown) -> Plan | None:
     """Return the plan that only stores a new or changed `status.shutdown`; None if it is stored already.
 
     The steps that cannot be undone come in a later reconcile. So status always says why a Machine was
@@ -152,7 +161,8 @@ def _store_removal(context: CapiContext, shutdown: Shutdown) -> Plan | None:
     """
     if context.status.shutdown is not None and not must_be_stored(context.status.shutdown, shutdown):
         return None
-    if shutdown.started_at is None and shutdown.manner is Manner.GRACEFUL:
+    waits_for_slot_or_pause = shutdown.started_at is None and shutdown.manner is Manner.GRACEFUL
+    if waits_for_slot_or_pause:
         plan = wait_to_begin_removal(context, shutdown)
     else:
         plan = leaving(context, shutdown, reasons.GRACE_PERIOD_ACTIVE, shared.leaving(context.target.why))
@@ -160,7 +170,11 @@ def _store_removal(context: CapiContext, shutdown: Shutdown) -> Plan | None:
 
 
 def _drain(context: CapiContext, shutdown: Shutdown) -> Plan:
-    """Return the plan of a graceful removal. It also clears a reclaim request for the previous Machine."""
+    """Return the plan of a graceful removal.
+
+    The Node may have a stale reclaim request, which was meant for the previous Machine. The plan then also
+    records that request in status and clears it, unless the plan first needs a live read.
+    """
     plan = plan_graceful_removal(context, shutdown)
     capi = value_of(context.capi)
     node = value_of(context.node)
@@ -172,11 +186,12 @@ def _drain(context: CapiContext, shutdown: Shutdown) -> Plan:
     return attrs.evolve(plan, reclaim=record, events=plan.events + events, groups=clearing + plan.groups)
 
 
-def _with_reclaim(context: CapiContext, plan: Plan) -> Plan:
+def _with_reclaim_record(context: CapiContext, plan: Plan) -> Plan:
     """Extend a plan, so that it stores a new reclaim request in `status.reclaim`, and emits its Events.
 
-    The record also lists the pods that a reclaim cannot stop, unless `stop_work` has deleted pods already.
-    The plan is unchanged without a request or a Node, or if it first needs a live read.
+    The record also lists the pods that a reclaim cannot stop, unless the fallback for a slow reconcile
+    (`stop_work`) has deleted pods already. The plan is unchanged if there is no request or no Node, or if the
+    plan first needs a live read.
     """
     request = context.facts.requested
     node = value_of(context.node)
@@ -190,7 +205,7 @@ def _with_reclaim(context: CapiContext, plan: Plan) -> Plan:
 
 
 def _with_pod_count(context: CapiContext, shutdown: Shutdown) -> Shutdown:
-    """Return `shutdown` with the number of pods to stop; unchanged if no listed pod needs a deletion.
+    """Return `shutdown` with the number of pods to stop; unchanged if no listed pod still needs a deletion.
 
     The count is stored because a reclaim waits for the kubelet only if there were pods to stop.
     """
@@ -200,8 +215,9 @@ def _with_pod_count(context: CapiContext, shutdown: Shutdown) -> Shutdown:
 
 
 def _adoption_events(context: CapiContext) -> tuple[Event, ...]:
-    """Return the Event for a Machine that was missing from status. It is removed like any other."""
+    """Return the Event that reports the removal of a Machine which status does not know; else no Event."""
     capi = value_of(context.capi)
+    # Status knows the Machine if it records a removal or a loan.
     if capi is None or context.status.shutdown is not None or is_lent(context.status):
         return ()
     return (Event(reasons.ORPHAN_ADOPTED, messages.removing_unrecorded(capi.metadata.name)),)
