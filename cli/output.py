@@ -24,9 +24,9 @@ class _Format(click.Choice[str]):
     """A click choice of output formats that accepts `text` and `table` as synonyms."""
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> str:
-        """Return the format of `-o`. Accept `text` for `table` and the reverse: a command has only one."""
-        other = {"text": "table", "table": "text"}.get(value)
-        return super().convert(other if other in self.choices else value, param, ctx)
+        """Return the format of `-o`. A command offers `text` or `table`; accept either word for it."""
+        synonym = {"text": "table", "table": "text"}.get(value)
+        return super().convert(synonym if synonym in self.choices else value, param, ctx)
 
 
 def _fold_on_terminal(_context: click.Context, _option: click.Parameter, output: str) -> str:
@@ -106,7 +106,8 @@ def _yaml_writer(*, bulk: bool) -> Callable[[Any], str]:
     class Dumper(yaml.CSafeDumper if bulk and yaml.__with_libyaml__ else yaml.SafeDumper):  # type: ignore[misc]
         """Quotes times and dates, because some YAML readers do not read `09:30` and `2026-12-25` as text."""
 
-    # PyYAML quotes only by its own rules. kubectl reads `12e4` and `y` as a number and a boolean.
+    # PyYAML quotes a string only if one of its resolvers takes it for another type. kubectl also reads `12e4`
+    # as a number and `y` as a boolean, so add the resolvers of our Loader, which reads as kubectl does.
     for first_character, resolvers in Loader.yaml_implicit_resolvers.items():
         for tag, pattern in resolvers:
             Dumper.add_implicit_resolver(tag, pattern, [first_character])

@@ -91,11 +91,12 @@ def _first_error(error: BaseException) -> BaseException:
 def _allow_all_open_files() -> None:
     """Raise the soft limit of open files as far as the system allows.
 
-    Each watch has a connection, and each closed Node a watch. The usual soft limit is only 1,024, or 256.
+    Each closed Node needs a watch, and each watch a connection. The usual soft limit is only 1,024, or 256.
     """
     import resource  # noqa: PLC0415 - not on Windows
 
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    # macOS refuses an infinite limit. The second value is the most that it grants then.
     for wanted in (hard, max(soft, _OPEN_MAX)):
         with contextlib.suppress(OSError, ValueError):
             resource.setrlimit(resource.RLIMIT_NOFILE, (wanted, hard))
@@ -165,8 +166,8 @@ async def _run_with_restarts(run_once: Callable[[], Awaitable[None]], stop: asyn
     """Run the controllers again after each failure, until `run_once` returns or `stop` is set.
 
     A leader that has lost its Lease thus becomes a standby. An error of the first run is raised, unless it is
-    a lost Lease, throttling or an unavailable server. A repeated error is logged only once. It is also
-    retried less often, unless the server does not respond. A lost Lease never counts as repeated.
+    a lost Lease, throttling or an unavailable server. A repeated error is logged only once; a lost Lease
+    never counts as repeated.
     """
     from fivespot.adapters.kube.client.errors import LeadershipLost, Throttled, Unavailable  # noqa: PLC0415
 
@@ -187,8 +188,10 @@ async def _run_with_restarts(run_once: Callable[[], Awaitable[None]], stop: asyn
         if not is_repeated and not stop.is_set():
             _LOG.warning("%s; this process does not act now, and keeps trying to restart", message)
         last_message = message
+        # Wait longer after a repeated error, but not if the server is silent: such a try costs one request.
+        backs_off = is_repeated and error_type is not _NoAnswer
+        seconds = _RETRY_SECONDS if backs_off else _RESTART_SECONDS
         with contextlib.suppress(TimeoutError):
-            seconds = _RETRY_SECONDS if is_repeated and error_type is not _NoAnswer else _RESTART_SECONDS
             await asyncio.wait_for(stop.wait(), seconds)
 
 
@@ -207,7 +210,7 @@ async def _run_once(
     # Do not read the kubeconfig again: its current context may be another cluster by now.
     async with cluster.second_client() as gateway:
         process = Process(gateway, stop, Metrics(), identity=leader_identity)
-        gateway.answered = process.metrics.count_api_request
+        gateway.answered = process.metrics.count_api_request  # called with each response
         async with serving(
             process.metrics.registry,
             functools.partial(readiness, process),

@@ -257,6 +257,9 @@ def kind_of(crd: Object) -> ApiKind:
     names = spec["names"]
     _refuse_unsupported_features(spec)
     served = [version for version in spec["versions"] if version["served"]]
+    versions_with_status = frozenset(
+        version["name"] for version in served if "status" in (version.get("subresources") or {})
+    )
     return ApiKind(
         group=spec["group"],
         plural=names["plural"],
@@ -264,12 +267,10 @@ def kind_of(crd: Object) -> ApiKind:
         singular=names.get("singular") or names["kind"].lower(),
         namespaced=spec["scope"] == "Namespaced",
         versions=tuple(sorted((version["name"] for version in served), key=_version_priority, reverse=True)),
-        status=frozenset(
-            version["name"] for version in served if "status" in (version.get("subresources") or {})
-        ),
+        status=versions_with_status,
         custom=True,
-        generation=True,
-        unconditional=False,
+        generation=True,  # metadata.generation counts the changes
+        unconditional=False,  # an update of a custom object must name its resourceVersion
         selectable=_selectable_metadata(namespaced=spec["scope"] == "Namespaced"),
         schemas={version["name"]: version["schema"]["openAPIV3Schema"] for version in served},
         columns={version["name"]: version.get("additionalPrinterColumns") or [] for version in served},
@@ -279,6 +280,7 @@ def kind_of(crd: Object) -> ApiKind:
 
 
 def _refuse_unsupported_features(crd_spec: Object) -> None:
+    """Raise NotUnderstood for a CRD with a conversion, selectable fields, or a subresource besides status."""
     conversion = crd_spec.get("conversion") or {}
     strategy = conversion.get("strategy", "None")
     if strategy != "None":

@@ -23,7 +23,8 @@ _RARE_DAYS: Final = {"BYMONTHDAY", "BYYEARDAY", "BYWEEKNO", "BYSETPOS", "BYEASTE
 def refuse_too_many(calendars: Sequence[Any], components: Sequence[str], begin: date, end: date) -> None:
     """Refuse calendars with so many recurrences that expanding them would exhaust the memory.
 
-    This counts the occurrences before `end` of these `components`: events, or the clock changes of zones.
+    `components` names the iCalendar components to count: events, or the clock changes of zones. One limit
+    applies to their occurrences from `begin` to `end`, and another to those from each series' start to `end`.
 
     Raises:
         ValueError: a rule exceeds a limit, or names no day.
@@ -77,10 +78,12 @@ def _starts(rule: Any, first: datetime, end: datetime) -> Iterator[datetime]:
         raise ValueError("write an INTERVAL of at least 1")
     frequency = rule["FREQ"][0]
     filters = {name for name in rule if name.startswith("BY")}
+    # A rule that repeats within a day makes dateutil step slowly through the times that its filters reject.
     slow_filters = filters if frequency == "SECONDLY" else filters & _RARE_DAYS
     if frequency in _WITHIN_A_DAY and slow_filters:
         raise ValueError(f"{', '.join(sorted(filters))} is not supported with it; use FREQ=DAILY with BYHOUR")
     parts = rule.to_ical().decode().split(";")
+    # UNTIL and COUNT are applied at the end of this function, so that the rule can be tried in another year.
     endless_rule = ";".join(part for part in parts if not part.startswith(("UNTIL", "COUNT")))
     # For a day that never comes, like 30 February, dateutil searches until the year 9999. To keep that search
     # short, first try the rule in a late year that has the same weekdays as the year of `first`.

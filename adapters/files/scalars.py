@@ -25,7 +25,7 @@ _FLOAT: Final = (
 
 
 def read_float(text: str) -> int | float | str:
-    """Return the number as the API server gets it: `1.0` as 1. What 64 bits do not hold stays text."""
+    """Return a YAML float as the API server gets it: `1.0` as 1. If no float can hold it, return the text."""
     number = float(text.replace("_", ""))
     if not math.isfinite(number):
         return text

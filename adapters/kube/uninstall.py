@@ -16,8 +16,8 @@ from fivespot.core.tools.node_cleanup import Cleanup, cleanup_of
 async def release(gateway: Gateway, resource: Resource, machine: Object, warn: Callable[[str], None]) -> None:
     """Delete a ScheduledMachine for `5spot uninstall`, but orphan its dependents that have to stay.
 
-    Also remove our finalizer; the controller may do so, too. `warn` gets a sentence for each dependent that
-    the user may not orphan.
+    Also remove our finalizer, unless the machine lends a plain Node or the controller has removed it first.
+    `warn` gets a sentence for each dependent that the user has no permission to orphan.
     """
 
     async def drop_finalizer(body: Object) -> None:
@@ -39,6 +39,7 @@ async def release(gateway: Gateway, resource: Resource, machine: Object, warn: C
         if terminating is not None:
             await despite_conflicts(gateway, resource, terminating, drop_finalizer)
     except NotFound as error:
+        # A machine that is gone needs nothing more. A missing CRD is an error.
         if error.kind_not_served:
             raise
 
@@ -71,7 +72,7 @@ async def wait_until_gone(
     machines: Sequence[Object],
     seconds: float,
 ) -> list[Object]:
-    """Wait until the objects are gone, and return those that still exist after this time."""
+    """Wait about `seconds` at most until the `machines` are gone, and return those that still exist."""
     uids = {each["metadata"]["uid"] for each in machines}
     for waited_seconds in itertools.count():
         listed = await gateway.list(resource, namespace)
@@ -92,9 +93,10 @@ async def clean_nodes(
 ) -> list[Cleanup]:
     """Remove all of 5-Spot from the plain Nodes, and return each change, or why a Node is spared.
 
-    Only the Nodes of `namespace` are cleaned; None means all. `machines` are those that still exist, and
-    `deleted` has `namespace/name` of each that the command deletes. `dry_run` changes nothing. A failure on
-    one Node does not stop the others.
+    Plain Nodes are those that stay registered, without Cluster API. Only the Nodes that `namespace` may lend
+    are cleaned; None means all namespaces. `machines` are the ScheduledMachines that still exist. `deleted`
+    has `namespace/name` of each machine that `5spot uninstall` deletes. `dry_run` changes nothing. A failure
+    on one Node does not stop the others.
 
     Raises:
         ApiError: the Nodes cannot be listed.
@@ -103,7 +105,7 @@ async def clean_nodes(
     async def clean(node: Object) -> Cleanup | None:
         cleanup = cleanup_of(node, namespace, machines, deleted)
         if not dry_run and cleanup is not None and cleanup.patch is not None:
-            await gateway.merge_patch(NODES, None, cleanup.node, cleanup.patch)
+            await gateway.merge_patch(NODES, None, cleanup.node, cleanup.patch)  # Nodes have no namespace
         return cleanup
 
     results = []

@@ -57,12 +57,13 @@ def install(
     the next one completes the installation.
 
     Args:
-        program: the static file, or the archive.
+        program: the agent's executable: a static binary, or a Python archive.
         config: the content of `reclaim.toml`; None for an agent that follows its machine's spec.
         unit: the text of the agent's systemd unit.
         owner_first: whether to install the service `owner-first`, or to remove it.
-        proxy: the content of `PROXY_FILE_PATH`.
-        may_wait: whether a first installation may wait for the host to get a Python.
+        proxy: the content of the file with the agent's proxy settings; empty for no such file.
+        may_wait: whether a first installation succeeds on a host without a usable Python. The services then
+            wait until a Python is installed.
 
     Returns:
         Why the services wait; empty if they run.
@@ -80,7 +81,7 @@ def install(
         program, {**unit_texts, CONFIG_PATH: config, PROXY_FILE_PATH: proxy or None, NETWORK_HOOK: hook}
     )
     wanted_units = [path for path, text in unit_texts.items() if text]
-    # A running agent reads a new configuration by itself.
+    # A service restarts if one of these files changes. CONFIG_PATH is not listed: a running agent rereads it.
     files_read_at_start = {
         OWNER_FIRST_UNIT: {PROGRAM_PATH, OWNER_FIRST_UNIT},
         AGENT_UNIT_PATH: {PROGRAM_PATH, AGENT_UNIT_PATH, PROXY_FILE_PATH},
@@ -107,7 +108,7 @@ def install(
             if isinstance(error, OSError | FivespotError):
                 raise FivespotError(f"{why}. The services and their files are as before") from None
             raise
-    _delete_unused_state(follows=config is None, owner_first=owner_first)
+    _delete_unused_state(keep_config_copy=config is None, owner_first=owner_first)
     return wait_reason
 
 
@@ -129,7 +130,7 @@ def uninstall() -> None:
     _remove_service(OWNER_FIRST_UNIT)
     _remove_service(AGENT_UNIT_PATH)
     systemctl("daemon-reload")
-    _delete_unused_state(follows=False, owner_first=False)
+    _delete_unused_state(keep_config_copy=False, owner_first=False)
     shutil.rmtree(_RUNTIME, ignore_errors=True)
     remove_file(CONFIG_PATH)
     remove_file(PROXY_FILE_PATH)
@@ -164,9 +165,10 @@ def unsafe_program_folder() -> Path | None:
 
 
 def _is_unsafe(folder: Path) -> bool:
+    """Whether a user other than root can replace a folder's entries, or it is /root, /home or /var/home."""
     status = folder.stat()
     others_may_write = status.st_mode & (stat.S_IWGRP | stat.S_IWOTH)
-    is_sticky = status.st_mode & stat.S_ISVTX
+    is_sticky = status.st_mode & stat.S_ISVTX  # then users can replace only their own entries
     if others_may_write and not is_sticky:
         return True
     return status.st_uid != 0 or str(folder) in {"/home", "/root", "/var/home"}
@@ -190,7 +192,7 @@ def _changed_files(
 
 
 def _is_installed(program: bytes) -> bool:
-    """Whether PROGRAM has this content, and is a regular file of root with the mode 755."""
+    """Whether the installed agent has this content, and is a regular file of root with the mode 755."""
     if read_file(PROGRAM_PATH) != program:
         return False
     # The right content is not enough: a link, or a file that belongs to a user, has to be replaced.
@@ -236,7 +238,7 @@ def _error_summary(stderr: bytes) -> str:
 
 
 def _unit_states(unit: Path) -> set[str]:
-    """Return whether a unit runs and whether it is enabled, in systemd's words."""
+    """Return a unit's ActiveState and UnitFileState in systemd, such as `{"active", "enabled"}`."""
     shown = systemctl("show", "--value", "--property=ActiveState,UnitFileState", unit.name, may_fail=True)
     return set(shown.split()) if unit.exists() else {"inactive", "disabled"}
 
@@ -246,7 +248,8 @@ def _switch_installation(
 ) -> None:
     """Stop the outdated services, put the new files in place, and enable and start the wanted services.
 
-    If the host still `awaits_python`, this does not wait for the services to be ready.
+    `awaits_python` says that the host has no usable Python yet. The services cannot become ready then, so
+    this does not wait for them.
     """
     for path in outdated_units:
         if path not in wanted_units and path.exists():
@@ -291,34 +294,36 @@ def _roll_back_installation(
         raise FivespotError(
             f"{why}. The previous agent does not run either, so this host is not protected: {error}"
         ) from None
-    if not AGENT_UNIT_PATH.exists():
-        _delete_unused_state(follows=False, owner_first=False)
+    was_first_installation = not AGENT_UNIT_PATH.exists()
+    if was_first_installation:
+        _delete_unused_state(keep_config_copy=False, owner_first=False)
         shutil.rmtree(_RUNTIME, ignore_errors=True)
 
 
-def _delete_unused_state(*, follows: bool, owner_first: bool) -> None:
+def _delete_unused_state(*, keep_config_copy: bool, owner_first: bool) -> None:
     """Delete what earlier installations have left, and the present one does not use.
 
-    `follows` says that the agent gets its list of programs from its machine's spec, and so needs the stored
-    copy of that list. `owner_first` says that the service `owner-first` is installed, and needs its folder
-    STATE. If the agent's unit is gone, the owner's stored keep is deleted, too.
+    `keep_config_copy` is for an agent that gets its list of programs from its machine's spec, and so needs
+    the stored copy of that list. `owner_first` says that the service `owner-first` is installed, and needs
+    its state folder. If the agent's unit is gone, the owner's stored keep is deleted, too.
     """
-    if not follows:
+    if not keep_config_copy:
         with contextlib.suppress(OSError):
-            write_state(_CONFIG_COPY_PATH, None)
+            write_state(_CONFIG_COPY_PATH, None)  # None deletes the file
     if not AGENT_UNIT_PATH.exists():
         with contextlib.suppress(OSError):
-            write_keep(_CONFIG_COPY_PATH.parent, None)
+            write_keep(_CONFIG_COPY_PATH.parent, None)  # None deletes the keep
             # The folder may have other files, which stay.
             _CONFIG_COPY_PATH.parent.rmdir()
     if not owner_first and OWNER_FIRST_STATE_FOLDER.exists():
         systemctl("reset-failed", OWNER_FIRST_UNIT.name, may_fail=True)
         with contextlib.suppress(OSError):
-            # After a failed restore, the folder has the original weights, and stays.
+            # If `owner-first` could not restore the cgroup weights, the folder still has their original
+            # values. Then `rmdir` fails, and the folder stays.
             OWNER_FIRST_STATE_FOLDER.rmdir()
     for path in FILES:
         with contextlib.suppress(OSError):
-            remove_leftovers(path)
+            remove_leftovers(path)  # the temporary files of an interrupted write
 
 
 @contextlib.contextmanager

@@ -23,7 +23,7 @@ FILES: Final = (PROGRAM_PATH, AGENT_UNIT_PATH, OWNER_FIRST_UNIT, CONFIG_PATH, PR
 
 
 def has_network_manager() -> bool:
-    """Whether NetworkManager is installed. Its package has the folder for the hook."""
+    """Whether NetworkManager is installed, judged by the folder in which it looks for hook scripts."""
     return NETWORK_HOOK.parent.is_dir()
 
 
@@ -51,7 +51,7 @@ def installed_unit(root: str) -> str:
 
 
 def drop_in_changes_file_access() -> bool:
-    """Whether an administrator's drop-in changes which files the agent's service can read, or uses.
+    """Whether an administrator's drop-in changes the service's view of the file system, or its KUBECONFIG.
 
     If so, the installer cannot tell whether the service can read its kubeconfig, and warns instead of
     refusing.
@@ -67,4 +67,4 @@ def drop_in_changes_file_access() -> bool:
 def own_unit_text() -> str:
     """Return the text of the agent's unit if this process runs in it; else an empty text."""
     own_cgroup = read_file(Path("/proc/self/cgroup")) or b""
-    return installed_unit("/") if UNIT_NAME.encode() in own_cgroup else ""
+    return installed_unit(root="/") if UNIT_NAME.encode() in own_cgroup else ""

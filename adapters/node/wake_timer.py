@@ -46,7 +46,7 @@ def set_timer(at: datetime | None) -> None:
                 call(bus, _MANAGER, "StopUnit", "ss", TIMER, "replace")
             _poll_until(
                 lambda: not (_active_state(bus, TIMER) or _active_state(bus, _SERVICE)),
-                "has not removed the old",
+                failure="has not removed the old",
             )
             if at is not None:
                 _start(bus, at)
@@ -75,8 +75,8 @@ def _start(bus: DBusConnection, at: datetime) -> None:
         ("AccuracyUSec", ("t", 1_000_000)),
         ("PartOf", ("as", [UNIT_NAME])),
     ]
-    # A timer needs a service. The agent notices the waking by the clock.
-    # Before version 247, systemd takes only an absolute path.
+    # A timer needs a service to start. This one does nothing, because the agent sees from the clock that the
+    # host has woken. The shell's path is absolute, as systemd requires before version 247.
     service = [*_COMMON, ("ExecStart", ("a(sasb)", [("/bin/sh", ["/bin/sh", "-c", ":"], False)]))]
     call(
         bus,
@@ -88,7 +88,9 @@ def _start(bus: DBusConnection, at: datetime) -> None:
         timer,
         [(_SERVICE, service)],
     )
-    _poll_until(lambda: _active_state(bus, TIMER) not in {"inactive", "activating"}, "has not started")
+    _poll_until(
+        lambda: _active_state(bus, TIMER) not in {"inactive", "activating"}, failure="has not started"
+    )
     if _active_state(bus, TIMER) != "active":
         raise BusError(f"systemd cannot start {TIMER}; without a hardware clock, the host cannot wake itself")
 
@@ -107,8 +109,11 @@ def _active_state(bus: DBusConnection, name: str) -> str:
     return read_property(bus, unit, "ActiveState") or ""
 
 
-def _poll_until(done: Callable[[], bool], failure: str) -> None:
-    """Poll until `done` returns True. After REPLY_TIMEOUT, raise a BusError with the text `failure`."""
+def _poll_until(done: Callable[[], bool], *, failure: str) -> None:
+    """Poll until `done` returns True; raise BusError after REPLY_TIMEOUT.
+
+    `failure` says in the error what systemd has not done to the timer, such as `has not started`.
+    """
     deadline = time.monotonic() + REPLY_TIMEOUT
     while not done():
         if time.monotonic() > deadline:

@@ -86,12 +86,14 @@ def command(
         fleet, at = _from_files(paths, selection, allowed)
         outages = Outages()
     else:
+        # Only the page and the table of one machine show times of day, by default in the schedules' zone.
         needs_zone = not display_tz and (output == "html" or len(selection.names) == 1)
         lease = (lease_namespace, lease_name)
         fleet, outages = asyncio.run(_from_cluster(cluster, selection, allowed, lease, needs_zone=needs_zone))
         at = current_time()
     if not fleet.machines:
         raise click.ClickException("no machine is selected; check -n and -l, or use -A")
+    # If no controller is the leader, the time since the last leader stopped counts as unknown.
     machine_histories = histories(fleet, at, led_until=outages.led_until)
     zones = zones_of(fleet) if fleet.providers else set()
     report = HistoryReport(

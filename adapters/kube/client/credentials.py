@@ -73,7 +73,7 @@ class TokenFile(Token):
 
     def _read(self) -> None:
         """Load the bearer token from its file. If that fails, warn and keep the previous token."""
-        # The file is small and in memory: reading it takes less time than starting a thread.
+        # Read without a thread: the file is small and in memory, so starting a thread would take longer.
         try:
             self._text = _valid_token(self._path.read_text())
         except (OSError, ValueError) as error:
@@ -157,7 +157,7 @@ class Credentials:
             expired = issued.expires is not None and issued.expires <= datetime.now(UTC)
             if expired or issued.certificate != self.context.certificate.content:
                 return True
-        # A new token needs no new connection.
+        # Ignore a change of the token file: a new token needs no new connection.
         return self.context.files.changed(but=self.context.token_file)
 
     async def _rerun_plugin(self, plugin: Plugin) -> str | None:

@@ -63,7 +63,7 @@ class ProcessorUsage:
 
     @property
     def used(self) -> float:
-        """The processor time that the groups have used during `seconds`."""
+        """The processor seconds of the owner's control groups between the first and the last reading."""
         return self.totals[-1].used - self.totals[0].used if self.totals else 0.0
 
     @property
@@ -72,9 +72,10 @@ class ProcessorUsage:
         return self.used / max(self.seconds, WINDOW)
 
     def presence_sign(self, limit: float) -> PresenceSign | None:
-        """Return whether the load shows that the owner uses the host, for `spec.reclaim.onLoad`.
+        """Return the sign of the owner's presence that the load gives, for `spec.reclaim.onLoad`.
 
-        The result is LOAD above `limit` cores, UNKNOWN until `WINDOW` seconds are measured, and else None.
+        Above `limit` cores, the sign is LOAD. Otherwise it is UNKNOWN until `WINDOW` seconds are measured,
+        and then None: the load shows no owner.
         """
         if self.cores > limit:
             return PresenceSign.LOAD

@@ -81,7 +81,7 @@ def own_uids(pod_list: Mapping[str, Any]) -> frozenset[str]:
         # A mirror pod's annotation has the uid by which the kubelet knows the static pod.
         annotations = meta.get("annotations") or {}
         static_uid = annotations.get(MIRROR_POD)
-        # The API server never lists that uid. If it does, the annotation is forged to protect a normal pod.
+        # No listed pod has a static pod's uid. If one does, the annotation was forged to protect that pod.
         if static_uid and static_uid not in metadata_by_uid:
             uids.add(static_uid)
         elif any(owner.get("controller") and owner.get("kind") == "DaemonSet" for owner in owners):

@@ -30,8 +30,8 @@ def memory_deletions(context: ReconcileContext) -> list[DeletePod]:
     A named pod that the kernel has already killed is deleted, too: it still needs the condition
     DisruptionTarget and the Event.
 
-    While the agent names pods, an unfinished pod that claims a DaemonSet which does not exist is deleted too.
-    The agent cannot read DaemonSets, so it believes that claim, and spares the pod.
+    While the agent names pods or reports a shortage, unfinished pods whose DaemonSet does not exist are also
+    deleted. The agent cannot read DaemonSets, so it takes such a pod for a DaemonSet's, and spares it.
     """
     node = context.joined_node
     if (
@@ -46,11 +46,12 @@ def memory_deletions(context: ReconcileContext) -> list[DeletePod]:
     for pod in context.pods:
         if pod.daemon or pod.mirror or pod.succeeded or pod.deleting:
             continue
-        # `pod.daemon` is False here, so a DaemonSet that the pod names as its controller does not exist.
+        # The pods of existing DaemonSets (`pod.daemon`) were skipped above.
         lacks_its_daemon_set = pod.controller is not None and pod.controller.kind == "DaemonSet"
         if pod.uid in named_uids or (lacks_its_daemon_set and not pod.finished):
             pods.append(pod)
-    return with_disruption_cause(map(confirmed_deletion, pods), PodEndCause.MEMORY, node, pods)
+    deletions = map(confirmed_deletion, pods)  # each pod stays listed until its kubelet confirms the end
+    return with_disruption_cause(deletions, PodEndCause.MEMORY, node, pods)
 
 
 def memory_taints(context: ReconcileContext) -> tuple[NodeTaint, ...]:
@@ -64,7 +65,8 @@ def memory_taints(context: ReconcileContext) -> tuple[NodeTaint, ...]:
 def memory_condition(context: ReconcileContext) -> ConditionState | None:
     """Return MemoryAvailable as False if a lack of memory keeps pods off the Node; else None.
 
-    Either the agent reports a shortage, or the kubelet reports MemoryPressure under `ownerFirst`.
+    Either the agent reports a shortage, or the kubelet reports MemoryPressure on a lent host that runs the
+    service `owner-first`.
     """
     if (node := context.joined_node) is None:
         return None

@@ -82,7 +82,7 @@ def _reason_and_message(
 
 
 def _failure(status: Mapping[str, Any]) -> str:
-    """Return the failure in a status. In v1beta2, Cluster API and its providers have moved these fields."""
+    """Return `failureReason: failureMessage` of a status. v1beta2 has both under `deprecated.v1beta1`."""
     fields = ("failureReason", "failureMessage")
     if failure := _reason_and_message(status, *fields):
         return failure
@@ -99,10 +99,11 @@ def _warning(status: Mapping[str, Any]) -> str:
 
 
 def _unhealthy(status: Mapping[str, Any]) -> str:
-    """Return why a MachineHealthCheck asks the Machine's owner to remediate it; empty if none does."""
+    """Return why a MachineHealthCheck asks us to replace a Machine; empty if no health check asks that."""
+    # A health check makes its request by setting OwnerRemediated to False.
     if condition_status(status, "OwnerRemediated") != "False":
         return ""
-    # A health check leaves its request on a Machine that has recovered.
+    # The request stays even after the Machine has recovered, so look at the latest result too.
     check = condition_in(status, "HealthCheckSucceeded")
     if check.get("status") == "True":
         return ""
@@ -119,6 +120,7 @@ def read_dependent(document: Mapping[str, Any]) -> DependentView:
         metadata=metadata,
         api_version=text_of(document, "apiVersion"),
         kind=text_of(document, "kind"),
+        # An infrastructure provider is done with a provider id, and a bootstrap provider with its Secret.
         done=bool(spec.get("providerID") or status.get("dataSecretName")),
         failure=_failure(status),
         warning=_warning(status),
@@ -136,6 +138,7 @@ def read_access(spec: Mapping[str, Any]) -> HostAccess:
         address=text_of(spec, "address"),
         ssh_key=text_of(mapping_field(spec, "sshKeyRef"), "name"),
         pooled=bool(spec.get("pool")),
+        # A `provisionJob` reaches the host without an address, so it counts like one.
         addressed=bool(spec.get("address")) or spec.get("provisionJob") is not None,
     )
 

@@ -20,7 +20,7 @@ def entries(of: Any, name: str) -> list[Mapping[str, Any]]:
 def text_of(of: Mapping[str, Any], name: str) -> str:
     """Return a field that is a string; empty if it is absent or has another type."""
     value = of.get(name)
-    # Save memory: objects of one machine contain the same names.
+    # Interning saves memory, because the objects of one machine repeat the same names.
     return sys.intern(value) if value.__class__ is str else ""
 
 

@@ -29,7 +29,7 @@ from fivespot.core.tools.inventory.stock_schedule import (
 )
 from fivespot.core.tools.remarks import grouped
 
-_PREVIEW: Final = "to preview an apply, write the output to a file, and run `5spot diff FILE`"
+_PREVIEW_HINT: Final = "to preview an apply, write the output to a file, and run `5spot diff FILE`"
 
 
 def output_with_apply_notes(
@@ -46,9 +46,9 @@ def output_with_apply_notes(
         manifests: the providers and the machines.
         existing: the stored objects, by the namespace that the manifests name. A missing namespace counts as
             empty.
-        default: the namespace of the manifests that name none. They are returned without it.
-        stock: the options for the built-in schedule; None if the providers are the user's own, which do
-            replace those of the cluster.
+        default: the namespace for manifests without `metadata.namespace`. It is not added to the output.
+        stock: the options for the built-in schedule; None if the user has supplied the providers. Only the
+            user's providers replace those of the cluster.
     """
     providers: list[Manifest] = []
     machines: list[Manifest] = []
@@ -86,21 +86,23 @@ def _output_of_namespace(
 ) -> Output:
     """Return the output of `5spot init` for one namespace, with warnings of what its apply changes there.
 
-    `stock` is set if the schedule is the built-in one. That never replaces a schedule of the cluster.
+    `existing` has the cluster's objects. `stock` has the options of the built-in schedule of `init`; it is
+    None if the user has supplied the providers. The built-in schedule never replaces one of the cluster.
     """
     wanted = Output(
         providers=[manifest for manifest in manifests if manifest["kind"] != MACHINE_KIND],
         machines=[manifest for manifest in manifests if manifest["kind"] == MACHINE_KIND],
     )
     if stock is not None:
-        wanted = with_stored_schedule(wanted, stock, existing.here, stored_machines(manifests, existing))
+        updated_machines = stored_machines(manifests, existing)
+        wanted = with_stored_schedule(wanted, stock, stored=existing.here, updated=updated_machines)
     warnings = [
         *namesake_warnings(wanted.machines, existing.here),
         *map(warning, _apply_warnings(wanted, existing)),
     ]
     notes = [*wanted.notes, *warnings]
     if warnings:
-        notes.append(_PREVIEW)
+        notes.append(_PREVIEW_HINT)
     return attrs.evolve(wanted, notes=notes)
 
 
@@ -112,19 +114,20 @@ def _apply_warnings(wanted: Output, existing: Existing) -> Iterator[str]:
     printed = {key_of(manifest): manifest for manifest in (*wanted.providers, *wanted.machines)}
     stored = {key_of(manifest): manifest for manifest in existing.here}
     overwritten = [key for key in printed if key in stored]
+    # For each object, a text that names the first five fields that change; empty if no field changes.
     edits = {key: join_first_names(replaced_fields(printed[key], stored[key]), 5) for key in overwritten}
     for fields, keys in grouped(overwritten, edits.__getitem__).items():
         if fields:
             yield f"an apply replaces {fields} of {_names_by_kind([stored[key] for key in keys])}"
-    yield from _schedule_change_warnings(
-        printed, [stored[key] for key in overwritten if key[0] == MACHINE_KIND]
-    )
+    overwritten_machines = [stored[kind, name] for kind, name in overwritten if kind == MACHINE_KIND]
+    yield from _schedule_change_warnings(printed, overwritten_machines)
     if deleted := [stored[key] for key in overwritten if stored[key]["metadata"].get("deletionTimestamp")]:
         yield f"the cluster is deleting {_names_by_kind(deleted)}; apply again when that has ended"
     untouched = [manifest for key, manifest in stored.items() if key not in printed]
     for key in map(key_of, wanted.providers):
         followers = [manifest for manifest in untouched if key in references_of(manifest)]
-        if followers and (key not in stored or edits[key]):
+        is_new_or_changed = key not in stored or bool(edits[key])
+        if followers and is_new_or_changed:
             names = _names_by_kind(followers)
             yield f"the new {' '.join(key)} also decides for {names}; to avoid that, {RENAME_SCHEDULE_REMEDY}"
     hosts = set(map(host_of, wanted.machines))
@@ -138,12 +141,17 @@ def _apply_warnings(wanted: Output, existing: Existing) -> Iterator[str]:
 
 
 def _schedule_change_warnings(printed: Mapping[Key, Manifest], machines: Sequence[Manifest]) -> Iterator[str]:
-    """Yield a warning for the stored machines that would follow another schedule after the apply."""
-    for (kind, name), followers in grouped(machines, lambda manifest: next(references_of(manifest))).items():
+    """Yield a warning for the stored machines that would follow another schedule after the apply.
+
+    `machines` are the cluster's machines that the apply overwrites. `printed` has their new manifests.
+    """
+    by_present_schedule = grouped(machines, lambda manifest: next(references_of(manifest)))
+    for (kind, name), followers in by_present_schedule.items():
         if moved := [
             manifest for manifest in followers if (kind, name) not in references_of(printed[key_of(manifest)])
         ]:
             text = f"{_names_by_kind(moved)} would no longer follow {kind} {name}"
+            # `--schedule` takes only a name, so it is no remedy if the new schedule has that name already.
             only_kind_changes = printed[key_of(moved[0])]["spec"]["schedule"]["name"] == name
             yield text if only_kind_changes else f"{text}; to keep it, add --schedule {name}"
 

@@ -24,6 +24,7 @@ def columns_of(run: "Run") -> list[str]:
 def records_of(run: "Run") -> Iterator[dict[str, Any]]:
     """Yield a flat record for each phase of each machine, for CSV or pandas. A missing label is None."""
     blank_record = dict.fromkeys(columns_of(run))
+    # The machines of a group behave alike, so they share the phases of one simulated machine.
     with_phases = once_per_group(run.machines, run.groups, lambda story: _phase_records(story.representative))
     for story, phases in with_phases:
         machine_columns = {
@@ -33,6 +34,7 @@ def records_of(run: "Run") -> Iterator[dict[str, Any]]:
             "name": story.name,
         }
         machine_columns.update((f"labels.{key}", value) for key, value in story.labels.items())
+        # The shared causes have placeholders for names. Fill in this machine's, once for each distinct cause.
         causes_with_names = {cause: story.with_names(cause) for cause in {phase["cause"] for phase in phases}}
         for phase in phases:
             yield {**machine_columns, **phase, "cause": causes_with_names[phase["cause"]]}

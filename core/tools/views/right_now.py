@@ -16,8 +16,9 @@ Explained: TypeAlias = Mapping[str, Explanation]
 def leaving(old: Explained, new: Explained) -> dict[str, str]:
     """Return the machines that leave at once after the change, each with the reason.
 
-    A machine without a status, whose provider had no answer before the change, may be lent now. So its reason
-    begins with `if it is lent`.
+    `old` and `new` explain each machine before and after a change of the manifests. If a machine has no
+    status, and its provider had no answer before the change, it is unknown whether it is lent. Its reason
+    then begins with `if it is lent`.
     """
     reasons = {}
     for key, was in old.items():
@@ -25,7 +26,7 @@ def leaving(old: Explained, new: Explained) -> dict[str, str]:
         if will_be is None:
             why = "the ScheduledMachine is removed"
         elif will_be.target.up or (_is_loan_unknown(was) and _is_loan_unknown(will_be)):
-            continue
+            continue  # the machine is to be lent, or stays as it is for lack of an answer
         else:
             why = will_be.target.why
         if was.target.up:
@@ -36,9 +37,10 @@ def leaving(old: Explained, new: Explained) -> dict[str, str]:
 
 
 def held_answers(old: Explained, new: Explained) -> dict[str, SpotScheduleStatus]:
-    """Return the last answer `active` for each machine that goes from an active provider to no answer.
+    """Return a held answer `active` for each machine whose provider is active in `old`, and silent in `new`.
 
-    A cluster stores that answer in the status, which keeps the machine lent. A manifest has no status.
+    In a cluster, the machine's status has that held answer, which keeps the host lent. A machine from a file
+    has no status, so this function supplies the answer.
     """
     return {
         key: SpotScheduleStatus(resolved=True, active=True, held_from=was.provider)

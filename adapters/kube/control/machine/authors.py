@@ -42,26 +42,32 @@ class Authors:
         self._clock = clock
         self._metrics = metrics
         self._events = EventRecorder(
-            gateway, clock, FIELD_MANAGER, metrics.event_dropped, self._yield_to_deletions, repeats=False
+            gateway,
+            clock,
+            controller=FIELD_MANAGER,
+            on_dropped=metrics.event_dropped,
+            wait_for_turn=self._yield_to_deletions,
+            repeats=False,
         )
         self._slots = asyncio.Semaphore(_PATCHES_IN_FLIGHT)
-        self._quiet_until = 0.0
-        self._publishing: asyncio.Task[None] | None = None
+        self._deleting_until = 0.0
+        self._event_task: asyncio.Task[None] | None = None
         self._condition_patch_tasks: set[asyncio.Task[None]] = set()
-        self._refused = False
+        self._last_patch_failed = False
 
     async def mark_disruption_target(self, pod: DeletePod) -> None:
-        """Give a pod the condition DisruptionTarget before its deletion, if the action has a reason.
+        """Give a pod the condition DisruptionTarget before its deletion, if `pod.why` gives a reason.
 
-        With it, a Job need not count the pod's end as a failure. If the patch is slow, return and let it go
-        on, so that the deletion is not delayed.
+        With that condition, a Job need not count the pod's end as a failure. A slow patch goes on in the
+        background, so that the deletion is not delayed.
         """
         if pod.why is not None:
             task = asyncio.create_task(_while_leading(self._mark(pod, pod.why)), name="mark a pod")
             self._condition_patch_tasks.add(task)
             task.add_done_callback(self._condition_patch_tasks.discard)
             await asyncio.wait([task], timeout=BORROWER_WRITE_TIMEOUT)
-            self._quiet_until = self._clock.monotonic() + _YIELD_SECONDS
+            # The caller deletes the pod next. Until this time, Events and late patches let it go first.
+            self._deleting_until = self._clock.monotonic() + _YIELD_SECONDS
 
     def count_ended(self, pod: DeletePod | EvictPod) -> None:
         """Count a pod that we have deleted or evicted, and queue an Event that tells its author why.
@@ -71,23 +77,24 @@ class Authors:
         if (why := pod.why) is None:
             return
         self._metrics.pod_ended(why.cause)
+        # The Event is about the pod's controller, or about the pod if it has no controller.
         about = Metadata(name=why.about.name, namespace=pod.namespace, uid=why.about.uid or "")
         self._events.record(about, why.about.api_version, why.about.kind, author_event(why))
-        if self._publishing is None:
-            self._publishing = asyncio.create_task(_while_leading(self._events.run()), name="tell authors")
+        if self._event_task is None:
+            self._event_task = asyncio.create_task(_while_leading(self._events.run()), name="tell authors")
 
     async def close(self) -> None:
         """Publish the waiting Events for a moment, then end all requests."""
         tasks = [*self._condition_patch_tasks]
-        if self._publishing is not None and not self._publishing.done():
-            tasks.append(self._publishing)
+        if self._event_task is not None and not self._event_task.done():
+            tasks.append(self._event_task)
             self._events.stop()
             await self._events.finish()
         await cancel_and_wait(*tasks)
 
     async def _yield_to_deletions(self) -> None:
         """Sleep briefly if a pod is just being deleted, so that the API server handles deletions first."""
-        await asyncio.sleep(max(0, min(self._quiet_until - self._clock.monotonic(), _YIELD_SECONDS)))
+        await asyncio.sleep(max(0, min(self._deleting_until - self._clock.monotonic(), _YIELD_SECONDS)))
 
     async def _mark(self, pod: DeletePod, why: Disruption) -> None:
         """Patch the condition DisruptionTarget into a pod's status. Log only the first failure in a row.
@@ -102,14 +109,15 @@ class Authors:
             async with self._slots:
                 if self._clock.monotonic() >= late_at:
                     await self._yield_to_deletions()
+                # Through `aside`, a hanging patch takes none of the client's slots, which deletions need.
                 await self._gateway.aside.set_condition(PODS, pod.namespace, pod.name, pod.uid, condition)
-            self._refused = False
+            self._last_patch_failed = False
         except NotFound:
             pass  # the pod has ended, and no Job waits for it
         except ApiError as error:
-            if not self._refused:
+            if not self._last_patch_failed:
                 _LOG.warning("a Job may count the end of its pod as a failure: %s", error)
-            self._refused = True
+            self._last_patch_failed = True
 
 
 async def _while_leading(work: Coroutine[Any, Any, None]) -> None:

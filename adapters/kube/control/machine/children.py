@@ -123,7 +123,7 @@ class Children:
         entry = self._entries.get(key)
         if entry is None:
             entry = self._entries[key] = _Entry()
-            if key.secret:
+            if key.secret:  # the controller's own cluster has no Secret
                 self._secrets.want(key)
             entry.task = asyncio.create_task(
                 self._maintain_connection(key, entry), name=f"child {key.namespace}/{key.secret}"
@@ -181,7 +181,7 @@ class Children:
         entry.users.discard(user)
         self.pacing.forget(user)
         if entry.child is not None:
-            entry.child.watches.want(user, ())
+            entry.child.watches.want(user, streams=())
             entry.child.daemon_sets.want(user, ())
         if not entry.users:
             del self._entries[key]
@@ -223,6 +223,7 @@ class Children:
                     # No watch event reports that a cluster has stopped responding, or responds again.
                     was_silent = is_silent
                     self._on_state(key, frozenset(entry.users))
+            # Check a silent cluster more often, so that its machines go on soon after it responds again.
             pause = URGENT_BACKOFF.first if was_silent else _SILENCE_CHECK_SECONDS
             await wait_for_event_or_time(entry.news, self._clock, self._clock.monotonic() + pause)
 
@@ -238,16 +239,17 @@ class Children:
                 # A client limits its requests in flight. With only one client, slow deletions of pods would
                 # delay status writes and other reclaims.
                 gateway = self._gateway.second_client(slow_after=URGENT_TIMEOUT)
-                await self._swap(key, entry, self._start_child(key, entry, gateway), "")
+                await self._swap(key, entry, self._start_child(key, entry, gateway), text="")
             return
         try:
             text = self._secrets.text(key)
         except FivespotError as error:
-            self._record_bad_kubeconfig(key, entry, None, unreachable(error, ""))
+            self._record_bad_kubeconfig(key, entry, text=None, cause=unreachable(error, otherwise=""))
             return
-        # A kubeconfig that was rejected is not tried again until it changes.
-        if text is None or text == entry.text:
-            return
+        if text is None:
+            return  # the Secret is still being read
+        if text == entry.text:
+            return  # this kubeconfig is in use already, or was rejected
         try:
             gateway = await Gateway.from_kubeconfig(
                 text,
@@ -257,7 +259,7 @@ class Children:
                 slow_after=URGENT_TIMEOUT,
             )
         except FivespotError as error:
-            self._record_bad_kubeconfig(key, entry, text, unreachable(error, ""))
+            self._record_bad_kubeconfig(key, entry, text, unreachable(error, otherwise=""))
         except Exception as error:  # noqa: BLE001 - anything may be in a Secret
             _LOG.exception(
                 "unexpected error while connecting to the child cluster",
@@ -266,32 +268,35 @@ class Children:
             why = str(error) or type(error).__name__
             self._record_bad_kubeconfig(key, entry, text, Unknown(reasons.CHILD_CLUSTER_UNREACHABLE, why))
         else:
-            self._metrics.count_child_kubeconfig_use(None)
+            self._metrics.count_child_kubeconfig_use(None)  # None counts a success
             await self._swap(key, entry, self._start_child(key, entry, gateway), text)
 
-    def _record_bad_kubeconfig(self, key: ChildKey, entry: _Entry, text: str | None, found: Unknown) -> None:
+    def _record_bad_kubeconfig(self, key: ChildKey, entry: _Entry, text: str | None, cause: Unknown) -> None:
         """Record why the Secret gives no usable kubeconfig, and requeue the machines if that is news.
 
-        `found` is the reason. `text` is the rejected kubeconfig, which is not tried again; None if the Secret
-        is unreadable. An existing connection is kept for now, so that machines can give their hosts back.
+        `text` is the rejected kubeconfig, which is not tried again; None if the Secret is unreadable. An
+        existing connection is kept for now, so that machines can give their hosts back.
         """
-        grant = f"; run: {PRINT_ROLES}" if found.reason == reasons.PERMISSION_DENIED else ""
-        why = Unknown(found.reason, f"Secret {key.namespace}/{key.secret}: {found.why}{grant}")
+        remedy = f"; run: {PRINT_ROLES}" if cause.reason == reasons.PERMISSION_DENIED else ""
+        why = Unknown(cause.reason, f"Secret {key.namespace}/{key.secret}: {cause.why}{remedy}")
         entry.text = text
-        if entry.child is not None and entry.kept_until is None:
+        has_just_lost_kubeconfig = entry.child is not None and entry.kept_until is None
+        if has_just_lost_kubeconfig:
             entry.kept_until = self._clock.monotonic() + _LINGER_SECONDS
         elif why == entry.why:
             return
         self._metrics.count_child_kubeconfig_use(why.reason)
         entry.why = why
-        # `told` makes `pending` return False. A kept connection may still be reading its pods and Nodes.
+        # Without a connection, the cluster is now known to be unreachable, and `pending` returns False.
+        # A kept connection may still be reading its Nodes, so it can stay pending.
         entry.told = entry.child is None
         self._on_state(key, frozenset(entry.users))
 
     def _drop_if_unneeded(self, key: ChildKey, entry: _Entry) -> None:
         """Close a connection whose kubeconfig is lost, once no machine has needed it for `_LINGER_SECONDS`.
 
-        A machine needs it while it has a host to give back. After the close, the machines are requeued.
+        A machine needs the connection until it has given its host back. `entry.kept_until` is the time of the
+        close; it is None while the kubeconfig is not lost. After the close, the machines are requeued.
         """
         if entry.child is None or entry.kept_until is None:
             return
@@ -301,17 +306,18 @@ class Children:
             self._close_in_background(entry.child.retire(lambda: self.writes.finished(key)))
             entry.child = None
             entry.kept_until = None
-            entry.told = True
+            entry.told = True  # the cluster is known to be unreachable
             self._on_state(key, frozenset(entry.users))
 
     async def _swap(self, key: ChildKey, entry: _Entry, child: Child, text: str) -> None:
         """Replace the previous connection once the new one has read the Nodes, or has had 5 s to do so.
 
         The wait keeps the cluster reachable while a token or certificate is renewed. After the wait, the new
-        connection (`child`, from the kubeconfig `text`) is used even if it does not work: the Secret decides.
+        connection (`child`, from the kubeconfig `text`) is used even if it does not work, because the
+        controller must follow the Secret. A first connection is used at once.
         """
-        before = entry.child
-        if before is not None:
+        previous = entry.child
+        if previous is not None:
             try:
                 await wait_for_event_or_time(
                     child.nodes_synced, self._clock, self._clock.monotonic() + _SWAP_TIMEOUT
@@ -325,33 +331,33 @@ class Children:
             )
         entry.child = child
         entry.text = text
-        entry.told = False
-        entry.kept_until = None
-        if before is not None:
-            self._close_in_background(before.retire(lambda: self.writes.finished(key)))
+        entry.told = False  # the cluster no longer counts as unreachable
+        entry.kept_until = None  # the kubeconfig is not lost, so no close is due
+        if previous is not None:
+            self._close_in_background(previous.retire(lambda: self.writes.finished(key)))
         self._on_state(key, frozenset(entry.users))
 
     def _start_child(self, key: ChildKey, entry: _Entry, gateway: Gateway) -> Child:
         """Return a `Child` for a new client, and start its watch of Nodes."""
-        heard = asyncio.Event()
+        nodes_synced = asyncio.Event()
 
-        def state(stream: WatchSpec[Any], users: frozenset[str]) -> None:
+        def on_watch_state(stream: WatchSpec[Any], users: frozenset[str]) -> None:
             """Requeue the machines that wait for a watch that has synced, failed or recovered."""
             # The Nodes concern all machines of the child; other streams concern only their users.
             if stream == NODES:
-                heard.set()
+                nodes_synced.set()
                 users = frozenset(entry.users)
             self._on_state(key, users)
 
         watches = Watches(
             gateway,
             self._clock,
-            on_change=lambda stream, of, old, new: self._on_change(key, stream, of, old, new),
-            on_state=state,
+            on_change=lambda stream, object_key, old, new: self._on_change(key, stream, object_key, old, new),
+            on_state=on_watch_state,
             metrics=self._metrics,
         )
-        watches.want("nodes", [NODES])
+        watches.want(user="nodes", streams=[NODES])
         authors = Authors(gateway, self._clock, self._metrics)
         # `unfenced` bypasses the limit on requests in flight, so a hanging read delays no deletion of a pod.
         daemon_sets = DaemonSets(gateway.unfenced, self._clock, functools.partial(self._on_state, key))
-        return Child(gateway, watches, heard, authors, daemon_sets, is_own_cluster=key == OWN_CLUSTER)
+        return Child(gateway, watches, nodes_synced, authors, daemon_sets, is_own_cluster=key == OWN_CLUSTER)

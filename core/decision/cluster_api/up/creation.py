@@ -73,7 +73,7 @@ def _wait_if_unreadable(context: CapiContext) -> Plan | None:
     if unknown is None or isinstance(context.capi, Present):
         return None
     text = messages.unreadable(unknown.why)
-    # If the stored phase says that no object existed, report a join. Otherwise keep that phase (None).
+    # If the stored phase says that no object existed, report a join. The state None keeps the stored phase.
     had_no_objects = context.status.phase in PHASES_WITHOUT_OBJECTS
     state = Existence.JOINING if had_no_objects else None
     ready = ConditionState("Unknown", unknown.reason, unknown.why)
@@ -90,16 +90,23 @@ def _clean_up_refused_spec(context: CapiContext) -> Plan | None:
     """
     status = context.status
     check = context.spec_check
-    if check is None or check.reason != reasons.DRY_RUN_REFUSED or check != status.spec_check:
+    if check is None or check.reason != reasons.DRY_RUN_REFUSED:
         return None
-    # Delete only after status reports the failed create, so that a restarted controller does not retry it.
+    # Delete only after status has stored both the refused dry run and the failed create. Otherwise a
+    # restarted controller would retry the create.
+    if check != status.spec_check:
+        return None
     ready = condition(status.conditions, reasons.READY)
     if status.phase != Phase.ERROR.value or ready is None or ready.reason not in _CREATE_FAILURE_REASONS:
         return None
     may_have_machine = not isinstance(context.capi, Absent) or status.machine_ref or status.shutdown
-    if may_have_machine or _wait_for_obstacle(context):
+    if may_have_machine:
         return None
-    return _with_leftover_deleted(context, _pending(context, ready.reason, "", state=Existence.FAILING))
+    if _wait_for_obstacle(context):
+        return None  # no loan may begin now; a later step reports why
+    return _with_leftover_deleted(
+        context, _pending(context, ready.reason, message="", state=Existence.FAILING)
+    )
 
 
 def _with_leftover_deleted(context: CapiContext, plan: Plan) -> Plan:
@@ -116,15 +123,15 @@ def _wait_for_previous_machine(context: CapiContext) -> Plan | None:
     """Wait for the deletion of the previous Machine, and delete what Cluster API left of it."""
     capi = value_of(context.capi)
     if capi is not None:
+        # A Machine that still reports an ended pause needs a patch, so that Cluster API works on it again.
         return _waiting_for(context, f"Machine {capi.metadata.name}", best_effort(*unpause(context, capi)))
-    left = next_leftover(context, partial(_is_left_over, context), hands_off=context.paused_by is not None)
-    if left is None:
+    is_paused = context.paused_by is not None  # nothing is deleted during a pause
+    leftover = next_leftover(context, partial(_is_left_over, context), hands_off=is_paused)
+    if leftover is None:
         return None
-    return (
-        read_live_first(*left.parts_to_read)
-        if left.parts_to_read
-        else _waiting_for(context, left.what, *left.groups)
-    )
+    if leftover.parts_to_read:
+        return read_live_first(*leftover.parts_to_read)
+    return _waiting_for(context, leftover.what, *leftover.groups)
 
 
 def _waiting_for(context: CapiContext, what: str, *groups: Group) -> Plan:
@@ -136,14 +143,18 @@ def _waiting_for(context: CapiContext, what: str, *groups: Group) -> Plan:
 
 
 def _is_left_over(context: CapiContext, role: Role, view: DependentView) -> bool:
-    """Whether an object is left from the previous Machine, and not from an unfinished create."""
+    """Whether a bootstrap or infrastructure object is left from the previous Machine, or an earlier spec.
+
+    Otherwise it comes from an unfinished create, and the new Machine can use it.
+    """
     spec = context.machine.spec
     meta = view.metadata
     if spec is not None:
         template = spec.bootstrap_spec if role is Role.BOOTSTRAP else spec.infrastructure_spec
         if view.kind != template.kind:
             return True
-    if meta.deleting or has_capi_owner(view) or HOST_IN_USE in meta.annotations:
+    has_lost_its_address = HOST_IN_USE in meta.annotations  # we removed it: another object uses the host
+    if meta.deleting or has_capi_owner(view) or has_lost_its_address:
         return True
     fields_changed_since_create = changed_spec_fields(context.machine.made_of, meta.annotations)
     return bool(fields_changed_since_create)
@@ -157,14 +168,14 @@ def _clear_finished_removal(context: CapiContext) -> Plan | None:
     """
     if context.status.shutdown is None or not context.nothing_exists:
         return None
-    plan = _clear_missing(context, messages.CREATING_AGAIN, ())
+    plan = _clear_missing(context, messages.CREATING_AGAIN, events=())
     if not has_timed_out(context, context.status.shutdown):
         return plan
-    # Cluster API does not delete a Node that has no provider id. Remove it while status still has the expired
-    # deadline: afterwards, its drain would start again with the full timeout.
-    settled = orphaned_node.settle_orphaned_node(context)
-    parts_to_read = dict.fromkeys((*plan.parts_to_read, *settled.parts_to_read))
-    return read_live_first(*parts_to_read) if parts_to_read else attrs.evolve(plan, groups=settled.groups)
+    # Cluster API does not delete a Node that has no provider id. Remove that Node now, while status still has
+    # the drain's expired deadline. Once status is cleared, the drain would start again with the full timeout.
+    orphan = orphaned_node.settle_orphaned_node(context)
+    parts_to_read = dict.fromkeys((*plan.parts_to_read, *orphan.parts_to_read))
+    return read_live_first(*parts_to_read) if parts_to_read else attrs.evolve(plan, groups=orphan.groups)
 
 
 def _clear_vanished_machine(context: CapiContext) -> Plan | None:
@@ -177,15 +188,19 @@ def _clear_vanished_machine(context: CapiContext) -> Plan | None:
         return None
     stored = context.status.provisioning
     if stored is not None and stored.replacing is not None and stored.replacing == recorded.uid:
-        return _clear_missing(context, messages.CREATING_REPLACEMENT, ())
+        return _clear_missing(context, messages.CREATING_REPLACEMENT, events=())
     name = recorded.name or ""
     is_taken_over = Role.MACHINE in context.foreign_roles
     text = messages.machine_taken_over(name) if is_taken_over else messages.machine_vanished(name)
-    return _clear_missing(context, text, (Event(reasons.MACHINE_MISSING, text),))
+    return _clear_missing(context, text, events=(Event(reasons.MACHINE_MISSING, text),))
 
 
 def _clear_missing(context: CapiContext, message: str, events: tuple[Event, ...]) -> Plan:
-    """Clear a missing Machine from status. The next reconcile creates a new one."""
+    """Clear a missing Machine from status. The next reconcile creates a new one.
+
+    Live reads first confirm each object that only the cache shows as absent. `events` report an unexpected
+    loss of the Machine; they are empty if we have deleted it.
+    """
     parts_to_read = tuple(part for part, seen in context.parts if isinstance(seen, Absent) and not seen.live)
     if parts_to_read:
         return read_live_first(*parts_to_read)
@@ -204,14 +219,15 @@ def _clear_missing(context: CapiContext, message: str, events: tuple[Event, ...]
 def _wait_for_obstacle(context: CapiContext) -> Plan | None:
     """Return a plan that waits if `obstacle_to_loan` forbids a loan now; else None.
 
-    If the obstacle allows a clean-up, a name conflict, a missing Cluster and an orphaned Node come first. A
-    missing Cluster is the real cause of a missing kubeconfig, and an orphaned Node has to be removed in any
-    case.
+    Unless the obstacle also forbids cleaning up after an earlier loan, three other plans take precedence:
+    those for a name conflict, for a missing Cluster and for an orphaned Node.
     """
     if (obstacle := obstacle_to_loan(context)) is None:
         return None
     allows_clean_up = not obstacle.leaves_orphan_alone
     if allows_clean_up:
+        # If the obstacle is a missing kubeconfig, a missing Cluster is its real cause. An orphaned Node has
+        # to be removed even while no loan may begin.
         earlier_plan = (
             _report_name_conflict(context) or _wait_for_cluster(context) or _remove_orphaned_node(context)
         )
@@ -251,6 +267,7 @@ def _remove_orphaned_node(context: CapiContext) -> Plan | None:
     if orphan.elsewhere or orphan.unknown is not None:
         # The Node is in another cluster, or cannot be read, as with an expired kubeconfig. The new Machine
         # can join without access to that Node, so do not wait for its removal.
+        # This empty settlement has nothing to do, and only keeps `status.lastNode`.
         orphan = orphaned_node.Settlement(last_node=context.status.last_node)
     if orphan.is_removal_pending:
         return _pending(
@@ -267,14 +284,17 @@ def _remove_orphaned_node(context: CapiContext) -> Plan | None:
         )
     if (orphan.last_node, orphan.node_ref) != (context.status.last_node, context.status.node_ref):
         # Clear the previous Machine's Node from status before a new Machine exists. If another machine
-        # still uses the host, status goes on saying so.
+        # still uses the host, this plan must report that wait, and not a create.
         plan = _wait_for_host(context) or _pending(context, reasons.PROVISIONING, messages.CREATING)
         return attrs.evolve(plan, last_node=orphan.last_node, node_ref=None)
     return None
 
 
 def _wait_for_spec_check(context: CapiContext) -> Plan | None:
-    """Block the create until a new spec has had its dry run, and while the spec has unknown fields."""
+    """Block the create until a new spec has had its dry run, and while the spec has unknown fields.
+
+    A `lenient` check blocks nothing: its spec is unchanged since a release that had no such check.
+    """
     check = context.spec_check
     if check is None or check.lenient:
         return None
@@ -282,21 +302,23 @@ def _wait_for_spec_check(context: CapiContext) -> Plan | None:
         return read_live_first(Part.SPEC_CHECK)
     if not blocks_creation(check):
         return None
-    # If the first dry run got no response, the bootstrap object was created meanwhile. Delete it.
+    # A dry run without a response does not block the create. So a bootstrap object may exist from before the
+    # unknown fields were found. Delete it.
     return _with_leftover_deleted(context, _pending(context, reasons.UNKNOWN_FIELDS, check.message or ""))
 
 
 def _wait_for_host(context: CapiContext) -> Plan | None:
     """Wait while another machine or infrastructure object uses the same host, or that is unknown."""
-    why = context.obs.host_taken
-    users = context.obs.host_users
-    if isinstance(users, Unknown):
-        return _pending(context, users.reason, messages.unreadable(users.why), remedy_if_stalled=RUN_DOCTOR)
-    if not why and (user := other_object_using_host(context)) is not None:
-        why = host_in_use(context.machine.host, user.metadata.name, kind_of_user(user))
-    return (
-        _pending(context, reasons.HOST_SHARED, why, remedy_if_stalled=messages.CHECK_ADDRESS) if why else None
-    )
+    objects_on_host = context.obs.host_users
+    if isinstance(objects_on_host, Unknown):
+        text = messages.unreadable(objects_on_host.why)
+        return _pending(context, objects_on_host.reason, text, remedy_if_stalled=RUN_DOCTOR)
+    why = context.obs.host_taken  # a message if another ScheduledMachine has the host; else empty
+    if not why and (other := other_object_using_host(context)) is not None:
+        why = host_in_use(context.machine.host, other.metadata.name, kind_of_user(other))
+    if not why:
+        return None
+    return _pending(context, reasons.HOST_SHARED, why, remedy_if_stalled=messages.CHECK_ADDRESS)
 
 
 def _wait_for_slot(context: CapiContext) -> Plan | None:
@@ -319,11 +341,19 @@ def _create(context: CapiContext) -> Plan | None:
         return None
     observed = {Role.BOOTSTRAP: context.bootstrap, Role.INFRASTRUCTURE: context.infrastructure}
     machine = context.machine
+    # The API server is to refuse unknown fields, unless the spec dates from a release without that check.
     strict = context.spec_check is None or not context.spec_check.lenient
-    wanted = creations(machine.metadata, spec, machine.made_of, context.obs.capi_version, strict=strict)
+    wanted = creations(
+        machine.metadata,
+        spec,
+        field_digests=machine.made_of,
+        capi_version=context.obs.capi_version,
+        strict=strict,
+    )
     orphan = orphaned_node.settle_orphaned_node(context)
     overridden = context.target.decider is Decider.OVERRIDE or decided_by_override(context.status)
     hold_was_released = reclaim_record(context) is not context.status.reclaim
+    # The create does not wait for an orphaned Node in another cluster, so this plan removes that Node too.
     cleanup_in_other_cluster = orphan.groups if orphan.elsewhere else ()
     creates = [required(action) for action in wanted if not isinstance(observed.get(action.role), Present)]
     return _pending(
