@@ -166,6 +166,7 @@ async def change_each(
         except FivespotError as error:
             return MachineResult(machine.metadata.key, "failed", str(error))
 
+    # `problem.object` is the kind and the name of a machine that could not be read. Keep only the name.
     unreadable = [
         MachineResult(problem.object.split()[-1], "failed", str(problem)) for problem in fleet.problems
     ]
@@ -194,14 +195,16 @@ def _adjusted_for_outages(result: MachineResult, machine: MachineView, outages: 
     # Do not quote the same cause twice.
     if outage is None or outage.why in result.text:
         return result
-    return attrs.evolve(result, warning=". It also ".join(filter(None, (outage.warning, result.warning))))
+    # Each warning is a sentence without its subject, the machine. Either warning may be empty.
+    warnings = filter(None, (outage.warning, result.warning))
+    return attrs.evolve(result, warning=". It also ".join(warnings))
 
 
 def print_outcomes(outcomes: Outcomes, selection: Selection, output: str, *, dry_run: bool) -> None:
     """Print what a command did to each machine, or would do in a dry run, as text or JSON.
 
-    The text only counts unchanged machines, unless the user has named them. Warnings, notes and errors go to
-    standard error. So does a line of totals, unless the user has named exactly one machine.
+    The text lists an unchanged machine only if the user has named it. Warnings, notes and errors go to
+    standard error. So does a line of totals, which is omitted if the user has named exactly one machine.
     """
     results = outcomes.results
     if output == "json":
@@ -256,7 +259,7 @@ def echo_notes(outcomes: Outcomes) -> None:
 def merged_messages(outcomes: Sequence[MachineResult]) -> Iterator[str]:
     """Yield one sentence for all machines of a namespace that have the same result.
 
-    With a line for each machine, the earlier output would scroll off the screen.
+    A separate line for each machine would push the earlier output off the screen.
     """
     for (_, text), same in grouped(outcomes, lambda one: (one.machine.partition("/")[0], one.text)).items():
         yield _sentence([one.machine for one in same], text)

@@ -103,7 +103,7 @@ class RequestHandler:
         self, request: web.BaseRequest, target: ApiTarget, what: RequestInfo, content: Content
     ) -> Stream:
         """Return a new watch. The tests override this to inject faults."""
-        del request
+        del request  # only the overrides need it
         return Stream(self.world, target, what, content)
 
     async def _follow(self, request: web.BaseRequest, stream: Stream) -> web.StreamResponse:

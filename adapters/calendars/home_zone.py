@@ -23,7 +23,11 @@ def iana_name(written: object) -> str | None:
 
 
 def home_zone_of(calendar: Any) -> str | None:
-    """Return the zone of X-WR-TIMEZONE, else the only one that a calendar defines or uses; else None."""
+    """Return the IANA name of a calendar's own time zone; None if that is unknown or ambiguous.
+
+    That is the zone in X-WR-TIMEZONE. Without that property, it is the only zone that the calendar defines.
+    If the calendar defines no zone, it is the only zone in which its events start.
+    """
     if "X-WR-TIMEZONE" in calendar:
         return iana_name(calendar["X-WR-TIMEZONE"])
     names = {
@@ -36,7 +40,7 @@ def home_zone_of(calendar: Any) -> str | None:
 
 
 def common_home(calendars: Sequence[Any]) -> str | None:
-    """Return the zone that the calendars of a file name; None if they name none, or several."""
+    """Return the time zone that all calendars of a file have as their own; None if there is no such zone."""
     names = {home_zone_of(calendar) for calendar in calendars}
     return names.pop() if len(names) == 1 else None
 
@@ -54,7 +58,7 @@ def has_floating_times(calendar: Any) -> bool:
 
 
 def is_marked_all_day(event: Any) -> bool:
-    """Return whether Exchange has written an all-day event, from midnight to midnight of its author."""
+    """Return whether Microsoft Exchange has marked the event as all-day, even if it has times of day."""
     return str(event.get("X-MICROSOFT-CDO-ALLDAYEVENT")).upper() == "TRUE"
 
 

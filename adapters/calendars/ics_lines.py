@@ -46,19 +46,24 @@ def prepare_for_parser(body: bytes, begin: date, end: date) -> Prepared:
     """Return the text of a file without the events that cannot touch the days from `begin` to before `end`.
 
     The text is decoded, unfolded and tidied for the parser. Each event gets the property
-    `EVENT_PLACE_PROPERTY` with its position. Occurrences inherit it, so the caller can name the events that
-    have no occurrence.
+    `EVENT_PLACE_PROPERTY` with the number of its first line. Occurrences inherit that property, so the caller
+    can name the events that have no occurrence. The result also has a label for each event.
 
     Raises:
         ValueError: the file is cut off, or its components do not nest.
     """
+    # Folded lines are joined before decoding, as a fold may split a character. `_FOLD` does not match the
+    # bytes of UTF-16, so convert such a file to UTF-8 first.
     if office_encoding(body[:2]).startswith("utf-16"):
         body = office_text(body).encode()
     text = office_text(_FOLD.sub(b"", body))
     lines = [line for line in map(_tidy, re.split("[\r\n]+", text)) if line]
+    # A `place` is the slice of `lines` that one event takes.
     events = [(place, _properties_of(lines[place])) for place in _event_places(lines)]
-    # A version outside these days may replace one inside them, so an occurrence's versions stay together.
+    # Events with the same identity are versions of one occurrence. Keep all versions if any is relevant,
+    # because a version outside the wanted days may replace a version inside them.
     relevant = {_identity(place, event) for place, event in events if _may_touch(event, begin, end)}
+    # An event with RANGE changes all later occurrences of its series, so keep that whole series.
     moved_series = {event.get("UID") for _, event in events if "RANGE" in event}
     uses_zones = any(";TZID=" in line.upper() for line in lines if line.startswith(_TIMES))
     labels = {}
@@ -69,6 +74,7 @@ def prepare_for_parser(body: bytes, begin: date, end: date) -> Prepared:
         labels[first_place] = _label(event)
         lines[place.start] += f"\r\n{EVENT_PLACE_PROPERTY}:{first_place}"
         if _identity(place, event) not in relevant and event.get("UID") not in moved_series:
+            # Blank the lines instead of deleting them, so that the other places stay valid.
             lines[place] = [""] * (place.stop - place.start)
     return Prepared("".join(f"{line}\r\n" for line in lines if line), labels, uses_zones)
 
@@ -104,7 +110,7 @@ def _tidy(line: str) -> str:
         if not value:
             return ""
         if _DATES.fullmatch(value):
-            # With a zone, the parser would make an instant of a day.
+            # The value has only dates. Drop its zone, or the parser would read each date as a time of day.
             parameters = f"{_ZONE_OR_TYPE.sub('', parameters)};VALUE=DATE"
             value = value.replace("Z", "")
     return f"{name}{parameters}:{value}"
@@ -175,11 +181,13 @@ def _may_touch(event: dict[str, str], begin: date, end: date) -> bool:
         return True
     first_start = min(own_days)
     other_starts = _day_ordinals(f"{event.get('RDATE')} {event.get('RECURRENCE-ID')}")
+    # An RDATE may have a duration of its own. The sum of all durations is an upper bound.
     durations = _LENGTH.findall(f"{event.get('DURATION')} {event.get('RDATE')}")
     duration_days = sum(int(count) * _UNIT_DAYS[unit] for count, unit in durations)
     last_starts_of_rules = [_last_start(rule, first_start) for rule in event.get("RRULE", "").split()]
     latest_start = max([first_start, *other_starts, *last_starts_of_rules])
-    latest_end = latest_start + max(own_days) - first_start + duration_days
+    days_to_dtend = max(own_days) - first_start
+    latest_end = latest_start + days_to_dtend + duration_days
     earliest_start = min([first_start, *other_starts])
     return earliest_start < end.toordinal() and latest_end >= begin.toordinal()
 
@@ -199,16 +207,18 @@ def _last_start(rule: str, first: int) -> float:
     count = parts.get("COUNT", "")
     interval = parts.get("INTERVAL", "1")
     frequency = parts.get("FREQ", "")
-    # Other filters, or a day that not every month has, make gaps of many years possible.
+    # With other filters, such as BYMONTH, many years may lie between two occurrences.
     other_filters = parts.keys() - {"FREQ", "COUNT", "INTERVAL", "WKST", "BYDAY"}
     if other_filters:
         return inf
     if frequency in ("MONTHLY", "YEARLY"):
+        # The same holds for a day that not every month has: a fifth Monday, or a date after the 28th.
         names_fifth_weekday = "5" in parts.get("BYDAY", "")
         if names_fifth_weekday or date.fromordinal(first).day > 28:  # noqa: PLR2004
             return inf
-    if not re.fullmatch("[0-9]{1,9} [0-9]{1,9}", f"{count} {interval}"):
+    if not re.fullmatch("[0-9]{1,9} [0-9]{1,9}", f"{count} {interval}"):  # no COUNT, or no valid numbers
         return inf
+    # Other frequencies, such as HOURLY, count with a gap of a week: BYDAY may skip six days.
     return first + int(count) * int(interval) * _LONGEST_GAP_DAYS.get(frequency, 7)
 
 

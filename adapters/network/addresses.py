@@ -41,9 +41,9 @@ LOCAL_ADDRESS_TEXT: Final = (
 
 
 def is_local(host: str) -> bool:
-    """Return whether a host is this machine, a link-local address or a cloud's metadata service.
+    """Return whether a host is this computer, a link-local address or a cloud's metadata service.
 
-    A tenant's kubeconfig may not name these: a metadata service gives the machine's credentials to every
+    A tenant's kubeconfig may not name these: a metadata service gives the computer's credentials to every
     caller. Any notation that a resolver accepts counts, but no name is looked up.
     """
     host = host.rstrip(".").lower()
@@ -83,7 +83,7 @@ def _with_embedded_ipv4(address: _Address) -> Iterator[_Address]:
 
 
 def _is_local_address(address: _Address) -> bool:
-    """Whether an address is this machine's, link-local or a metadata service's, or may translate to one."""
+    """Whether an address is this computer's, link-local or a metadata service's, or may translate to one."""
     return (
         address.is_loopback
         or address.is_link_local

@@ -148,7 +148,7 @@ def run(
     from fivespot.core.reconcile.caps import Caps, Stage  # noqa: PLC0415
     from fivespot.core.tools.doctor.checks import CheckLevel, kind_missing  # noqa: PLC0415
 
-    # None until the controller has started once.
+    # The machines in the cache when the controller last stopped; None until it has run once.
     last_seen: list[MachineView] | None = None
 
     async def at_end(gateway: "Gateway") -> None:
@@ -170,7 +170,7 @@ def run(
             )
         kind = scheduled_machine(allowed)
         crd_check = await examine_kind(running.gateway, kind, needed=True)
-        # Without the CRD, the controller ends with a message of its own.
+        # Do not warn of a missing CRD here: the controller exits with its own message about that.
         if crd_check.level is not CheckLevel.OK and crd_check != kind_missing(kind, needed=True):
             _LOG.warning("%s: %s; %s", crd_check.subject, crd_check.message, crd_check.fix)
         controller = MachineController(
@@ -197,7 +197,7 @@ def run(
                 if with_providers:
                     group.create_task(provider.run_providers_in_controller(running, election))
         finally:
-            # A restart may end before it has listed the machines.
+            # After a restart, the controller may stop before it has listed any machine. Keep the older list.
             last_seen = controller.machines() or last_seen or []
 
     serve(

@@ -41,7 +41,10 @@ class SheetFile(click.File):
     """
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> IO[Any]:
-        """Open the file of SHEET. After `--nodes`, report a missing file as a Node name without a comma."""
+        """Open the file that the argument SHEET names.
+
+        In `--nodes a b`, click takes `b` for SHEET. If no such file exists, tell the user to write `a,b`.
+        """
         nodes = ctx.params.get("nodes") if ctx is not None else None
         if nodes and value != "-" and not Path(value).exists():
             raise click.UsageError(f"put commas between the names: --nodes {nodes[-1]},{value}", ctx)
@@ -111,7 +114,7 @@ def require_one_source(sheet: BinaryIO | None, nodes: Sequence[str]) -> None:
     if sheet is not None and nodes:
         raise click.UsageError("give SHEET or --nodes NAME, but not both")
     for text in nodes:
-        if not names_in(text):
+        if not names_in(text):  # not a list of Node names, so it must be a label selector
             checked_selector(text, "--nodes")
     if nodes:
         _refuse_options(_ONLY_WITH_SHEET | _ONLY_WITH_CLUSTER_API, "--nodes")
@@ -145,7 +148,8 @@ def require_agent(pattern: FleetPattern, *, has_programs: bool, programs_hint: s
     """Fail with a usage error if an option needs the node agent, but the machines would get none.
 
     A machine gets the agent only if it has a program or a trigger. `has_programs` says that the sheet adds
-    programs, and `programs_hint` how the user can add some. Also refuse `--on-load` without `awayFor`.
+    programs. `programs_hint` is the advice on how to add programs, for the error message. Also refuse
+    `--on-load` without `awayFor`.
     """
     given = click.get_current_context().params
     if given[LOAD.key] and not waits_for_owner(pattern.machine):

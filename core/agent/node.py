@@ -97,6 +97,7 @@ class NodeState:
     @property
     def is_plain(self) -> bool:
         """Whether the Node stays registered between two loans, unlike a Node of Cluster API."""
+        # Only a plain Node is ever closed, or has `lent-since` during a loan.
         return self.closed or bool(self.lent_since)
 
     @property
@@ -133,12 +134,13 @@ def node_state(
 ) -> NodeState:
     """Return the `NodeState` of a Node object from the API server.
 
-    `server_time` and `host_time` are the time of the response on the two clocks. They give the skew.
+    `server_time` and `host_time` say when the Node was read, by the API server's clock and by the host's.
+    Their difference converts the times in the Node's annotations to the host's clock.
     """
     skew = _clock_skew(server_time, host_time)
 
     def by_host_clock(at: datetime | None) -> datetime | None:
-        """Convert a time from the cluster's clock to the host's, which may be wrong."""
+        """Convert a time from the cluster's clock to the host's clock, which may be ahead or behind."""
         return add_clamped(at, -skew) if at is not None else None
 
     metadata = node["metadata"]
@@ -208,8 +210,10 @@ def _seconds_since(instant: datetime | None, now: datetime | None) -> float | No
 def identity_problem(name: str, host: HostIdentity, node: HostIdentity) -> str:
     """Return why the Node `name` is not the Node of this host, with the remedy; empty if it is.
 
-    A value that one side does not know is not compared, except the boot id: without it, clones look alike.
-    This check keeps the agent from requesting another host back, as after a wrong --node-name.
+    This check keeps the agent from reclaiming another host, as it would after a wrong --node-name.
+
+    The machine id and the system UUID are compared only if both `host` and `node` have them. The boot id is
+    always compared, because cloned hosts may differ in nothing else.
     """
     for field, host_id, node_id in (
         ("machineID", host.machine_id, node.machine_id),

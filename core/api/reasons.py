@@ -53,6 +53,7 @@ def row_of(reason: str) -> Reason:
 def event_type(reason: str) -> str:
     """Return the type of the Events that have this reason: Normal or Warning."""
     row = row_of(reason)
+    # `row.event` is set only if the type does not follow from the severity.
     return row.event or ("Normal" if row.severity is ReasonSeverity.ROUTINE else "Warning")
 
 
@@ -71,8 +72,8 @@ def _provider(name: str, meaning: str) -> str:
 def _reason(name: str, *row: Any, **exceptions: Any) -> str:
     """Register a machine's reason in `REASONS`, and return its name.
 
-    `row` has its severity, meaning and remedy. `exceptions` are the keywords of `Reason` that deviate from
-    the severity: `event` for the type of its Events, and `on` for single conditions.
+    `row` has its severity, meaning and remedy. `exceptions` are two optional keywords of `Reason`: `event` is
+    the type of its Events, and `on` maps a condition type to a lower severity on that condition.
     """
     REASONS[name] = Reason(*row, **exceptions)
     return name

@@ -36,7 +36,8 @@ class QueryLogic:
         """Return whether a PrometheusSpotSchedule is active, from the last result of its query.
 
         The published answer stays until a new result has lasted `query.hold` seconds (`spec.for`), so that
-        machines do not flap. A failed query gives no answer. Before the first result, nothing is published.
+        machines do not flap. A failed query gives no answer. Before the first result, the answer is not
+        `settled`, so nothing is published.
         """
         history = inputs.query_history
         if history is None:
@@ -49,7 +50,7 @@ class QueryLogic:
         is_too_recent = inputs.published_active is not None and history.lasted_seconds < self.query.hold
         active = inputs.published_active if is_too_recent else result.active
         word, opposite = ("true", "false") if active else ("false", "true")
-        # One text for both cases: a changed message would be another write of the status.
+        # The message is the same whether or not the result is too recent: a change would cost a status write.
         suffix = f", or has not been {opposite} for {self.query.hold} s yet" if self.query.hold else ""
         return LogicAnswer(
             active=active,
@@ -65,7 +66,8 @@ def truth_of(answer: Any, *, hold_if_empty: bool = False) -> bool:
     """Return whether a query is true, from the decoded JSON response of Prometheus.
 
     Raises:
-        QueryError: an error, an incomplete answer, neither true nor false, or no sample with `hold_if_empty`.
+        QueryError: the response is an error, is incomplete, or is neither true nor false. With
+            `hold_if_empty`, also if it has no sample; without that flag, such a query is false.
     """
     numbers = _sample_values(*_complete_result(answer))
     if hold_if_empty and not numbers:
@@ -115,7 +117,8 @@ def _unusable(message: str, detail: str = "") -> QueryError:
 def read_prometheus(spec: Mapping[str, Any]) -> QueryLogic:
     """Read the spec of a PrometheusSpotSchedule; raise InvalidSpec if it is refused."""
     decoded = decode_valid(spec, PrometheusSpec)
-    own = DeprecatedServerFields(
+    # The schedule may still name its own Prometheus server, in deprecated fields.
+    own_server = DeprecatedServerFields(
         url=decoded.url, tls=decoded.tls, bearer_token_secret_ref=decoded.bearer_token_secret_ref
     )
     return QueryLogic(
@@ -123,7 +126,7 @@ def read_prometheus(spec: Mapping[str, Any]) -> QueryLogic:
             text=decoded.query,
             interval=decoded.interval.seconds,
             hold=decoded.for_.seconds,
-            own_server=own,
+            own_server=own_server,
             hold_if_empty=decoded.on_empty is OnEmpty.HOLD,
         )
     )

@@ -82,7 +82,7 @@ def inline_kubeconfig(text: str, *, allow_local: bool) -> Object:
 
     Args:
         text: YAML or JSON.
-        allow_local: if the server may be this machine, a link-local address or a cloud's metadata service.
+        allow_local: whether the server may be localhost, a link-local address or a cloud's metadata service.
 
     Raises:
         KubeconfigRejected: a field is refused.
@@ -121,7 +121,7 @@ def _parse(text: str) -> Mapping[str, Any]:
 
 
 def _current_context(config: Mapping[str, Any]) -> Entry:
-    """Return position and fields of the current context. A single context needs no `current-context`."""
+    """Return the field path and content of the current context. A sole context needs no `current-context`."""
     name = config.get("current-context")
     if not name:
         contexts = config.get("contexts")
@@ -181,7 +181,7 @@ def _credentials(where: str, user: Mapping[str, Any]) -> Object:
     """
     kept = _checked_pem_field(where, user, "client-certificate-data", "CERTIFICATE")
     kept |= _checked_pem_field(where, user, "client-key-data", "PRIVATE KEY")
-    if len(kept) == 1:
+    if len(kept) == 1:  # only the certificate, or only its key
         missing = "client-key-data" if "client-certificate-data" in kept else "client-certificate-data"
         raise KubeconfigRejected(
             f"{where}.{missing}", "a client certificate needs both its certificate and its key"
@@ -224,7 +224,7 @@ def _check_server(where: str, server: object, *, allow_local: bool) -> None:
     """Raise KubeconfigRejected unless the kubeconfig field `where` has a plain https URL.
 
     Without `allow_local`, also refuse a local host. Otherwise a tenant could direct the controller's requests
-    to its own machine or to a cloud's metadata service.
+    to the controller's host, or to a cloud's metadata service.
     """
     remedy = "write an address such as https://api.example.com:6443"
     try:

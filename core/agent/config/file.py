@@ -82,7 +82,7 @@ class AgentConfig:
 
     @property
     def patterns(self) -> tuple[Pattern, ...]:
-        """The patterns of all three lists, with `ignore_case` applied."""
+        """The patterns of the two `match_` lists and of `programs`, with `ignore_case` applied."""
         patterns = (
             *map(Pattern, self.match_commands),
             *(Pattern(text, in_command_line=True) for text in self.match_argv_substrings),
@@ -99,7 +99,7 @@ class AgentConfig:
 
     @property
     def exceptions(self) -> tuple[str, ...]:
-        """The texts of the exceptions."""
+        """The texts of the `except:` patterns. A process that matches one never requests the host back."""
         return tuple(dict.fromkeys(it.text for it in self.programs if it.is_exception))
 
     @functools.cached_property
@@ -123,6 +123,7 @@ def parse(data: bytes) -> AgentConfig:
     substrings = file.patterns("match_argv_substrings")
     programs = file.patterns("programs")
     # `match_commands` can hold only plain names, so its entries with a prefix move to `programs`.
+    # An entry has no prefix, such as `exact:`, if it equals the pattern that is made of its text alone.
     plain_commands = [pattern for pattern in commands if pattern == Pattern(pattern.text)]
     with_prefix = [pattern for pattern in commands if pattern != Pattern(pattern.text)]
     moved = [pattern for pattern in with_prefix if pattern not in programs]
@@ -173,7 +174,8 @@ def _line_of_error(message: str, text: str) -> int:
     if position is None:
         return 0
     last_line = text.rstrip("\n").count("\n") + 1
-    return int(position.group(1) or last_line)
+    named_line = position.group(1)  # None if the message says "at end of document"
+    return int(named_line or last_line)
 
 
 @attrs.frozen
@@ -237,7 +239,7 @@ class _File:
         return timedelta(milliseconds=value)
 
     def scope(self, key: str) -> Scope:
-        """Return which processes count, by default all but those of pods. Raise InvalidConfig for a typo."""
+        """Return which processes to watch, by default all outside pods. Raise InvalidConfig for a typo."""
         value = self.document.get(key, Scope.HOST)
         if not isinstance(value, str) or value not in list(Scope):
             raise self.invalid_value_error(key, value, 'write "host" (all but pods) or "all"')

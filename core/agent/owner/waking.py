@@ -36,15 +36,15 @@ class SuspendAlarm(NamedTuple):
 
 
 def loan_alarms(node: NodeState | None) -> tuple[datetime, ...]:
-    """Return the two times at which to wake the host for an announced loan; none without such a loan.
+    """Return the two times at which to wake the host for the loan that `wake-at` announces; else `()`.
 
-    The first alarm is `awayFor` and a margin before `wake-at`, because the count of the owner's absence
-    begins again after a sleep. The second is at `wake-at`, in case the host was suspended by hand meanwhile.
+    The first alarm is `awayFor` and a margin before `wake-at`, because the agent measures the owner's absence
+    from zero after a sleep. The second is at `wake-at`, in case a user suspended the host again meanwhile.
     """
     if node is None or node.wake_at is None:
         return ()
     if node.wake_at == node.recheck_at:
-        # The schedule may be inactive at that time, so the host wakes only to read its Node again.
+        # Equal times announce no loan: the schedule may be inactive then, and the host only rereads its Node.
         return ()
     away_for = timedelta(seconds=node.away_for.seconds if node.away_for else 0)
     return add_clamped(node.wake_at, -away_for - _MARGIN), node.wake_at
@@ -65,29 +65,30 @@ def alarm_at_suspend(
 
     A window is the time for which the cluster wants the host: from `wake-at` until `recheck-at`. A host that
     is suspended during a window, and is on mains power, gets a second chance: it is woken again soon, but
-    only once in that window. `before` is the result of the previous suspend, and has the end of the last
-    window with a second chance.
+    only once in that window. `before` is the result of the previous suspend. Its `window_end` is the end of
+    the last window that had a second chance; each result passes it on.
 
-    A host that would have no alarm at all is woken after `_LONGEST_SLEEP`.
+    A host that would have no alarm at all is woken after `_LONGEST_SLEEP`. No alarm is added if the Node asks
+    for no timer, or if no controller seems to run.
     """
     if node is None or not node.wants_timer or _is_abandoned(node, now):
-        return SuspendAlarm(None, before.window_end)
-    soon = add_clamped(now, _SECOND_CHANCE)
-    latest = add_clamped(now, _LONGEST_SLEEP)
-    window_end = node.recheck_at or latest
+        return SuspendAlarm(at=None, window_end=before.window_end)
+    second_chance_at = add_clamped(now, _SECOND_CHANCE)
+    longest_sleep_end = add_clamped(now, _LONGEST_SLEEP)
+    window_end = node.recheck_at or longest_sleep_end
     alarms = loan_alarms(node)
-    has_window_begun = bool(alarms) and alarms[-1] <= now
-    is_wanted = has_window_begun and soon < window_end and not node.is_kept(now)
+    has_window_begun = bool(alarms) and alarms[-1] <= now  # the last alarm is at `wake-at`
+    is_wanted = has_window_begun and second_chance_at < window_end and not node.is_kept(now)
     had_second_chance = before.window_end is not None and now < before.window_end
     if is_wanted and not on_battery and not had_second_chance:
-        return SuspendAlarm(soon, window_end)
+        return SuspendAlarm(at=second_chance_at, window_end=window_end)
     if next_alarm(node, now) is None:
-        return SuspendAlarm(latest, before.window_end)
-    return SuspendAlarm(None, before.window_end)
+        return SuspendAlarm(at=longest_sleep_end, window_end=before.window_end)
+    return SuspendAlarm(at=None, window_end=before.window_end)
 
 
 def awaits_loan(node: NodeState | None, now: datetime) -> bool:
-    """Whether the Node is about to be wanted, or is wanted and only waits for the absence of its owner.
+    """Whether the host waits for a loan: it is about to be offered, or only its owner has yet to leave.
 
     The wait begins at the first alarm for the loan, and times out `_LOAN_TIMEOUT` after `wake-at`. While the
     controller asks whether the owner is away, it times out `LEASE` after `wake-at`.
@@ -96,8 +97,8 @@ def awaits_loan(node: NodeState | None, now: datetime) -> bool:
     if node is None or not alarms:
         return False
     first_alarm, wake_at = alarms
-    # While the controller asks whether the owner is away, it renews `wake-at` within each LEASE. Do not wait
-    # for `wanted-until` instead: that may be days ahead, even if the controller has stopped.
+    # A controller that asks moves `wake-at` forward at least once per LEASE, so this timeout passes only if
+    # it has stopped. The ask's own end, `wanted-until`, would be a bad timeout: it may be days ahead.
     timeout = LEASE if node.asks_if_owner_is_away(now) else _LOAN_TIMEOUT
     return first_alarm <= now < add_clamped(wake_at, timeout)
 
@@ -117,13 +118,15 @@ def was_woken(node: NodeState | None, checked: datetime, now: datetime, added: d
     If so, 5-Spot is the reason why the host is awake, and may have to suspend it again. `added` is the extra
     alarm that was set at the suspend.
     """
+    # An alarm that is older than `_RESUME` cannot be what has just woken the host.
     return any(checked < alarm <= now < add_clamped(alarm, _RESUME) for alarm in _timer_alarms(node, added))
 
 
 def _timer_alarms(node: NodeState | None, added: datetime | None) -> list[datetime]:
     """Return the times at which the timer has to wake the host, except those during a keep.
 
-    If the keep covers a time of the Node, the host wakes at the keep's end, to learn of its next loan.
+    If `wake-at` or `recheck-at` falls into the keep, the host wakes at the keep's end, to learn of its next
+    loan. `added` is the extra alarm that was chosen when the host began to suspend.
     """
     if node is None:
         return []

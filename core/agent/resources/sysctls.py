@@ -23,7 +23,7 @@ _ASSIGNMENT: Final = re.compile(r"\s*-?([\w./]+)\s*=\s*(-?[0-9]{1,9})\s*")
 def configured(kernel_config: str, command_line: str, files: Iterable[str]) -> Values:
     """Return the values that the sysctls in `OF_KUBELET` have after a boot, before a kubelet sets them.
 
-    A kubelet never restores these, so `owner-first` does that when the kubelet has gone.
+    A kubelet never restores these values. The agent's feature `owner-first` does, once the kubelet has ended.
 
     Args:
         kernel_config: the options with which the kernel was built; empty if they are not known.
@@ -56,10 +56,10 @@ def _assigned_values(lines: Iterable[str], settings_by_name: Mapping[str, Settin
 
 
 def sysctl_changes(current: Values, originals: Values, *, lent: bool) -> Changes:
-    """Return the changes that restore the original sysctls; no writes while the host is `lent`.
+    """Return the writes that restore the sysctls from their `current` values to their `originals`.
 
-    During a loan, the result only has the originals to restore later. A sysctl that no longer has the
-    kubelet's value was set by another program, and is left alone.
+    While the host is `lent`, the result has no writes, and only keeps the originals to restore later. A
+    sysctl that no longer has the kubelet's value was set by another program, and is left alone.
     """
     to_restore = {}
     for setting, original in originals.items():
@@ -74,4 +74,5 @@ def sysctl_changes(current: Values, originals: Values, *, lent: bool) -> Changes
 def is_kubelet(stat: str) -> bool:
     """Whether this text of /proc/PID/stat is that of a running kubelet."""
     parsed = parse_stat(stat.encode())
+    # With an empty cgroup, no pod's process matches, so only the name of a kubelet does.
     return parsed is not None and is_of_kubernetes(parsed.comm, parsed.state, cgroup=b"")

@@ -20,20 +20,21 @@ def findings_of(context: CapiContext, plan: Plan) -> Findings:
     A field whose source could not be read keeps its stored value.
     """
     stored = context.status
-    capi = value_of(context.capi)
+    capi_machine = value_of(context.capi)
     return Findings(
-        machine_ref=_reference_for_status(plan, capi, stored.machine_ref),
+        machine_ref=_reference_for_status(plan, capi_machine, stored.machine_ref),
         bootstrap_ref=_reference_for_status(plan, value_of(context.bootstrap), stored.bootstrap_ref),
         infrastructure_ref=_reference_for_status(
             plan, value_of(context.infrastructure), stored.infrastructure_ref
         ),
-        provider_id=_provider_id(plan, capi, stored.provider_id),
+        provider_id=_provider_id(plan, capi_machine, stored.provider_id),
         spec_check=context.spec_check,
         check_at=context.check_at,
         references_condition=_references_condition(context),
         host_shared_text=_shared_host_warning(context),
         spec_accepted=spec_condition(context.spec_check) if context.machine.spec else None,
         host_reset=reset_condition(context, plan),
+        # The host should not be lent and its Machine is gone, but its Node is still in the cluster.
         node_stays=not (context.target.up or context.has_host) and _has_orphaned_node(context),
         has_cluster=context.cluster is not None,
     )
@@ -42,7 +43,11 @@ def findings_of(context: CapiContext, plan: Plan) -> Findings:
 def _reference_for_status(
     plan: Plan, view: CapiMachineView | DependentView | None, stored: ObjectReference | None
 ) -> ObjectReference | None:
-    """Return the new reference in status to one object. If the object was not read, keep the stored one."""
+    """Return the reference that status should have to the Machine, bootstrap or infrastructure object `view`.
+
+    Return None if none of the machine's objects is left. If `view` is None, because the object is missing or
+    unread, return `stored`, the reference that status has now.
+    """
     if plan.nothing_exists:
         return None
     if view is None:
@@ -53,7 +58,7 @@ def _reference_for_status(
 
 
 def _provider_id(plan: Plan, capi: CapiMachineView | None, stored: str | None) -> str | None:
-    """Return the new `status.providerID`: the Machine's, none after a removal, or else the stored one."""
+    """Return the new `status.providerID`: None after a removal, `stored` if `capi` is None, else its id."""
     if plan.nothing_exists:
         return None
     return (capi.provider_id or None) if capi else stored
@@ -68,38 +73,41 @@ def _references_condition(context: CapiContext) -> ConditionState | None:
         return ConditionState(
             "False", reasons.REFERENCES_INVALID, messages.cluster_missing_for_machine(cluster)
         )
+    # Without a Machine, a missing Cluster matters only if this machine could otherwise join.
     if no_cluster and context.may_join:
         return ConditionState("False", reasons.REFERENCES_INVALID, messages.cluster_missing(cluster))
     for part in (obs.capi_machine, obs.cluster, obs.infrastructure, obs.bootstrap):
         if isinstance(part, Unknown):
             if not part.served:
                 return ConditionState("False", reasons.REFERENCES_INVALID, part.why)
-            # A missing permission does no harm until the machine is removed. Report it before.
+            # A missing permission does no harm until the machine is removed. Report it before the removal.
             if part.reason == reasons.PERMISSION_DENIED:
                 return ConditionState("Unknown", part.reason, part.why)
     return None
 
 
 def _shared_host_warning(context: CapiContext) -> str:
-    """Return a message if another machine or object has the same host; else empty.
+    """Return a warning if another machine or infrastructure object has the same host; else empty.
 
-    Cluster API would install the host for the newer of the two.
+    Cluster API would install the host again for whichever of the two comes later.
     """
     machine = context.machine
-    if other := context.obs.same_host:
-        return messages.host_shared(machine.metadata.key, other, machine.host)
-    user = other_object_using_host(context)
-    return messages.host_has_user(machine.host, kind_of_user(user), user.metadata.name) if user else ""
+    if other_machine := context.obs.same_host:
+        return messages.host_shared(machine.metadata.key, other_machine, machine.host)
+    if other_object := other_object_using_host(context):
+        return messages.host_has_user(machine.host, kind_of_user(other_object), other_object.metadata.name)
+    return ""
 
 
 def _has_orphaned_node(context: CapiContext) -> bool:
     """Whether a Node of this machine is still in the cluster without a Machine, so the host is not back.
 
-    A Node that cannot be read counts if status already records that Node, and has a `returnDeadline`.
+    A Node that cannot be read counts as such if status already records it as orphaned, and if
+    `status.returnDeadline` shows that the host is still due back.
     """
     if isinstance(context.obs.last_node, Absent):
         return False
-    orphan = settle_orphaned_node(context)
+    orphan = settle_orphaned_node(context)  # only plans the Node's removal, and changes nothing
     is_recorded_but_unreadable = orphan.unknown is not None and orphan.node_ref is not None
     return orphan.is_removal_pending or (
         is_recorded_but_unreadable and context.status.return_deadline is not None

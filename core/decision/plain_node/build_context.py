@@ -22,7 +22,10 @@ from fivespot.core.protocol import keys
 
 
 def find_nodes(machine: MachineView, nodes: Nodes) -> tuple[Known[NodeView], Known[NodeView]]:
-    """Return `node` and `last_node` of the observation. A plain Node is never left over."""
+    """Return `node` and `last_node` of the observation.
+
+    `last_node` is for a Node that has outlived its Cluster API Machine, so here it is always absent.
+    """
     return nodes.named(machine.intent.node_name), Absent(live=True)
 
 
@@ -34,7 +37,7 @@ def recorded_node(machine: MachineView, nodes: Nodes) -> NodeView | None:
 def shows_loan(machine: MachineView, node: NodeView) -> bool:
     """Return whether the Node is the machine's, and is open, about to open, or being drained.
 
-    This reads the Node. So even if status is lost, the controller treats a reclaim of the host as urgent.
+    The Node itself shows this, so the controller treats a reclaim as urgent even if status is lost.
     """
     return refusal(machine.metadata, node) is None and not _is_back_with_owner(machine, node)
 
@@ -58,11 +61,12 @@ def needs_pods(machine: MachineView, node: NodeView) -> bool:
 def only_monitors_pods(machine: MachineView, node: NodeView) -> bool:
     """Whether the Node's pods are only monitored, and no drain waits for them.
 
-    That is so on a closed Node. A Node that is about to open counts as idle, too, which saves a list request.
+    That is so on a closed Node. It is also so on a Node that is about to open, which saves a list request.
     """
-    # A Node that is being drained has a cordon, too. One that is about to open has only our taint.
-    opening = has_closed_taint(node) and not node.unschedulable
-    return machine.status.shutdown is None and (opening or _is_back_with_owner(machine, node))
+    # A Node that is being drained has our taint and a cordon. A Node that is about to open has no cordon.
+    is_about_to_open = has_closed_taint(node) and not node.unschedulable
+    has_removal = machine.status.shutdown is not None
+    return not has_removal and (is_about_to_open or _is_back_with_owner(machine, node))
 
 
 def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
@@ -76,25 +80,28 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
     status = obs.machine.status
     node = _node_if_permitted(obs.machine, obs.node)
     lent_since = _lent_since(obs, node, now)
-    # On a closed Node, the owner has the host. So a request starts no hold, and only ends pods.
+    # A request reclaims only a lent host. On a closed Node, it only ends pods (`pods.must_end_now`).
     request = reclaims.request_on(node) if lent_since is not None else None
-    requested = request if reclaims.accepts_request(machine) else None
+    accepted_request = request if reclaims.accepts_request(machine) else None
     untainted = node is not None and not has_closed_taint(node)
     opened_by_us = untainted and node is not None and keys.LENT_SINCE.value_on(node) is not None
     is_unrecorded_loan = opened_by_us and may_lack_record(status)
     open_by_status = is_lent(status) and lent_since is not None and (node is None or untainted)
-    # If the provider has never answered, the Node stays open only if `lent` is true.
-    lent = opened_by_us or open_by_status
-    host = owner_facts(obs, node, lent_since, now, policy)
+    is_open = opened_by_us or open_by_status
+    host_report = owner_facts(obs, node, lent_since, now, policy)
+    # `facts_of` needs `is_open` if the provider has never answered: only an open Node then stays lent.
     verdict, schedule_status, facts = targets.facts_of(
-        obs, now, policy, requested, begun=is_unrecorded_loan, lent=lent, host=host
+        obs, now, policy, accepted_request, begun=is_unrecorded_loan, lent=is_open, host=host_report
     )
     if lent_since is None:
+        # If the provider's answer has expired, status blames the closed Node on the provider, not the owner.
         facts = without_owner_wait_if_expired(facts, verdict)
     target = targets.target_of(facts)
-    removal = None if target.up else status.shutdown
+    should_be_lent = target.up
+    removal = None if should_be_lent else status.shutdown
     draining = removal is not None and node is not None and has_begun(removal, node)
-    has_lost_our_taint = untainted and (lent_since is None or draining)
+    should_have_our_taint = lent_since is None or draining
+    is_node_forbidden = node is None and isinstance(obs.node, Present)
     return PlainContext(
         obs=obs,
         now=now,
@@ -105,12 +112,12 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
         schedule_status=schedule_status,
         facts=facts,
         target=target,
-        node=Absent() if node is None and isinstance(obs.node, Present) else obs.node,
-        joined_node=node,
+        node=Absent() if is_node_forbidden else obs.node,
+        joined_node=node,  # the same Node, but None if it is absent, unread or forbidden
         request=request,
         paused_by=PAUSED_ITSELF if CAPI_PAUSED_ANNOTATION in machine.metadata.annotations else None,
         lent_since=lent_since,
-        taint_was_removed=has_lost_our_taint,
+        taint_was_removed=untainted and should_have_our_taint,
     )
 
 
@@ -144,14 +151,15 @@ def _lent_since(obs: Observation, our_node: NodeView | None, now: datetime) -> d
 
 
 def _is_back_with_owner(machine: MachineView, node: NodeView) -> bool:
-    """Whether the host is back with its owner: the Node is closed, and its loan has ended.
+    """Whether the host is back with its owner, because no loan or drain goes on.
 
-    This stays true if another program removes our taint from a Node that we have closed.
+    That is so if the Node is closed. It is also so without our taint, which another program may remove, if
+    the Node is claimed but has no `lent-since`, and status records either no loan or a removal.
     """
     if is_closed(node):
         return True
     node_shows_no_loan = CLAIMED_BY_ANNOTATION in node.annotations and LENT_SINCE not in node.annotations
     if not node_shows_no_loan:
         return False
-    # Status has to agree: it records no loan, or a removal that ends the loan.
-    return not is_lent(machine.status) or machine.status.shutdown is not None
+    has_removal = machine.status.shutdown is not None
+    return not is_lent(machine.status) or has_removal

@@ -16,26 +16,27 @@ from fivespot.core.decision.records import last_node, reclaim_record
 def keep_closed(context: PlainContext, node: NodeView, state: Existence, reason: str, message: str) -> Plan:
     """Return the plan for a Node that stays closed: it ends and reports the pods that must not run there.
 
-    If our taint was removed or has not kept pods out, the plan sets it again and adds a cordon. During a
-    pause, the plan closes the Node and ends pods only if they must end at once. `state`, `reason` and
-    `message` go into status.
+    If our taint was removed or has not kept pods out, the plan sets the taint again and adds a cordon. While
+    the machine is paused, the plan does that, and ends pods, only if the pods must end at once. `state`,
+    `reason` and `message` go into status.
     """
     urgent = pods.must_end_now(context, node)
     unwanted = pods.unwanted_pods(context)
     may_act = urgent or context.paused_by is None
     taint_has_failed = context.taint_was_removed or any(not pod.deleting for pod in unwanted)
     plan = keep(context, node, state, reason, message, close=taint_has_failed and may_act)
-    pod_endings, wakes = pods.next_pod_endings(context, node, urgent=urgent) if may_act else ((), ())
+    pod_endings, requeue_times = pods.next_pod_endings(context, node, urgent=urgent) if may_act else ((), ())
+    # While the controller asks whether the owner is away, it must renew the annotation `wake-at` in time.
     if is_asked(node, context.now) and (renewal := wake_annotation_renewal_at(context, node)) is not None:
-        wakes = [*wakes, renewal]
-    disturbed = pods.condition_of(context, node)
+        requeue_times = [*requeue_times, renewal]
+    pods_condition = pods.condition_of(context, node)
     return attrs.evolve(
         plan,
         groups=groups_of(*plan.groups, best_effort(*pod_endings)),
-        disturbed=disturbed,
+        disturbed=pods_condition,
         remedy=cordon_stays(context.machine_key) if steps.has_our_cordon(node) else "",
-        remedy_if_stalled=disturbed.message if unwanted and disturbed is not None else "",
-        requeue_times=(*plan.requeue_times, *wakes),
+        remedy_if_stalled=pods_condition.message if unwanted and pods_condition is not None else "",
+        requeue_times=(*plan.requeue_times, *requeue_times),
     )
 
 
@@ -45,8 +46,9 @@ def keep(
     """Return a plan that updates our claim on the Node, and ends no pod.
 
     The claim is the annotations that say which machine lends the Node, and since when. With `close`, the plan
-    taints and cordons the Node, if that is still needed. Otherwise, during a pause, it updates only
-    `has-pods`. `state`, `reason` and `message` go into status.
+    also taints and cordons the Node, if that is still needed. If the machine is paused and nothing is to be
+    closed, the plan leaves the claim as it is, and updates only the annotations about the Node's pods.
+    `state`, `reason` and `message` go into status.
     """
     patch = steps.close(context, node) if close else ()
     if not patch:

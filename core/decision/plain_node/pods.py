@@ -57,8 +57,9 @@ def must_end_now(context: PlainContext, node: NodeView) -> bool:
 def _request_applies(context: PlainContext, node: NodeView) -> bool:
     """Whether the Node has a reclaim request that applies to its present pods.
 
-    A request that is older than all of these pods is stale. Its age does not matter if it has no time, if
-    another program has removed our taint (`taint_was_removed`), or if `has-pods` has invited a request.
+    A request that was made before each unwanted pod arrived is stale, and does not apply. But a request of
+    any age applies in three cases: it has no timestamp, another program has removed our taint, or the
+    annotation `has-pods` has told the agent that a request would end a pod sooner.
     """
     if not context.machine.intent.reclaim_enabled or request_on(node) is None:
         return False
@@ -78,10 +79,10 @@ def pod_annotations(context: PlainContext, node: NodeView) -> Mapping[str, str |
         return {}
     has_pods = _has_pods_value(context, node)
     if has_pods is ClosedPods.STOPPABLE:
-        # A stale request must go now: once `has-pods` invites requests, it would apply to the new pods.
+        # Once the Node says STOPPABLE, a request of any age ends the pods. So remove a stale request now.
         removes_request = not _request_applies(context, node)
     else:
-        # If `has-pods` has invited a request, that request is done: it can end no more pods.
+        # If the Node still says STOPPABLE, any request was for pods that no request can end sooner now.
         removes_request = _invites_requests(node)
     return {
         HAS_PODS_ANNOTATION: has_pods.value if has_pods else None,
@@ -95,12 +96,12 @@ def _invites_requests(node: NodeView) -> bool:
 
 
 def _has_pods_value(context: PlainContext, node: NodeView) -> ClosedPods | None:
-    """Return the value of `has-pods`; None without a borrower's pod.
+    """Return the value of the annotation `has-pods`; None if no borrower's pod is there or expected back.
 
     It is STOPPABLE if a reclaim request would end a pod sooner, STAYING if a pod remains that no request
     ends, and ENDING if the pods are being ended already.
     """
-    # Under a hold or the kill switch, a request would end no pod sooner.
+    # Under a hold or the kill switch (`is_due_back_now`), the pods end at once even without a request.
     if not context.is_due_back_now and any(not pod.deleting for pod in unwanted_pods(context)):
         return ClosedPods.STOPPABLE if context.machine.intent.reclaim_enabled else ClosedPods.STAYING
     pods = _pods_to_go(context)
@@ -108,6 +109,7 @@ def _has_pods_value(context: PlainContext, node: NodeView) -> ClosedPods | None:
         return ClosedPods.STAYING
     # If a workload keeps replacing its evicted pods, `has-pods` stays until the next eviction is due.
     # Otherwise each new pod would cost two patches: one to set the annotation, and one to remove it.
+    # `times` counts how often the pods came back, and `evicted_at` is the time of their next eviction.
     expects_return = any(
         entry.times > 1 and context.now_on_removal_clock < entry.evicted_at for entry in context.obs.returning
     )
@@ -117,8 +119,9 @@ def _has_pods_value(context: PlainContext, node: NodeView) -> ClosedPods | None:
 def grace_period_cuts(context: PlainContext, node: NodeView) -> list[DeletePod]:
     """Return the deletions that shorten the grace periods of terminating pods on an unreachable Node.
 
-    The host may be asleep. When it wakes, its kubelet uses the shorter period only if it lists its pods anew.
-    If it replays its watch instead, it keeps the first period. So these pods do not count as `forced`.
+    The host may be asleep, and the cut may have no effect when it wakes: the kubelet uses the shorter period
+    only if it lists its pods anew, not if it replays its watch. So a pod with a cut period does not count as
+    `forced`, which would mean that it ends at once.
     """
     if node.reachable:
         return []
@@ -142,28 +145,28 @@ def next_pod_endings(context: PlainContext, node: NodeView, *, urgent: bool) -> 
     actions: list[EvictPod | DeletePod] = [*grace_period_cuts(context, node)]
     pods = unwanted_pods(context)
     now = context.now_on_removal_clock
-    wakes = [_deletion_deadline(context, pod) for pod in pods]
+    due_times = [_deletion_deadline(context, pod) for pod in pods]
     if urgent:
         uids = {pod.uid for pod in pods}
         actions += [deletion for deletion in pod_deletions(context, node) if deletion.uid in uids]
-        wakes += [at for pod, at in stop_times(context) if pod.uid in uids]
+        due_times += [delete_at for pod, delete_at in stop_times(context) if pod.uid in uids]
     else:
         for pod in pods:
             deadline = _deletion_deadline(context, pod)
-            # A pod that replaces an evicted one is evicted only after a back-off, at `evicted_at`.
-            back_offs = back_off(context, pod, LONGEST_WAIT)
-            drain = drain_of(node, [pod], (), deadline=deadline, now=now, returning=back_offs)
+            # A pod that replaces an evicted pod is evicted only after a back-off, which ends at `evicted_at`.
+            back_offs = back_off(context, pod, longest=LONGEST_WAIT)
+            drain = drain_of(node, [pod], blocked=(), deadline=deadline, now=now, returning=back_offs)
             actions += overdue_deletions(drain, node) if now >= deadline else evictions(context, drain, node)
-            wakes += [entry.evicted_at for entry in back_offs]
-    # `wakes` are on the removal clock, which leaves out jumps of the wall clock.
-    # Add those again.
-    return PodEndings(actions, [add_clamped(at, context.obs.clock_set_by) for at in wakes])
+            due_times += [entry.evicted_at for entry in back_offs]
+    # `now` and `due_times` ignore the jumps of the wall clock. A requeue needs the time on the wall clock.
+    clock_jump = context.obs.clock_set_by
+    return PodEndings(actions, requeue_times=[add_clamped(at, clock_jump) for at in due_times])
 
 
 def must_keep_finalizer(context: PlainContext, node: NodeView) -> bool:
     """Whether a deleted machine must keep its finalizer, because the controller still has pods to end.
 
-    Without the controller, such a pod would stay on the Node, or run longer than it may.
+    Once the machine is gone, the controller no longer evicts these pods, or shortens their grace periods.
     """
     if grace_period_cuts(context, node):
         return True
@@ -172,7 +175,7 @@ def must_keep_finalizer(context: PlainContext, node: NodeView) -> bool:
     }
     for pod in unwanted_pods(context):
         if controller_of(pod) in always_returning:
-            # Its workload replaces each evicted pod, so the finalizer would stay forever.
+            # The pod's controller replaces each evicted pod, so a wait for this pod would never end.
             continue
         if not pod.deleting:
             return True
@@ -182,7 +185,7 @@ def must_keep_finalizer(context: PlainContext, node: NodeView) -> bool:
 
 
 def survivors(context: PlainContext) -> tuple[str, ...]:
-    """Return the pods that a hold does not end, as `namespace/name`."""
+    """Return the pods that keep running after a reclaim, as `namespace/name`; as many as status may list."""
     spared = [pod.key for pod in _pods_to_go(context) if _is_spared(context, pod)]
     return (*unstoppable_pods(context.pods), *sorted(spared))[:MAX_PODS_IN_STATUS]
 
@@ -190,11 +193,11 @@ def survivors(context: PlainContext) -> tuple[str, ...]:
 def condition_of(context: PlainContext, node: NodeView) -> ConditionState | None:
     """Return the condition NodeUndisturbed; None if the Node has only the pods of DaemonSets and the like.
 
-    The condition reports the borrowers' pods that are still on a closed Node, and why each kind stays.
+    The condition reports the borrowers' pods that are still on a closed Node, and why they are still there.
     """
     if not (pods := unwanted_pods(context)):
-        # Report the pods that the label for skipping drains has spared: any borrower can set that label,
-        # and no reset of the host ends these pods.
+        # Any borrower's pod that is left has the label that skips drains. Report it, because any borrower
+        # can set that label, and the host of a plain Node gets no reset that would end the pod.
         if spared := _pods_to_go(context):
             return ConditionState("True", reasons.PODS_SPARED, messages.pods_spared(node.name, spared))
         return None
@@ -204,15 +207,18 @@ def condition_of(context: PlainContext, node: NodeView) -> ConditionState | None
         return ConditionState("False", reasons.PODS_ON_CLOSED_NODE, messages.pods_completing(node.name, pods))
     if text := _arrivals_message(context, node, pods):
         return ConditionState("False", reasons.PODS_ON_CLOSED_NODE, text)
-    if slow := [pod for pod in pods if not pod.forced]:
-        return ConditionState("False", reasons.PODS_ON_CLOSED_NODE, messages.pods_in_grace(node.name, slow))
+    # All pods are terminating now. A `forced` pod was deleted with a grace period of at most a second.
+    if in_grace := [pod for pod in pods if not pod.forced]:
+        message = messages.pods_in_grace(node.name, in_grace)
+        return ConditionState("False", reasons.PODS_ON_CLOSED_NODE, message)
     return ConditionState("Unknown", reasons.PODS_ENDING, messages.pods_ending(node.name, pods))
 
 
 def _arrivals_message(context: PlainContext, node: NodeView, pods: list[PodView]) -> str:
     """Return a message about the pods that arrived in spite of our taint; empty without any.
 
-    Pods of the last loan are not named: they are already terminating.
+    A terminating pod among `pods` may be left from the last loan. So it counts as an arrival only if its
+    controller keeps replacing it, or if status already reports exactly these `pods` as arrivals.
     """
     # Pods that keep coming back are named by their controller, such as a ReplicaSet. With their own names,
     # each new pod would cause a new status and an Event.
@@ -220,11 +226,11 @@ def _arrivals_message(context: PlainContext, node: NodeView, pods: list[PodView]
     name_by_uid = {
         pod.uid: controller_of(pod) if controller_of(pod) in returning_owners else pod.key for pod in pods
     }
-    text = messages.pods_arrived(node.name, set(name_by_uid.values()))
+    text_for_all_pods = messages.pods_arrived(node.name, set(name_by_uid.values()))
     stored = condition(context.status.conditions, reasons.NODE_UNDISTURBED)
-    if stored is not None and stored.message == text:
+    if stored is not None and stored.message == text_for_all_pods:
         # Status reports exactly these pods as arrivals. Keep that message while they terminate.
-        return text
+        return text_for_all_pods
     arrivals = {
         name_by_uid[pod.uid] for pod in pods if not pod.deleting or controller_of(pod) in returning_owners
     }
@@ -234,9 +240,8 @@ def _arrivals_message(context: PlainContext, node: NodeView, pods: list[PodView]
 def _deletion_deadline(context: PlainContext, pod: PodView) -> datetime:
     """Return when a pod on a closed Node is deleted in spite of a disruption budget or `wait-completed`.
 
-    The time counts for each pod from when it was first seen.
-
-    `onDrainTimeout: Hold` does not apply: it is for the work of a loan, and these pods came after it.
+    That is the drain timeout after the controller first saw the pod. `onDrainTimeout: Hold` does not postpone
+    the deletion: that setting protects the work of a loan, and this pod came after the loan.
     """
     return drain_deadline(context.machine.intent, first_seen(context, pod), context.now_on_removal_clock)
 

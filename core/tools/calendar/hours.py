@@ -19,6 +19,7 @@ Shape = tuple[Hours, ...]
 def window(hours: Hours) -> dict[str, Any]:
     """Return one window as a spec writes it, without days."""
     start, end = hours
+    # A negative `start` is on the day before.
     return {"start": _clock(start), "end": _clock(end), **({"startDay": -1} if start < 0 else {})}
 
 
@@ -28,11 +29,11 @@ def _clock(minutes: int) -> str:
 
 
 def minute_of(day: date, local: datetime, shown: str) -> int:
-    """Return the minute of its day that a local time names.
+    """Return the time `local` in minutes after midnight. `day` and `shown` are only for the error.
 
     Raises:
-        InvalidSpec: the time has seconds. The error names `day` as the field and `shown` as
-            the value.
+        InvalidSpec: the time has seconds. The error names `day` as the field, and the text `shown` as the
+            refused value.
     """
     if local.second or local.microsecond:
         raise InvalidSpec(day.isoformat(), shown, "windows have whole minutes")
@@ -43,7 +44,8 @@ def override_for_windows(shape: Shape, usual: Shape) -> dict[str, Any]:
     """Return the override that turns a day with the usual windows into one with the windows of `shape`.
 
     Both arguments list a day's open windows, in minutes after midnight. If a later `open` or an earlier
-    `close` is enough, the override has only these. Otherwise it lists all windows; none closes the day.
+    `close` is enough, the override has only these fields. Otherwise it lists all windows. An empty list
+    closes the day.
     """
     if shape:
         opening, _ = shape[0]

@@ -117,6 +117,7 @@ def kind_installed(kind: Kind, installed: Mapping[str, Any] | None) -> CheckResu
             )
             message = f"the installed CRD is of another version: {effect}"
             return failed(kind.name, message, f"install the CRDs of this version: {INSTALL_CRDS}")
+        # Only a kind that embeds objects of other API groups has `allowed`, the list of those groups.
         if kind.allowed is not None and (other := _api_groups_warning(kind, kind.allowed, wanted, found)):
             return other
     return ok(kind.name, f"{kind.api_version} is served")
@@ -217,10 +218,10 @@ def check_clusters(
 ) -> list[CheckResult]:
     """Check that each Cluster which a machine names exists, and is neither paused nor being deleted.
 
-    `found` has the Clusters by namespace and name. Return the problems, or else one OK result if any is in
-    use.
+    `found` has the Clusters by namespace and name. Return the problems. If there is no problem, return one OK
+    result, unless no machine names a Cluster.
     """
-    # A machine without the name of a Cluster has an invalid spec, which `specs` reports.
+    # A machine without the name of a Cluster is skipped. If it needs a Cluster, the check `specs` reports it.
     machine_counts = Counter(
         (machine.metadata.namespace, machine.intent.cluster_name)
         for machine in machines

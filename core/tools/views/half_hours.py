@@ -47,6 +47,7 @@ class DayRow:
 
 def rows(timeline: Timeline, start: datetime, end: datetime, timezone: str) -> Iterator[DayRow]:
     """Yield a calendar row of the timeline for each local day from `start` to `end`."""
+    # The time spans of each activity. The key None has the spans in which the provider has no answer.
     layers = {None: timeline.unanswered} | {activity: timeline.spans(activity) for activity in Activity}
     for day in local_days(start, end, timezone):
         pieces = tuple(
@@ -54,8 +55,8 @@ def rows(timeline: Timeline, start: datetime, end: datetime, timezone: str) -> I
             for layer, spans in layers.items()
             for begins, ends in within(spans, day.start, day.end)
         )
-        lent = hours_of(within(layers[Activity.LENT], day.start, day.end))
-        yield DayRow(day=day, cells=_cells(_columns(day), pieces), hours=lent)
+        lent_hours = hours_of(within(layers[Activity.LENT], day.start, day.end))
+        yield DayRow(day=day, cells=_cells(_columns(day), pieces), hours=lent_hours)
 
 
 @lru_cache(maxsize=2048)
@@ -71,15 +72,16 @@ def _columns(day: Day) -> tuple[int, ...]:
 def _cells(columns: tuple[int, ...], pieces: tuple[_Piece, ...]) -> tuple[Cell, ...]:
     """Return what each half-hour cell shows in a day's row of the calendar.
 
-    `pieces` has each activity with its start and end after midnight; None stands for a provider without an
-    answer. `columns` has the cell of each quarter of an hour. Most days are alike, so the result is cached.
+    Each of `pieces` is an activity with its start and end after midnight. The activity None is time in which
+    the provider has no answer. `columns` has the cell's index for each `STEP`, a quarter of an hour. Most
+    days are alike, so the result is cached.
     """
     shares: list[dict[Activity | None, timedelta]] = [defaultdict(timedelta) for _ in range(CELLS)]
-    for layer, start, end in pieces:
+    for activity, start, end in pieces:
         end_step = -(-end // STEP)  # rounded up
         for step in range(start // STEP, min(end_step, len(columns))):
             overlap = min(end, (step + 1) * STEP) - max(start, step * STEP)
-            shares[columns[step]][layer] += overlap
+            shares[columns[step]][activity] += overlap
     return tuple(map(_cell, shares))
 
 
@@ -98,7 +100,8 @@ def _cell(shares: Mapping[Activity | None, timedelta]) -> Cell:
     if Activity.LENT in lengths:
         if unanswered:
             return Mark.HELD_IN
-        missing = sum(lengths.values(), timedelta()) - lengths[Activity.LENT]
-        return Activity.LENT if missing < _JOIN_ALLOWANCE else Mark.PARTLY_LENT
+        time_not_lent = sum(lengths.values(), timedelta()) - lengths[Activity.LENT]
+        # A host needs a few minutes to join, which should not make the first cell of a window partly lent.
+        return Activity.LENT if time_not_lent < _JOIN_ALLOWANCE else Mark.PARTLY_LENT
     longest = max(lengths, key=lengths.__getitem__, default=None)
     return Mark.HELD_OUT if unanswered and longest is Activity.NOT_LENT else longest

@@ -55,7 +55,7 @@ class KubeStatusWriter:
         If the server drops fields or refuses the status, keep the sent status in `memory`. The next reconcile
         restores the lost fields from there, because a removal cannot proceed without them.
 
-        Return False if the machine is gone, or has changed.
+        Return False if the machine is gone, or has changed since `view` was read; else True.
         """
         meta = view.metadata
         patch: Mapping[str, Any] = {
@@ -69,7 +69,7 @@ class KubeStatusWriter:
             body = await gateway.merge_patch(resource, meta.namespace, meta.name, patch, subresource="status")
             memory.pruned = pruned_of(decision.status, patch["status"], body.get("status"))
         except Conflict:
-            # Read the machine now: the watch may report the other change late.
+            # Another writer has changed the machine. Read it into the cache now, as the watch may be late.
             self._router.watches.feed(MACHINES, await gateway.get(resource, meta.namespace, meta.name))
             return False
         except (Invalid, NotFound) as error:
@@ -86,13 +86,16 @@ class KubeStatusWriter:
                 self._router.watches.feed(MACHINES, body)
                 return False
             _LOG.warning("%s", error, extra={"machine": meta.key})
+            # Empty `fields` means that the server has refused the whole status.
             memory.pruned = Pruned(fields=(), sent=decision.status, stored=read_status(body.get("status")))
             events += (status_refused(str(error)),)
         memory.status_written_at = self._clock.now()
         self._router.watches.feed(MACHINES, body)
         if memory.pruned is not None:
-            # The watch may have reported this status before the response: restore the lost fields now.
+            # The watch may have cached the incomplete status before `memory.pruned` was set. Rebuild the
+            # cached view, so that it gets the lost fields back.
             self._router.reread(meta.namespace, meta.name)
+        # Record the write, to detect another program that keeps replacing our status.
         self._router.rewrites[meta.key].wrote(meta.key, view.status, decision.status, self._clock.monotonic())
         self._report(view, decision, events)
         return True
@@ -100,7 +103,8 @@ class KubeStatusWriter:
     def _report(self, view: MachineView, decision: Decision, events: Iterable[Event]) -> None:
         """Report a written status as metrics and Events, and log a change of phase.
 
-        `view` still has the status from before the write.
+        `view` still has the status from before the write. `events` are the Events of `decision`, and one more
+        if the server has refused the status.
         """
         meta = view.metadata
         self._metrics.status_written(view, tally(view.status, decision.status, decision.events))
