@@ -37,20 +37,20 @@ def _repeated_options(parent: click.Context, command: click.Command, args: list[
 
     Click silently drops all values but the last.
     """
-    # Pass `parent`, which has the names of the help option. Click caches that option in the command, so a
-    # context without them would leave the command with the default name.
+    # The new context inherits the names of the help option from `parent`. Click builds that option once, and
+    # caches it in the command. Without `parent`, the command would keep only the default name, `--help`.
     ctx = click.Context(command, parent, resilient_parsing=True)
-    _, rest, given = command.make_parser(ctx).parse_args(list(args))
-    if isinstance(command, click.Group) and rest:
-        subcommand = command.get_command(ctx, rest[0])
+    _, remaining_args, params_as_given = command.make_parser(ctx).parse_args(list(args))
+    if isinstance(command, click.Group) and remaining_args:
+        subcommand = command.get_command(ctx, remaining_args[0])
         if subcommand:
-            return _repeated_options(ctx, subcommand, rest[1:])
+            return _repeated_options(ctx, subcommand, remaining_args[1:])
     return [
         param.opts[0]
         for param in command.params
         if isinstance(param, click.Option)
         and not (param.multiple or param.is_flag)
-        and given.count(param) > 1
+        and params_as_given.count(param) > 1
     ]
 
 

@@ -29,14 +29,14 @@ def build(folder: Path, limit: int) -> bytes:
     """Return the first `limit` bytes of the manifests that kustomize builds from a folder.
 
     Raises:
-        InvalidSpec: neither program is installed, or the build fails.
+        InvalidSpec: neither kustomize nor kubectl is installed, or the build fails.
         OSError: the program cannot be started.
     """
     command = next((command for command in _COMMANDS if shutil.which(command[0])), None)
     if command is None:
         raise InvalidSpec("", None, "neither kustomize nor kubectl is on the PATH; install one of them")
     with tempfile.TemporaryFile() as output:
-        # kustomize never takes an absolute path for an option or a URL.
+        # Pass an absolute path: kustomize could mistake a relative path for an option or a URL.
         process = subprocess.run(  # noqa: S603 - a fixed program, without a shell
             [*command, folder.absolute()],
             stdin=subprocess.DEVNULL,

@@ -15,7 +15,8 @@ from fivespot.core.tools.fleet import Problem
 def open_script(path: str) -> Iterator[Any]:
     """Yield the parsed YAML or JSON of a simulation's script, which is a list of events.
 
-    If the block refuses a field of `script`, add file and line to the error.
+    If the caller's `with` block raises InvalidSpec for a field whose path begins with `script`, the error
+    gets the file and the line of that field.
 
     Raises:
         FivespotError: the file cannot be read, or the script is refused.
@@ -26,24 +27,24 @@ def open_script(path: str) -> Iterator[Any]:
     if text.fault:
         raise FivespotError(str(text.fault))
 
-    def refused(line: int, error: InvalidSpec) -> FivespotError:
+    def error_at_line(line: int, error: InvalidSpec) -> FivespotError:
         return FivespotError(str(problem(text.file, line, error.value, error.remedy, error.field)))
 
     script = None
-    source = None
+    source = None  # knows the line of each field of the script; None until a document is read
     for document in read_text(text.content):
         if isinstance(document, Unreadable):
-            raise refused(document.line, document)
+            raise error_at_line(document.line, document)
         if source is not None:
             _, second_source = document
             remedy = "a script is one list of events; remove the line ---"
-            raise refused(second_source.line, InvalidSpec("", None, remedy))
+            raise error_at_line(second_source.line, InvalidSpec("", None, remedy))
         script, source = document
     if source is None:
-        raise refused(1, InvalidSpec("", None, "the script is empty; write a list of events"))
+        raise error_at_line(1, InvalidSpec("", None, "the script is empty; write a list of events"))
     try:
         yield script
     except InvalidSpec as error:
         if not error.field.startswith("script"):
             raise
-        raise refused(source.line_of(error.field.removeprefix("script")), error) from error
+        raise error_at_line(source.line_of(error.field.removeprefix("script")), error) from error

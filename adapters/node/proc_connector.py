@@ -77,7 +77,7 @@ class ProcConnector:
         """Stop the events, and close the socket."""
         # The send fails if the socket was never subscribed.
         with contextlib.closing(self._socket), contextlib.suppress(OSError):
-            self._socket.send(subscription(0, listen=False))
+            self._socket.send(subscription(number=0, listen=False))
 
     def _next_event(self, deadline: float) -> Event | None:
         """Return the next event; None if the buffer is empty until the deadline.
@@ -102,7 +102,7 @@ class ProcConnector:
                     return event
 
     def _discard_buffer(self) -> None:
-        """Discard what is in the buffer: the kernel reports the next loss only after the buffer was empty."""
+        """Empty the socket's buffer after an overflow. Until then, the kernel reports no further overflow."""
         while True:
             try:
                 self._socket.recv(_MAX_MESSAGE_BYTES)
@@ -174,7 +174,10 @@ class ProcConnector:
 
 
 def open_netlink(own_pid: int) -> ProcConnector:
-    """Open the process connector with the standard library. DetectorUnavailable has reason and remedy."""
+    """Open the kernel's process connector, or raise DetectorUnavailable with the reason and the remedy.
+
+    `own_pid` is this process's pid in the /proc that the agent reads.
+    """
     try:
         connection = socket.socket(
             socket.AF_NETLINK, socket.SOCK_DGRAM | socket.SOCK_NONBLOCK, _NETLINK_CONNECTOR
@@ -182,7 +185,7 @@ def open_netlink(own_pid: int) -> ProcConnector:
     except OSError as error:
         raise DetectorUnavailable(f"the kernel has no netlink connector: {error.strerror}") from None
     try:
-        connection.bind((0, GROUP))
+        connection.bind((0, GROUP))  # 0: the kernel picks a port id. GROUP: the process events.
     except PermissionError:
         connection.close()
         raise DetectorUnavailable(NEEDS_NET_ADMIN_TEXT) from None

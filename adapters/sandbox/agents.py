@@ -53,13 +53,14 @@ class Agents(Worker):
         name = body["metadata"]["name"]
         if resource == CONFIG_MAPS:
             name = name.removeprefix(AGENT_CONFIG_PREFIX)
-        node_body = self._seen.get((NODES, "", name))
+        node_body = self._seen.get((NODES, "", name))  # a Node has no namespace
         if node_body is None or name in self._real_agents:
             return
         node = read_node(node_body)
         now = self._clock.now()
         present = OWNER_PRESENT in node_body["metadata"].get("annotations", {})
-        owner = self._owners.get(name, ALWAYS_AWAY).with_presence(0, now, present=present)
+        # In the sandbox, the owner's visits never overlap, so they all have the same id.
+        owner = self._owners.get(name, ALWAYS_AWAY).with_presence(visit_id=0, now=now, present=present)
         self._owners[name] = owner
         if (away_at := owner.away_at(node, now)) is not None:
             self.reconcile_again(NODES, "", name, (away_at - now).total_seconds())
@@ -68,7 +69,7 @@ class Agents(Worker):
             return
         with contextlib.suppress(NotFound, InvalidConfig):
             if annotations := agent_writes(read_agent_config(config_map), node, owner, now):
-                # With uid and resourceVersion, the patch fails if the cached Node is stale. Such a Node may
-                # still look lent, or have an earlier `wanted-until`.
+                # With uid and resourceVersion, the patch fails if the cached Node is stale. Otherwise we
+                # could write a request for a loan that has ended, or answer an old `wanted-until`.
                 meta = {"uid": node.uid, "resourceVersion": node.resource_version, "annotations": annotations}
                 await self._child.merge_patch(NODES, None, name, {"metadata": meta})

@@ -154,15 +154,15 @@ def command(
 
     Exit status: 0 if the command succeeds and finds no difference, else 1.
     """  # noqa: D301 - \b is click's mark for a block
-    given = set(filter(is_given, ctx.params))
+    given_options = set(filter(is_given, ctx.params))
     margins = _checked_margins(before, after)
     if check is not None:
-        if given - {"check", "ics"}:
+        if given_options - {"check", "ics"}:
             message = "--check reads the source from the manifest; remove all other arguments except --ics"
             raise click.UsageError(message)
         compare_manifest(check, ics)
         return
-    # JSON has no comments.
+    # `comment` prints a comment line above the manifest. JSON has no comments, so they go to stderr then.
     comment = partial(click.echo, err=output == "json")
     if ics is not None:
         if exchange:
@@ -183,7 +183,7 @@ def command(
             comment=comment,
         )
     else:
-        if "timezone" in given:
+        if "timezone" in given_options:
             raise click.UsageError("--timezone needs --ics, because an exchange has its own; remove it")
         if exchange is None or years is None:
             missing = "EXCHANGE" if exchange is None else "--years"
@@ -251,7 +251,7 @@ def _manifest_of_exchange(
 
 def _manifest_of_events(
     path: Path,
-    years: Days,
+    days: Days,
     name: str | None,
     namespace: str | None,
     *,
@@ -264,21 +264,23 @@ def _manifest_of_events(
 
     Print the warnings and notes about the events, and pass the comments above the manifest to `comment`.
     `during` says whether the schedule is `open` or `closed` during the events, and `margins` lengthens each
-    event. End the command if `years` has no usable event.
+    event. End the command if there is no usable event within `days`.
     """
-    source, calendar = read_events(path, timezone, years, during, margins)
+    source, calendar = read_events(path, timezone, days, during, margins)
     _echo_event_remarks(
         source, calendar, margins, has_timezone=timezone is not None, has_name=name is not None
     )
     if not source.events:
         raise click.ClickException(_why_no_events(path, source, calendar))
-    spec = spec_of_events(calendar, alone=name is not None)
+    is_whole_schedule = name is not None  # otherwise the user adds the overrides to another schedule
+    spec = spec_of_events(calendar, alone=is_whole_schedule)
     comment(
         f"# {one_line(source.name)}, {calendar.first} to {calendar.last}, by the clock of {calendar.zone}; "
         f"{source.source}."
     )
     if source.cancelled:
         comment(f"# Cancelled, and left out: {', '.join(source.cancelled)}.")
+    # A margin gives these events a length, so they are left out only without margins.
     if source.names_without_length and not margins:
         comment(f"# Without length, and left out: {', '.join(source.names_without_length)}.")
     if name is None:
@@ -299,6 +301,11 @@ def _manifest_of_events(
 def _echo_event_remarks(
     source: EventFile, calendar: EventCalendar, margins: Margins, *, has_timezone: bool, has_name: bool
 ) -> None:
+    """Print the warnings and notes about the events of an iCalendar file on standard error.
+
+    `has_timezone` and `has_name` say whether the user gave `--timezone` and `--name`. With `--name`, the
+    command prints a whole schedule instead of overrides.
+    """
     warnings = list(event_warnings(source, calendar, margins))
     wrong_zone = zone_warning(source, has_timezone=has_timezone, has_name=has_name)
     if wrong_zone and source.events:

@@ -94,12 +94,14 @@ def file_pattern(
     """Return the pattern in the file of `--like`, and warnings about what is not copied from it.
 
     The pattern is the file's first machine with its schedules; `5spot init` copies it for each host.
-    `for_nodes` says whether that machine must lend a plain Node (True), must not (False), or may (None).
+    `for_nodes` says whether that machine must lend a plain Node (True), or must use Cluster API (False).
+    None allows both.
     """
     documents, problems = load_documents([path])
     fleet = Fleet.from_documents(documents, problems, allowed)
-    require_valid_fleet(fleet, [path], "printed")
+    require_valid_fleet(fleet, [path], done="printed")
     bodies = [document.body for document in documents]
+    # The copies must not inherit the first machine's present state, such as its kill switch.
     pattern, dropped_state = without_state(pattern_in(bodies, fleet, path, for_nodes=for_nodes))
     pattern = attrs.evolve(pattern, summary=f"like {pattern.machine['metadata']['name']}")
     first_machine = next(body for body in bodies if body["kind"] == MACHINE_KIND)
@@ -108,7 +110,11 @@ def file_pattern(
 
 
 def _copy_warnings(pattern: FleetPattern, fleet: Fleet, path: str, dropped_state: Sequence[str]) -> list[str]:
-    """Return warnings about what the copies lack of `fleet`, which was read from the file `path`."""
+    """Return warnings about the parts of the `--like` file that the output of `5spot init` will lack.
+
+    `fleet` was read from that file, `path`. `pattern` has its first machine, which is copied for each host.
+    `dropped_state` names the fields and annotations that were removed from that machine.
+    """
     name = pattern.machine["metadata"]["name"]
     spec = pattern.machine["spec"]
     notes: list[str] = []
@@ -120,18 +126,19 @@ def _copy_warnings(pattern: FleetPattern, fleet: Fleet, path: str, dropped_state
         )
     if dropped_state:
         notes.append(warning(f"not copied, also not to {name} itself: {', '.join(dropped_state)}"))
-    others = (*pattern.others, *(provider.body for provider in fleet.providers))
-    if dropped := {key for body in others for key in dropped_annotations(body)}:
+    other_objects = (*pattern.others, *(provider.body for provider in fleet.providers))
+    if dropped := {key for body in other_objects for key in dropped_annotations(body)}:
         notes.append(
             warning(
                 f"not copied from the other objects of {path}: "
-                f"the annotations {join_first_names(dropped, 20)}"
+                f"the annotations {join_first_names(dropped, limit=20)}"
             )
         )
-    if unshared := pattern.differing_spec_fields:
+    if differing_fields := pattern.differing_spec_fields:
         notes.append(
             warning(
-                f"the machines of {path} differ in {join_first_names(unshared, 20)}; the copies follow {name}"
+                f"the machines of {path} differ in {join_first_names(differing_fields, limit=20)}; "
+                f"the copies follow {name}"
             )
         )
     return notes

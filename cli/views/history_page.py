@@ -32,6 +32,7 @@ _OPEN_ROWS: Final = 50
 
 def page_of_history(report: HistoryReport) -> str:
     """Return the report as one HTML page."""
+    # The month's seconds of all hosts together. Without any record, an empty period shows zeros.
     sums = report.month_total() or Period(start=report.month, end=report.month)
     hosts = worst_first(report.histories)
     return template_named("history.html").render(
@@ -42,8 +43,10 @@ def page_of_history(report: HistoryReport) -> str:
         made=format_day_and_time(report.at, report.timezone, year=True),
         totals=[*_totals(report, sums)],
         sums=sums,
+        # A row for each way in which offered time was spent. `use` is the name of a field of `sums`.
         parts=[(use, name, seconds) for use, name in _USES.items() if (seconds := getattr(sums, use))],
         faults=[(fault_in_words(it.reason), it.seconds) for it in longest_faults(sums)],
+        # The page shows the first hosts at once, and the other hosts in a folded table.
         first_hosts=hosts[:_OPEN_ROWS],
         other_hosts=hosts[_OPEN_ROWS:],
         results=[*WindowOutcome],
@@ -63,7 +66,7 @@ def _totals(report: HistoryReport, sums: Period) -> Iterator[tuple[str, str, str
 
     `sums` has the month's seconds of all hosts together.
     """
-    last = report.last_windows()
+    last_windows = report.last_windows()
     yield "Hours lent", f"{sums.lent / 3600:,.0f}", f"of {hours(sums.offered)} offered"
     yield "Share lent", _share(sums.lent, sums.offered), "of the offered time"
     yield (
@@ -71,8 +74,9 @@ def _totals(report: HistoryReport, sums: Period) -> Iterator[tuple[str, str, str
         f"{sums.fault / 3600:,.0f}",
         f"{_share(sums.fault, sums.offered)} of the offered time",
     )
-    lent = f"{sum(each.lent > 0 for each in last):,} of {len(report.histories):,}"
-    yield "Hosts lent in their last window", lent, f"{sum(map(is_lost, last)):,} lost it to a fault"
+    hosts_lent = f"{sum(window.lent > 0 for window in last_windows):,} of {len(report.histories):,}"
+    lost_windows = sum(map(is_lost, last_windows))
+    yield "Hosts lent in their last window", hosts_lent, f"{lost_windows:,} lost it to a fault"
 
 
 def _share(seconds: int, of: int) -> str:

@@ -14,26 +14,30 @@ def for_type(schema: Schema, value: Any, problem: str) -> str:
     """Return the advice in the error message about a manifest's value that has the wrong type.
 
     `problem` is the general advice, such as "write a text: quote it". If the schema says more, such as a
-    range or a list of choices, the result says that, so that the user's correction is not refused again.
+    range or a list of choices, the advice includes those limits. Otherwise the user's correction could be
+    refused again.
     """
-    form = _how_to_write(schema)
+    schema_advice = _how_to_write(schema)
     if schema.type is Type.STRING:
         if isinstance(value, list | Mapping) or value is None:
-            return f"{form or 'write a text'}, as one text in quotes"
-        return f"{form}, and quote it" if form else problem
-    if schema.type is Type.INTEGER and form:
-        return form + (", without quotes" if "whole number" in form else ", as a whole number without quotes")
-    if isinstance(value, Mapping) and schema.type is not Type.ARRAY:
+            return f"{schema_advice or 'write a text'}, as one text in quotes"
+        return f"{schema_advice}, and quote it" if schema_advice else problem
+    if schema.type is Type.INTEGER and schema_advice:
+        mentions_whole_number = "whole number" in schema_advice
+        ending = ", without quotes" if mentions_whole_number else ", as a whole number without quotes"
+        return schema_advice + ending
+    is_mapping_in_place_of_single_value = isinstance(value, Mapping) and schema.type is not Type.ARRAY
+    if is_mapping_in_place_of_single_value:
         return problem
-    return form or problem
+    return schema_advice or problem
 
 
 def for_missing(schema: Schema) -> str:
     """Return the advice for a missing required field: what the field means, and how to write it."""
-    text = schema.description.partition(". ")[0]
-    missing = f"this field is missing: {text[:1].lower()}{text[1:].rstrip('.')}"
-    form = _how_to_write(schema)
-    return f"{missing}; {form}" if form else missing
+    first_sentence = schema.description.partition(". ")[0]
+    missing = f"this field is missing: {first_sentence[:1].lower()}{first_sentence[1:].rstrip('.')}"
+    schema_advice = _how_to_write(schema)
+    return f"{missing}; {schema_advice}" if schema_advice else missing
 
 
 def for_unknown(name: str, schema: Schema, mapping: Mapping[str, Any]) -> str:
@@ -43,7 +47,7 @@ def for_unknown(name: str, schema: Schema, mapping: Mapping[str, Any]) -> str:
     similar field that is not set yet, or list the known ones.
     """
     for parent, child in schema.properties.items():
-        nested_fields = (child.item or child).properties
+        nested_fields = (child.item or child).properties  # for a list, `item` is the schema of its entries
         if name in nested_fields and not difflib.get_close_matches(name, schema.properties, cutoff=0.8):
             place = f"an entry of `{parent}`" if child.item else f"`{parent}`"
             return f"unknown field here; it belongs in {place}"

@@ -198,7 +198,7 @@ def _is_enum(hint: Any) -> bool:
 
 
 def _is_model(hint: Any) -> bool:
-    """Whether a type is an attrs class that is converted field by field. Two classes have own hooks."""
+    """Whether a type is an attrs class that is converted field by field, and has no special hook."""
     return attrs.has(hint) and hint not in (Duration, Metadata)
 
 
@@ -224,7 +224,7 @@ def _decoder(hint: Any) -> _Hook:
 
 def _tuple_decoder(hint: Any) -> _Hook:
     """Return the cattrs hook that decodes a JSON list into the type `hint`, a `tuple[X, ...]`."""
-    # The hook of cattrs takes any iterable, such as a string.
+    # cattrs' own hook would accept any iterable, even a string. `_decode_list` accepts only a list or null.
     structure = _decoder(_inner_type(hint))
     return lambda value, _: tuple([structure(item, None) for item in _decode_list(value)])
 
@@ -267,16 +267,17 @@ def _default_as_none_encoder(field: "attrs.Attribute[Any]") -> Callable[[Any], A
 def _model_encoder(model: type, converter: cattrs.Converter) -> Callable[[Any], Any]:
     """Generate the cattrs hook that encodes an attrs class as a JSON object with camelCase keys.
 
-    It omits `metadata`, which has no schema. It also omits fields without a value, unless `converter` is the
-    one for merge patches, which needs them as null.
+    The hook omits `metadata`, which has no schema. It also omits each field without a value, unless
+    `converter` is `_WITH_NULLS`: a merge patch needs such a field as null.
     """
     json_names = {child.attribute: name for name, child in schema_of(model).properties.items()}
     overrides: dict[str, Any] = {
         field.name: override(rename=json_names.get(field.name), omit=field.name not in json_names)
         for field in attrs.fields(model)
     }
-    # A field that a rule requires only in some cases has an empty default instead of None, so that programs
-    # need no test for None. That default must not be sent as a value.
+    # The schema's validation rules require some fields only in some cases, such as `clusterName`. Such a
+    # field defaults to an empty value, so that our code needs no test for None. That default means "not
+    # set", so encode it as None.
     required_by_rule = {rule.field for rule in schema_of(model).bounds.rules if rule.requires}
     for field in attrs.fields(model):
         if json_names.get(field.name) in required_by_rule:
@@ -286,7 +287,8 @@ def _model_encoder(model: type, converter: cattrs.Converter) -> Callable[[Any], 
     generated: Callable[[Any], Any] = make_dict_unstructure_fn(model, converter, **overrides)
     if converter is _WITH_NULLS:
         return generated
-    # `omit_if_default` would reorder the keys, and so change the annotations that are stored as JSON.
+    # Drop the None values here. The cattrs option `omit_if_default` would reorder the keys, and so change the
+    # text of the annotations that store a model as JSON.
     return lambda value: {name: item for name, item in generated(value).items() if item is not None}
 
 

@@ -17,7 +17,7 @@ _GRAMMAR: Final = re.compile(r"([0-9]{1,8})([smh])")
 
 
 def within_limit(text: str) -> bool:
-    """Whether a duration is at most 24 h. True for a malformed text, which the pattern refuses."""
+    """Whether a duration is at most 24 h. True for a malformed text: the format has a check of its own."""
     match = _GRAMMAR.fullmatch(text)
     return match is None or int(match.group(1)) * _UNITS[match.group(2)] <= LIMIT_SECONDS
 

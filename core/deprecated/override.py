@@ -44,8 +44,8 @@ def plan_undo(machine: MachineView, found: Mapping[Kind, Mapping[str, Any]], unr
     """Return how to remove an override that the first release has set on a machine.
 
     That release pointed `spec.schedule` at a CompositeSpotSchedule, whose `firstOf` has a ManualSpotSchedule
-    and then the machine's own schedule. The plan restores `spec.schedule` and deletes both, or says why it
-    cannot. Schedules without the override's label belong to a user, and stay.
+    and then the machine's own schedule. The plan restores `spec.schedule` and deletes the composite and the
+    manual schedule, or says why it cannot. Schedules without the override's label belong to a user, and stay.
 
     Args:
         machine: the ScheduledMachine that may have such an override.
@@ -63,14 +63,14 @@ def plan_undo(machine: MachineView, found: Mapping[Kind, Mapping[str, Any]], unr
         return Undo(deletions=tuple(ours.items()))
     if COMPOSITE in ours and current.kind == COMPOSITE.name:
         match decode(found[COMPOSITE].get("spec"), CompositeSpec).first_of:
-            case (first, own) if (first.kind, first.name) == (MANUAL.name, name):
-                return Undo(schedule=own, deletions=tuple(ours.items()))
+            case (first, own_schedule) if (first.kind, first.name) == (MANUAL.name, name):
+                return Undo(schedule=own_schedule, deletions=tuple(ours.items()))
     if current.kind == COMPOSITE.name and COMPOSITE not in found:
         why = f"cannot be read ({unreadable})" if unreadable else "does not exist"
     elif any(kind.name == current.kind for kind in ours):
         why = "was edited"
     else:
-        return Undo()
+        return Undo()  # `spec.schedule` names a user's schedule, which only has the name of an override
     return Undo(
         problem=f"sm/{machine.metadata.name} still has an override of an earlier release: "
         f"spec.schedule is {current.label}, which {why}; set spec.schedule to the machine's own schedule"

@@ -32,7 +32,7 @@ async def admission_policies(
     as_controller: bool,
     optional: bool = False,
 ) -> list[CheckResult]:
-    """Check that the cluster enforces the `shipped` admission policies.
+    """Check that the cluster enforces the admission policies that 5-Spot ships. `subject` names the check.
 
     `as_controller` says that the check runs with the controller's account. That account needs no permission
     to read policies, so a refusal is no problem then. With `optional`, this installation does not need the
@@ -44,6 +44,7 @@ async def admission_policies(
         if as_controller and isinstance(error, Forbidden):
             return [ok(subject, "not checked: only other accounts may read them")]
         is_sandbox = await sandbox_time(gateway) is not None
+        # The sandbox imitates an API server without admission policies, so it needs no check.
         return [] if is_sandbox else [could_not_check(subject, error)]
     wanted = partly_installed(shipped, [*policies, *bindings]) if optional else shipped
     return check_enforcement(wanted, policies, bindings, subject) if wanted else []

@@ -217,9 +217,14 @@ def _program_after_options(name: bytes, grammar: Grammar, argv: tuple[bytes, ...
 
 
 def _parse_option(grammar: Grammar, argv: tuple[bytes, ...], index: int) -> InterpretedProgram | int:
-    """Parse the option `argv[index]`. Return what it makes the interpreter run, else the next index."""
+    """Parse the option `argv[index]`.
+
+    If the option decides what the interpreter runs, return that program, or `_CODE` for code as in
+    `--eval CODE`. Otherwise return the index of the first argument after the option and its value.
+    """
     argument = argv[index]
-    if grammar.clustered and not argument.startswith(b"--"):
+    may_be_joined_letters = grammar.clustered and not argument.startswith(b"--")
+    if may_be_joined_letters:
         return _parse_joined_letters(grammar, argv, index)
     option, equals_sign, value = argument.partition(b"=")
     if option in grammar.code_options:
@@ -233,7 +238,8 @@ def _parse_option(grammar: Grammar, argv: tuple[bytes, ...], index: int) -> Inte
 def _parse_joined_letters(grammar: Grammar, argv: tuple[bytes, ...], index: int) -> InterpretedProgram | int:
     """Parse one or more single-letter options, such as `-Im`, in `argv[index]`.
 
-    Return what they make the interpreter run, else the index of the next argument that is not their value.
+    If an option decides what the interpreter runs, return that program, or `_CODE` for code as in `-c CODE`.
+    Otherwise return the index of the first argument after these options and their values.
     """
     argument = argv[index]
     dash_or_plus = argument[:1]
@@ -247,10 +253,11 @@ def _parse_joined_letters(grammar: Grammar, argv: tuple[bytes, ...], index: int)
             return _program_named_by_option(argv, index, attached_value)
         if option in grammar.options_with_value:
             if not grammar.next_only:
+                # The value is the rest of this argument (`-Werror`), or else the next argument (`-W error`).
                 return next_index if attached_value else next_index + 1
             next_index += 1  # a shell takes the value from the next argument, and reads further letters
         if option in grammar.attached:
-            break  # the remaining letters are this option's value
+            break  # this option takes only the remaining letters as its value, as in `perl -i.bak`
     return next_index
 
 
@@ -287,8 +294,8 @@ _MENTIONING = _RUNTIMES | _LAUNCHERS | _READERS
 def only_mentions(name: bytes, comm: bytes) -> bool:
     """Whether a program's arguments are about other programs: runtimes, launchers, viewers and editors.
 
-    `name` is the file name of its executable. A pattern is not searched in such arguments: `grep java` is not
-    Java.
+    `name` is the file name of its executable, and `comm` is its process name in /proc. The agent does not
+    look for the owner's programs in such arguments: `grep java` is not Java.
     """
     stem = name.partition(b".")[0]  # vim.basic, emacs-29.1
     return any(known in _MENTIONING for known in (name, stem, name.rstrip(_VERSION), comm))

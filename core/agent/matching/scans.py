@@ -29,9 +29,9 @@ class Scan:
 def next_scan(previous: Scan, pids: Sequence[int]) -> Scan:
     """Choose the processes that the next regular scan reads, from the sorted pids of all processes.
 
-    A new process is read by two scans: the kernel announces no fork and no new title, and a program sets its
-    title soon after its start. Older processes take turns.
-    So the cost of a scan does not grow with the number of old processes.
+    A new process is read by two scans in a row. A program may rewrite its command line (its title) soon after
+    its start, and the agent gets no event for that, nor for a fork. Older processes take turns, so that the
+    cost of a scan does not grow with their number.
     """
     listed = frozenset(pids)
     new = listed - previous.listed
@@ -41,6 +41,7 @@ def next_scan(previous: Scan, pids: Sequence[int]) -> Scan:
     return Scan(
         due=new | new_in_previous_scan | frozenset(in_turn),
         listed=listed,
+        # The first scan reads all processes. The second scan must not read them all again.
         new=frozenset() if is_first_scan else new,
         last=in_turn[-1] if in_turn else 0,
     )

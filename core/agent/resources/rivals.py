@@ -19,21 +19,25 @@ def earlyoom_warnings(arguments: Sequence[str], meminfo: str) -> Iterator[str]:
     """Yield a warning if an earlyoom with these arguments can act before the reserve is reached.
 
     earlyoom acts when both the available memory and the free swap are at their minimum: see earlyoom(1).
-    The reserve is the free memory at which `ownerFirst` ends a pod. An earlier earlyoom may end a program of
-    the owner instead.
+    The reserve is the free memory at which `ownerFirst` ends a pod. If earlyoom acts first, it may end a
+    program of the owner instead.
     """
-    room = host_room(meminfo)
+    memory = host_room(meminfo)
     swap_size = number(meminfo, "SwapTotal:") * 1024
     options = _threshold_options(arguments)
-    acts_at_available = _threshold_bytes(room.size, options.get("m"), options.get("M"))
+    # -m and -M set the minimum of available memory, in percent and KiB; -s and -S set that of free swap.
+    earlyoom_acts_at = _threshold_bytes(memory.size, options.get("m"), options.get("M"))
     swapped_by_then = max(swap_size - _threshold_bytes(swap_size, options.get("s"), options.get("S")), 0)
     # earlyoom acts only after `swapped_by_then` bytes are in swap. `ownerFirst` counts the owner's swap as
-    # needed memory, so it acts that much earlier. Count only half: swap may be compressed in memory.
-    if room.size and "--dryrun" not in arguments and acts_at_available > room.reserve + swapped_by_then // 2:
+    # needed memory, so `ownerFirst` acts that much earlier. Count only half of these bytes, because swap may
+    # be compressed in memory.
+    owner_first_acts_at = memory.reserve + swapped_by_then // 2
+    if memory.size and "--dryrun" not in arguments and earlyoom_acts_at > owner_first_acts_at:
+        half_reserve_kib = memory.reserve // 2 // MIB * 1024  # rounded down to whole MiB
         yield (
-            f"earlyoom can end a program of the owner at {acts_at_available // MIB} MiB of available memory, "
-            f"before `ownerFirst` ends a pod at its reserve of {room.reserve // MIB} MiB; "
-            f"add `-M {room.reserve // 2 // MIB * 1024}` at the end of EARLYOOM_ARGS in "
+            f"earlyoom can end a program of the owner at {earlyoom_acts_at // MIB} MiB of available memory, "
+            f"before `ownerFirst` ends a pod at its reserve of {memory.reserve // MIB} MiB; "
+            f"add `-M {half_reserve_kib}` at the end of EARLYOOM_ARGS in "
             f"/etc/default/earlyoom, and restart earlyoom; {_PAGE}"
         )
 
@@ -66,7 +70,10 @@ def _threshold_options(arguments: Sequence[str]) -> Mapping[str, float]:
 
 
 def _threshold_bytes(total: int, percent: float | None, kib: float | None) -> int:
-    """Return an earlyoom threshold in bytes, from its options in percent and in KiB. The lower one counts."""
+    """Return an earlyoom threshold in bytes, from its options in percent and in KiB. The lower one counts.
+
+    `total` is the size of the memory or swap. Without either option, earlyoom's default percentage applies.
+    """
     if percent is None:
         return total * _DEFAULT_PERCENT // 100 if kib is None else int(kib * 1024)
     by_percent = total * percent / 100

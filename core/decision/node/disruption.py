@@ -56,8 +56,8 @@ def cause_of_stop(context: ReconcileContext, node: NodeView) -> PodEndCause:
         return PodEndCause.KILL_SWITCH
     if owner_waits(context.machine, node):
         return PodEndCause.RECLAIM
-    # The kill switch was on, and is off again. The removal of a deleted machine stays urgent then, although
-    # its status does not name the kill switch.
+    # One case remains: the machine is being deleted, and its kill switch was on but is off again. The removal
+    # stays urgent, although status does not name the kill switch as its cause.
     return PodEndCause.KILL_SWITCH
 
 

@@ -25,13 +25,13 @@ def begin_loan(context: PlainContext, node: NodeView) -> Plan:
     """Return the plan for a wanted Node that is closed.
 
     Unless an obstacle keeps it closed, the plan records the loan on the Node. The same patch opens the Node,
-    if it need not wait for an agent's scan or for its other taints.
+    unless the Node must wait for its agent's scan or for the taints of the upkeep.
     """
     if (obstacle := _obstacle(context, node)) is not None:
         plan = keep_closed(context, node, Existence.JOINING, obstacle.reason, obstacle.message)
         return attrs.evolve(plan, remedy_if_stalled=obstacle.remedy_if_stalled or plan.remedy_if_stalled)
-    # The scheduler must never find the Node open before the upkeep has set its other taints. A Node with an
-    # agent opens later in any case, after the agent's scan.
+    # A Node with an agent opens only after the agent has scanned the host's processes. Any Node opens only
+    # after the upkeep has set the taints for the loan, so that the scheduler never finds it without them.
     opens_later = _has_agent(context) or lacks_taints(context, node)
     plan = keep(context, node, Existence.JOINING, reasons.PROVISIONING, messages.opening(node.name))
     status = context.status
@@ -39,8 +39,8 @@ def begin_loan(context: PlainContext, node: NodeView) -> Plan:
         status.last_node != plan.last_node or status.reclaim != plan.reclaim or status.shutdown is not None
     )
     events = (cordon_lifted(context, node),) if steps.has_our_cordon(node) else ()
-    # The patch that begins the loan removes a reclaim request from the Node. So first end the pods that have
-    # to end at once.
+    # A reclaim request on the Node may demand that pods end at once. The patch that begins the loan removes
+    # that request, so end those pods before the patch.
     pod_endings = (
         pods.next_pod_endings(context, node, urgent=True).actions if pods.must_end_now(context, node) else ()
     )
@@ -50,13 +50,17 @@ def begin_loan(context: PlainContext, node: NodeView) -> Plan:
             required(*pod_endings), required(*steps.lend(context, node, and_open=not opens_later))
         ),
         events=events,
-        # Usually save the write: the Node records the loan, and the next reconcile copies that into status.
+        # Usually skip the write of status: the Node records the loan, and the next reconcile copies it from
+        # there. Write status only for an Event, after a failed action, or to correct its other fields.
         write_status=bool(events) or context.obs.failure is not None or status_is_outdated,
     )
 
 
 def keep_lent(context: PlainContext, node: NodeView) -> Plan:
-    """Return the plan for a wanted Node that is lent: about to open, open, or still in a drain."""
+    """Return the plan for a wanted Node that is lent: about to open, open, or still in a drain.
+
+    A Node that has our closing taint is opened as soon as possible. Any other Node stays open.
+    """
     plan = _open_when_ready(context, node) if steps.has_closed_taint(node) else _keep_open(context, node)
     return attrs.evolve(plan, node_ref=node_reference(context, node))
 
@@ -67,12 +71,10 @@ def is_out_of_service(node: NodeView) -> bool:
 
 
 def _obstacle(context: PlainContext, node: NodeView) -> Obstacle | None:
-    """Return why the Node cannot be opened yet; None if it can.
-
-    A Node is opened only if the controller could also take it back.
-    """
+    """Return why the Node cannot be opened yet; None if it can."""
     if (obstacle := obstacle_to_loan(context)) is not None:
         return obstacle
+    # If the controller cannot read the pods, it could not drain the Node at the end of the loan.
     if isinstance(unread := context.obs.pods, Unknown):
         return Obstacle(unread.reason, messages.pods_unreadable(node.name, unread.why))
     if is_out_of_service(node):
@@ -100,12 +102,14 @@ def _open_when_ready(context: PlainContext, node: NodeView) -> Plan:
 def _first_heartbeat_deadline(context: PlainContext, node: NodeView) -> datetime | None:
     """Return until when to wait for the agent's first heartbeat before opening the Node; None for no wait.
 
-    Only `requireAgent` waits without a limit, and it uses a taint of its own for that.
+    This wait ends `scan_wait` after the start of the loan. The unlimited wait of `requireAgent` is separate,
+    and uses a taint of its own.
     """
     since = context.lent_since
     if since is None or not _has_agent(context) or AGENT_HEARTBEAT in node.annotations:
         return None
     until = add_clamped(since, context.policy.scan_wait)
+    # Do not wait if the loan's start is in the future, as after the clock was set back.
     return until if since <= context.now < until else None
 
 

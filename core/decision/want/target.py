@@ -101,8 +101,9 @@ class Target:
 def with_kill_switch_of_host(obs: Observation, now: datetime) -> Observation:
     """Return the observation with the kill switch on, if another machine with the same host has it on.
 
-    The kill switch frees the host, whichever machine lends it. A machine that is killed itself, or is already
-    out because it is held or disabled, keeps its own reason: `host_killed_by` is cleared.
+    The kill switch frees the host, whichever machine lends it. `obs.host_killed_by` names that other machine.
+    The field is cleared if this machine's own kill switch is on, or if this machine is already out because it
+    has a hold or is disabled. Status then reports this machine's own reason.
     """
     machine = obs.machine
     if not obs.host_killed_by:
@@ -127,9 +128,14 @@ def facts_of(
 ) -> tuple[Verdict, SpotScheduleStatus, Facts]:
     """Return the provider's verdict, the new `status.spotSchedule`, and the Facts that decide the target.
 
-    `begun` says that the host is lent, but status does not record that yet. `lent` says that the host is or
-    may be lent. If the provider has never answered, such a host stays lent, unless only an override has lent
-    it, or its removal has begun.
+    Args:
+        obs: the observation of the machine.
+        now: the time of the decision.
+        policy: the controller's settings.
+        requested: the owner's request that starts a reclaim now, if any.
+        begun: whether a loan has begun that status does not record yet.
+        lent: whether the host is lent, or may be lent as far as the controller knows.
+        host: what the agent reports about the owner.
     """
     status = obs.machine.status
     reference = obs.machine.intent.schedule
@@ -144,6 +150,8 @@ def facts_of(
         due=announced_change,
         window=policy.unsteady_window,
     )
+    # If the provider has never answered, a lent host stays lent. The exceptions are a host whose removal has
+    # begun, and a host that only an override has lent.
     stays_lent = lent and status.shutdown is None and not decided_by_override(status)
     schedule = effective_answer(verdict, schedule_status, machine_exists=stays_lent)
     override = override_of(obs.machine.metadata.annotations)
@@ -232,14 +240,15 @@ _CHAIN_WITHOUT_OWNER: Final = tuple(
 
 
 def chain(facts: Facts) -> tuple[Step, ...]:
-    """Return all rules with their results, strongest first. The rule `Owner` is listed only if it applies.
+    """Return all rules with their results, strongest first. The schedule comes last.
 
-    `5spot explain` prints them, to show why a machine is wanted or not. The schedule comes last.
+    `5spot explain` prints the rules, to show why a machine is wanted or not. The rule `Owner` (the owner's
+    keep or presence) is listed only if it applies.
     """
     steps = tuple(
-        Step(decider=link.decider, decides=link.decides(facts), up=link.up(facts), text=link.text(facts))
-        for link in _CHAIN
-        if link.decider is not Decider.OWNER or link.decides(facts)
+        Step(decider=rule.decider, decides=rule.decides(facts), up=rule.up(facts), text=rule.text(facts))
+        for rule in _CHAIN
+        if rule.decider is not Decider.OWNER or rule.decides(facts)
     )
     schedule = facts.schedule
     schedule_step = Step(decider=schedule.decider, decides=True, up=schedule.active, text=schedule.text)
@@ -264,11 +273,11 @@ def offer_of(facts: Facts) -> Target:
     return _target_by_first_rule(_CHAIN_WITHOUT_OWNER, facts)
 
 
-def _target_by_first_rule(links: tuple[_Link, ...], facts: Facts) -> Target:
+def _target_by_first_rule(rules: tuple[_Link, ...], facts: Facts) -> Target:
     """Return the target from the first of these rules that applies, else from the schedule."""
-    for link in links:
-        if link.decides(facts):
-            return _build_target(facts, link.decider, link.text(facts), up=link.up(facts))
+    for rule in rules:
+        if rule.decides(facts):
+            return _build_target(facts, rule.decider, rule.text(facts), up=rule.up(facts))
     schedule = facts.schedule
     return _build_target(facts, schedule.decider, schedule.text, up=schedule.active)
 
@@ -279,10 +288,10 @@ def _build_target(facts: Facts, decider: Decider, why: str, *, up: bool) -> Targ
     `up` says whether the machine is wanted, and `why` is the rule's sentence for people.
     """
     override = _current_override(facts) if decider is Decider.OVERRIDE else None
-    # The kill switch and a reclaim make a removal urgent, whichever step decides.
+    # The kill switch and a reclaim make a removal urgent, whichever rule decides.
     machine = facts.obs.machine
-    asked = machine.intent.kill_switch or facts.requested is not None
-    is_urgent = not up and must_leave_now(machine.status, asked=asked)
+    is_killed_or_requested = machine.intent.kill_switch or facts.requested is not None
+    is_urgent = not up and must_leave_now(machine.status, asked=is_killed_or_requested)
     return Target(
         up=up,
         decider=decider,

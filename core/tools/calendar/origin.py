@@ -64,6 +64,7 @@ class CalendarOrigin:
     def file(self) -> str | None:
         """The name of the iCalendar file that the schedule was made from; None for an exchange."""
         of_exchange = self.annotations.get(CALENDAR_SOURCE, "").startswith("exchange_calendars")
+        # A schedule from a file always has CALENDAR_DURING. An exchange's has it only for `--during closed`.
         return self.calendar if CALENDAR_DURING in self.annotations and not of_exchange else None
 
     def options(self) -> tuple[Days, str, Margins]:

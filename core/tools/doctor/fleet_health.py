@@ -53,33 +53,38 @@ def problems(
     machines: Iterable[Machine | MachineView], providers: Providers, now: datetime
 ) -> list[CheckResult]:
     """Return the problems in the machines' statuses and specs. Machines with the same one share a result."""
-    groups: dict[_Topic, dict[str, MachineMessage]] = {}
+    messages_by_topic: dict[_Topic, dict[str, MachineMessage]] = {}
     for given in machines:
         machine = given if isinstance(given, Machine) else Machine(view=given)
         key = machine.key
         for each in _troubles(machine, providers, now):
             topic = _Topic(level_of(each.severity), each.reason)
-            groups.setdefault(topic, {}).setdefault(key, remark_on(machine.view, each.reason, each.message))
+            messages_by_topic.setdefault(topic, {}).setdefault(
+                key, remark_on(machine.view, each.reason, each.message)
+            )
         for pitfall in _pitfalls(machine.view):
             topic = _Topic(CheckLevel.WARNING, pitfall.field, pitfall.remedy)
-            groups.setdefault(topic, {}).setdefault(key, MachineMessage(key, pitfall.effect, pitfall.effect))
+            message = MachineMessage(key, message=pitfall.effect, summary=pitfall.effect)
+            messages_by_topic.setdefault(topic, {}).setdefault(key, message)
     results: list[CheckResult] = []
-    for topic, remarks in groups.items():
-        results += _results_on(topic, list(remarks.values()))
+    for topic, message_by_machine in messages_by_topic.items():
+        results += _results_on(topic, list(message_by_machine.values()))
     return results
 
 
-def _results_on(topic: _Topic, remarks: list[MachineMessage]) -> Iterator[CheckResult]:
-    """Yield the check results for one problem. `remarks` has the message of each machine that has it."""
+def _results_on(topic: _Topic, machine_messages: list[MachineMessage]) -> Iterator[CheckResult]:
+    """Yield the check results for one problem, from the messages of the machines that have this problem."""
     about = topic.reason_or_field
     is_about_spec_field = bool(topic.remedy)
-    # Both group similar messages. `limited_statements` also limits the number of groups, and needs a reason.
+    # A statement is one text for a group of machines with similar messages. `limited_statements` also limits
+    # the number of groups. It works only for a condition's reason, and not for a field of the spec.
     summarise = statements if is_about_spec_field else limited_statements
-    for statement in summarise(remarks, about):
+    for statement in summarise(machine_messages, about):
         # Quote no example for a hold: it would add only the command that releases that one machine.
         message = sentence(statement, example=about != HELD)
         fix = topic.remedy or _remedy_with_command(about, statement)
-        yield CheckResult(topic.level, _SUBJECTS.get(about, about), message, fix, statement.machines)
+        subject = _SUBJECTS.get(about, about)  # two reasons are printed under another name
+        yield CheckResult(topic.level, subject, message, fix, statement.machines)
 
 
 def dry_run_problem(machine: MachineView, result: SpecCheck) -> CheckResult | None:
@@ -87,19 +92,21 @@ def dry_run_problem(machine: MachineView, result: SpecCheck) -> CheckResult | No
 
     It is a failure if the machine cannot join, else a warning. Return None if there is nothing to report.
     """
-    check = current_check(Observation(machine=machine, spec_check=Present(result)), None)
+    check = current_check(Observation(machine=machine, spec_check=Present(result)), capi=None)
     state = spec_condition(check)
     if state is None or result.reason == reasons.DRY_RUN_PASSED:
         return None
-    report = failed if state.reason == reasons.DRY_RUN_REFUSED or blocks_creation(check) else warning
+    cannot_join = state.reason == reasons.DRY_RUN_REFUSED or blocks_creation(check)
+    report = failed if cannot_join else warning
     return report(f"dry run of {machine.metadata.key}", state.message, reasons.row_of(state.reason).remedy)
 
 
 def awaiting_release(machine: MachineView) -> ReclaimedMachine | None:
     """Return the reclaim that keeps a machine out, if only a person can end it."""
     hold = reclaimed(machine)
-    if hold is None or hold.leaving:
+    if hold is None or hold.leaving:  # `leaving`: the removal has not finished yet
         return None
+    # `until` comes from `rejoinAfter`. `ends` is set if the hold ends when the owner leaves or a keep ends.
     ends_by_itself = hold.until or hold.next_window or hold.ends
     return None if ends_by_itself else hold
 
@@ -107,11 +114,11 @@ def awaiting_release(machine: MachineView) -> ReclaimedMachine | None:
 def _troubles(fleet_machine: Machine, providers: Providers, now: datetime) -> Iterator[MachineTrouble]:
     """Yield what needs a person in a machine's status, and what an outdated status does not show yet.
 
-    A status may not show an unhandled change, an overdue return of the host, or a pause. A hold that ends by
-    itself needs no person, and is left out.
+    An outdated status can lack three things: a change of the target, an overdue return of the host, and a
+    pause. A hold that ends by itself needs no person, so it is not yielded.
     """
     machine = fleet_machine.view
-    # Two conditions may have the same reason. The first one is the cause.
+    # Two conditions may have the same reason. Report only the first condition, which names the cause.
     first_by_reason: dict[str, MachineTrouble] = {}
     for each in find_troubles(machine.status, now):
         first_by_reason.setdefault(each.reason, each)
@@ -131,14 +138,15 @@ def _troubles(fleet_machine: Machine, providers: Providers, now: datetime) -> It
         yield from (each for each in troubles if not (each.reason == HELD and ends_by_itself))
         if change:
             yield trouble(reasons.STATUS_OUTDATED, f"the controller has not handled this yet: {change}")
-    # A status has a deadline only after the controller has seen that the host is due back.
+    # Status has no deadline until the controller sees that the host is due back. So compute it here.
     if is_lent(machine.status) and machine.status.return_deadline is None:
         host_return = return_deadline_of(context)
-        if host_return.condition is not None and host_return.deadline is not None:
+        is_overdue = host_return.condition is not None  # only an overdue host gets this condition
+        if is_overdue and host_return.deadline is not None:
             yield trouble(
                 reasons.LENT_TOO_LONG, messages.lent_too_long(host_return.deadline, messages.STILL_LENT)
             )
-    # A status reports a pause only after it has held up a join or a removal.
+    # Status reports a pause only after the pause has delayed a join or a removal. Report it earlier.
     if fleet_machine.paused_by:
         yield trouble(reasons.PAUSED, f"{paused(fleet_machine.paused_by)}, so it neither joins nor leaves")
 
@@ -165,21 +173,24 @@ def _reconcile_context(fleet_machine: Machine, providers: Providers, now: dateti
 
 
 def _unhandled_change(context: ReconcileContext) -> str:
-    """Return the change that the controller should have handled by now, but the status does not show.
+    """Describe a change that the controller should have handled by now; empty if there is no such change.
 
-    The result is empty if the status agrees with the target. Such a change, like a new override or a closed
-    window, suggests that the controller is not running. A provider's new answer, and the end of an owner's
-    keep, get some minutes first.
+    An example is a new override or a closed window that status does not show. That suggests that the
+    controller is not running. A provider's new answer, or the end of an owner's keep, counts as unhandled
+    only after `TRANSITION_OVERDUE_AFTER`.
     """
     target = context.target
     answered_at = context.verdict.last_transition
-    kept_until = stored_kept_until(context.machine) if context.status.decided_by in _OWNER_DECIDERS else None
+    is_out_for_owner = context.status.decided_by in _OWNER_DECIDERS
+    kept_until = stored_kept_until(context.machine) if is_out_for_owner else None
     if kept_until is not None and add_clamped(kept_until, TRANSITION_OVERDUE_AFTER) <= context.now:
         return f"the owner's request has ended at {format_instant(kept_until)}"
     scheduled = condition(context.status.conditions, reasons.SCHEDULED)
     was_wanted = is_lent(context.status) if scheduled is None else scheduled.status == "True"
+    if target.up is was_wanted:
+        return ""
     # If the provider has never answered, the target depends on the CAPI Machine, which is not read here.
-    if target.up is was_wanted or target.decider is Decider.NEVER_RESOLVED:
+    if target.decider is Decider.NEVER_RESOLVED:
         return ""
     # In a large fleet, the controller needs minutes to apply a provider's new answer to all machines.
     if (
@@ -194,7 +205,8 @@ def _unhandled_change(context: ReconcileContext) -> str:
 def _remedy_with_command(reason: str, statement: Statement) -> str:
     """Return the remedy for a reason, with a command that shows the details of the affected machines.
 
-    That command is left out if the conditions have no details, and for several machines with a hold.
+    Return only the remedy if the machines' conditions have no details on this reason, or if the statement is
+    about a hold on several machines. `statement` is the text that `doctor` prints for the machines.
     """
     machines = statement.machines
     fix = (
@@ -204,6 +216,7 @@ def _remedy_with_command(reason: str, statement: Statement) -> str:
     if conditions_lack_details or (reason == HELD and len(machines) > 1):
         return fix
     whose = "its" if len(machines) == 1 else "their"
+    # `is_quote` means that the statement already has the exact message of each machine.
     where = f"see {whose} conditions and Events" if statement.is_quote else "for the message of each machine"
     return f"{fix}; {where}: {commands_per_namespace(machines, _describe_command)}"
 

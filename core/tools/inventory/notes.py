@@ -28,18 +28,20 @@ def line_notes(sheet: Sheet) -> list[str]:
     notes = {
         why: f"no machine from {_line_ranges(lines)}: {why.value}" for why, lines in sheet.left_out.items()
     }
+    # A repeated header cannot be a lost host, so it gets a plain note instead of a warning.
     return [note if why is LeftOut.HEADER else warning(note) for why, note in notes.items()]
 
 
 def unprotected_notes(rows: Sequence[SheetRow], pattern: Mapping[str, Any]) -> list[str]:
     """Return a warning for the valid rows whose machines have no program or trigger to give the host back.
 
-    `pattern` is the machine that `5spot init` copies for each row. If it has a program or a trigger, all rows
-    have one.
+    `pattern` is the machine that `5spot init` copies for each row. If the pattern has a program or a trigger,
+    every copy has it too, and there is no warning.
     """
     lines = [row.line for row in rows if not program_entries(row.cells.get("programs", ""))]
     if not lines:
         return []
+    # `agent_note` returns a text only for a machine with a program or a trigger.
     pattern_has_program_or_trigger = bool(agent_note(pattern))
     if pattern_has_program_or_trigger:
         return []
@@ -53,27 +55,33 @@ def replacement_notes(
 ) -> list[str]:
     """Return a warning for each column whose valid cells replace a value that the user has asked for.
 
-    `pattern` is the machine that `5spot init` copies for each row. `options` maps a column to the option that
-    gave this machine its value, such as `--like`.
+    `pattern` is the machine that `5spot init` copies for each row. Each column sets one field of the copy.
+    `options` maps a column's name to the option that has set this field in `pattern`, such as `--like`.
     """
     notes = []
     for name, option in options.items():
         column = COLUMNS[name]
+        # No warning for the columns that every row must fill in, nor for the column `labels`.
         if name in (*REQUIRED, "labels"):
             continue
-        given = value_at(pattern, *column.field.split("."))
-        if given is None:
+        pattern_value = value_at(pattern, *column.field.split("."))
+        if pattern_value is None:
             continue
-        values = {row.line: column.read(row.cells[name]) for row in rows if name in row.cells}
-        if isinstance(given, list):
-            lines = [line for line, value in values.items() if value and not set(given) <= set(value)]
-            given = "; ".join(given)
+        value_by_line = {row.line: column.read(row.cells[name]) for row in rows if name in row.cells}
+        if isinstance(pattern_value, list):
+            # Warn only if the cell's list lacks an entry of the pattern's list.
+            lines = [
+                line
+                for line, value in value_by_line.items()
+                if value and not set(pattern_value) <= set(value)
+            ]
+            pattern_value = "; ".join(pattern_value)
         else:
-            lines = [line for line, value in values.items() if value != given]
+            lines = [line for line, value in value_by_line.items() if value != pattern_value]
         if lines:
             notes.append(
                 warning(
-                    f"the column {name} replaces {short_repr_for_message(given)} of {option} in "
+                    f"the column {name} replaces {short_repr_for_message(pattern_value)} of {option} in "
                     f"{_line_ranges(lines)}"
                 )
             )
@@ -92,9 +100,10 @@ def _line_ranges(numbers: Sequence[int]) -> str:
 def cell_notes(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> list[str]:
     """Return notes on cells that were renamed or look wrong: one per topic, with its first cases.
 
-    The rows must be valid.
+    A topic is the start of a note, such as "name renamed", and a case is one example of it. `label_columns`
+    are the columns whose cells become labels. The rows must be valid.
     """
-    cases: dict[str, dict[str, None]] = defaultdict(dict)
+    cases: dict[str, dict[str, None]] = defaultdict(dict)  # each inner dict serves as an ordered set
     findings = (
         _renamed_cases(rows),
         _label_cases(rows, label_columns),
@@ -137,34 +146,35 @@ def _label_cases(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iter
     for name in label_columns:
         if label_key(name) != name:
             yield "label keys renamed", f"{short_repr_for_message(name)} to {label_key(name)}"
-    spellings: dict[tuple[str, str], str] = {}
+    first_spellings: dict[tuple[str, str], str] = {}
     for row in rows:
         pairs = label_cells(row, label_columns)
-        # A key occurs twice if the column `labels` sets it, too. The last text wins.
+        # A key occurs twice if both its own column and the column `labels` set it. The last text wins.
         final_texts = {key: text for key, text in pairs if is_label(text)}
         for key in map(label_key, label_columns):
             if key not in dict(pairs):
                 yield f"no label {key}, so -l misses these machines; empty cells", f"line {row.line}"
         for key, text in pairs:
-            case = f"{short_repr_for_message(text)} in line {row.line}"
+            example = f"{short_repr_for_message(text)} in line {row.line}"
             value = as_label(text)
-            if not is_label(text):
-                yield f"placeholders that set no label {key}", case
+            if not is_label(text):  # a placeholder such as `#N/A`
+                yield f"placeholders that set no label {key}", example
             elif final_texts[key] != text:
-                yield warning(f"the column labels replaces {key}"), case
-            elif is_placeholder(text):
-                yield f"label {key} looks like a placeholder", case
+                yield warning(f"the column labels replaces {key}"), example
+            elif is_placeholder(text):  # a placeholder of letters only, such as `TBD`, does set the label
+                yield f"label {key} looks like a placeholder", example
             else:
                 if value != text:
                     yield f"label {key} renamed", f"{short_repr_for_message(text)} to {value}"
-                if (first := spellings.setdefault((key, value.lower()), value)) != value:
-                    yield f"values of {key} that -l tells apart", f"{first} and {value}"
+                if (first_spelling := first_spellings.setdefault((key, value.lower()), value)) != value:
+                    yield f"values of {key} that -l tells apart", f"{first_spelling} and {value}"
 
 
 def _doubtful_cases(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iterator[tuple[str, str]]:
-    """Yield topic and case for each label, SSH user or address that is accepted, but looks wrong."""
+    """Yield topic and example of a note for each label, SSH user or address that looks wrong."""
     for row in rows:
         for key, text in label_cells(row, label_columns):
+            # A spreadsheet may export 8 as `8.0`. The label selector `-l key=8` does not match that.
             if re.fullmatch("[0-9]+[.,]0+", text):
                 topic = f"label {key} keeps its decimal places, so -l with a whole number misses it"
                 yield topic, f"{short_repr_for_message(text)} in line {row.line}"
@@ -175,6 +185,7 @@ def _doubtful_cases(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> I
                 f"{short_repr_for_message(cell)} in line {row.line}",
             )
         cell = row.cells.get("address", "")
+        # A single word or a MAC address is probably no host name, unless it is the machine's own name.
         if _DOUBTFUL_HOST.fullmatch(cell) and cell.lower() != row.cells["name"].lower():
             yield (
                 warning("addresses read as host names; check them"),

@@ -39,19 +39,23 @@ class SimulatedOwner:
     arrived_at: datetime | None = None
     left_at: datetime | None = None
 
-    def with_presence(self, presence: int, now: datetime, *, present: bool) -> "SimulatedOwner":
+    def with_presence(self, visit_id: int, now: datetime, *, present: bool) -> "SimulatedOwner":
         """Return the owner after a scripted visit to the desk has begun or ended. The call is idempotent.
 
-        `presence` is the id of the visit, since visits may overlap.
+        `present` is True at the start of the visit, and False at its end. Visits may overlap.
         """
-        if present == (presence in self.ongoing_visit_ids):
+        if present == (visit_id in self.ongoing_visit_ids):
             return self
         if present:
-            return attrs.evolve(self, ongoing_visit_ids=self.ongoing_visit_ids | {presence}, arrived_at=now)
-        return attrs.evolve(self, ongoing_visit_ids=self.ongoing_visit_ids - {presence}, left_at=now)
+            return attrs.evolve(self, ongoing_visit_ids=self.ongoing_visit_ids | {visit_id}, arrived_at=now)
+        return attrs.evolve(self, ongoing_visit_ids=self.ongoing_visit_ids - {visit_id}, left_at=now)
 
     def away_at(self, node: NodeView | None, now: datetime) -> datetime | None:
-        """Return when the owner will have been away for the Node's `awayFor`; None unless that is ahead."""
+        """Return when the owner will have been away for the Node's `awayFor`.
+
+        Return None if the owner is present or has never visited, if no `awayFor` applies, or if that time
+        has already come.
+        """
         if self.ongoing_visit_ids or self.left_at is None or node is None:
             return None
         away_for = keys.AWAY_FOR.value_on(node)
@@ -79,7 +83,7 @@ def agent_writes(
         InvalidConfig: an agent would refuse the configuration.
     """
     if config.node_uid != node.uid:
-        return {}
+        return {}  # the configuration was written for another Node
     if reason := _request_reason(config, node, owner, now):
         return request_annotations(reason, now)
     beat = _heartbeat(config, node, away=owner.is_away(node, now))
@@ -99,8 +103,9 @@ def _request_reason(config: AgentConfigView, node: NodeView, owner: SimulatedOwn
     if watched.patterns:
         return reason_of_program("a listed program")
     if watched.triggers == (LOAD,):
-        return BUSY
-    # During a loan without `awayFor`, an agent reports an unlock only when it happens.
+        return BUSY  # the reason for the owner's load
+    # On an open Node without `awayFor`, an agent reports only the moment of the unlock. On any other Node,
+    # it also reports an owner who has arrived earlier.
     notices_unlock = owner.arrived_at == now or is_closed(node) or keys.AWAY_FOR.value_on(node) is not None
     return reason_of_trigger(UNLOCK, "unlock") if notices_unlock else ""
 
@@ -114,11 +119,12 @@ def _heartbeat(config: AgentConfigView, node: NodeView, *, away: bool) -> Heartb
     if is_closed(node) and not asked:
         return None
     # A simulated agent is healthy: it confirms its configuration, and each feature that the Node asks for.
-    beat = expected_heartbeat(config.text) | Heartbeat(owner_first=bool(config.owner_first))
+    # `|` combines the reports of two heartbeats.
+    heartbeat = expected_heartbeat(config.text) | Heartbeat(owner_first=bool(config.owner_first))
     if asked:
-        beat = beat | presence_heartbeat(away=away)
+        heartbeat = heartbeat | presence_heartbeat(away=away)
     if WAKE_AT_ANNOTATION in node.annotations:
-        beat = beat | heartbeat_for_feature(WAKE_UP)
+        heartbeat = heartbeat | heartbeat_for_feature(WAKE_UP)
     if AWAKE_UNTIL_ANNOTATION in node.labels:
-        beat = beat | heartbeat_for_feature(KEEP_AWAKE)
-    return beat
+        heartbeat = heartbeat | heartbeat_for_feature(KEEP_AWAKE)
+    return heartbeat

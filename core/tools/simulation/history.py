@@ -75,8 +75,8 @@ class Hold(NamedTuple):
 def hold_of(machine: MachineView) -> Hold | None:
     """Return the machine's hold, if `status.message` is the message of that hold; else None.
 
-    That message contains the time of the reclaim. With the hold's fields, it can be built again for a machine
-    that shares the simulation, but is reclaimed at another time.
+    Similar machines share one simulation, even if they are reclaimed at different times. The message contains
+    the time of the reclaim, so it has to be built again for each machine, from the fields of the Hold.
     """
     meta = machine.metadata
     record = machine.status.reclaim
@@ -102,8 +102,8 @@ class Transition(NamedTuple):
 def cause_of(status: ScheduledMachineStatus) -> tuple[str, str]:
     """Return the long and the short text that a simulation shows for a phase change to this status.
 
-    The long one is the reason and the message. The short one is the message; during a grace period, it is why
-    the machine leaves. For an error it is empty, because the whole text matters.
+    The long text is the reason and the message. The short text is usually the message. During a grace period,
+    it says why the machine leaves. In the phase Error there is no short text, because every detail matters.
     """
     scheduled = condition(status.conditions, reasons.SCHEDULED)
     reason = reason_of(status)
@@ -212,6 +212,7 @@ class History:
         A machine without a status is first brought into its starting phase. The changes on that way must not
         show in the result.
         """
+        # `before` is the previous phase. The first step of a history has no previous phase.
         self._steps = [(delay, step._replace(before=None)) for delay, step in self._steps[-1:]]
 
     def begin_episode(
@@ -227,7 +228,7 @@ class History:
 
         An episode is all phase changes from one answer to the next. Once the machine has reacted twice in the
         same way to this change of answer, that episode is copied instead of simulated. That is safe, because
-        the reaction to an announced answer does not depend on earlier answers.
+        the provider has announced the change: the reaction then does not depend on earlier answers.
 
         Return the in-memory cluster at the end of the copied episode, or None if it has to be simulated.
 
@@ -248,8 +249,8 @@ class History:
         if reaction is None or not reaction.repeated or not settled or next_answer_at is None:
             return None
         if reaction.episode:
-            last_change_after, _ = reaction.episode[-1]
-            if next_answer_at - now <= last_change_after:
+            time_until_last_change, _ = reaction.episode[-1]
+            if next_answer_at - now <= time_until_last_change:
                 return None  # the next answer would interrupt the copied episode
         self._copied_reaction = reaction
         self._steps = list(reaction.episode)
@@ -258,9 +259,12 @@ class History:
     def _end_episode(self, fake: FakeCluster, *, settled: bool) -> None:
         """Store the phase changes since the provider's last answer (an episode), and cache them for reuse.
 
-        The cache (`_reactions`) has the machine's last reaction to each change of answer, with the cluster
-        `fake` after it. A reaction that occurs twice in a row may be copied from then on. It is dropped
-        unless the machine is `settled`, which means that only the next answer can change it.
+        A reaction is an episode together with `fake`, the in-memory cluster at its end. `_reactions` caches
+        the last reaction to each change of answer, such as from inactive to active. Once a reaction has
+        occurred twice in a row, `begin_episode` may copy it instead of simulating it.
+
+        `settled` says that only the next answer can change the machine. The reaction of an unsettled machine
+        is unfinished, so the cache then drops its entry for this change of answer.
         """
         episode = tuple(self._steps)
         reaction = self._copied_reaction or self._reactions.get(self.last_answer_change)
@@ -268,7 +272,7 @@ class History:
             episode = reaction.episode  # equal episodes are stored once
         self._episodes.append((self.episode_began_at, episode))
         if self._copied_reaction is not None:
-            return
+            return  # this episode came from the cache
         if not settled:
             self._reactions.pop(self.last_answer_change, None)
         elif reaction is not None and reaction.episode is episode:  # the same reaction as last time

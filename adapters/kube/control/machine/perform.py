@@ -55,10 +55,13 @@ class KubePerformer:
                 *(self._perform_action(machine, action, outcome) for action in group.actions),
                 return_exceptions=True,
             )
-            if not outcome.add(group, results):
+            may_continue = outcome.add(group, results)
+            if not may_continue:
                 break
-        paced = self._children.pacing.failure(machine.metadata.key, urgent=self._is_urgent(machine))
-        outcome.failed = outcome.failed or paced
+        undone_writes_failure = self._children.pacing.failure(
+            machine.metadata.key, urgent=self._is_urgent(machine)
+        )
+        outcome.failed = outcome.failed or undone_writes_failure
         return outcome
 
     def _is_urgent(self, machine: MachineView) -> bool:
@@ -71,7 +74,7 @@ class KubePerformer:
         For an urgent machine, wait only `URGENT_TIMEOUT` seconds for the child cluster; the write then goes
         on in the background. Ended pods and blocked evictions are added to `outcome`.
         """
-        child = None
+        child = None  # the connection to the child cluster, if the action goes there
         try:
             if isinstance(action, act.ManagementAction):
                 client = self._gateway.operations(urgent=self._urgent)
@@ -82,12 +85,12 @@ class KubePerformer:
                 if isinstance(action, act.SetLabels):
                     await self._set_labels(machine, action, send, outcome)
                 elif self._is_urgent(machine):
-                    # This branch also covers the clean-up after a reclaim. Although no person waits for the
-                    # clean-up, it must not hang on a child cluster that does not answer.
+                    # A machine also counts as urgent during the clean-up after a reclaim. No person waits
+                    # then, but the clean-up must not hang on a child cluster that does not answer.
                     async with asyncio.timeout(URGENT_TIMEOUT):
-                        done = await self._children.writes.perform(child_key(machine), action, send)
-                    outcome.evicted |= done.evicted
-                    outcome.blocked += done.blocked
+                        write_outcome = await self._children.writes.perform(child_key(machine), action, send)
+                    outcome.evicted |= write_outcome.evicted
+                    outcome.blocked += write_outcome.blocked
                 else:
                     await send(action, outcome)
         except Conflict:
@@ -97,9 +100,9 @@ class KubePerformer:
             raise StepFailed(action, reasons.CHILD_CLUSTER_UNREACHABLE, message) from error
         except (ApiError, KindNotServed) as error:
             reason = error.reason if isinstance(error, ApiError) else "NotServed"
-            after = error.retry_after if isinstance(error, ApiError) else None
+            retry_after = error.retry_after if isinstance(error, ApiError) else None
             message = f"{error}{child.remedy(error) if isinstance(child, Child) else ''}"
-            raise StepFailed(action, reason or type(error).__name__, message, after) from error
+            raise StepFailed(action, reason or type(error).__name__, message, retry_after) from error
 
     def _sender_unless_delayed(self, machine: MachineView, action: act.Action, child: Child) -> Send | None:
         """Return the function that sends an action to the child cluster; None if the action has to wait.
@@ -109,32 +112,33 @@ class KubePerformer:
         """
         send = ChildWrites(child, child.gateway.operations(urgent=self._urgent), self._metrics).perform
         if not isinstance(action, NodeWrite) or (node := value_of(child.named(action.node))) is None:
-            return send
+            return send  # only writes to a cached Node are delayed
         pacing = self._children.pacing
         key = machine.metadata.key
         urgent = self._is_urgent(machine)
-        writes = pacing.history_of(key, node)
+        write_history = pacing.history_of(key, node)
         changes = changes_of(action, node)
-        if (due := writes.waits_until(action, changes, pacing.now(), urgent=urgent)) is not None:
+        if (due := write_history.waits_until(action, changes, pacing.now(), urgent=urgent)) is not None:
             pacing.enqueue_at(key, due)
             return None
 
-        async def recorded(action: act.Action, outcome: Outcome) -> None:
+        async def send_and_record(action: act.Action, outcome: Outcome) -> None:
             """Send the write, and record it, so that it is noticed if another program undoes it."""
             await send(action, outcome)
-            writes.wrote(changes, pacing.now(), urgent=urgent)
+            write_history.wrote(changes, pacing.now(), urgent=urgent)
 
-        return recorded
+        return send_and_record
 
     async def _set_labels(
         self, machine: MachineView, action: act.SetLabels, send: Send, outcome: Outcome
     ) -> None:
         """Send a `SetLabels`, and wait only briefly for it. After the timeout, the write goes on.
 
-        The wait is short because a reclaim of the machine has to wait for this reconcile.
+        The wait is short, because a new reclaim of the machine cannot start until this reconcile has ended.
         """
         try:
             async with asyncio.timeout(BORROWER_WRITE_TIMEOUT):
                 await self._children.writes.perform(child_key(machine), action, send)
         except TimeoutError:
+            # Treat the unfinished write like a failed precondition: a later reconcile reads the Node again.
             outcome.outdated = True

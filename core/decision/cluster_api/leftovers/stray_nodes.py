@@ -21,23 +21,23 @@ def with_stray_nodes_cordoned(context: CapiContext, plan: Plan) -> Plan:
     A stray Node names this machine, but is not the Node of its wanted, healthy Machine. A host whose kubelet
     was never uninstalled registers one at each boot, and it must take no pods.
     """
-    if (
-        not context.obs.unclaimed_nodes
-        or context.paused_by is not None
-        or Role.MACHINE in context.foreign_roles
-    ):
+    # These Nodes name this machine, but no CAPI Machine has their provider id.
+    candidates = context.obs.unclaimed_nodes
+    capi_machine_is_not_ours = Role.MACHINE in context.foreign_roles
+    if not candidates or context.paused_by is not None or capi_machine_is_not_ours:
         return plan
     actions = actions_in(plan.groups)
     handled = {action.node for action in actions if isinstance(action, Cordon | DeleteNode)}
     cordons = [
         Cordon(node=node.name, resource_version=node.resource_version, mark=context.machine_key)
-        for node in context.obs.unclaimed_nodes
+        for node in candidates
         if not node.unschedulable and node.name not in handled and _is_stray(context, node)
     ]
     if not cordons:
         return plan
     if isinstance(context.capi, Absent) and not context.machine_is_proven_gone:
-        # The cache may be stale, so read the Machine live before any cordon. The plan's own reads go first.
+        # The cache has no CAPI Machine, but may be stale. So read the Machine live before any cordon. If the
+        # plan already asks for a live read, let that read happen first.
         return plan if plan.parts_to_read else read_live_first(Part.MACHINE)
     group = best_effort(*cordons)
     # In an urgent removal the cordons come last, so that a slow child cluster cannot delay the deletion.
@@ -48,13 +48,14 @@ def with_stray_nodes_cordoned(context: CapiContext, plan: Plan) -> Plan:
 def _is_stray(context: CapiContext, node: NodeView) -> bool:
     """Whether a Node that names this machine needs a cordon.
 
-    It does unless it is the Node of a wanted, healthy Machine, or a user may have taken it over.
+    If our CAPI Machine exists, only its own Node needs no cordon, and only while the Machine is wanted and
+    healthy. Without that Machine, the Node needs a cordon unless a user may have taken it over.
     """
-    capi = value_of(context.capi)
+    capi_machine = value_of(context.capi)
     status = context.status
-    if capi is None:
+    if capi_machine is None:
         if isinstance(context.capi, Unknown) or context.cluster is None:
-            return False
+            return False  # the Machine is unreadable, or its Cluster is missing or unreadable
         # A Node with a provider id may belong to a Machine that a user has taken over.
         may_have_other_machine = bool(node.provider_id)
         # If status still names the Node after the loan, a user may have taken over the Node itself.
@@ -62,6 +63,8 @@ def _is_stray(context: CapiContext, node: NodeView) -> bool:
             not is_lent(status) and status.node_ref is not None and status.node_ref.uid == node.uid
         )
         return not may_have_other_machine and not outlasts_loan
-    is_wanted_and_healthy = context.target.up and not capi.metadata.deleting and not failure_of(context, capi)
+    is_wanted_and_healthy = (
+        context.target.up and not capi_machine.metadata.deleting and not failure_of(context, capi_machine)
+    )
     is_node_of_machine = context.joined_node is not None and context.joined_node.uid == node.uid
     return not (is_wanted_and_healthy and is_node_of_machine)
