@@ -23,14 +23,15 @@ class _Step(NamedTuple):
 
 
 def row_of(layout: Layout, field: str) -> int:
-    """Return the line of a field, from 0; that of its nearest parent if the field is not there.
+    """Return the line of a field, counted from 0. For a missing field, return its nearest parent's line.
 
-    `field` is a path such as `spec.windows[0].start`. Messages use the result to point into the file.
+    `layout` has the entries of a YAML document with their lines. `field` is a path such as
+    `spec.windows[0].start`. Messages use the result to point into the file.
     """
     row = 0
     while field and layout:
         if quoted := _QUOTED_KEY.match(field):
-            field = quoted[1] + field[quoted.end() :]
+            field = quoted[1] + field[quoted.end() :]  # `["a.b/c"]` becomes `a.b/c`
         first_key, _, _ = layout[0]
         is_list = isinstance(first_key, int)
         step = _step_into_list(layout, field) if is_list else _step_into_mapping(layout, field)

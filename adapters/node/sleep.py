@@ -80,7 +80,7 @@ def block_sleep(why: str, *, blocks_idle: bool = False) -> Inhibitor:
 
 
 def _take_weak_sleep_lock(bus: DBusConnection, why: str) -> FileDescriptor:
-    """Take a sleep lock that is weak: root can still suspend the host."""
+    """Take a sleep lock that is weak: root can still suspend the host. logind shows `why` to users."""
     try:
         return _inhibit(bus, "sleep", why, "block-weak")
     except DBusErrorResponse as error:
@@ -108,7 +108,7 @@ def stop_signals() -> Iterator[StopSignal]:
     The iterator raises BusError when the connection fails.
     """
     signals = _subscribed_signals()
-    next(signals)
+    next(signals)  # subscribes now, and drops the dummy first value
     return signals
 
 
@@ -141,7 +141,10 @@ def lid() -> Lid:
 
 
 def programs_handling_lid() -> tuple[str, ...]:
-    """Return the programs that handle the lid instead of logind. They do so on a host without a lid, too."""
+    """Return the programs that have a lock to handle a laptop's lid instead of logind.
+
+    A program may have that lock even on a host without a lid.
+    """
     with system_bus_connection("logind") as bus:
         (locks,) = call(bus, manager(bus), "ListInhibitors")
     return tuple(who for what, who, *_ in locks if "handle-lid-switch" in what.split(":"))
@@ -163,8 +166,9 @@ def _request_suspend(bus: DBusConnection, logind: DBusAddress) -> None:
     except DBusErrorResponse as error:
         if not is_error(error, "UnknownMethod"):
             raise
-        # Before version 248, logind has only this method, which ignores other programs' locks for root.
-        call(bus, logind, "Suspend", "b", False)  # noqa: FBT003
+        # Before version 248, logind has only `Suspend`. If root calls it, other programs' locks are ignored.
+        asks_for_password = False
+        call(bus, logind, "Suspend", "b", asks_for_password)
 
 
 def _inhibit(bus: DBusConnection, what: str, why: str, mode: str) -> FileDescriptor:

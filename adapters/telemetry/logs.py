@@ -40,7 +40,7 @@ def configure(level: str, form: Format, stream: TextIO | None = None) -> None:
     """
     destination = stream or sys.stderr
     is_terminal = destination.isatty()
-    shared: list[structlog.typing.Processor] = [
+    field_adders: list[structlog.typing.Processor] = [
         structlog.stdlib.add_log_level,
         structlog.stdlib.ExtraAdder(),
         structlog.processors.TimeStamper(fmt="iso", utc=True),
@@ -63,7 +63,7 @@ def configure(level: str, form: Format, stream: TextIO | None = None) -> None:
     handler = logging.StreamHandler(destination)
     handler.setFormatter(
         structlog.stdlib.ProcessorFormatter(
-            foreign_pre_chain=shared,
+            foreign_pre_chain=field_adders,
             processors=[structlog.stdlib.ProcessorFormatter.remove_processors_meta, *rendering],
         )
     )
@@ -76,7 +76,7 @@ def configure(level: str, form: Format, stream: TextIO | None = None) -> None:
 
 
 def sanitize_for_log(text: str) -> str:
-    """Return the text without what looks like a secret, with control characters escaped, cut at LONGEST."""
+    """Return the text with secrets masked and control characters escaped, cut at LONGEST characters."""
     clean = escape_controls(_SECRET.sub(STRUCK, text))
     return clean if len(clean) <= LONGEST else f"{clean[:LONGEST]}... ({len(clean)} characters)"
 

@@ -91,6 +91,7 @@ def command(config: str, programs: Sequence[str], proc_root: str, output: str) -
             raise click.UsageError("--program and --config both say what to look for; give only one")
         config = "--program"
     elif service_follows_node():
+        # The installed agent gets its list from the Node, and keeps a copy in this file.
         config = COPY_PATH
         if not Path(config).exists():
             raise NothingToMatch(NO_LIST)
@@ -115,25 +116,28 @@ def _config_of(programs: Sequence[str]) -> AgentConfig:
 def survey(config: AgentConfig, procfs: Procfs) -> Survey:
     """Match every process as the installed agent would. Only the process of this command is left out.
 
-    Return the matches, near misses and undecided processes, for `match` and `check`.
+    Return the matches, the near misses (such as a name that almost equals an entry), and the processes for
+    which the matcher cannot decide. The commands `match` and `check` show the result.
     """
     matcher = Matcher(config)
     near_misses = NearMisses(config)
     itself = _only_this_process(procfs)
-    processes = 0
-    unreadable = 0
+    process_count = 0
+    unreadable_exe_count = 0
     found = []
-    hanging = []
-    for facts, answer in _examine_all(procfs, matcher, itself):
+    hanging_pids = []
+    for facts, result in _examine_all(procfs, matcher, itself):
         if facts.read_hangs:
-            hanging.append(facts.pid)
-        processes += 1
+            hanging_pids.append(facts.pid)
+        process_count += 1
         if facts.exe is None and not facts.is_kernel_thread and not facts.is_dead:
-            unreadable += 1
-        reported = near_misses.of(facts, itself) if isinstance(answer, Miss) else answer
+            unreadable_exe_count += 1
+        reported = near_misses.of(facts, itself) if isinstance(result, Miss) else result
         if reported is not None:
             found.append(Found(facts, reported, details_of(facts.pid, procfs.root)))
-    return Survey(processes, unreadable, tuple(sorted(found, key=_sort_key)), tuple(hanging))
+    return Survey(
+        process_count, unreadable_exe_count, tuple(sorted(found, key=_sort_key)), tuple(hanging_pids)
+    )
 
 
 def _only_this_process(procfs: Procfs) -> AgentIdentity:
@@ -175,10 +179,14 @@ def _pids(procfs: Procfs) -> list[int]:
 def _examine(
     procfs: Procfs, pid: int, matcher: Matcher, itself: AgentIdentity
 ) -> tuple[ProcessFacts, MatchResult] | None:
-    """Read and match one process, several times while it is undecided. Return None if it has ended."""
+    """Read and match one process. Return None if it has ended.
+
+    While the matcher cannot decide, read the process again, up to `_READINGS` times in all. `itself`
+    identifies the process that never matches: this command.
+    """
     examined = None
     for reading in range(_READINGS):
-        if reading:
+        if reading > 0:
             time.sleep(_BETWEEN_READINGS)
         facts = procfs.read(pid)
         if facts is None:
@@ -228,7 +236,11 @@ def _answer_cells(answer: Hit | NearMiss | Undecided) -> tuple[str, str, str]:
 
 
 def _notes(config: str, settings: AgentConfig, surveyed: Survey) -> Iterator[str]:
-    """Yield the summary and the warnings that follow the table."""
+    """Yield the summary and the warnings that follow the table.
+
+    `config` names the source of the program list, and `settings` is its content. A process "fires" if it
+    matches, so that the agent would request the host.
+    """
     fires = sum(isinstance(each.answer, Hit) for each in surveyed.found)
     near = sum(isinstance(each.answer, NearMiss) for each in surveyed.found)
     yield (
@@ -296,4 +308,5 @@ def _process_json(process: Found) -> dict[str, Any]:
 def _printable(name: bytes | str) -> str:
     """Return a name that a terminal can show: a program may have control characters in its name."""
     text = name.decode("utf-8", "backslashreplace") if isinstance(name, bytes) else name
+    # `ascii` gives the escape sequence in quotes, which the slice removes.
     return "".join(character if character.isprintable() else ascii(character)[1:-1] for character in text)

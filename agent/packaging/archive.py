@@ -124,9 +124,9 @@ def _sources(package: str) -> Iterator[tuple[str, bytes]]:
 def _licences(name: str) -> Iterator[tuple[str, bytes]]:
     """Yield the path in the archive and the content of each licence file of a Python distribution.
 
-    If a Linux distribution has removed these files, yield one with the licence's name from the metadata.
+    If a Linux distribution has removed these files, yield a file with the licence's name instead.
     """
-    # In a checkout, the first one may be the build's egg-info, which has no licence.
+    # A name may have several distributions. In a checkout, the first may be an egg-info without a licence.
     distributions = list(metadata.distributions(name=name))
     for distribution in distributions:
         folder = f"licenses/{name}-{distribution.version}"

@@ -58,6 +58,7 @@ async def delete_schedules(gateway: Gateway, undo: Undo) -> None:
 def echo_patch(machine: MachineView, patch: Mapping[str, Any]) -> None:
     """Print the merge patch that `5spot override --dry-run` would send, as YAML for `kubectl patch`."""
     metadata = {"name": machine.metadata.name, "namespace": machine.metadata.namespace, **patch["metadata"]}
+    # On a terminal, wrap the comment below.
     fold_lines(sys.stdout, "yaml")
     click.echo("# A merge patch, for `kubectl patch --type merge`. Nothing was changed.")
     echo_yaml({"apiVersion": MACHINE_API_VERSION, "kind": MACHINE_KIND, **patch, "metadata": metadata})

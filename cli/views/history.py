@@ -72,11 +72,13 @@ def fleet_table(report: HistoryReport) -> Iterator[str]:
     This is the default view of `5spot history`. A window is a stretch of time in which a host was offered.
     """
     marks = _MARKS if _has_unicode() else _ASCII_MARKS
-    last = report.last_windows()
-    if (sums := total(last)) is not None:
+    last_windows = report.last_windows()
+    if (sums := total(last_windows)) is not None:
         title = "Last or present window" if any(each.is_open for each in report.histories) else "Last window"
-        hosts = f"{sum(each.lent > 0 for each in last)} of {count_with_noun(len(last), 'host')}"
-        yield f"{title}: {hosts} lent, for {hours(sums.lent)} of {hours(sums.offered)} hours."
+        lent_hosts = (
+            f"{sum(each.lent > 0 for each in last_windows)} of {count_with_noun(len(last_windows), 'host')}"
+        )
+        yield f"{title}: {lent_hosts} lent, for {hours(sums.lent)} of {hours(sums.offered)} hours."
     yield _month_line(report)
     yield ""
     head = ("MACHINE", f"LAST {MAX_RECORDED_WINDOWS} WINDOWS", "LAST", "THIS MONTH", "NOT LENT BECAUSE")
@@ -151,7 +153,10 @@ def month_table(report: HistoryReport) -> Iterator[str]:
 
 
 def _group_cells(report: HistoryReport, name: str, hosts: int) -> list[str | int]:
-    """Return the first cells of a month's row. Only with `--by` can a row have several hosts."""
+    """Return the first cells of a month's row: its name and, with `--by LABEL`, its number of hosts.
+
+    `report.label` is that label. Without it, each row is one machine.
+    """
     return [name, hosts] if report.label else [name]
 
 
@@ -210,6 +215,7 @@ def as_csv(report: HistoryReport, *, by_month: bool) -> Iterator[str]:
 
     With `by_month`, a line has the month's sums of a machine, or of a value of `--by`. Times are in UTC.
     """
+    # A period with zero hours gives the column names, and the cells of a group without a record.
     empty = Period(start=report.month, end=report.month)
     if by_month:
         names = [report.label, "hosts"] if report.label else ["machine"]

@@ -29,11 +29,14 @@ class _DatesEntry(NamedTuple):
 
 
 def read_spec(kind: object, spec: object) -> ScheduleSpec:
-    """Check and decode the `spec` of a schedule of this `kind`. InvalidSpec names a path in it, or `kind`."""
+    """Check and decode the `spec` of a schedule of this `kind`.
+
+    Raise InvalidSpec for a mistake. The error's field is a path within `spec`, or `kind` for an unknown kind.
+    """
     if kind not in KINDS:
         raise InvalidSpec("kind", kind, f"write one of {', '.join(KINDS)}")
     decoded = decode_valid(spec, MODELS[kind])
-    zones.zone(decoded.timezone)
+    zones.zone(decoded.timezone)  # raises for an unknown time zone
     _refuse_repeated_dates(decoded.overrides)
     return decoded
 
@@ -45,7 +48,7 @@ def _refuse_repeated_dates(overrides: Iterable[DateOverride]) -> None:
         for index, override in enumerate(overrides)
         for position, text in enumerate(override.dates)
     )
-    # If any two sorted ranges overlap, two neighbours do.
+    # The date ranges are sorted, so any overlap shows between two neighbours.
     for earlier, later in itertools.pairwise(entries):
         if later.days.first <= earlier.days.last:
             last_written = max(earlier, later, key=lambda entry: (entry.override_index, entry.position))

@@ -60,23 +60,24 @@ class InFlight:
             if timer is not None:
                 timer.cancel()
             if admitted in self._slow_writes:
-                self._slow_writes.remove(admitted)
+                self._slow_writes.remove(admitted)  # a slow write has no slot to release
             elif not admitted.cancelled():
                 self._release(flow)
 
     def _exempt_slow_write(self, flow: _Flow, admitted: asyncio.Future[None]) -> None:
         """Let a slow write go on outside the limit on requests in flight, so that it delays no others.
 
-        A timer calls this. `admitted` is done if the write holds a slot, which is then freed. Otherwise the
-        write stops waiting for one. Do nothing if too many writes are outside the limit already.
+        A timer calls this. `admitted` is the future on which the write waits for a slot. Do nothing if the
+        write was cancelled, or if too many writes are outside the limit already.
         """
         if admitted.cancelled() or len(self._slow_writes) >= _MAX_SLOW_WRITES:
             return
         self._slow_writes.add(admitted)
-        if admitted.done():
+        has_slot = admitted.done()
+        if has_slot:
             self._release(flow)
         else:
-            admitted.set_result(None)
+            admitted.set_result(None)  # the write starts without a slot
 
     def _release(self, flow: _Flow) -> None:
         """Free one slot of the limit on requests in flight, which `flow` held, and admit waiting requests."""
@@ -90,6 +91,7 @@ class InFlight:
         while (flow := self._next_flow()) is not None:
             queue = self._waiting.pop(flow)
             admitted = queue.popleft()
+            # A request needs no slot if it was cancelled, or if it went on as a slow write.
             if not admitted.done():
                 self._slots_by_flow[flow] += 1
                 admitted.set_result(None)
@@ -99,8 +101,9 @@ class InFlight:
     def _next_flow(self) -> _Flow | None:
         """Return the first waiting flow that may have a slot, or None.
 
-        A flow with no request in flight may exceed the limit, up to twice the limit in all. So a flow that
-        hangs with every slot does not block the others.
+        A flow is the creations of one namespace, or its other requests. A flow without a slot may exceed the
+        limit, up to twice the limit in all. So if the requests of one flow hang in all slots, the other flows
+        still go on.
         """
         slots_in_use = self._slots_by_flow.total()
         if slots_in_use >= 2 * self._limit:

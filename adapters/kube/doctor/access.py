@@ -115,17 +115,18 @@ async def check_permissions(
 ) -> list[CheckResult]:
     """Check each right with an access review, and return the results.
 
-    There is one result for each resource with a missing right, or a single one if all are granted.
+    If all rights are granted, return a single result. Otherwise return a result for each resource with a
+    missing right: a failure, or a warning if the right is optional.
 
-    A missing right is a failure, or a warning if it is optional.
-    `account` is the namespace and name of the ServiceAccount to check; None for the user of the gateway.
-    `remedy` grants all of these rights; without it, each finding has the rule to grant.
+    `subject` is the title of the results. `account` is the namespace and name of the ServiceAccount to check;
+    None for the user of the gateway. `remedy` tells the user how to grant all of `rights`. Without `remedy`,
+    each result shows the RBAC rule that is missing.
     """
     distinct = list(dict.fromkeys(rights))
     try:
         own_user = await identity(gateway)
         user = own_user if account is None else user_of(*account)
-        # A review of our own rights needs no permission.
+        # If `account` is our own user, ask about ourselves: that review needs no permission.
         other_account = None if user == own_user else account
         granted = await asyncio.gather(*(_is_granted(gateway, right, other_account) for right in distinct))
     except ApiError as error:
@@ -133,7 +134,7 @@ async def check_permissions(
     denied = [right for right, allowed in zip(distinct, granted, strict=True) if not allowed]
     if not denied:
         return [ok(subject, f"all {len(distinct)} are granted to {user}")]
-    # Only an optional right has a `loss`: the text that says what does not work without it.
+    # Only an optional right has an `effect_if_denied`: the text that says what does not work without it.
     required = [right for right in denied if not right.effect_if_denied]
     optional = [right for right in denied if right.effect_if_denied]
     prefix = f"{user} " if other_account else ""
@@ -175,7 +176,8 @@ def could_not_check(subject: str, error: FivespotError) -> CheckResult:
 def not_checked(subject: str, error: ApiError) -> CheckResult:
     """Return the warning that a check was skipped, because a read has failed.
 
-    The text for a missing permission is short, because a tenant sees it at every call.
+    The text for a missing permission is short, because a user with rights in only one namespace sees it in
+    every run of `doctor`.
     """
     if isinstance(error, Forbidden):
         return warning(subject, "could not be checked: you lack the permission", error.advice())

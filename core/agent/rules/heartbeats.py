@@ -33,8 +33,8 @@ def on_shortage_read(state: AgentState, event: ShortageRead, _clocks: Clocks) ->
 def on_scan_finished(state: AgentState, _event: ScanFinished, _clocks: Clocks) -> StepResult:
     """After a scan of the processes, forget which heartbeat the agent has last tried to write.
 
-    `is_urgent` delays a heartbeat that equals the last attempt. After a scan it must not: a new loan may be
-    waiting for this heartbeat, whose content can be the same as before.
+    A heartbeat that equals `last_attempted` waits for the next regular sync (see `is_urgent`). The heartbeat
+    after a scan must not wait, even if its content is unchanged, because a new loan may depend on it.
     """
     return StepResult(evolve(state, heartbeats=evolve(state.heartbeats, last_attempted=None)))
 
@@ -77,29 +77,32 @@ def record_write(state: AgentState, write: WriteHeartbeat, clocks: Clocks) -> Ag
     reads the Node more often for some seconds.
     """
     was_away = write.node.heartbeat is not None and write.node.heartbeat.is_away
-    begins_loan = write.node.closed and write.heartbeat.is_away and not was_away
+    expects_loan = write.node.closed and write.heartbeat.is_away and not was_away
     heartbeats = evolve(
         state.heartbeats,
         renew_at=clocks.uptime + RENEW_AFTER,
-        expects_loan_until=clocks.uptime + _LOAN_FOLLOWS if begins_loan else 0.0,
+        expects_loan_until=clocks.uptime + _LOAN_FOLLOWS if expects_loan else 0.0,
     )
     return evolve(state, heartbeats=heartbeats)
 
 
 def _may_write(state: AgentState, node: NodeState, clocks: Clocks) -> bool:
-    """Whether the Node wants heartbeats, and no request or keep of the owner has to be written first.
+    """Whether the agent may write a heartbeat to the Node now.
 
-    A closed Node wants them only while the controller asks whether the owner is away. `run --once` writes
-    none, and neither does an agent whose last sync with the API server has failed.
+    A request or keep of the owner has to be written first. A closed Node gets heartbeats only while the
+    controller asks whether the owner is away. `run --once` writes no heartbeat, and neither does an agent
+    whose last sync with the API server has failed.
     """
     if state.settings.once or state.known_node.error or not node.has_agent_label:
         return False
-    if undelivered_end(state, clocks) is not None:
+    has_unwritten_keep = undelivered_end(state, clocks) is not None
+    if has_unwritten_keep:
         return False
     if node.closed:
-        # Do not wait for `requests.waiting` to empty: a build may start matching programs all the time, and
-        # the heartbeat's report on the owner accounts for these matches.
+        # Ignore `waiting_matches` here: a job such as a build may start listed programs all the time, and
+        # the heartbeat's report on the owner already accounts for these programs.
         return node.asks_if_owner_is_away(clocks.now)
+    # `request_would_end_pods` is False if the Node already has a request for the host.
     return state.request_would_end_pods and not state.requests.waiting_matches
 
 
@@ -135,7 +138,8 @@ def _full_heartbeat(state: AgentState, node: NodeState, clocks: Clocks) -> Heart
 def _heartbeat_withdrawing_away(state: AgentState, node: NodeState, clocks: Clocks) -> Heartbeat | None:
     """Return the Node's heartbeat without its "owner is away", if that is no longer true; else None.
 
-    Otherwise a loan could begin under the owner. This correction needs no scan of the processes.
+    With the outdated report, a loan could begin while the owner uses the host. Unlike a full heartbeat, this
+    correction needs no scan of the processes.
     """
     if node.heartbeat is None or not node.heartbeat.is_away or _presence_part(state, node, clocks).is_away:
         return None

@@ -49,8 +49,9 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
 def on_host_checked(state: AgentState, event: HostChecked, clocks: Clocks) -> StepResult:
     """Exit if the Node has lost the agent's label. If the host has left its cluster, search for its pods.
 
-    In the second case the agent removes itself only after the kubelet and the pods have ended, because the
-    owner needs it while pods run.
+    On a host that has left, the agent uninstalls itself only after the kubelet and the pods have ended,
+    because the owner needs the agent while pods run. Nothing happens without `--while-labelled` or
+    `--while-exists`.
     """
     if not (state.settings.while_labelled or state.settings.while_exists):
         return StepResult(state)
@@ -68,15 +69,19 @@ def on_host_checked(state: AgentState, event: HostChecked, clocks: Clocks) -> St
 
 
 def _has_lost_label(state: AgentState) -> bool:
-    """Whether the agent's label was removed. A Node that registers again merely has no label yet."""
+    """Whether the agent's label was removed from the Node.
+
+    A Node that was deleted and has registered again does not count: it merely has no label yet.
+    """
     node = state.known_node.node
     return node is not None and not node.has_agent_label and not state.lifetime.node_was_deleted
 
 
 def _search_kubernetes_if_due(state: AgentState, clocks: Clocks) -> StepResult:
+    """Start a search for a running kubelet or pod on the host, unless the next search is not yet due."""
     if clocks.uptime < state.lifetime.next_kubernetes_search_at:
         return StepResult(state)
-    # No second search begins while this one is in flight.
+    # Begin no second search while this one is in flight. Its result sets the time of the next search.
     state = evolve(state, lifetime=evolve(state.lifetime, next_kubernetes_search_at=math.inf))
     return StepResult(with_urgent_sync(state), (FindKubernetes(),))
 
@@ -100,10 +105,10 @@ def on_kubernetes_searched(state: AgentState, event: KubernetesSearched, clocks:
 
 
 def _with_signs_of_leaving(state: AgentState, event: HostChecked, clocks: Clocks) -> Lifetime:
-    """Return the updated signs that the host has left its cluster, after which the agent removes itself.
+    """Return `state.lifetime`, updated with the two signs that the host has left its cluster.
 
-    These are since when the file of `--while-exists` is missing, and whether the Node was deleted. A deletion
-    counts until a new Node has the agent's label.
+    One sign is that the file of `--while-exists` is missing. The other is that the Node was deleted. A
+    deletion counts until a new Node has the agent's label.
     """
     lifetime = state.lifetime
     missing_since = lifetime.file_missing_since

@@ -32,6 +32,7 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
         return StepResult(state)
     if timer is None and not _node_wants_timer(state):
         return StepResult(state)
+    # A host that is about to suspend may have chosen an extra alarm.
     suspend_alarm = state.host_stop.alarm.at if state.host_is_stopping else None
     alarm = next_alarm(node_with_keep(state, clocks), clocks.now, suspend_alarm)
     if timer is None:
@@ -47,16 +48,17 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
 def on_timer_answered(state: AgentState, event: TimerAnswered, clocks: Clocks) -> StepResult:
     """Record and log that systemd has set or removed the wake-up timer, or else retry with back-off."""
     timer = state.wake_timer or WakeTimer(at=None)
-    problem = SetProblem(_PART, event.problem, "warning")
+    report_problem = SetProblem(_PART, event.problem, "warning")  # an empty text clears an earlier problem
     if not event.problem:
         shown = "none" if timer.at is None else f"{timer.at:%Y-%m-%d %H:%M:%S} UTC"
         return StepResult(
-            evolve(state, wake_timer=WakeTimer(at=timer.at)), (Log("info", f"{_PART}: {shown}"), problem)
+            evolve(state, wake_timer=WakeTimer(at=timer.at)),
+            (Log("info", f"{_PART}: {shown}"), report_problem),
         )
     failures = timer.failures + 1
     retry_at = clocks.uptime + doubling_delay(failures, _FIRST_RETRY, _LAST_RETRY)
     timer = WakeTimer(at=timer.at, problem=event.problem, failures=failures, retry_at=retry_at)
-    return StepResult(evolve(state, wake_timer=timer), (problem,))
+    return StepResult(evolve(state, wake_timer=timer), (report_problem,))
 
 
 def confirmed_alarm(state: AgentState) -> datetime | None:
@@ -71,9 +73,9 @@ def timer_problem(state: AgentState) -> str:
 
 
 def heartbeat_part(state: AgentState) -> Heartbeat:
-    """Return what a heartbeat says about `wakeUp`.
+    """Return the part of a heartbeat that says whether `wakeUp` works; empty if the Node wants no timer.
 
-    It does not wait for a `SetTimer` in flight, because no loan depends on the timer.
+    The heartbeat does not wait for systemd to confirm a new timer, because no loan depends on the timer.
     """
     return (
         heartbeat_for_feature(WAKE_UP, works=not timer_problem(state))

@@ -59,17 +59,19 @@ def _has_passed_short_check(obs: Observation) -> bool:
 
 
 def sole_create_to_dry_run(obs: Observation) -> Create | None:
-    """Return the create of the infrastructure object if only that needs a dry run; None if all three do.
+    """Return the create of the infrastructure object if only that object needs a dry run; else None.
 
-    This short check saves two requests. It is enough for a new machine without objects or failures, whose
-    real creates check the other two objects at once. A dry run after a passed short check covers all three.
+    None means the full check: a dry run of the bootstrap object, the infrastructure object and the Machine.
+    The short check saves two of these requests. It is enough for a new machine without objects or failures,
+    because the real creates follow at once and check the other two objects. Once a short check has passed,
+    the next dry run is a full check.
     """
     machine = obs.machine
     parts = (obs.bootstrap, obs.infrastructure, obs.capi_machine)
     if machine.spec is None or obs.failure is not None or _has_passed_short_check(obs):
         return None
     if not all(isinstance(part, Absent) for part in parts):
-        return None  # an object that exists gets no create
+        return None  # an object that exists gets no real create that would check it
     creates = creations(machine.metadata, machine.spec, machine.made_of, obs.capi_version)
     return next(create for create in creates if create.role is Role.INFRASTRUCTURE)
 
@@ -97,19 +99,21 @@ def _paths(value: object, path: tuple[str, ...]) -> Iterator[tuple[str, ...]]:
 
 
 def for_full_check(obs: Observation) -> Observation:
-    """Return the observation changed so that all three objects get a dry run, and not the short check.
+    """Return the observation changed so that the next dry run is a full check, and not a short one.
 
-    Use it for dry runs that no create follows. It marks the short check as passed, because
-    `sole_create_to_dry_run` then chooses the full one.
+    A full check covers the bootstrap object, the infrastructure object and the Machine. Use it if no real
+    creates follow. The result pretends that the short check has passed, because `sole_create_to_dry_run` then
+    chooses the full check.
     """
     return attrs.evolve(obs, spec_check=Present(passed_short_check(obs.machine)))
 
 
 def needs_check_first(obs: Observation, check: SpecCheck) -> bool:
-    """Whether the creates have to wait for a dry run.
+    """Whether the creation of the machine's objects has to wait for a dry run.
 
-    They do while the present spec has no result in `check`, unless a dry run of the infrastructure object has
-    just passed and no action has failed. They never wait if the caller makes no dry runs.
+    It waits while `check` has no result, unless the short check (a dry run of the infrastructure object
+    alone) has just passed and no action has failed. It never waits if the caller makes no dry runs:
+    `obs.spec_check` is None then.
     """
     if check.reason is not None or obs.spec_check is None:
         return False
@@ -155,16 +159,19 @@ def _counts_twice(machine: MachineView, error: DryRunError) -> bool:
 
 
 def current_check(obs: Observation, capi: CapiMachineView | None) -> SpecCheck | None:
-    """Return the new `status.specCheck`: the result of the spec's dry run, with the `reason` None until then.
+    """Return the new `status.specCheck`: the result of the spec's dry run.
 
-    An edit of the spec resets the result, and a new one in the observation replaces it. A spec from a release
-    without dry runs is marked `lenient`: its unknown fields block nothing.
+    Its `reason` is None until there is a result. An edit of the spec resets the result, and a dry run in the
+    observation replaces it. A spec from a release without dry runs is marked `lenient`: its unknown fields
+    block nothing. Return None if nothing is stored, and no dry run is possible.
     """
     machine = obs.machine
     check = machine.status.spec_check
     if check is None:
         if obs.spec_check is None:
             return None  # the caller makes no dry runs
+        # This release writes `specCheck` with its first status, so a status without it is from an older
+        # release.
         predates_dry_runs = _has_reconciled_this_spec(machine)
         if predates_dry_runs and machine.spec is None:
             return None  # an invalid spec has no digest yet
@@ -177,23 +184,23 @@ def current_check(obs: Observation, capi: CapiMachineView | None) -> SpecCheck |
 
 
 def _has_reconciled_this_spec(machine: MachineView) -> bool:
-    """Whether a controller has written status for the present spec.
-
-    The controller writes `specCheck` with its first status, so a status without it is from an older release.
-    """
+    """Whether a controller has written status for the present generation of the spec."""
     status = machine.status
     return status.phase is not None and status.observed_generation in (None, machine.metadata.generation)
 
 
 def _with_new_result(obs: Observation, capi: CapiMachineView | None, check: SpecCheck) -> SpecCheck:
-    """Return `check` updated by a dry run in the observation, or by a Machine that was just created."""
+    """Return `check` updated by a dry run in the observation, or by a Machine that was just created.
+
+    A short check is a dry run of the infrastructure object alone, and has no `reason`. A full check covers
+    all objects of the machine, and always has a `reason`.
+    """
     machine = obs.machine
     result = value_of(obs.spec_check)
     passed_only_short_check = result == passed_short_check(machine) and check.reason is None
-    # Only a full check has a reason.
     if result is not None and result.digest == check.digest and result.reason is not None:
-        check = attrs.evolve(result, lenient=check.lenient)
-    # A Machine from the present spec exists, and status does not record it yet.
+        check = attrs.evolve(result, lenient=check.lenient)  # take over a full check of the same spec
+    # A Machine exists that status does not record yet, and its annotations match the present spec.
     was_just_created = (
         capi is not None
         and not is_lent(machine.status)
@@ -239,8 +246,8 @@ def next_dry_run_at(obs: Observation, check: SpecCheck | None, now: datetime) ->
         return None
     is_unchecked = check.reason is None
     if is_unchecked:
-        # A quota counts an existing Machine and its dry run. `_counts_twice` ignores that error only once
-        # status records the Machine.
+        # A dry run of an existing Machine may exceed a quota, which counts the Machine twice. That error is
+        # ignored only once status records the Machine, so wait until then.
         status_lacks_machine = isinstance(obs.capi_machine, Present) and machine.status.phase is None
         return None if status_lacks_machine else now
     if check.checked_at is None:

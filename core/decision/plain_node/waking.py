@@ -15,13 +15,11 @@ from fivespot.core.protocol.node_metadata import LEASE
 
 
 def wake_at_value(context: ReconcileContext, node: NodeView, *, waits_for_owner: bool) -> str | None:
-    """Return the value of `wake-at`: the earliest start of the next loan; None if that is unknown.
+    """Return the value of the annotation `wake-at`: the earliest start of the next loan.
 
-    With `spec.reclaim.wakeUp`, the agent reads this annotation, and wakes its sleeping host at that time.
-
-    If a loan could begin now, and the Node's value is already in the past, that value stays.
-    `waits_for_owner` says that the Node will be closed, and waits for its owner to leave. In that case the
-    past value is replaced once `wake_annotation_renewal_at` is due.
+    With `spec.reclaim.wakeUp`, the agent wakes its sleeping host at that time. Return None without `wakeUp`,
+    or if the start is unknown. `waits_for_owner` says that the Node will be closed, and waits for its owner
+    to leave.
     """
     if not _wakes_up(context):
         return None
@@ -29,8 +27,10 @@ def wake_at_value(context: ReconcileContext, node: NodeView, *, waits_for_owner:
     start = _earliest_loan(context, announced_start(context.verdict, context.status))
     if start is None:
         return None
-    present = keys.WAKE_AT.value_on(node)
-    if start <= now and present is not None and present <= now:
+    stored_wake_at = keys.WAKE_AT.value_on(node)
+    # If a loan could begin now, a value in the past stays, so that not every reconcile writes the Node. Only
+    # a Node that waits for its owner gets a new value from time to time.
+    if start <= now and stored_wake_at is not None and stored_wake_at <= now:
         renewal = wake_annotation_renewal_at(context, node) if waits_for_owner else None
         if renewal is None or now < renewal:
             return node.annotations[WAKE_AT_ANNOTATION]
@@ -40,19 +40,22 @@ def wake_at_value(context: ReconcileContext, node: NodeView, *, waits_for_owner:
 def recheck_at_value(context: ReconcileContext) -> str | None:
     """Return the value of `recheck-at`: when a sleeping host has to wake and read its Node again; or None.
 
-    A provider announces only its next change. So the host has to wake where the known schedule ends: at the
-    end of the window, or of a keep or an override that outlasts it (ADR/0066).
+    A provider announces only its next change, so the start of the next window is known only after the present
+    window has ended. The host therefore wakes at the end of the window, or at the end of a keep or an
+    override that outlasts the window (ADR/0066).
     """
     if not _wakes_up(context):
         return None
     opens = announced_start(context.verdict, context.status)
     closes = announced_end(context.verdict, context.status)
+    # During a window, the next start is not announced. It cannot be before this window closes.
     if (earliest := _earliest_loan(context, opens or closes)) is None:
         return None
     offer = offer_of(context.facts)
     is_offered_now = offer.is_override_on or context.facts.schedule.active
     if not is_offered_now:
-        # If the loan is put off beyond the start of the next window, that window may have closed by then.
+        # A keep, hold or override may put the loan off beyond the start of the next window. That window may
+        # have closed by `earliest`, so the host has to read its Node again then.
         is_put_off = opens is not None and max(opens, context.now) < earliest
         return format_instant(earliest.replace(microsecond=0)) if is_put_off else None
     offer_ends = offer.until if offer.is_override_on else closes
@@ -62,16 +65,16 @@ def recheck_at_value(context: ReconcileContext) -> str | None:
 
 
 def wake_annotation_renewal_at(context: ReconcileContext, node: NodeView) -> datetime | None:
-    """Return when to renew `wake-at` on a Node that waits for its owner to leave; None if its host sleeps.
+    """Return when to renew `wake-at` on a Node that waits for its owner to leave.
 
-    The annotation tells the agent when to wake its host. The result is also None without the annotation, or
-    if the policy renews nothing.
+    The annotation tells the agent when to wake its host. Return None if the Node lacks the annotation, if it
+    is not ready (as when its host sleeps), or if the policy renews nothing.
     """
-    present = keys.WAKE_AT.value_on(node)
-    if present is None or not node.ready or not context.policy.renew_marks:
+    wake_at = keys.WAKE_AT.value_on(node)
+    if wake_at is None or not node.ready or not context.policy.renew_marks:
         return None
     # `wake-at` is a start, not an expiry. It is renewed as if it expired `LEASE` after that start.
-    return renewal_due_at(add_clamped(present, LEASE))
+    return renewal_due_at(add_clamped(wake_at, LEASE))
 
 
 def _wakes_up(context: ReconcileContext) -> bool:
@@ -102,24 +105,25 @@ def _earliest_loan(context: ReconcileContext, opens: datetime | None) -> datetim
 
 
 def _ends_of_schedule_and_override(facts: Facts, opens: datetime | None) -> tuple[datetime | None, ...]:
-    """Return when each rule ends that keeps the machine out, apart from the owner. None is an unknown end.
+    """Return the times until which the schedule, and a rule that overrides it, keep the machine out.
 
-    These rules are the schedule, whose next window begins at `opens`, and a stronger one such as an override.
-    No loan can begin before the latest of these times.
+    A rule that does not keep the machine out adds no time, and None is an unknown time. `opens` is the start
+    of the schedule's next window. The owner's hold and keep are not considered here.
     """
     offer = offer_of(facts)
     if offer.up:
-        return ()
+        return ()  # the host is offered now
     schedule_end = () if facts.schedule.active else (opens,)
-    has_stronger_rule = offer.decider is not facts.schedule.decider
-    return (*schedule_end, offer.until) if has_stronger_rule else schedule_end
+    is_schedule_overridden = offer.decider is not facts.schedule.decider
+    return (*schedule_end, offer.until) if is_schedule_overridden else schedule_end
 
 
 def _end_of_hold(ends: Ends, opens: datetime | None, now: datetime) -> datetime | None:
-    """Return the earliest end of a hold; None if unknown. `opens` is the start of the next window.
+    """Return the earliest end of a hold; None if unknown.
 
-    Return `now` if the hold ends when the owner is away, or when the owner's keep ends. The caller assumes
-    that the owner is away, and considers the end of the keep separately.
+    `ends` has the events that end the hold, and `opens` is the start of the next window. If the owner's
+    absence or the end of a keep ends the hold, return `now`: the caller assumes that the owner is away, and
+    considers the end of the keep separately.
     """
     if ends.after_owner_away_for or ends.when_keep_expires:
         return now

@@ -74,7 +74,7 @@ def spec_of_sessions(calendar: SessionCalendar) -> dict[str, Any]:
     Raises:
         InvalidSpec: no spec can express this. The field is the day, or `windows`.
     """
-    shapes = {
+    windows_by_day = {
         day: tuple(
             sorted(
                 session_minutes(day, interval, calendar.zone) for interval in calendar.sessions.get(day, ())
@@ -82,17 +82,20 @@ def spec_of_sessions(calendar: SessionCalendar) -> dict[str, Any]:
         )
         for day in days(calendar.first, calendar.last)
     }
-    week = _usual_week(shapes)
-    spec: dict[str, Any] = {"timezone": str(calendar.zone), "windows": _windows(week)}
-    unusual_days = {day: shape for day, shape in shapes.items() if shape != week[day.weekday()]}
-    if holidays := [day.isoformat() for day, shape in unusual_days.items() if not shape]:
+    usual_week = _usual_week(windows_by_day)
+    spec: dict[str, Any] = {"timezone": str(calendar.zone), "windows": _windows(usual_week)}
+    unusual_days = {
+        day: windows for day, windows in windows_by_day.items() if windows != usual_week[day.weekday()]
+    }
+    if holidays := [day.isoformat() for day, windows in unusual_days.items() if not windows]:
         spec["holidays"] = holidays
-    if changed := overrides(
-        (day, override_for_windows(shape, week[day.weekday()]))
-        for day, shape in unusual_days.items()
-        if shape
+    if day_overrides := overrides(
+        (day, override_for_windows(windows, usual_week[day.weekday()]))
+        for day, windows in unusual_days.items()
+        if windows
     ):
-        spec["overrides"] = changed
+        spec["overrides"] = day_overrides
+    # Verify that the spec opens and closes exactly as the calendar says.
     if mismatches := differences(
         CAPITAL_MARKETS, spec, calendar.open_intervals(), calendar.covered_interval()
     ):
@@ -102,35 +105,40 @@ def spec_of_sessions(calendar: SessionCalendar) -> dict[str, Any]:
 
 
 def session_minutes(day: date, interval: Interval, zone: ZoneInfo) -> Hours:
-    """Return start and end of a session of `day`, in minutes after local midnight.
+    """Return start and end of a session of `day`, in minutes after the local midnight that begins `day`.
+
+    The start is negative if the session begins on the evening before.
 
     Raises:
         InvalidSpec: no window can express the session: its start or end is no whole minute, it begins neither
             on `day` nor on the day before, or it is too long.
     """
     local = [edge.astimezone(zone) for edge in interval]
-    shown = "/".join(edge.isoformat() for edge in local)
+    text_for_errors = "/".join(edge.isoformat() for edge in local)
 
     def minute(edge: datetime) -> int:
         """Return a local time in minutes after the midnight of its own date."""
-        # In some zones the clock skips midnight, so the day begins at 01:00.
-        begins, _ = interval_of_days(edge.date(), edge.date(), zone)
-        return 0 if edge == begins else minute_of(day, edge, shown)
+        # In some zones the clock skips midnight, so the day begins at 01:00. That counts as minute 0.
+        day_start, _ = interval_of_days(edge.date(), edge.date(), zone)
+        return 0 if edge == day_start else minute_of(day, edge, text_for_errors)
 
     start, end = ((edge.date() - day).days * DAY_MINUTES + minute(edge) for edge in local)
     # A window that begins on the day before must end on `day`. Any other window may last 24 hours.
     begins_day_before = start < 0
-    latest = DAY_MINUTES if begins_day_before else start + DAY_MINUTES
+    latest_end = DAY_MINUTES if begins_day_before else start + DAY_MINUTES
     is_start_valid = -DAY_MINUTES <= start < DAY_MINUTES
-    is_end_valid = max(start + 1, 0) <= end <= latest
+    is_end_valid = start < end and 0 <= end <= latest_end
     if not (is_start_valid and is_end_valid):
         remedy = "a window begins on its day or the evening before, and ends within a day"
-        raise InvalidSpec(day.isoformat(), shown, remedy)
+        raise InvalidSpec(day.isoformat(), text_for_errors, remedy)
     return start, end
 
 
 def _usual_week(shapes: Mapping[date, Shape]) -> list[Shape]:
-    """Return the most common windows of each weekday. In a tie, an open day wins over a closed one."""
+    """Return the most common windows of each weekday. In a tie, an open day wins over a closed one.
+
+    A `Shape` is the windows of one day. It is empty on a closed day, and so sorts before all others.
+    """
     counts_by_weekday: list[Counter[Shape]] = [Counter() for _ in DAY_NAMES]
     for day, shape in shapes.items():
         counts_by_weekday[day.weekday()][shape] += 1
@@ -149,6 +157,8 @@ def _windows(week: list[Shape]) -> list[dict[str, Any]]:
 
 
 def _ranges(weekdays: list[int]) -> list[str]:
-    """Return weekdays as a spec writes them: `mon-fri`."""
+    """Return weekdays (0 is Monday) as a spec writes them, with consecutive days joined: `mon-fri`."""
+    # Each day is a range with an exclusive end, so that the ranges of consecutive days merge.
     runs = merged((weekday, weekday + 1) for weekday in weekdays)
-    return ["-".join(dict.fromkeys((DAY_NAMES[start], DAY_NAMES[end - 1]))) for start, end in runs]
+    names = ((DAY_NAMES[start], DAY_NAMES[end - 1]) for start, end in runs)
+    return [first if first == last else f"{first}-{last}" for first, last in names]

@@ -25,12 +25,12 @@ _FLAG_WITH_VALUE: Final = re.compile(rf"{_FLAG}=([\w=,.-]*)")
 
 
 def with_reservation(machine: Mapping[str, Any], sizes: Mapping[str, str]) -> Mapping[str, Any]:
-    """Return the valid manifest with `--system-reserved` added to its kubelet's flags.
+    """Return the manifest of a valid machine with `--system-reserved` added to its kubelet's flags.
 
     `sizes` has the quantity for each resource. Reservations of other resources are kept.
 
     Raises:
-        FivespotError: the place of the kubelet's flags is unknown.
+        FivespotError: the place of the kubelet's flags is unknown, or the flag cannot be added safely.
     """
     bootstrap = machine["spec"]["bootstrapSpec"]
     kind = bootstrap["kind"]
@@ -52,7 +52,10 @@ def with_reservation(machine: Mapping[str, Any], sizes: Mapping[str, str]) -> Ma
 
 
 def _reserved_value(present: object, sizes: Mapping[str, str]) -> str:
-    """Return the value of `--system-reserved`, `present`, with `sizes` added or replaced."""
+    """Return a value for `--system-reserved`, such as `cpu=1,memory=2Gi`.
+
+    It is the flag's `present` value, with the quantities of `sizes` added or replaced.
+    """
     kept = [pair for pair in str(present or "").split(",") if pair and pair.partition("=")[0] not in sizes]
     return ",".join([*kept, *(f"{resource}={size}" for resource, size in sizes.items())])
 
@@ -85,10 +88,13 @@ def _flag_list_with_reservation(kind: str, entries: list[Any], sizes: Mapping[st
         else:
             continue
         return [*entries[:index], changed, *entries[index + 1 :]]
-    value = _reserved_value("", sizes)
+    # The list has no such flag yet, so append it.
+    value = _reserved_value(present="", sizes=sizes)
     if kind == "KubeadmConfig":
         return [*entries, {"name": _FLAG, "value": value}]
     if kind != "K0sWorkerConfig":
         return [*entries, f"{_FLAG}={value}"]
-    # k0smotron joins repeated --kubelet-extra-args, but not with a value in the next entry.
-    return None if _K0S_FLAG in entries else [*entries, f"{_K0S_FLAG}=--{_FLAG}={value}"]
+    # k0smotron merges repeated `--kubelet-extra-args=VALUE`. It does not merge a flag whose value is in the
+    # next list entry, so adding ours would not be safe then.
+    has_flag_with_separate_value = _K0S_FLAG in entries
+    return None if has_flag_with_separate_value else [*entries, f"{_K0S_FLAG}=--{_FLAG}={value}"]

@@ -41,11 +41,9 @@ def with_stored_schedule(
 ) -> Output:
     """Keep the built-in (stock) schedule of `5spot init` from replacing the cluster's one of the same name.
 
-    Return the manifests with the cluster's schedule in its place, and a note that says so. A
-    stored TimeBasedSpotSchedule is copied into the output: it may come from an earlier output, and Flux
-    deletes an object that its files no longer have. If `--timezone` differs from the stored schedule's, new
-    machines get a schedule of their own, because the stored one could lend them during their day. That is
-    not so with `--schedule`, or if an `updated` machine follows the stored one.
+    Return `wanted` unchanged if no stored schedule conflicts with it. Otherwise the machines follow the
+    stored schedule, and a note says so. The exception is a `--timezone` that differs from the stored
+    schedule's: the machines then get a new schedule, unless the user has chosen the stored schedule.
 
     Args:
         wanted: the stock schedule and its machines, in one namespace.
@@ -57,24 +55,32 @@ def with_stored_schedule(
     name = schedule["metadata"]["name"]
     namesakes = [body for body in stored if body["metadata"]["name"] == name and body["kind"] != MACHINE_KIND]
     namesake = next((body for body in namesakes if body["kind"] == TIME_BASED.name), None)
-    reference = _reference_to_other_kind(name, namesakes, [*updated, *stored]) if stock.has_name else None
-    if reference:
-        note = f"the machines follow the cluster's {reference['kind']} {name}"
+    other_kind_reference = (
+        _reference_to_other_kind(name, namesakes, [*updated, *stored]) if stock.has_name else None
+    )
+    if other_kind_reference:
+        note = f"the machines follow the cluster's {other_kind_reference['kind']} {name}"
         return Output(
-            providers=[], machines=_machines_following(wanted, reference), follows_stored=True, notes=[note]
+            providers=[],
+            machines=_machines_following(wanted, other_kind_reference),
+            follows_stored=True,
+            notes=[note],
         )
     if namesake is None or not differing_fields(schedule, namesake):
         return wanted
-    is_expected = stock.has_name or any(key_of(namesake) in references_of(body) for body in updated)
-    ignores_zone = stock.has_zone and zones.canonical(_zone(namesake)) != zones.canonical(_zone(schedule))
-    if ignores_zone and not is_expected:
+    # The user has named the stored schedule with `--schedule`, or an updated machine follows it already.
+    has_chosen_stored = stock.has_name or any(key_of(namesake) in references_of(body) for body in updated)
+    has_other_zone = stock.has_zone and zones.canonical(_zone(namesake)) != zones.canonical(_zone(schedule))
+    if has_other_zone and not has_chosen_stored:
         return _with_zone_in_name(wanted, stock, stored, _zone(namesake))
     hours = provider_spec_text(namesake)
     note = f"the machines follow the cluster's {label_of(namesake)}, which is not changed: {hours}"
-    if ignores_zone:
+    if has_other_zone:
         note = warning(f"--timezone is ignored: {note}; to change it: {edit_command(namesake)}")
-    elif not is_expected:
+    elif not has_chosen_stored:
         note = warning(f"{note}; for other hours, name a new schedule with --schedule NAME")
+    # Copy the stored schedule into the output. It may come from an earlier output, and Flux deletes an object
+    # that its files no longer have.
     return attrs.evolve(wanted, providers=[_unchanging_manifest(namesake)], follows_stored=True, notes=[note])
 
 
@@ -94,6 +100,7 @@ def _with_zone_in_name(
         providers=[with_value(schedule, "metadata.name", name)],
         machines=_machines_following(wanted, reference),
     )
+    # `has_name` prevents a second renaming if the cluster has a schedule of the new name, too.
     checked = with_stored_schedule(renamed, attrs.evolve(stock, has_name=True), stored)
     note = f"the schedule is called {name}, because the cluster's {usual_name} has the time zone {other_zone}"
     return attrs.evolve(checked, notes=[note, *checked.notes])
@@ -118,7 +125,10 @@ def _reference_to_other_kind(
 
 
 def namesake_warnings(machines: Sequence[Manifest], stored: Sequence[Manifest]) -> list[str]:
-    """Return a warning for each stored schedule that has the name of the machines' own, but another kind."""
+    """Return a warning for each stored schedule that could be mistaken for the schedule of `machines`.
+
+    Such a schedule has the same name, but another kind. All `machines` follow the same schedule.
+    """
     kind, name = next(references_of(machines[0]))
     return [
         warning(
@@ -146,6 +156,7 @@ def _unchanging_manifest(stored: Manifest) -> Manifest:
         texts = stored["metadata"].get(field) or {}
         if kept := {key: text for key, text in texts.items() if key != LAST_APPLIED}:
             metadata[field] = kept
-    # The server has added `enabled: true`. In a file, it would undo a later `enabled: false`.
+    # Omit the default `enabled: true`, which the server adds. Applying a file with it would switch the
+    # schedule on again after a user has disabled it.
     spec = {key: value for key, value in stored["spec"].items() if (key, value) != ("enabled", True)}
     return {"apiVersion": stored["apiVersion"], "kind": stored["kind"], "metadata": metadata, "spec": spec}

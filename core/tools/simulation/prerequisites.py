@@ -23,7 +23,7 @@ def missing_objects(
         documents: all documents.
         kubeconfig: the text to put into the kubeconfig Secrets of the clusters.
     """
-    # Always add our own Secrets: a kubeconfig in the documents would be that of a real cluster.
+    # Ignore the documents' Secrets, so that ours are always added: their kubeconfigs are for real clusters.
     existing = {_identity(document) for document in documents if document.get("kind") != "Secret"}
     namespaces = {provider.namespace for provider in fleet.providers}
     namespaces |= {machine.view.metadata.namespace for machine in fleet.machines}
@@ -40,6 +40,7 @@ def missing_objects(
         if not intent.in_own_cluster:
             secret_name, key = intent.kubeconfig_secret
             secret = _bare_manifest("v1", "Secret", namespace, secret_name)
+            # The double slash keeps the key apart from that of a Cluster with the same name.
             wanted[f"{namespace}//{secret_name}"] = secret | {"stringData": {key: kubeconfig}}
     nodes = []
     for first_machine, *_others_with_same_node in by_node(fleet.machines):

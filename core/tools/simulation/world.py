@@ -67,35 +67,41 @@ class World:
     @_hosts.default
     def _no_hosts_yet(self) -> Hosts:
         """Return the empty index by which machines with the same host take turns, as in the controller."""
-        return Hosts(
-            self._views, lambda it: self.places[it.metadata.key].fake.capi is not None, self._enqueue
-        )
+
+        def has_capi_machine(view: MachineView) -> bool:
+            return self.places[view.metadata.key].fake.capi is not None
+
+        return Hosts(self._views, exists=has_capi_machine, enqueue=self._enqueue)
 
     @classmethod
     def of(
         cls, fleet: Fleet, start: datetime, *, policy: Policy = DEFAULT_POLICY, delays: Delays | None = None
     ) -> "World":
-        """Return the fleet at `start`, before the first reconcile."""
+        """Return the fleet at `start`, before the first reconcile.
+
+        Each machine gets a `Place`: its state in the simulation, with a fake cluster of its own.
+        """
         providers = Providers(fleet.providers)
         places: dict[str, Place] = {}
-        references: dict[ProviderKey, list[str]] = {}
+        machine_keys_by_provider: dict[ProviderKey, list[str]] = {}
         for machine in fleet.machines:
-            key = machine.provider_key
+            provider_key = machine.provider_key
             uid = machine.view.metadata.uid or f"uid-{machine.key}"
             view = attrs.evolve(machine.view, metadata=attrs.evolve(machine.view.metadata, uid=uid))
             places[machine.key] = Place(
                 key=machine.key,
                 fake=cluster_from_status(view, machine.cluster, start),
-                provider=key,
-                history=History(start, (None, None)),
+                provider=provider_key,
+                history=History(start, last_answer_change=(None, None)),  # no answer yet
             )
-            if key is not None:
-                references.setdefault(key, []).append(machine.key)
-        for sharing in by_node(fleet.machines):
-            lender = sharing[0].view
-            node = node_of(lender)
-            owner = owner_from_status(lender, start)
-            keys = tuple(machine.key for machine in sharing)
+            if provider_key is not None:
+                machine_keys_by_provider.setdefault(provider_key, []).append(machine.key)
+        # Machines that name the same Node in `spec.node` share that Node and its owner.
+        for machines_of_node in by_node(fleet.machines):
+            first_machine = machines_of_node[0].view
+            node = node_of(first_machine)
+            owner = owner_from_status(first_machine, start)
+            keys = tuple(machine.key for machine in machines_of_node)
             for machine_key in keys:
                 place = places[machine_key]
                 place.fake.node = node
@@ -104,12 +110,13 @@ class World:
         return cls(
             start=start,
             now=start,
-            # A simulated agent confirms its list once, and never fails.
+            # A simulated agent never fails, so its heartbeat need not expire. The hourly updates of labels
+            # and annotations are left out to save reconciles.
             policy=attrs.evolve(policy, agent_silent_after=None, label_hours=False, renew_marks=False),
             delays=delays or Delays(),
             providers=providers,
             places=places,
-            machine_keys_by_provider=references,
+            machine_keys_by_provider=machine_keys_by_provider,
         )
 
     def run(self, end: datetime, script: Sequence[ScriptEvent] = ()) -> None:
@@ -125,7 +132,7 @@ class World:
         for place in self.places.values():
             self._resume_machine(place)
             self._reindex(place)
-        self._to_reconcile.clear()
+        self._to_reconcile.clear()  # `_reindex` has enqueued machines; the next two calls choose their own
         self._skip_to_starting_phases()
         self._settle(key for key, place in self.places.items() if not place.has_simulated(self.now))
         for event in script:
@@ -137,12 +144,12 @@ class World:
         self.now = end
 
     def _apply_starting_events(self, script: Sequence[ScriptEvent]) -> None:
-        """Apply the answers and the owners' visits at the very start, before the first reconcile."""
+        """Apply the script's answers and owners' arrivals that are at `start`, before the first reconcile."""
         for event in script:
             if event.at != self.now:
                 continue
             if event.verb is Verb.ANSWER:
-                # Like a computed answer, a scripted answer at the start has to count as long-standing.
+                # Applied now, the answer decides the machine's starting phase, as a computed answer does.
                 change_provider(self.providers[event.target], event)
             elif event.verb is Verb.PRESENT and event.machine:
                 # If the owner arrived only after the first reconcile, the machine would begin lent, and be
@@ -183,10 +190,11 @@ class World:
             self.places[key].history.begin_with_last()
 
     def _starts_settled(self, place: Place, cutoff: datetime) -> bool:
-        """Return whether the machine has no stored status, and its provider's answer is older than `cutoff`.
+        """Return whether the machine begins the simulation in its final phase, with no join to wait for.
 
-        The age does not matter for a plain Node, and an answer of unknown age counts as old. Such a machine
-        begins the simulation in its final phase, since a join would have finished by now.
+        It does if it has no stored status, and its provider has given the same answer since `cutoff` or
+        earlier: a join would have finished by now. An answer of unknown age counts as old enough. For a plain
+        Node (`spec.node`), which needs no join, the age does not matter.
         """
         if (
             place.fake.machine.status.phase is not None
@@ -195,7 +203,7 @@ class World:
         ):
             return False
         answered_since = self.providers.answer_since(place.provider, self.now)
-        is_plain_node = bool(place.keys_sharing_node)  # which needs no time for a join
+        is_plain_node = bool(place.keys_sharing_node)  # only a machine with `spec.node` has these keys
         return answered_since is None or answered_since <= cutoff or is_plain_node
 
     def provider_seen_by(self, place_key: str) -> Known[ProviderView]:
@@ -217,7 +225,8 @@ class World:
         """Run one event of the queue. Return the keys of the machines that need a reconcile.
 
         `kind` is `boundary` for a provider's next change, `script` for a scripted event, `wake` for a
-        requeue, or a step of Cluster API. `subject` is the provider, the scripted event or the machine.
+        requeue, or a step of Cluster API. `subject` is the provider's key, the scripted event or the
+        machine's key. Only a step of Cluster API has a `uid`: that of its Machine.
         """
         if kind == "boundary":
             return self._advance_provider(subject)
@@ -251,10 +260,11 @@ class World:
 
     def _apply_script_event(self, event: ScriptEvent) -> Iterable[str]:
         """Apply an event of the script. Return the machines that it affects."""
-        if event.machine is None:
+        if event.machine is None:  # an event of the provider `event.target`
             change_provider(self.providers[event.target], event)
             if event.verb is Verb.EDIT:
                 self.providers.rebuild_indexes()
+                # Only a composite schedule has references. Keep all providers as they are after its edit.
                 if self.providers[event.target].references:
                     self.providers_after_edits[self.now] = [it.provider for it in self.providers.values()]
             touched = self._advance_provider(event.target)
@@ -283,22 +293,26 @@ class World:
     def _advance_provider(self, key: ProviderKey) -> Iterable[str]:
         """Update a provider, and queue its next change. Return the machines that need a reconcile.
 
-        A machine needs none if its earlier reaction to the same answer can be copied, which is done here, or
-        if it resumes from a later checkpoint.
+        If a machine's earlier reaction to the same answer can be copied, copy it instead of reconciling the
+        machine. Also skip a machine that resumes from a checkpoint at or after `now`.
         """
-        changed = self.providers.advance(key, self.now)
-        wake_at = self.providers[key].next_update_at
-        if wake_at is not None and wake_at != self._queued_boundaries.get(key):
-            self._queued_boundaries[key] = wake_at
-            self._queue_event(wake_at, "boundary", key)
+        changed_providers = self.providers.advance(key, self.now)
+        next_change_at = self.providers[key].next_update_at
+        if next_change_at is not None and next_change_at != self._queued_boundaries.get(key):
+            self._queued_boundaries[key] = next_change_at
+            self._queue_event(next_change_at, "boundary", key)
         to_reconcile = []
-        for provider in changed:
+        for provider in changed_providers:
             for machine in self.machine_keys_by_provider.get(provider, ()):
                 place = self.places[machine]
                 if place.has_simulated(self.now):
                     continue
-                scripted = bool(self._script_events_left[provider] or self._script_events_left[machine])
-                if not place.copy_earlier_reaction(self.now, self.providers[provider], scripted=scripted):
+                has_script_events = bool(
+                    self._script_events_left[provider] or self._script_events_left[machine]
+                )
+                if not place.copy_earlier_reaction(
+                    self.now, self.providers[provider], scripted=has_script_events
+                ):
                     to_reconcile.append(machine)
         return to_reconcile
 
@@ -325,6 +339,7 @@ class World:
                 self._reconcile_until_stable(place)
 
     def _reconcile_until_stable(self, place: Place) -> None:
+        """Reconcile a machine until nothing changes or it is deleted. Raise InvariantBroken for a loop."""
         for _ in range(_MAX_RECONCILES):
             if place.fake.gone or not self._reconcile(place):
                 return
@@ -332,15 +347,15 @@ class World:
         raise InvariantBroken(message)
 
     def _reconcile(self, place: Place) -> bool:
-        """Run the controller's reconcile once, and record what it did. Return whether another one is due.
+        """Run the controller's reconcile once, and record what it did. Return whether to reconcile again now.
 
-        If nothing has changed, queue the machine's next requeue, or the time at which its owner counts as
-        away.
+        If nothing has changed, queue the next reconcile: at the controller's requeue or when the owner begins
+        to count as away, whichever is earlier. `place.fake` is the machine's simulated cluster.
         """
         fake = place.fake
-        before = place.fake.machine
+        machine_before = place.fake.machine
         node_before = place.fake.node
-        if fake.owner is not ALWAYS_AWAY:
+        if fake.owner is not ALWAYS_AWAY:  # the agent has to report whether the owner is at the host
             fake.run_agent(self.now)
         ports = FakePorts(
             fake=fake,
@@ -350,10 +365,10 @@ class World:
             hosts=self._hosts,
         )
         result = run_without_event_loop(
-            ports.reconciler(self.policy).reconcile(place.key, before, place.memory)
+            ports.reconciler(self.policy).reconcile(place.key, machine_before, place.memory)
         )
         for decision in ports.stored_decisions:
-            place.record_status(self.now, before.status, decision)
+            place.record_status(self.now, machine_before.status, decision)
         for action in ports.performed:
             self._queue_capi_reaction(place, action)
         if fake.node is not node_before:
@@ -362,7 +377,12 @@ class World:
             status = fake.machine.status
             text = "nothing is left"
             place.record_phase_change(
-                self.now, status.phase, None, f"Deleted: {text}", status.decided_by, text
+                self.now,
+                before=status.phase,
+                after=None,
+                cause=f"Deleted: {text}",
+                decided_by=status.decided_by,
+                summary=text,
             )
         if ports.stored_decisions or ports.performed or result.requeue_at_once:
             self._reindex(place)
@@ -373,7 +393,11 @@ class World:
         return False
 
     def _share_node(self, place: Place) -> None:
-        """Copy a changed Node and its owner to the other machines that name that Node, and enqueue them."""
+        """Copy a machine's Node, agent configuration and owner to the other machines that name that Node.
+
+        Each machine has a fake cluster of its own (`fake`), so a shared Node has to be copied. Only machines
+        whose Node or owner differs are updated and enqueued.
+        """
         for other in map(self.places.__getitem__, place.keys_sharing_node):
             if (other.fake.node, other.fake.owner) != (place.fake.node, place.fake.owner):
                 other.fake.node = place.fake.node
@@ -408,7 +432,12 @@ class World:
             return
         if status.phase is not None:
             place.record_phase_change(
-                self.now, None, status.phase, status.message or "", status.decided_by, check=False
+                self.now,
+                before=None,
+                after=status.phase,
+                cause=status.message or "",
+                decided_by=status.decided_by,
+                check=False,
             )
         if capi is not None and place.fake.node is None:
             self._queue_capi_step(

@@ -79,8 +79,8 @@ def timelines(run: Run, causes: Mapping[str, Hashable] | None = None) -> tuple[T
 
     If the run has no machines, each provider gets a timeline.
 
-    A view that shows why machines wait passes `causes`: the causes that a cluster reports, by
-    `namespace/name`. Then only machines with the same causes, reported or simulated, share a group.
+    `causes` is for a view that shows why machines wait. It has the causes that a real cluster reports, by
+    `namespace/name`. With it, only machines with the same causes, reported or simulated, share a group.
     """
     if not run.machines:
         return tuple(_provider_timeline(story) for story in run.providers)
@@ -97,7 +97,13 @@ class _Group(NamedTuple):
 
 
 def _timeline_groups(run: Run, reported_causes: Mapping[str, Hashable] | None) -> list[_Group]:
-    """Group the machines that have the same phase changes, scripted reclaims and reported causes."""
+    """Group the machines that have the same phase changes, scripted reclaims and reported causes.
+
+    `run.groups` has the stories (histories) of the machines that share one simulation. The result may split
+    or merge those groups. `reported_causes` has the causes that a real cluster reports, by machine; None if
+    the view shows no causes. With it, machines also have to agree in why they wait for a host that another
+    machine uses.
+    """
     groups: dict[Hashable, _Group] = {}
     course_numbers: dict[Hashable, int] = {}
     applied_reclaims = (event for event in run.script if event.reason and not event.ignored)
@@ -108,24 +114,25 @@ def _timeline_groups(run: Run, reported_causes: Mapping[str, Hashable] | None) -
         course = course_numbers.setdefault(_course_key(stories[0], changes), len(course_numbers))
         compares_host_waits = reported_causes is not None and any(map(_waits_for_host, changes))
         # The representative is the one machine that was simulated for these stories. Its causes have
-        # placeholders for all that differs between their machines, so they can be compared across groups.
+        # placeholders, such as for the machine's name, so they can be compared with those of other groups.
         simulated_causes = tuple(map(_cause_text, stories[0].representative.changes))
         stories_by_key: dict[Hashable, list[MachineStory]] = {}
         for story in stories:
-            host_waits: _Causes = ()
+            host_wait_causes: _Causes = ()
             if compares_host_waits:
-                host_waits = tuple(change.cause for change in story.changes if _waits_for_host(change))
+                host_wait_causes = tuple(change.cause for change in story.changes if _waits_for_host(change))
             reclaim_reasons = tuple(event.reason for event in reclaims_by_machine.get(story.key, ()))
             reported = reported_causes.get(story.key) if reported_causes else None
-            stories_by_key.setdefault((course, host_waits, reclaim_reasons, reported), []).append(story)
-        for key, alike in stories_by_key.items():
+            stories_by_key.setdefault((course, host_wait_causes, reclaim_reasons, reported), []).append(story)
+        for key, stories_with_key in stories_by_key.items():
             group = groups.setdefault(key, _Group([], []))
-            group.stories.extend(alike)
+            group.stories.extend(stories_with_key)
             group.simulated_causes.append(simulated_causes)
     return list(groups.values())
 
 
 def _group_timeline(group: _Group, providers: Mapping[ProviderKey, ProviderStory], run: Run) -> Timeline:
+    """Return the timeline of a group, which is that of its first machine by name."""
     first = min(group.stories, key=lambda story: story.name)
     provider = providers.get(first.provider) if first.provider else None
     causes_to_compare = group.simulated_causes if len(group.stories) > 1 else []
@@ -153,9 +160,12 @@ def main_zone(groups: Iterable[Timeline]) -> str:
 
 
 def _course_key(story: MachineStory, changes: Sequence[Change]) -> Hashable:
-    """Return a key that is equal for machines with the same provider and the same phase changes."""
+    """Return a key that is equal for machines with the same provider and the same phase changes.
+
+    `story.moves` are the machine's switches to another provider.
+    """
     steps = tuple((each.at, each.after, each.decided_by) for each in changes)
-    # In these phases, machines of one schedule may differ in their reasons.
+    # In some phases, such as Error, machines of one schedule may differ in their reasons.
     own_reasons = tuple(each.reason for each in changes if each.after in _PHASES_WITH_OWN_CAUSE)
     return story.namespace, story.provider, story.moves, steps, own_reasons
 
@@ -170,21 +180,21 @@ def _waits_for_host(change: Change) -> bool:
     return change.after is Phase.PENDING and change.reason == reasons.HOST_SHARED
 
 
-def _activity_spans(story: MachineStory, of_group: Sequence[_Causes]) -> Iterator[ActivitySpan]:
-    """Yield the activities of a group's first machine, in order of time.
+def _activity_spans(story: MachineStory, causes_per_simulation: Sequence[_Causes]) -> Iterator[ActivitySpan]:
+    """Yield the activities of `story`, a group's first machine, in order of time.
 
-    `of_group` has the causes of the group's machines. A cause that they do not all share is marked as an
-    example.
+    `causes_per_simulation` has, for each simulation of the group's machines, the cause of each change. If the
+    simulations differ in the cause of a change, the cause of `story` is shown as an example.
     """
     changes = story.changes
     ends = [*(change.at for change in changes[1:]), story.end]
     for index, (change, end) in enumerate(zip(changes, ends, strict=False)):
-        if change.after is not None and end > change.at:
+        if change.after is not None and end > change.at:  # `after` is None once the machine is deleted
             activity = activity_of(change.after.value, change.decided_by)
             # Show no cause for a usual join: its message only names the Node.
             is_usual_join = activity in JOINING_OR_LENT and not _waits_for_host(change)
             cause = "" if is_usual_join else short_cause(change, _provider_label_at(story, change.at))
-            if cause and any(causes[index] != _cause_text(change) for causes in of_group):
+            if cause and any(causes[index] != _cause_text(change) for causes in causes_per_simulation):
                 meaning = f"{meaning_of(change.reason)}. " if change.reason else ""
                 cause = f"{meaning}For example, {story.name}: {cause}"
             yield ActivitySpan(change.at, end, activity, cause)
@@ -202,7 +212,10 @@ def _provider_label_at(story: MachineStory, at: datetime) -> str:
 def _without_answer(
     story: MachineStory, providers: Mapping[ProviderKey, ProviderStory], run: Run
 ) -> Iterator[Interval]:
-    """Yield the intervals in which the machine's provider of that time gives no answer."""
+    """Yield the intervals in which the machine gets no answer from its provider, or has no provider.
+
+    The machine may switch to another provider during the run; `story.moves` has these switches.
+    """
     starts = [(run.start, story.provider), *story.moves]
     ends = [*(at for at, _ in story.moves), run.end]
     for (start, key), end in zip(starts, ends, strict=True):
@@ -235,9 +248,11 @@ def _provider_timeline(story: ProviderStory) -> Timeline:
 
 
 def short_cause(change: Change, provider: str) -> str:
-    """Return the cause of a change, without the words that its line or heading shows already.
+    """Return the cause of a phase change, shortened for a table or a timeline.
 
-    The provider's `Kind/name` is replaced by `its schedule`. Scripts read this in the table of `simulate`.
+    `provider` is the `Kind/name` of the machine's provider. The heading shows it already, so it is replaced
+    by `its schedule`. An unresolved verdict is appended. Keep this form: users' scripts parse it in the table
+    of `5spot simulate`.
     """
     text = _label_pattern(provider).sub("its schedule", _cause_text(change))
     return f"{text} [{change.verdict}]" if change.verdict.startswith("Unresolved") else text

@@ -136,6 +136,7 @@ def plugin_of(user: Entry, cluster: Entry, authority: bytes) -> Plugin | None:
     variables = {item.text("name"): item.text("value") for item in entry.parts("env")}
     if any(not name or "=" in name for name in variables):
         raise entry.invalid_field_error("env", "give each variable a name without '='")
+    # A relative path starts in the kubeconfig's folder. A bare name is searched in $PATH.
     if os.sep in program:
         program = str(entry.path("command"))
     return Plugin(
@@ -148,7 +149,10 @@ def plugin_of(user: Entry, cluster: Entry, authority: bytes) -> Plugin | None:
 
 
 def _cluster_info(cluster: Entry, authority: bytes) -> Any:
-    """Return `spec.cluster` of the ExecCredential: the facts about the cluster that a plugin gets."""
+    """Return `spec.cluster` of the ExecCredential: the facts about the cluster that a plugin gets.
+
+    `cluster` is the kubeconfig's entry, and `authority` has the cluster's CA certificates.
+    """
     info = {field: cluster.fields[field] for field in _CLUSTER_INFO_FIELDS if cluster.fields.get(field)}
     if authority:
         info["certificate-authority-data"] = base64.b64encode(authority).decode()
