@@ -74,7 +74,7 @@ class Answers:
     def answer(self, question: bytes, caller: Caller) -> CommandReply:
         """Handle one command from the socket, and return the reply.
 
-        The state files are written first, so that what the reply confirms outlasts a restart of the agent.
+        Write the state files before returning, so that a confirmed request outlasts a restart of the agent.
         """
         reply = self._answer_status() if question == STATUS else self._answer_request(question, caller)
         self._daemon.flush()
@@ -83,7 +83,7 @@ class Answers:
     def _with_commands_to_end_pods(self, answer: CommandReply, loan: Loan) -> CommandReply:
         """Append the commands that end the pods by hand, if the request has waited too long.
 
-        They come after all other lines, because a script may read those by position.
+        The commands come last, because a script may read the lines of `answer` by position.
         """
         if not loan.is_unanswered_too_long:
             return answer
@@ -104,9 +104,10 @@ class Answers:
         return self._with_commands_to_end_pods(CommandReply(ok=True, lines=lines), loan)
 
     def _answer_request(self, question: bytes, caller: Caller) -> CommandReply:
-        """Handle `request`, `request --until` or `request --cancel`, or log why it is refused.
+        """Handle `request`, `request --until` or `request --cancel`, and return the reply.
 
-        `question` is the verb, which for --until is followed by the end in Unix seconds.
+        `question` is the verb. For --until, the verb is `KEEP`, and the end of the keep follows in Unix
+        seconds. A known command that is refused is also logged.
         """
         verb, _, end_seconds = question.partition(b" ")
         is_known = question in {REQUEST, CANCEL} or (verb == KEEP and end_seconds.isdigit())
@@ -130,7 +131,7 @@ class Answers:
         return self._answer_until(until, asker, group)
 
     def _authorize(self, caller: Caller, group: str) -> tuple[Asker, str]:
-        """Return who the caller is, and why it may not run `request`; an empty text if it may.
+        """Return the caller as an `Asker`, and why it may not run `request`; that text is empty if it may.
 
         Allowed are root, the members of `group`, and the user at the screen, but no process in a pod.
         """
@@ -155,30 +156,31 @@ class Answers:
         """Handle `request --until`, and return the reply. It fails if another user keeps the host for longer.
 
         `group` is the Unix group that may shorten another user's keep. On a host that is in no cluster and
-        had no keep, the new one is cancelled again, and the reply says that it has no effect.
+        had no keep, the new keep is cancelled again, and the reply says that it has no effect.
         """
         was_kept = owner_keep_end(self._store.state, self._store.clocks()) is not None
         if was_kept and not asker.is_privileged:
-            # An administrator may just have removed the other user's end from the Node.
+            # Read the Node again: an administrator may just have removed another user's keep from it.
             self._send_and_read_loan(StatusAsked())
         overruled_by, loan = self._request_keep(until, asker)
         if overruled_by is not None:
             return by_hand.answer_to_overruled(overruled_by, group)
         if by_hand.has_nothing_to_keep(loan, was_kept=was_kept):
             self._store.send(KeepRequested(CANCELLED_KEEP_END, asker))
-            loan = attrs.evolve(loan, undelivered_keep_end=None)
+            loan = attrs.evolve(loan, undelivered_keep_end=None)  # the reply must not promise that keep
         return self._with_commands_to_end_pods(by_hand.answer_to_until(loan), loan)
 
     def _request_keep(self, until: datetime, asker: Asker) -> tuple[int | None, Loan]:
-        """Keep the host until `until`, or cancel if that has passed. Wait briefly for the write to the Node.
+        """Keep the host until `until`, or cancel the keep if `until` has passed.
 
-        Return the uid of another user who keeps the host for longer, or None, and the state of the loan.
+        Wait briefly for the write to the Node. Return a pair: the uid of another user who keeps the host for
+        longer (None without such a user), and the state of the loan.
         """
         sent = self._store.send_and_sync(KeepRequested(until, asker), _ANSWER_TIMEOUT)
         return sent.state.keep_state.overruled_by_uid, self._current_loan(sent.at)
 
     def _send_and_read_loan(self, event: Event) -> Loan:
-        """Send an event to the decision, wait briefly for a new read of the Node, and return the loan."""
+        """Send an event to the agent's rules, wait briefly for a read of the Node, and return the loan."""
         return self._current_loan(self._store.send_and_sync(event, _ANSWER_TIMEOUT).at)
 
     def _current_loan(self, asked_at: float) -> Loan:

@@ -113,13 +113,13 @@ def request(
     if child_kubeconfig is not None:
         child_cluster = attrs.evolve(cluster, kubeconfig=child_kubeconfig, context=child_context)
     many = len(selection.names) != 1
-    unconfirmed = many and not yes and not dry_run
+    unconfirmed = many and not yes and not dry_run  # then only show what --yes would do
 
     async def run() -> Outcomes:
         """Connect, write a reclaim request on the Node of each selected machine, and return the results.
 
         The machines are in the management cluster. `child_cluster` has their Nodes; it gets its own client
-        if the options name another one.
+        if the options name a different cluster for the Nodes.
         """
         async with contextlib.AsyncExitStack() as stack:
             child = management = await stack.enter_async_context(await cluster.connect(announce=True))
@@ -148,9 +148,12 @@ async def _request(
 ) -> MachineResult:
     """Write a reclaim request on the machine's Node, and return the result.
 
-    `many` means that several machines were chosen. One that is not lent is then unchanged, not a failure.
-    `child` is the client of the Node's cluster. Raise FivespotError if that cluster lacks the Node. Also
-    raise it if the controller cannot reach the Node; the request then stays there and waits.
+    `child` is the client of the Node's cluster. `many` is false if the user has named exactly one machine.
+    With `many`, a machine that needs no request is reported as unchanged.
+
+    Raises:
+        FivespotError: the request would have no effect, or the cluster lacks the Node. Also if the controller
+            cannot reach the Node; the request then stays on the Node and waits.
     """
     from fivespot.adapters.kube.client.errors import Invalid, NotFound  # noqa: PLC0415 - not for --help
     from fivespot.adapters.kube.client.resources import NODES  # noqa: PLC0415
@@ -163,7 +166,7 @@ async def _request(
         patch = node_patch(uid, request_by_hand(machine, reason, current_time()))
         try:
             await child.merge_patch(NODES, None, node_name, patch, field_manager=RECLAIM_FIELD_MANAGER)
-        except (NotFound, Invalid) as error:
+        except (NotFound, Invalid) as error:  # Invalid: the Node of this name has another uid
             remedy = (
                 f"it was deleted, or has registered anew; see `5spot explain {key}`"
                 if machine.intent.in_own_cluster
@@ -187,6 +190,7 @@ async def _request(
         if override and override.active
         else ""
     )
+    # In an outage of the controller, this text is printed instead of `text`.
     blocked_text = (
         f"{'would have' if dry_run else 'has'} a request on its Node that no controller answers now: {reason}"
     )
@@ -196,6 +200,7 @@ async def _request(
 
 
 def _nothing_to_request(machine: MachineView) -> MachineResult:
+    """Return the result `unchanged` for a machine that needs no reclaim request."""
     state = text_for_way_of_lending(
         machine, "is out of its cluster already, or is leaving it", "is not lent, or is reclaimed"
     )
@@ -243,7 +248,7 @@ async def _release(
     """Release a reclaimed machine by setting its release annotation, and return the result.
 
     The annotation ends the hold, so that the schedule decides again. A machine without a reclaim is
-    unchanged. `stored` is the machine's object; it shows whether a tool such as Flux will undo the change.
+    unchanged. `stored` is the raw ScheduledMachine; it shows if a tool such as Flux will undo the change.
     """
     from fivespot.adapters.kube.client.fleet import patch_machine  # noqa: PLC0415 - not for --help
 
@@ -251,7 +256,9 @@ async def _release(
     reclaim = reclaimed(machine)
     if reclaim is None:
         owner_keeps = stored_need(machine, current_time()).keep_cause
-        owner_caveat = owner_first(machine) if returns_by_itself(machine) or owner_keeps else ""
+        is_out_for_owner = returns_by_itself(machine) or owner_keeps
+        # `owner_first` returns a sentence on how the owner keeps the Node closed.
+        owner_caveat = owner_first(machine) if is_out_for_owner else ""
         return MachineResult(key, "unchanged", f"has no reclaim: nothing to release{owner_caveat}")
     change = annotation_change(RECLAIM_RELEASE, reclaim.release, RECLAIM_FIELD_MANAGER)
     warning = undo_warning(stored, change)

@@ -105,7 +105,8 @@ def _state(machine: MachineView, reclaim: ReclaimedMachine) -> str:
 def _outages_as_json(machines: list[MachineView], outages: Outages) -> dict[str, object]:
     """Return the fields of `reclaim status -o json` that report outages; empty ones are left out.
 
-    They have the warnings, the outages that affect each machine, and the owners whose requests wait.
+    The fields list the warnings, the checks that were not made, the outages that affect each machine, and the
+    owners whose requests wait.
     """
     fields = {
         "outages": {each.metadata.key: causes for each in machines if (causes := outages.causes(each))},
@@ -154,9 +155,9 @@ def _until(reclaim: ReclaimedMachine) -> str:
 
 
 def _print_table(with_states: list[tuple[ReclaimedMachine, str]], outages: Outages) -> None:
-    """Print a row for each reclaimed machine and its state in `with_states`, or say that there is none.
+    """Print a row for each reclaimed machine and its state, or say that no machine is reclaimed.
 
-    In an outage, a new request does not reach the machine's status, so an empty list gets a caveat.
+    If there is no row during an outage, also say that requests are not answered: no status shows them then.
     """
     rows = [
         (
@@ -185,7 +186,8 @@ def _print_running_pods(machine: MachineView) -> None:
     """
     if (reclaim := reclaimed(machine)) is None:
         return
-    # A hold begins before the kubelet of a plain Node has confirmed the end of its pods.
+    # On a plain Node, a hold begins before the kubelet has confirmed that the pods have ended. Print the
+    # condition NodeUndisturbed too, because it is set while the closed Node has pods.
     if undisturbed := condition(machine.status.conditions, reasons.NODE_UNDISTURBED):
         click.echo(f"{machine.metadata.key}: {one_line(undisturbed.message)}", err=True)
     if pods := reclaim.running_pods:

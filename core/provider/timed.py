@@ -21,7 +21,7 @@ class Timed(StandaloneLogic):
     closed: str
 
     def answer(self, now: datetime, inputs: Inputs) -> LogicAnswer:  # noqa: ARG002 - it needs none
-        """Return whether the schedule is active, and until when."""
+        """Return the answer at `now`: whether the schedule is active, and when that changes."""
         active = self.schedule.active(now)
         changes_at = self.schedule.next_transition(now)
         word = "open" if active else "closed"
@@ -36,7 +36,10 @@ class Timed(StandaloneLogic):
         )
 
     def predict(self, at: datetime, forecast: Outlook) -> Prediction:
-        """Return whether the schedule is active at `at`, and until when, or, looking back, since when."""
+        """Return the schedule's state at `at`, with the time of its next change.
+
+        If the forecast searches the past, that time is the previous change instead.
+        """
         find_edge = self.schedule.prev_transition if forecast.searches_past else self.schedule.next_transition
         return Prediction(active=self.schedule.active(at), may_change_at=find_edge(at))
 

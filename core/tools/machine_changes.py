@@ -56,7 +56,8 @@ def override_patch(
     """Return the merge patch that sets or removes the override, and whether it changes the machine.
 
     The first version of 5-Spot overrode a machine by replacing its `spec.schedule`. To undo that, pass the
-    original as `schedule`. One patch changes both, because the machine could join or leave between two.
+    original reference as `schedule`. The same patch then sets the annotation and `spec.schedule`, because
+    the machine could join or leave between two patches.
     """
     value = str(override) if override else None
     patch: dict[str, Any] = {"metadata": {"annotations": {OVERRIDE: value}}}
@@ -79,7 +80,7 @@ def shortens_off(old: Override, new: Override | None) -> bool:
     """
     if new is None or new.until is None or old.active or new.active:
         return False
-    return old.applies(new.until)
+    return old.applies(new.until)  # the old override still applies when the new one ends
 
 
 def needs_request(machine: MachineView) -> bool:
@@ -107,14 +108,14 @@ def has_pods_while_closed(machine: MachineView) -> bool:
 def node_for_request(machine: MachineView) -> tuple[str, str]:
     """Return name and uid of the Node on which to write a reclaim request.
 
-    Raise FivespotError if the request would have no effect. `5spot reclaim request` uses the Node to take the
-    host back for its owner. The error says why it cannot: for example, the machine is not lent, or is
+    Raise FivespotError if the request would have no effect: for example, if the machine is not lent, or is
     reclaimed already.
     """
     meta = machine.metadata
     node = machine.intent.node_name
     ready = condition(machine.status.conditions, reasons.READY)
     if not node:
+        # A machine of Cluster API. `node_to_ask` returns the Node in `status.nodeRef`, or raises.
         return node_to_ask(machine)
     keep_closed_advice = f"to keep Node {node} closed: 5spot override {meta.key} off"
     if ready is not None and ready.reason in NODE_LEFT_ALONE_REASONS:
@@ -124,6 +125,7 @@ def node_for_request(machine: MachineView) -> tuple[str, str]:
         if returns_by_itself(machine):
             problem += f"; this ends {reclaim.ends or 'by itself'}; {keep_closed_advice}"
     elif has_pods_while_closed(machine) and machine.status.last_node is not None:
+        # The loan is over, but a request still ends the pods on the closed Node.
         return machine.status.last_node.name, machine.status.last_node.uid
     elif machine.status.node_ref is None:
         problem = f"is not lent, so there is nothing to take back; {keep_closed_advice}"
@@ -146,11 +148,12 @@ def secret_of(machine: Mapping[str, Any]) -> str:
 def closed_node_notes(
     machines: Sequence[Mapping[str, Any]], seen: Mapping[str, NodeView] | None
 ) -> list[str]:
-    """Return notes on how to open the Nodes that deleted machines leave closed, and on those left open.
+    """Return notes on how to open the Nodes that deleted machines leave closed, and on the Nodes left open.
 
-    `seen` has the Nodes of the controller's cluster after the deletion. If it is None, the machines'
-    statuses are used instead.
+    `seen` has the Nodes of the controller's cluster after the deletion, by name. If `seen` is None, or a Node
+    is in another cluster, the machine's status tells whether the Node gets closed.
     """
+    # The names of closed Nodes, by the kubeconfig Secret of their cluster; "" is the controller's cluster.
     closed_by_secret: dict[str, set[str]] = {}
     left_open: set[str] = set()
     deleted_keys = set(map(name_of, machines))
@@ -161,10 +164,8 @@ def closed_node_notes(
             if _will_close_node(machine):
                 closed_by_secret.setdefault(secret, set()).add(name)
         elif name in seen:
-            is_lent_by_other_machine = seen[name].annotations.get(CLAIMED_BY_ANNOTATION) not in {
-                None,
-                *deleted_keys,
-            }
+            claimed_by = seen[name].annotations.get(CLAIMED_BY_ANNOTATION)
+            is_lent_by_other_machine = claimed_by is not None and claimed_by not in deleted_keys
             if is_lent_by_other_machine:
                 continue
             if is_closed(seen[name]):
@@ -196,12 +197,13 @@ def _will_close_node(machine: Mapping[str, Any]) -> bool:
 def propagation(machine: Mapping[str, Any]) -> Literal["Background", "Orphan"]:
     """Return the propagation policy with which `uninstall` deletes this ScheduledMachine.
 
-    Usually it is Orphan, so that the Machine of Cluster API stays. A plain Node has no Machine. For a machine
-    that is already being deleted with its dependents, Orphan would replace that policy and keep the Machine.
+    Usually the policy is Orphan, so that the Machine of Cluster API stays. It is Background for a plain Node,
+    which has no Machine. It is also Background if the machine is already being deleted with its dependents:
+    Orphan would override that deletion's policy, and keep the Machine.
     """
     meta = machine["metadata"]
-    leaving = meta.get("deletionTimestamp") and ORPHAN_FINALIZER not in meta.get("finalizers", ())
-    return "Background" if leaving or plain_node_name(machine) else "Orphan"
+    deletes_dependents = meta.get("deletionTimestamp") and ORPHAN_FINALIZER not in meta.get("finalizers", ())
+    return "Background" if deletes_dependents or plain_node_name(machine) else "Orphan"
 
 
 def kinds_that_stay(machine: Mapping[str, Any]) -> list[tuple[str, str]]:
@@ -289,11 +291,11 @@ def node_warning(machine: Mapping[str, Any]) -> str:
 
 
 def reset_warning(machine: Mapping[str, Any]) -> str:
-    """Return a warning for `uninstall` if a host's kubelet was not removed, or may not be; else "".
+    """Return a warning for `uninstall` if a host has missed its reset, or may miss it; else "".
 
     Cluster API's provider resets a host when its Machine is deleted, which stops the kubelet. A host that is
-    off misses that. Without its ScheduledMachine, no next join resets the host, and no condition reports a
-    missed reset.
+    off misses the reset. Usually a condition reports that, and the next join resets the host. Neither happens
+    once `uninstall` has deleted the ScheduledMachine.
     """
     spec = mapping_field(machine, "spec")
     status = mapping_field(machine, "status")
@@ -303,11 +305,13 @@ def reset_warning(machine: Mapping[str, Any]) -> str:
     if reset.get("status") == "False":
         return messages.reset_missed(text_of(reset, "message") or "the host has missed its reset", kind)
     if not status.get("machineRef"):
-        return ""
+        return ""  # the host has no Machine, so no reset is pending
     if ready.get("reason") == reasons.NODE_NOT_READY:
         return messages.reset_at_risk("its Node is not Ready", kind)
-    leaves = machine["metadata"].get("deletionTimestamp") or spec.get("killSwitch") or status.get("shutdown")
-    return messages.reset_at_risk("its removal has not finished", kind) if leaves else ""
+    is_leaving = (
+        machine["metadata"].get("deletionTimestamp") or spec.get("killSwitch") or status.get("shutdown")
+    )
+    return messages.reset_at_risk("its removal has not finished", kind) if is_leaving else ""
 
 
 def what_stays(machine: Mapping[str, Any], *, open_nodes: bool = False) -> str:
@@ -333,7 +337,7 @@ def what_stays(machine: Mapping[str, Any], *, open_nodes: bool = False) -> str:
 def returns_by_itself(machine: MachineView) -> bool:
     """Whether a machine that is out will be lent again without `5spot reclaim release`.
 
-    That is so if it only waits for its owner, or its hold ends by itself.
+    That is so if the machine only waits until its owner is away, or if its hold ends by itself.
     """
     if (reclaim := reclaimed(machine)) is None:
         return machine.status.decided_by == Decider.OWNER.value
@@ -348,20 +352,17 @@ def owner_precedence_text(machine: MachineView, now: datetime) -> str:
     """
     need = stored_need(machine, now)
     hold = reclaimed(machine)
-    if hold is None:
+    if hold is None or not ends_of_hold(machine, hold.reason).when_keep_expires:
         return need.causes_after_release_text
-    hold_is_from_keep = ends_of_hold(machine, hold.reason).when_keep_expires
-    if not hold_is_from_keep:
-        return need.causes_after_release_text
-    return f"the Node opens only {hold.ends}" + (
-        f"; {need.presence_cause.message}" if need.presence_cause else ""
-    )
+    # A keep has caused the hold. `hold.ends` says in words when the hold ends, so the keep is not repeated.
+    presence_text = f"; {need.presence_cause.message}" if need.presence_cause else ""
+    return f"the Node opens only {hold.ends}{presence_text}"
 
 
 def why_overruled(machine: MachineView, now: datetime) -> str | None:
-    """Return why a machine stays out, whatever its override and its provider say; None if they decide.
+    """Return why a machine stays out, whatever its override and its provider say; else None.
 
-    The kill switch, a reclaim, `enabled: false` and a deletion are stronger than both. Commands name that
+    The kill switch, a reclaim, `enabled: false` and a deletion overrule both. Commands name the deciding
     rule, so that the user knows why a change has no effect yet.
     """
     target: Target = way_of(machine).context_of(Observation(machine=machine), now, DEFAULT_POLICY).target

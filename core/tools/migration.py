@@ -65,7 +65,8 @@ def _fields_lost_in_split(body: Mapping[str, Any]) -> list[str]:
             lost.append(f"metadata.{key}")
     spec = mapping_field(body, "spec")
     schedule_enabled = mapping_field(spec, "schedule").get("enabled", True)
-    # Unless it is true, `spec.schedule.enabled` overwrites `spec.enabled`. That loses a different value.
+    # The conversion copies `spec.schedule.enabled` to `spec.enabled`, unless the former is true. If
+    # `spec.enabled` had another value, that value is lost.
     if schedule_enabled is not True and spec.get("enabled", schedule_enabled) != schedule_enabled:
         lost.append("spec.enabled (spec.schedule.enabled replaces it)")
     return lost
@@ -85,9 +86,10 @@ def _is_prometheus(body: Mapping[str, Any]) -> bool:
 
 
 def without_credentials(body: Mapping[str, Any]) -> tuple[Mapping[str, Any], str]:
-    """Return a valid document without Prometheus credentials, and a note on the flags that it needs, or "".
+    """Return `body` without Prometheus credentials, and a note on the flags that the provider needs, or "".
 
-    Old PrometheusSpotSchedules had the credentials in their spec. They are now flags of `5spot provider run`.
+    `body` must be valid. Old PrometheusSpotSchedules had credentials in their spec; now these are flags of
+    `5spot provider run`.
     `spec.url` stays: without it, the query would go to whichever server the provider's operator has named.
     """
     if not _is_prometheus(body):
@@ -108,17 +110,17 @@ def _split_off_schedule(body: Mapping[str, Any], origin: Origin) -> Iterator[Doc
     metadata = mapping_field(body, "metadata")
     spec = mapping_field(body, "spec")
     window = dict(mapping_field(spec, "schedule"))
-    # This switch was the machine's: it disabled the machine, whatever the hours were.
+    # `spec.schedule.enabled` disabled the whole machine, so it moves to the machine's `spec.enabled`.
     enabled = window.pop("enabled", True)
     name = metadata.get("name")
-    place = {key: metadata[key] for key in ("name", "namespace") if key in metadata}
+    name_and_namespace = {key: metadata[key] for key in ("name", "namespace") if key in metadata}
     schedule = {
         "apiVersion": TIME_BASED.api_version,
         "kind": TIME_BASED.name,
-        "metadata": place,
+        "metadata": name_and_namespace,
         "spec": window,
     }
-    yield Document(schedule, _origin_after_move(origin, "spec", "spec.schedule"))
+    yield Document(schedule, _origin_after_move(origin, new_path="spec", old_path="spec.schedule"))
     reference = {"apiVersion": TIME_BASED.api_version, "kind": TIME_BASED.name, "name": name}
     machine = {
         "apiVersion": MACHINE_API_VERSION,
@@ -126,7 +128,9 @@ def _split_off_schedule(body: Mapping[str, Any], origin: Origin) -> Iterator[Doc
         "metadata": _manifest_metadata(metadata),
         "spec": {**spec, "schedule": reference, **({} if enabled is True else {"enabled": enabled})},
     }
-    yield Document(machine, _origin_after_move(origin, "spec.enabled", "spec.schedule.enabled"))
+    yield Document(
+        machine, _origin_after_move(origin, new_path="spec.enabled", old_path="spec.schedule.enabled")
+    )
 
 
 def _manifest_metadata(metadata: Mapping[str, Any]) -> dict[str, Any]:

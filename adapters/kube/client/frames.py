@@ -148,14 +148,14 @@ def decode_page(body: bytes, resource: Resource) -> ListPage:
 def _trim_managed_fields(body: Object) -> Object:
     """Remove managedFields from an object in place, because they are half of its size. Return the object.
 
-    Three cases keep what decisions and commands need. An object with a reclaim request keeps all entries. A
+    Decisions and commands need some entries. So an object with a reclaim request keeps all entries. A
     ScheduledMachine keeps the entries that users wrote. A pod whose creator set `nodeName`, bypassing the
     scheduler, keeps one entry that names this field.
     """
     metadata = body.get("metadata")
     if not isinstance(metadata, dict) or "managedFields" not in metadata or has_request(metadata):
         return body
-    kind = body.get("kind", "Pod")  # the items of a list have no kind
+    kind = body.get("kind", "Pod")  # in a list of a built-in kind, the items have no `kind` and may be pods
     if kind == MACHINE_KIND and (user_entries := edits(metadata)):
         metadata["managedFields"] = user_entries
     elif kind == "Pod" and bypassed_scheduler(metadata):

@@ -171,18 +171,21 @@ class Reflector(Generic[V]):
         return self._state.by_index(index_key)
 
     def feed(self, item: Object) -> None:
-        """Put the response to our own write into the cache, unless the watch has delivered a later one.
+        """Put the response to our own write into the cache, unless the cache has a later version.
 
-        The object has to match the selectors: only the server evaluates them.
+        Pass only an object that matches this reflector's selectors: the reflector cannot evaluate them.
         """
         self._report_change(self._state.apply_own_write(item))
 
     def forget(self, namespace: str | None, name: str, uid: str | None = None) -> None:
-        """Remove an object that the server reported gone: by a 404, or by a deletion without finalizers."""
+        """Remove an object that the server reported gone: by a 404, or by a deletion without finalizers.
+
+        If `uid` is given, a cached object of this name with another uid stays.
+        """
         self._report_change(self._state.remove_gone((namespace or "", name), uid))
 
     def is_gone(self, namespace: str | None, name: str) -> bool:
-        """Whether the server reported this name's object deleted. A live read is then unnecessary."""
+        """Whether the server has reported that the named object is deleted, so no live read is needed."""
         return self._state.is_gone((namespace or "", name))
 
     def expect_creation(self, namespace: str | None, name: str) -> None:
@@ -205,6 +208,7 @@ class Reflector(Generic[V]):
         was_served = self._state.served
         from_server_cache = self._brief and not self.synced.is_set()
         if not from_server_cache:
+            # Only a consistent list is sure to include the writes that we have made before it.
             self._state.begin_list()
         try:
             result = await self._gateway.list(self.resource, *self._selection, cached=from_server_cache)
@@ -259,12 +263,14 @@ class Reflector(Generic[V]):
         except ApiError as raised:
             error = raised
         lasted_seconds = self._clock.monotonic() - begun
-        self._interrupted = error is not None or abs(lasted_seconds - timeout_seconds) > _TIMEOUT_TOLERANCE
+        ended_at_timeout = abs(lasted_seconds - timeout_seconds) <= _TIMEOUT_TOLERANCE
+        self._interrupted = error is not None or not ended_at_timeout
+        # The only list request above is that of `_versions_went_back`.
         could_not_check_for_restore = isinstance(error, Unavailable) and error.request.verb == "list"
         if could_not_check_for_restore:
             # List again. A later check could miss a restore, because the versions may have caught up by then.
             self._state.drop_expired_version()
-        # Events followed by "too old" are no progress, so the back-off must not start again.
+        # Events that end in a 410 or a 404 are no progress, so they must not reset the count of failures.
         made_progress = got_event and not isinstance(error, Gone | NotFound)
         if made_progress or lasted_seconds >= _HEALTHY_AFTER:
             self._failures = 0
@@ -278,19 +284,20 @@ class Reflector(Generic[V]):
 
     def _handle_watch_end(self, error: ApiError | None) -> float:
         """Count the end of a watch, and return the seconds to wait. After a 410 or a 404, a list follows."""
-        # A 404 may mean that the kind is no longer served. A list will tell. The version is useless anyway.
+        # After a 410, our version is too old. After a 404, a list shows whether the kind is still served.
         if isinstance(error, Gone | NotFound):
             self._count_watch_end("gone")
             self._state.drop_expired_version()
             expired_twice = self._last_watch_expired
             self._last_watch_expired = True
             delay = self._back_off(error)
-            # List at once after the first "too old". Pause for a server that always answers this.
+            # List at once after the first 410 or 404. Back off if the server repeats that response.
             return delay if expired_twice else 0.0
         if error is not None:
             self._count_watch_end("error")
             return self._back_off(error)
         self._count_watch_end("end")
+        # Back off after a normal end too: the server may close every watch at once.
         self._failures += 1
         return self._backoff.delay(self._failures, self._random)
 
@@ -324,11 +331,11 @@ class Reflector(Generic[V]):
     def _log_failure(self, error: ApiError) -> None:
         count_is_power_of_two = self._failures.bit_count() == 1
         if self._urgent and not count_is_power_of_two:
-            # An urgent reflector fails every two seconds, so log ever more seldom.
+            # An urgent reflector retries every two seconds, so only failures 1, 2, 4, 8 and so on stand out.
             level = logging.DEBUG
         elif isinstance(error, Forbidden | Unauthorized) and self._failures > 1:
-            # A person has to fix missing permissions; a server that is down comes back by itself. Not at the
-            # first failure: a starting server forbids everything until it has read its roles.
+            # Warn, because a person has to fix missing permissions. Do not warn of the first failure: a
+            # starting server forbids everything until it has read its roles.
             level = logging.WARNING
         else:
             level = logging.INFO
@@ -343,7 +350,7 @@ class Reflector(Generic[V]):
         self.failing = None
         self._failing_since = float("inf")
         if was_failing:
-            self._on_failing()
+            self._on_failing()  # this callback also reports a recovery
 
     def _report_change(self, change: CacheChange[V] | None) -> None:
         """Call `on_change` with a change of the cache; None means that nothing has changed."""

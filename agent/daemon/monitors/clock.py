@@ -20,10 +20,10 @@ def host_clocks() -> Clocks:
 
 
 def send_ticks(store: StateStore, scheduled: SimpleQueue[ScheduleTick]) -> NoReturn:
-    """Send a `Tick` event now, and then at the time that was scheduled last, so that timed rules run.
+    """Send a `Tick` event now, and then whenever the next tick is due, so that timed rules run.
 
-    After a tick, the next one comes within `_LONGEST_WAIT` unless `scheduled` brings another time. So even if
-    all other threads hang, the rule still runs that lets the host sleep again.
+    Each entry from `scheduled` replaces the time of the next tick. Without an entry, a tick follows
+    `_LONGEST_WAIT` after the previous tick. So a rule can let the host sleep even if all other threads hang.
     """
     next_tick_at = 0.0
     while True:

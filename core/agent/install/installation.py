@@ -88,8 +88,8 @@ def installed(
     """Return the settings of the installed agent, so that `install` can keep them; None if none is installed.
 
     `unit` is the text of its systemd unit, and `file` its `reclaim.toml`. `last_list` is its copy of the
-    Node's program list, and `proxy` its file of proxy variables. `owner_first` says whether that service is
-    installed.
+    Node's program list, and `proxy` its file of proxy variables. `owner_first` says whether the separate
+    service `owner-first` is installed.
     """
     options = options_in(unit)
     if options is None and not owner_first:
@@ -111,7 +111,8 @@ def installed(
 def next_installation(old: Installation | None, given: Given, file: bytes | None) -> Installation:
     """Return the settings after `install`. `file` is the host's present `reclaim.toml`, if it has one.
 
-    A given list replaces all settings. Without one, only the given settings change.
+    `given` has the arguments of `install`. If they include a program list (`given.text`), no setting of `old`
+    is kept. Otherwise only the given settings change.
 
     Raises:
         FivespotError: a generated list would replace a file that somebody else has written.
@@ -127,12 +128,15 @@ def next_installation(old: Installation | None, given: Given, file: bytes | None
         )
     text = given.text
     if text is None:
+        # No list is given. Use the file at the default path of --config, or else the host's file.
         text = file if given.default_text is None else given.default_text
-    takes_over_from_pod = was_installed_by_pod and _OF_THE_POD not in given.options
+    is_run_by_pod = _OF_THE_POD in given.options  # only the DaemonSet's pod passes this option
+    takes_over_from_pod = was_installed_by_pod and not is_run_by_pod
     if old is None or given.text is not None:
         old = Installation(text=None)  # no earlier setting is kept
     elif takes_over_from_pod and text == file:
-        # The file is the pod's copy of the spec, and would no longer be updated. So follow the spec instead.
+        # The pod has copied the machine's program list into the file, and will no longer update it.
+        # Without a list of its own, the agent follows the machine's spec.
         text = None
     return Installation(
         text=text,
@@ -177,6 +181,7 @@ def lost_setting_texts(old: Installation, new: Installation) -> Iterator[str]:
     """
     if old.owner_first and not new.owner_first:
         yield "the owner's processes no longer have precedence over pods; to keep that, add --owner-first"
+    # `text` is the agent's own program list. It is None if the agent follows its ScheduledMachine.
     if new.text is not None:
         if old.text is None:
             yield "the agent no longer follows its ScheduledMachine, because it has its own list"
@@ -213,14 +218,14 @@ def _list_losses(old: AgentConfig, new: AgentConfig) -> Iterator[str]:
         yield f"the group {old.request_group} may no longer run `5spot-agent request`"
 
 
-def _uncovered_entries(one: AgentConfig, other: AgentConfig, *, exception: bool) -> str:
-    """Return the entries of `one` that no entry of `other` covers, joined by commas.
+def _uncovered_entries(config: AgentConfig, other: AgentConfig, *, exception: bool) -> str:
+    """Return the entries of `config`'s program list that no equal or wider entry of `other` covers.
 
-    With `exception`, compare the exceptions instead of the wanted programs.
+    They are joined by commas. With `exception`, return only exceptions; without it, only wanted programs.
     `install` uses this to warn of programs that a new list no longer looks for, and of new exceptions.
     """
     return ", ".join(
         pattern.entry
-        for pattern in one.patterns
+        for pattern in config.patterns
         if pattern.is_exception == exception and not any(covers(wide, pattern) for wide in other.patterns)
     )

@@ -139,8 +139,8 @@ def agent_unit(
     Args:
         kubeconfig: the path of the kubeconfig; empty lets the agent find it at each join.
         node_name: the name of the Node; empty lets the agent find it at each join.
-        leaves_with: a file. The service removes itself when this file, its Node or the Node's label is gone.
-            Without a file, the service waits for the next join.
+        leaves_with: the path of a file. The service removes itself when this file, its Node or the Node's
+            label is gone. If the path is empty, the service stays and waits for the next join.
         flags: further arguments of `run`.
         proxy: whether the service reads `PROXY_FILE`.
         follows: whether the agent has no list of its own, and follows its machine's spec.
@@ -215,7 +215,8 @@ def is_by_hand(unit: str) -> bool:
     The unit of finos/5-spot has the same name, but runs another program.
     """
     settings = "\n".join(line for line in unit.splitlines() if not line.startswith("#"))
-    return "5spot-agent run" in settings and "--while-labelled" not in settings
+    is_from_daemonset = "--while-labelled" in settings
+    return "5spot-agent run" in settings and not is_from_daemonset
 
 
 def is_old_by_hand(unit: str) -> bool:

@@ -37,15 +37,16 @@ def command_line(
 ) -> CommandLine:
     """Return the forms of a command line in which a text is searched.
 
-    `paths` are the paths of its executable. `fold` is applied to all texts, to ignore case if wanted.
-    The line is repeated with each path in place of the first argument, so that a pattern may use any of them.
-    With `mentions_only`, as for `grep java`, the arguments are about other programs, and a text has to begin
-    in the program's path.
+    `paths` are the paths of the executable. The result repeats the line with each path in place of `argv[0]`,
+    so that a text may use any of these paths. `fold` converts the case of line and paths, if case is ignored.
+    `mentions_only` means that the arguments only mention other programs, as in `grep java`. A match then has
+    to begin in the program's path.
     """
     line = fold(b" ".join(argv))
     arguments = line[len(fold(argv[0])) :] if argv else b""
     by_path = {fold(path): fold(path) + arguments for path in paths}
-    # Take the path up to the first blank: Chromium and Electron put all their arguments into argv[0].
+    # Add the line as it was started. Its path ends at the first blank, not at the end of argv[0]: Chromium
+    # and Electron put all their arguments into argv[0].
     by_path[line.partition(b" ")[0]] = line
     return CommandLine(b"" if mentions_only else line, by_path)
 
@@ -56,9 +57,9 @@ class TextSearch:
     def __init__(self, text: bytes, *, exact: bool) -> None:
         """Prepare the search for one text of the program list in many command lines.
 
-        With `exact`, the text must match whole arguments, but may leave out the folder of the first one.
-        Without it, the text may occur anywhere in the line as it was started; only the search in the
-        program's paths (`_starts_in_path`) checks what comes `before` and `after` the text.
+        With `exact`, the text must match whole arguments, but `java` also matches `/usr/bin/java`. Without
+        `exact`, the text may occur anywhere in the line as it was started. The boundaries `before` and
+        `after` then apply only to the search in the program's paths (`_starts_in_path`).
         """
         self._text = text
         if exact:
@@ -66,7 +67,7 @@ class TextSearch:
             after = _END_OF_ARGUMENT
         else:
             before = b"" if text.startswith(b"/") else _START_OF_NAME
-            # /usr/bin/vi is not /usr/bin/vim.
+            # A text that ends in a program's name must end at a word's end: /usr/bin/vi is not /usr/bin/vim.
             after = b"" if text.endswith(b"/") or b" " in text else _END_OF_WORD
         self._exact = exact
         self._with_boundaries = re.compile(before + re.escape(text) + after)
@@ -88,7 +89,11 @@ class TextSearch:
         return False
 
     def _starts_in_path(self, path: bytes, line: bytes) -> bool:
-        """Whether the text occurs in `line`, which begins with the program's `path`, and starts in `path`."""
+        """Whether a match of the text in `line` starts within the program's `path`, which begins `line`.
+
+        For a container runtime or a part of Kubernetes, a match that ends before the end of `path` does not
+        count.
+        """
         match = self._with_boundaries.search(line, 0, len(path) + len(self._text))
         if match is None or match.start() >= len(path):
             return False

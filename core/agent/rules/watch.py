@@ -29,6 +29,7 @@ def on_host_checked(state: AgentState, event: HostChecked, clocks: Clocks) -> St
     presence = state.host_watch.presence.after_check(clocks.uptime, signs)
     problems = tuple(_problems(state, triggers))
     actions: list[Action] = []
+    # An empty `problem` means that logind has responded.
     has_reached_logind = event.desktop.problem == "" and before.desktop.problem != ""
     if needs_sessions(state) and has_reached_logind:
         actions.append(Log("info", "watching logind for an unlock or a login"))
@@ -66,7 +67,8 @@ def presence_now(state: AgentState, clocks: Clocks) -> Presence:
 def restart_absence(state: AgentState) -> AgentState:
     """Return the state in which the count of the owner's absence starts again.
 
-    Use it after a sign of the owner, or a gap in the monitoring, that the next check may not find.
+    Call this after a sign of the owner or a gap in the monitoring. Either may be over before the next
+    periodic check of the host, so that check would miss it.
     """
     return evolve(
         state, host_watch=evolve(state.host_watch, presence=state.host_watch.presence.with_absence_reset())
@@ -105,13 +107,14 @@ def _with_readings(state: AgentState, event: HostChecked, clocks: Clocks) -> Wat
         usage=usage,
         load_problem=load_problem,
         why_arguments_unread=event.why_arguments_unread,
+        # Progress stops at the start of the oldest unfinished read; `reading_since` is infinite without one.
         progress_at=min(clocks.awake_seconds, event.reading_since),
         checked_at=clocks,
     )
 
 
 def _problems(state: AgentState, triggers: Mapping[Trigger, TriggerState]) -> Iterator[tuple[str, str]]:
-    """Yield the name of each part of /readyz with its problem; empty if it works, or is not needed."""
+    """Yield each part of /readyz by name, with its problem: an empty text if the part works or is unused."""
     logind_problem = state.host_watch.desktop.problem
     if logind_problem is not None:
         yield "logind", logind_problem if needs_sessions(state) else ""

@@ -38,7 +38,9 @@ class TaintPlan:
 def plan_taints(
     wanted: Sequence[NodeTaint], present: Sequence[FoundTaint], applied: Sequence[Taint]
 ) -> TaintPlan:
-    """Merge the wanted taints into those that the Node has (`present`). `applied` are those that we have set.
+    """Return the plan that merges the `wanted` taints into the Node's taints (`present`).
+
+    `applied` are the taints that we have set earlier. The rules for each taint:
 
     * Missing: add it.
     * Ours, with another value: update it.
@@ -66,6 +68,7 @@ def plan_taints(
         elif identity in ours_after and ours_after[identity] == value:
             kept.append(taint)
             missing.pop(identity, None)
+        # Any other taint of ours is dropped. If its new value is wanted, `missing` adds that.
     added = [FoundTaint(key=key, effect=effect, value=value) for (key, effect), value in missing.items()]
     return TaintPlan(
         taints=(*kept, *added),
@@ -86,7 +89,7 @@ def applied_taints(annotations: Mapping[str, str]) -> tuple[Taint, ...]:
 
 @functools.lru_cache(maxsize=1024)
 def _parse_applied_taints(text: str) -> tuple[Taint, ...]:
-    """Parse the annotation that lists the taints which we have set on a Node; none if it is malformed."""
+    """Parse the annotation that lists the taints which we have set on a Node; empty if it is malformed."""
     try:
         return tuple([_parse_taint(entry) for entry in json.loads(text)])
     except (ValueError, TypeError, KeyError, AttributeError, RecursionError, InvalidSpec):

@@ -73,10 +73,10 @@ def _has_sound_sums(period: Period) -> bool:
 
 
 def with_stretches(record: MachineRecord, stretches: Iterable[Stretch]) -> MachineRecord:
-    """Return the record with these stretches in its sums. They begin at `countedUntil`.
+    """Return the record with these stretches in its sums. The first stretch begins at `countedUntil`.
 
     A stretch is a time in which the host had one use, such as lent or joining. The record, which
-    `5spot history` shows, sums these up for the last seven windows of the schedule and the last two months.
+    `5spot history` shows, sums stretches for the last seven windows of the schedule and the last two months.
     """
     windows = list(record.windows)
     months = list(record.months)
@@ -123,7 +123,8 @@ def total(periods: Iterable[Period]) -> Period | None:
 def _add_to_windows(windows: list[Period], start: datetime, end: datetime, state: UseAndReason) -> None:
     """Add the time from `start` to `end` to the last of `windows`, or append a new window for it.
 
-    A window lasts until a time that is not offered. Unwatched time gets an entry of its own.
+    A window ends when the host is no longer offered. Time in which no controller watched the host gets a
+    separate entry in `windows`.
     """
     if not windows or not _continues(windows[-1], start, state):
         windows.append(Period(start=start, end=start))
@@ -131,7 +132,11 @@ def _add_to_windows(windows: list[Period], start: datetime, end: datetime, state
 
 
 def _continues(window: Period, start: datetime, state: UseAndReason) -> bool:
-    """Whether time that begins at `start` joins this window: without a gap, and both offered or unwatched."""
+    """Whether the time from `start` on, which counts as `state`, extends `window`.
+
+    It must follow without a gap. Offered time extends only an offered window. Unwatched time, in which no
+    controller watched the host, extends only an entry of unwatched time.
+    """
     is_window_offered = not window.unwatched
     return window.end == start and is_window_offered == state.is_offered
 
@@ -146,7 +151,7 @@ def _add_to_months(months: list[Period], start: datetime, end: datetime, state: 
 
 
 def _by_month(start: datetime, end: datetime) -> Iterator[tuple[datetime, datetime, datetime]]:
-    """Split a time span by month, and yield `(month, start, end)` for the parts in its last two months.
+    """Split a time span by month. Yield `(month, start, end)` for the month of `end` and the month before.
 
     A machine's record keeps no older months.
     """

@@ -75,6 +75,8 @@ def simulate(
     provider_events = events_by_machine.get("", ())  # an event without a machine is a provider's
     groups = group_machines(fleet.machines, events_by_machine)
 
+    # Equal machines form a group, and one representative is simulated for all of them. If a group's only
+    # event is a reclaim, its members may differ in the time of that reclaim. A series has these times.
     reclaim_series = {
         group.representative.key: ReclaimSeries(
             (events_by_machine[it.machine.key][0].at for it in group.members), end
@@ -84,7 +86,7 @@ def simulate(
     }
 
     def add_checkpoint(place: Place, now: datetime) -> None:
-        """Save a machine's state, if its group has reclaims at other times that can resume from it."""
+        """Save a simulated machine (`place`), so that the run for another reclaim time can resume there."""
         if place.key in reclaim_series:
             reclaim_series[place.key].add_checkpoint(place, now)
 
@@ -105,7 +107,7 @@ def simulate(
 
     world = run_world([(group, group.events) for group in groups])
     outcomes = _outcomes_by_machine(groups, events_by_machine, reclaim_series, world, run_world)
-    places = {key: place for key, (place, _) in outcomes.items()}
+    places = {key: place for key, (place, _shift) in outcomes.items()}  # the simulated machines
     answered = {event.target for event in provider_events if event.verb is Verb.ANSWER}
     last_instant = end - timedelta.resolution
     warnings = unknown_answers(fleet, answered, through=last_instant) + unknown_absence_warnings(fleet)
@@ -133,7 +135,8 @@ def _warnings_after_edits(
     """Return the warnings about providers with unknown answers, for the fleet as a script has edited it.
 
     An edit may refer to another provider, so this checks the fleet at the end, and between the edits.
-    `answered` has the providers whose answers the script sets.
+    `fleet` is the fleet at the start; `world` and `places` have its providers and machines at the end.
+    `answered` has the providers whose answers the script sets. `last_instant` is the last simulated instant.
     """
     machines = tuple(Machine(view=places[machine.key].fake.machine) for machine in fleet.machines)
     providers = tuple(simulated.provider for simulated in world.providers.values())
@@ -143,14 +146,21 @@ def _warnings_after_edits(
         *warnings_by_provider(fleet, answered, last_instant),
         *warnings_by_provider(edited, answered, last_instant),
     }
-    versions = {world.start: fleet.providers, **world.providers_after_edits}
-    in_between = warnings_between_edits(versions, _count_followers(fleet, places), answered, already_warned)
+    providers_by_time = {world.start: fleet.providers, **world.providers_after_edits}
+    in_between = warnings_between_edits(
+        providers_by_time, _count_followers(fleet, places), answered, already_warned
+    )
     return (*at_end, *in_between)
 
 
 def _machine_stories(
     groups: Sequence[MachineGroup], outcomes: Mapping[str, tuple[Place, Shift | None]], end: datetime
 ) -> tuple[MachineStory, ...]:
+    """Return the result of the simulation for each machine, sorted by namespace and name.
+
+    `outcomes` has, by machine key, the simulated machine that stands for it, and the shift in time to apply
+    to that machine's history; the shift is None if the history applies unchanged.
+    """
     stories = []
     for group in groups:
         for member in group.members:
@@ -172,6 +182,7 @@ def _machine_stories(
 
 
 def _provider_stories(world: World, end: datetime) -> tuple[ProviderStory, ...]:
+    """Return each provider's answers up to `end`, sorted by namespace, name and kind."""
     stories = [
         ProviderStory(
             kind=kind,
@@ -216,11 +227,11 @@ def _outcomes_by_machine(
     world: World,
     run_world: Callable[[Sequence[tuple[MachineGroup, Sequence[ScriptEvent]]]], World],
 ) -> dict[str, tuple[Place, Shift | None]]:
-    """Return for each machine the simulation that stands for it, and the shift in time for its reclaim.
+    """Return, by machine key, the simulated machine (`Place`) that stands for it, and a `Shift` or None.
 
-    `world` has simulated one representative of each group. If a script reclaims a group's members at
-    different times, `reclaim_series` has these times, and `run_world` simulates as many of them as are
-    needed. The other members reuse such a history with a shift.
+    `world` has simulated one representative of each group. If `script` reclaims a group's members at
+    different times, `reclaim_series` has these times. `run_world` then simulates only some of the times. A
+    member with another time reuses a simulated history, and its `Shift` moves the reclaim to that time.
     """
     outcomes: dict[str, tuple[Place, Shift | None]] = {
         it.machine.key: (world.places[group.representative.key], None)
@@ -256,9 +267,11 @@ def _with_ignored_marked(
 ) -> Iterator[ScriptEvent]:
     """Yield the events of a script, with the reason in `ignored` for each one that had no effect.
 
-    An event from `end` on is left out if it only ends a lasting event, as `readable` ends `unreadable`.
+    An event at or after `end` has no effect. Such an event is not yielded if it only ends an earlier event,
+    as `readable` ends `unreadable`.
     """
-    # `place.ignored` has one entry for each event of the machine, in order; it is empty if the event worked.
+    # A `Place` is a simulated machine. For each of its events, in order, `place.ignored` has the reason why
+    # the event had no effect, or an empty text.
     ignored = {key: iter(place.ignored) for key, place in places.items()}
     for event in events:
         if event.at < end:

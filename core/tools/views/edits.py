@@ -45,7 +45,7 @@ class Edit(NamedTuple):
 
     @property
     def label(self) -> str:
-        """The key, if the field is a label of the object; else empty."""
+        """The label's key, if the edited field is a label of the object; else empty."""
         return self.field.removeprefix(f"{_LABELS}.") if self.field.startswith(_LABELS) else ""
 
 
@@ -144,10 +144,10 @@ def _edits(schema: Schema, path: str, old: Any, new: Any) -> list[Edit]:
 def _child_fields(schema: Schema, old: Any, new: Any) -> Iterator[tuple[str | int, Schema, Any, Any]]:
     """Yield name, schema, old and new value of each field or entry that may differ.
 
-    Only lists of objects, or of values without a schema, are split into entries. For any other list, such as
-    one of strings, nothing is yielded, so the caller compares it as one value.
+    A list is split into its entries only if these are objects, or have no schema. For any other list, such as
+    a list of strings, nothing is yielded, so the caller compares the list as a whole.
     """
-    item = schema.item or _OPEN
+    item = schema.item or _OPEN  # the schema of an entry of a map or list; OPEN allows any content
     if schema.type is Type.OBJECT:
         for name, child in schema.properties.items():
             before = getattr(old, child.attribute, None)
@@ -171,10 +171,14 @@ def _child_fields(schema: Schema, old: Any, new: Any) -> Iterator[tuple[str | in
 
 
 def _redacted(schema: Schema, path: str, value: Any) -> Any:
-    """Return a value as an Edit may show it: `HIDDEN` if it may be a secret."""
+    """Return a value as an Edit may show it: `HIDDEN` if it may be a secret.
+
+    `schema` and `path` are those of the value's field. An object or a map is shown as `{}`, without its
+    content: its fields have their own edits.
+    """
     if value is None or isinstance(value, bool):
         return value
-    # A field without a schema may have any content, so only those at known public paths are shown.
+    # A field of type OPEN has no schema and may contain anything. Show it only at a known public path.
     if schema.type is Type.OPEN and not (_PUBLIC.fullmatch(path) and isinstance(value, str | int)):
         return HIDDEN
     if schema.type in (Type.OBJECT, Type.MAP):

@@ -101,7 +101,7 @@ def settle_orphaned_node(context: CapiContext) -> Settlement:
     last = context.status.last_node
     is_orphaned = node is not None and is_left_behind(context, node)
     if is_orphaned and node is not None and (last is None or last.name != node.name):
-        last = last_node(context, node)
+        last = last_node(context, node)  # status does not name this orphaned Node yet
     if last is None:
         return Settlement(last_node=None)
     in_other_cluster = last.cluster != context.machine.intent.cluster_name
@@ -111,6 +111,7 @@ def settle_orphaned_node(context: CapiContext) -> Settlement:
             return Settlement(last_node=None)
         return Settlement(last_node=last, parts_to_read=(Part.CLUSTER,))
     if isinstance(context.obs.last_node, Unknown) and last.system_uuid:
+        # The record identifies a host, but its Node cannot be read. Keep the records, and pass on the cause.
         return Settlement(
             last_node=last,
             node_ref=_recorded_orphan(context),
@@ -122,6 +123,7 @@ def settle_orphaned_node(context: CapiContext) -> Settlement:
     if not is_orphaned:
         return Settlement(last_node=last, doubt_text=_unproven_node_message(context, last, node))
     if not context.obs.last_node_confirmed:
+        # Read the Machine and the Node live before any change.
         # Caches lag: a user may have just created a Machine for this Node, or the Node may be gone.
         return Settlement(
             last_node=context.status.last_node,
@@ -145,7 +147,8 @@ def is_left_behind(context: CapiContext, node: NodeView) -> bool:
 
     The proof is on the Node: it names this machine, or has the provider id of its last Machine.
     """
-    if context.obs.last_node_claimed or Role.MACHINE in context.foreign_roles:
+    has_foreign_machine = Role.MACHINE in context.foreign_roles  # it has our Machine's name, but is not ours
+    if context.obs.last_node_claimed or has_foreign_machine:
         return False
     if named := machine_named_by(node):
         return named in names_of(context.machine.metadata)
@@ -153,9 +156,10 @@ def is_left_behind(context: CapiContext, node: NodeView) -> bool:
 
 
 def _unproven_node_message(context: CapiContext, last: LastNode, node: NodeView) -> str:
-    """Return a message if the Node may be orphaned: it is on the recorded host, and names no machine.
+    """Return a message that asks a person to check a Node which may be orphaned; empty for any other Node.
 
-    The controller deletes no Node without proof, so the message asks a person. Otherwise the result is empty.
+    Such a Node is on the host that `last` records, names no machine, and no CAPI Machine claims it. That is
+    no proof, so the controller does not delete the Node.
     """
     same_host = node.name == last.name and last.system_uuid and node.system_uuid == last.system_uuid
     if not same_host or context.obs.last_node_claimed or machine_named_by(node):
@@ -164,13 +168,17 @@ def _unproven_node_message(context: CapiContext, last: LastNode, node: NodeView)
 
 
 def _next_step(context: CapiContext, last: LastNode, node: NodeView) -> Settlement:
-    """Return the next step for an orphaned Node: wait during a pause, delete it, or drain it first."""
+    """Return the next step for an orphaned Node: wait during a pause, delete the Node, or drain it first.
+
+    `last` is the value for `status.lastNode`. If `node` has another uid, it has registered anew.
+    """
     if context.paused_by is not None:
         text = messages.orphaned_node_paused(node.name, context.paused_by)
         return Settlement(last_node=last, node_ref=_recorded_orphan(context), message=text)
     is_same_node_as_last = node.uid == last.uid
-    # Ready does not prove that a drain is needed: a Node stays Ready for 50 seconds after its kubelet has
-    # stopped, and a finalizer may keep a deleted Node for that long.
+    # A cordoned Node needs no drain if it is being deleted, or if its drain has timed out. Such a Node may
+    # still be Ready: that lasts for 50 seconds after its kubelet has stopped, and a finalizer may keep a
+    # deleted Node for that long.
     needs_no_drain = node.unschedulable and (node.deleting or has_timed_out(context, context.status.shutdown))
     if is_same_node_as_last and (not node.ready or needs_no_drain):
         return Settlement(
@@ -198,8 +206,10 @@ def _cordon_record_and_drain(context: CapiContext, last: LastNode, node: NodeVie
         return Settlement(last_node=last, groups=(best_effort(cordon),), message=message)
     node_ref = NodeReference(name=node.name, uid=node.uid, cluster=last.cluster)
     deadline = _drain_deadline(context)
-    wakes = (deadline,) if deadline is not None else ()
-    step = Settlement(last_node=last, node_ref=node_ref, draining=True, requeue_times=wakes, message=message)
+    requeue_times = (deadline,) if deadline is not None else ()
+    step = Settlement(
+        last_node=last, node_ref=node_ref, draining=True, requeue_times=requeue_times, message=message
+    )
     if not is_recorded:
         # Evict its pods only after status records the Node.
         return attrs.evolve(step, events=(Event(reasons.NODE_RETURNED, message),))
@@ -227,10 +237,11 @@ def _drain(context: CapiContext, step: Settlement, node: NodeView, deadline: dat
     if deadline is not None and now >= deadline:
         return _delete_after_unmounts(context, step, node, drain, deadline)
     if pods is None:
-        return step
+        return step  # the pods are not known yet
     owner_is_waiting = _is_wanted_back(context, node)
     awaited_pods = list(drain.remaining_pods)
     if owner_is_waiting:
+        # For the owner, wait for every pod that a removal has to end, even if the drain would skip it.
         awaited_pods += [pod for pod in pods if has_to_go(pod) and not pod.deleting]
     # Do not wait for pods whose controller always replaces them on this Node: the drain would never end.
     replacing_controllers = {
@@ -250,21 +261,23 @@ def _delete_after_unmounts(
     The Node has to stay until then, because the kubelet reports its unmounts on the Node. That wait ends
     `policy.unmount_wait` after the drain's `deadline`.
     """
-    left = with_volumes(context, drain, node)
-    if left is None:
+    drain_with_volumes = with_volumes(context, drain, node)
+    if drain_with_volumes is None:
         # The volumes have not been read yet.
         return attrs.evolve(step, parts_to_read=(Part.VOLUMES,))
-    if left.volumes and (
+    if drain_with_volumes.volumes and (
         deadline is None or context.now < add_clamped(deadline, context.policy.unmount_wait)
     ):
+        # Wait for the volumes. Meanwhile delete the remaining pods, except those in a back-off.
         return attrs.evolve(
             step,
-            groups=groups_of(best_effort(*overdue_deletions(left, node))),
+            groups=groups_of(best_effort(*overdue_deletions(drain_with_volumes, node))),
             requeue_times=(*step.requeue_times, add_clamped(context.now, VOLUME_POLL_INTERVAL)),
             message=f"{step.message}; {messages.UNMOUNTING}",
         )
-    deletion = best_effort(DeleteNode(node=node.name, uid=node.uid))
-    return attrs.evolve(step, groups=groups_of(best_effort(*timeout_deletions(left, node)), deletion))
+    delete_node = best_effort(DeleteNode(node=node.name, uid=node.uid))
+    delete_all_pods = best_effort(*timeout_deletions(drain_with_volumes, node))
+    return attrs.evolve(step, groups=groups_of(delete_all_pods, delete_node))
 
 
 def orphan_awaited_by_owner(context: CapiContext) -> NodeView | None:
