@@ -33,7 +33,7 @@ def require_flag(name: str, value: object) -> None:
         raise wrong_type(name, value, "True or False")
 
 
-def require_spans(value: Any) -> None:
+def require_timedeltas(value: Any) -> None:
     """Raise TypeError if a timedelta field of an attrs instance has a value of another type."""
     for field in attrs.fields(type(value)):
         if field.type is timedelta or timedelta in get_args(field.type):

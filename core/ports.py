@@ -110,7 +110,7 @@ class SlotAllocator(Protocol):
         so other machines get a slot first.
         """
 
-    def settled(self, key: str, status: ScheduledMachineStatus | None) -> None:
+    def cancel_request(self, key: str, status: ScheduledMachineStatus | None) -> None:
         """Record that a machine needs no new slot, because it begins neither a join nor a drain.
 
         Slots limit how many machines join or drain at once. The machine keeps its present slot only while

@@ -75,7 +75,7 @@ class MemoryLimits:
         """The written limits that their cgroups still exceed."""
         self.shortage_report = ""
         """The words about a memory shortage for the agent's heartbeat; empty with nothing to report."""
-        self.pause = float("inf")
+        self.poll_seconds = float("inf")
         """The seconds after which `is_outdated` must be called again."""
 
     def is_outdated(self) -> bool:
@@ -102,7 +102,7 @@ class MemoryLimits:
         current_limits = self._read_limits(self._shortage_by_group)
         wanted_limits: dict[Setting, int] = {}
         self._rooms = {}
-        self.pause = float("inf")
+        self.poll_seconds = float("inf")
         swaps = kernel_text(f"{self._proc}/swaps")
         self._zram_stat_paths = [
             f"{self._block_devices_folder}/{name}/mm_stat" for name in memory.zram_swaps(swaps)
@@ -119,7 +119,7 @@ class MemoryLimits:
                 # Apart from the limit of `group` itself, each entry of `limits` is that of a single pod.
                 limited_pods = [limited.group for limited in limits if limited.group != group]
                 banned_from_swap |= dict.fromkeys(limited_pods, Party.PODS)
-                if bans_owner_swap and self._groups.runs(group):
+                if bans_owner_swap and self._groups.has_process(group):
                     banned_from_swap |= self._owner_groups
         # Report before a limit ends a pod: the controller has to mark that pod before its Job counts it as
         # failed.
@@ -160,7 +160,7 @@ class MemoryLimits:
 
         Single pods get a limit only if they must free memory for the owner; the Node's `own` pods come last.
         `current` is the group's present limit. The second result says whether to keep the owner's programs
-        out of swap. This also updates the group's shortage, and `pause`.
+        out of swap. This also updates the group's shortage, and `poll_seconds`.
         """
         last_shortage = self._shortage_by_group[group]
         freeable_bytes = {}
@@ -179,7 +179,7 @@ class MemoryLimits:
             room, usage, freeable_bytes, own.uids, last_shortage, now
         )
         self._recent_use_by_group[group] = self._recent_use_by_group[group].after(usage, now)
-        self.pause = min(self.pause, memory.seconds_to_next_reading(room, usage))
+        self.poll_seconds = min(self.poll_seconds, memory.seconds_to_next_reading(room, usage))
         limits = {self._limit_setting(group_by_uid[uid]): limit for uid, limit in limit_by_uid.items()}
         limits[self._limit_setting(group)] = memory.pods_limit(
             room, usage, current, self._recent_use_by_group[group].peak
@@ -217,7 +217,9 @@ class MemoryLimits:
         if not own.closed:
             return True
         pods = self._groups.pods_in(group)
-        return any(uid not in own.uids and self._groups.runs(pod_group) for uid, pod_group in pods.items())
+        return any(
+            uid not in own.uids and self._groups.has_process(pod_group) for uid, pod_group in pods.items()
+        )
 
     def _report_shortage(self) -> None:
         """Tell the agent through a file whether memory is short, and which pods have to end.
@@ -238,8 +240,8 @@ class MemoryLimits:
     def _apply_limits(self, wanted: dict[Setting, int]) -> Values:
         """Write the wanted limits, restore the others, and return those that have changed.
 
-        A limit that its cgroup still exceeds is written again, and `pause` is shortened so that the next try
-        comes soon. Such a repeated write does not count as a change.
+        A limit that its cgroup still exceeds is written again, and `poll_seconds` is shortened so that the
+        next try comes soon. Such a repeated write does not count as a change.
         """
         current = self._read_limits(setting.group for setting in (*wanted, *self._originals.values))
         planned = memory.limit_changes(current, self._originals.values, wanted)
@@ -256,7 +258,7 @@ class MemoryLimits:
             attrs.evolve(planned, writes={**retries, **planned.writes}), self._write_limit
         )
         if self._exceeded:
-            self.pause = memory.SHORTEST_PAUSE
+            self.poll_seconds = memory.SHORTEST_PAUSE
         return {
             setting: limit
             for setting, limit in written.items()

@@ -53,7 +53,7 @@ class MemoryGroups:
         the pod frees that memory.
         """
         usage = self.usage(group)
-        if usage.shared and not self.runs(group):
+        if usage.shared and not self.has_process(group):
             return max(usage.unreclaimable_bytes - usage.shared, 0)
         return usage.unreclaimable_bytes
 
@@ -83,13 +83,13 @@ class MemoryGroups:
                 group_by_uid[uid_of_group(name)] = child
         return group_by_uid
 
-    def runs(self, group: str) -> bool:
+    def has_process(self, group: str) -> bool:
         """Whether a process runs in a group, or below it."""
         return has_processes(self.top / group)
 
     def exceeds(self, group: str, limit: int) -> bool:
         """Whether a group uses more memory than `limit`, and still has a process that could be killed."""
-        return self._charged_bytes(group) > limit and self.runs(group)
+        return self._charged_bytes(group) > limit and self.has_process(group)
 
     def set_limit(self, group: str, limit: int | None) -> None:
         """Set a cgroup's memory limit in bytes; None lifts the limit.
@@ -136,7 +136,7 @@ class MemoryGroups:
             self._write_seconds = min(2 * self._write_seconds, _MAX_WRITE_SECONDS)
 
     def _oom_events(self, group: str) -> int:
-        return memory.number(self.read(group, "memory.events"), "oom ")
+        return memory.labelled_number(self.read(group, "memory.events"), "oom ")
 
     def _force_limit_v1(self, group: str, file: Path, limit: int) -> None:
         """Write a limit below the group's usage in cgroup v1, and provoke an OOM kill if that is refused.
@@ -154,7 +154,7 @@ class MemoryGroups:
             present_limit = int(kernel_text(file) or 0)
             if lowest_accepted < present_limit:
                 file.write_text(str(lowest_accepted))
-            if self.usage(group).unreclaimable_bytes > limit and self.runs(group):
+            if self.usage(group).unreclaimable_bytes > limit and self.has_process(group):
                 _allocate_in(file.parent)
             file.write_text(str(limit))
 

@@ -60,7 +60,7 @@ class Agents(Worker):
         now = self._clock.now()
         present = OWNER_PRESENT in node_body["metadata"].get("annotations", {})
         # In the sandbox, the owner's visits never overlap, so they all have the same id.
-        owner = self._owners.get(name, ALWAYS_AWAY).with_presence(visit_id=0, now=now, present=present)
+        owner = self._owners.get(name, ALWAYS_AWAY).with_visit(visit_id=0, now=now, present=present)
         self._owners[name] = owner
         if (away_at := owner.away_at(node, now)) is not None:
             self.reconcile_again(NODES, "", name, (away_at - now).total_seconds())

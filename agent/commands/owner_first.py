@@ -109,7 +109,7 @@ def command(
                     _report_missing_group(state_dir, pods_cgroup, telemetry)
                 _apply_part("sysctls", sysctls.enforce, telemetry)
             # `limits.pause` is the seconds until the memory use must be checked again.
-            pause_seconds = min(limits.pause, next_round_at - time.monotonic())
+            pause_seconds = min(limits.poll_seconds, next_round_at - time.monotonic())
             should_stop = stop_signals.wait(pause_seconds)
         restore_sysctls = functools.partial(sysctls.restore, pods_run=weights.pods_run())
         _restore([weights.restore, limits.restore, restore_sysctls], telemetry)

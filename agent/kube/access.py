@@ -135,7 +135,7 @@ def _access_for(context: Context) -> Access:
 def _tls(context: Context) -> ssl.SSLContext:
     """Return the TLS settings of a kubeconfig's context: its authority, and its client certificate."""
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.complete_trust(tls)
+    context.configure_trust(tls)
     if context.authority.content:
         # Bundles have comments in any language, but cadata must be ASCII.
         tls.load_verify_locations(cadata=context.authority.content.decode("ascii", "ignore"))

@@ -11,7 +11,7 @@ from fivespot.core.api.kinds import SCHEDULED_MACHINE
 from fivespot.core.api.machine_status import reason_of
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.reading import read_machine
-from fivespot.core.tools.remarks import MachineMessage, remark_on
+from fivespot.core.tools.remarks import MachineMessage, summarized_message
 
 MACHINES: Final = f"{SCHEDULED_MACHINE.plural}.{SCHEDULED_MACHINE.group}"
 
@@ -65,5 +65,5 @@ class Phases:
         self.phases_by_machine.setdefault(machine, []).append((self._now(), phase))
         view = read_machine(change.new)
         reason = reason_of(view.status)
-        remark = remark_on(view, reason, view.status.message or "")
+        remark = summarized_message(view, reason, view.status.message or "")
         self._report(PhaseChange(self._now(), machine, phase, reason, remark))

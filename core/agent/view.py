@@ -52,7 +52,7 @@ def loan_of(state: AgentState, clocks: Clocks, asked_at: float, *, runs_kubernet
         problem = "the cluster does not answer"
     return Loan(
         name=known.name,
-        at=clocks.now,
+        now=clocks.now,
         node=_shown_node(state),
         problem=problem,
         match=state.requests.match_for_status,

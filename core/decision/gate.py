@@ -9,7 +9,7 @@ from fivespot.core.api import reasons
 from fivespot.core.api.machine_status import Decider
 from fivespot.core.decision import messages
 from fivespot.core.decision.context import ReconcileContext
-from fivespot.core.decision.want.verdict import announced_end, is_punctual
+from fivespot.core.decision.want.verdict import announced_end, announces_exact_ends
 
 
 class Obstacle(NamedTuple):
@@ -17,13 +17,13 @@ class Obstacle(NamedTuple):
 
     Attributes:
         remedy_if_stalled: what a user can do if this lasts; empty if the user has caused it, and knows.
-        leaves_orphan_alone: whether the leftovers of an earlier loan must not be cleaned up either.
+        forbids_clean_up: whether the leftovers of an earlier loan must not be cleaned up either.
     """
 
     reason: str
     message: str
     remedy_if_stalled: str = ""
-    leaves_orphan_alone: bool = False
+    forbids_clean_up: bool = False
 
 
 def obstacle_to_loan(context: ReconcileContext) -> Obstacle | None:
@@ -42,7 +42,7 @@ def _paused(context: ReconcileContext) -> Obstacle | None:
     """
     if context.paused_by is None:
         return None
-    return Obstacle(reasons.PAUSED, messages.paused(context.paused_by), leaves_orphan_alone=True)
+    return Obstacle(reasons.PAUSED, messages.paused(context.paused_by), forbids_clean_up=True)
 
 
 def _invalid(context: ReconcileContext) -> Obstacle | None:
@@ -54,7 +54,7 @@ def _invalid(context: ReconcileContext) -> Obstacle | None:
     if context.machine.spec is not None and not problems:
         return None
     text = str(problems[0]) if problems else messages.INVALID_SPEC
-    return Obstacle(reasons.REFERENCES_INVALID, text, leaves_orphan_alone=True)
+    return Obstacle(reasons.REFERENCES_INVALID, text, forbids_clean_up=True)
 
 
 def _no_access(context: ReconcileContext) -> Obstacle | None:
@@ -82,7 +82,7 @@ def _answer_expired(context: ReconcileContext) -> Obstacle | None:
     end = announced_end(context.verdict, context.status)
     if end is None or context.now < end or context.target.decider is Decider.OVERRIDE:
         return None
-    if not is_punctual(context.machine.intent.schedule):
+    if not announces_exact_ends(context.machine.intent.schedule):
         return None  # a third party's provider may only estimate when its answer ends
     text = messages.answer_expired(context.schedule_status.held_from, end)
     return Obstacle(reasons.PROVIDER_STALE, text, remedy_if_stalled=messages.RUN_DOCTOR)

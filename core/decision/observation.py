@@ -505,7 +505,7 @@ class Observation(DeprecatedObservationFields):
     __repr__ = short_repr()
 
 
-def owned_by(metadata: Metadata, machine: Metadata) -> OwnerReference | None:
+def owner_reference_to(metadata: Metadata, machine: Metadata) -> OwnerReference | None:
     """Return the owner reference in `metadata` that names the ScheduledMachine `machine`; else None.
 
     The uid is not compared, because a restore from a backup keeps a machine's name, but not its uid.

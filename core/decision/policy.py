@@ -4,7 +4,7 @@ from datetime import timedelta
 
 import attrs
 
-from fivespot.core.arguments import require_spans
+from fivespot.core.arguments import require_timedeltas
 from fivespot.core.deprecated.fields import DeprecatedPolicyFields
 from fivespot.core.values import short_repr
 
@@ -59,7 +59,7 @@ class Policy(DeprecatedPolicyFields):
 
     def __attrs_post_init__(self) -> None:
         """Validate the durations, then let the base class handle the deprecated fields."""
-        require_spans(self)
+        require_timedeltas(self)
         super().__attrs_post_init__()
 
 

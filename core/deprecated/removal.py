@@ -20,7 +20,7 @@ _FIRST_DIGEST: Final = "bootstrapSpec="
 _BEFORE_DELETION: Final = (SKIP_REMEDIATION, EXCLUDE_NODE_DRAINING, EXCLUDE_VOLUME_DETACH)
 
 
-def empty_annotations(context: ReconcileContext, capi: CapiMachineView) -> tuple[str, ...]:
+def first_release_annotations(context: ReconcileContext, capi: CapiMachineView) -> tuple[str, ...]:
     """Return the keys of the annotations that the first release has set on a Machine in order to remove it.
 
     The caller deletes these annotations if the removal is cancelled. That release gave them empty values.
@@ -43,12 +43,16 @@ def empty_annotations(context: ReconcileContext, capi: CapiMachineView) -> tuple
 def cancelled_shutdown(context: ReconcileContext, capi: CapiMachineView) -> Shutdown | None:
     """Return the `status.shutdown` to keep for a machine that is wanted again; usually None.
 
-    5-Spot's first release marked a removal with annotations on the Machine. `empty_annotations` recognises
-    them only while `status.shutdown` is set, so that field is kept until they are deleted. Its deadlines are
-    dropped, so that the next removal gets new deadlines.
+    5-Spot's first release marked a removal with annotations on the Machine. `first_release_annotations`
+    recognises them only while `status.shutdown` is set, so that field is kept until they are deleted. Its
+    deadlines are dropped, so that the next removal gets new deadlines.
     """
     stored = context.status.shutdown
-    return Shutdown(cause=stored.cause) if stored is not None and empty_annotations(context, capi) else None
+    return (
+        Shutdown(cause=stored.cause)
+        if stored is not None and first_release_annotations(context, capi)
+        else None
+    )
 
 
 def agent_wait_ends(context: ReconcileContext, shutdown: Shutdown) -> datetime | None:

@@ -17,7 +17,13 @@ from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.api.providers import CompositeSpec
 from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.want import messages
-from fivespot.core.decision.want.verdict import STALE_GRACE, Verdict, is_punctual, stale_until, verdict_of
+from fivespot.core.decision.want.verdict import (
+    STALE_GRACE,
+    Verdict,
+    announces_exact_ends,
+    stale_until,
+    verdict_of,
+)
 from fivespot.core.instant import add_clamped, format_instant
 from fivespot.core.provider.answer import Inputs, LogicAnswer, Members, Outlook, Prediction
 from fivespot.core.provider.forecast import Forecast
@@ -208,7 +214,8 @@ def _unknown_if_overdue(verdict: Verdict, reference: ScheduleReference, now: dat
     """Return the verdict, or an unknown one if the provider has not yet published a transition that is due.
 
     A third party's provider may only estimate its transitions, so its verdict counts again after
-    `STALE_GRACE`. The verdict of one of our own kinds (`is_punctual`) stays unknown until it publishes.
+    `STALE_GRACE`. The verdict of one of our own kinds (`announces_exact_ends`) stays unknown until it
+    publishes.
     """
     due_at = verdict.next_transition
     if due_at is None or now < due_at:
@@ -217,7 +224,7 @@ def _unknown_if_overdue(verdict: Verdict, reference: ScheduleReference, now: dat
         # Wait for the provider. If one member closes as another opens, and the old answer of either counted,
         # the composite would flip until both have published.
         text = f"{reference.label} is about to publish its transition of {format_instant(due_at)}"
-    elif is_punctual(reference):
+    elif announces_exact_ends(reference):
         # A machine notices an overdue answer by a transition time in the past. The composite would publish
         # this member's old answer without that time, so the answer must not count.
         text = messages.provider_overdue(verdict.message)

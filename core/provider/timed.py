@@ -18,7 +18,7 @@ class Timed(StandaloneLogic):
 
     schedule: Schedule
     reason_if_open: str
-    closed: str
+    reason_if_closed: str
 
     def answer(self, now: datetime, inputs: Inputs) -> LogicAnswer:  # noqa: ARG002 - it needs none
         """Return the answer at `now`: whether the schedule is active, and when that changes."""
@@ -27,7 +27,7 @@ class Timed(StandaloneLogic):
         word = "open" if active else "closed"
         return LogicAnswer(
             active=active,
-            reason=self.reason_if_open if active else self.closed,
+            reason=self.reason_if_open if active else self.reason_if_closed,
             message=f"{word} until {format_instant(changes_at)}" if changes_at else f"always {word}",
             next_transition=changes_at,
             lasts_until=NO_END if changes_at is None else None,

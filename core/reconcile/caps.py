@@ -202,7 +202,7 @@ class SlotTable:
             else:
                 self.changed |= table.drop(claim.key)
 
-    def settled(self, key: str, status: ScheduledMachineStatus | None) -> None:
+    def cancel_request(self, key: str, status: ScheduledMachineStatus | None) -> None:
         """Cancel a machine's request for a slot, because its decision begins neither a join nor a drain.
 
         Also free the slot that it has if its status shows no join or drain, or if `status` is None because

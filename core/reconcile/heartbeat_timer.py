@@ -6,7 +6,7 @@ from typing import Final
 import attrs
 
 from fivespot.core.decision.knowledge import Known, Unknown, value_of
-from fivespot.core.decision.node.agent_features import ignored_triggers
+from fivespot.core.decision.node.agent_features import unwatched_triggers_of
 from fivespot.core.decision.observation import HeartbeatAge, NodeView
 from fivespot.core.names import AGENT_CONFIG_ANNOTATION, AGENT_HEARTBEAT
 from fivespot.core.protocol.features import TRIGGERS, Trigger
@@ -82,7 +82,7 @@ class HeartbeatTimer:
         `arrived` says that the heartbeat is new in this observation.
         """
         setup = tuple(map(node.annotations.get, _TRIGGER_ANNOTATIONS)) if node else ()
-        ignored = ignored_triggers(TRIGGERS, node) if node else ()
+        ignored = unwatched_triggers_of(TRIGGERS, node) if node else ()
         # `_first_at` and `_heartbeat_seen_at` are when the first and the latest heartbeat with that set came.
         if setup != self._setup:
             self._first_at = None

@@ -10,7 +10,7 @@ from fivespot.core.api.machine_status import Decider
 from fivespot.core.decision import messages
 from fivespot.core.decision.lending import is_lent, is_let_go
 from fivespot.core.decision.observation import MachineView
-from fivespot.core.decision.reclaim.hold_copy import has_copy
+from fivespot.core.decision.reclaim.hold_copy import has_hold_copy
 
 T = TypeVar("T", bound=Hashable)
 
@@ -29,7 +29,7 @@ def why_host_is_in_use(machine: MachineView, host: str, *, created: bool) -> str
     if is_finalized and not created:
         return ""
     # An annotation has a copy of the hold, which counts even if a restore has dropped the status.
-    is_reclaimed = has_copy(machine) or (status.reclaim is not None and status.reclaim.state is not None)
+    is_reclaimed = has_hold_copy(machine) or (status.reclaim is not None and status.reclaim.state is not None)
     if is_reclaimed:
         return messages.host_reclaimed(host, name)
     awaits_return = status.return_deadline is not None

@@ -60,9 +60,9 @@ class Reconciler:
     Attributes:
         check_later: schedules a call of `check_spec` for a key, at a time when no other work waits.
         created: called with the key of a machine whose objects were just created.
-        reports_later: returns whether to postpone the first status write of such a machine. If so, the
+        postpones_status: returns whether to postpone the first status write of such a machine. If so, the
             machine is enqueued again later.
-        dirty: returns whether another reconcile of a key follows at once.
+        is_rerun_queued: returns whether another reconcile of a key follows at once.
         fleet_size: returns the number of machines.
         urgent: whether this reconciler handles the machines for which a person waits.
         recording: whether to update `status.record`. A simulation leaves the records as they are.
@@ -79,8 +79,8 @@ class Reconciler:
     metrics: ReconcileMetrics | None = None
     check_later: Callable[[str], None] = lambda _: None
     created: Callable[[str], None] = lambda _: None
-    reports_later: Callable[[str], bool] = lambda _: False
-    dirty: Callable[[str], bool] = lambda _: False
+    postpones_status: Callable[[str], bool] = lambda _: False
+    is_rerun_queued: Callable[[str], bool] = lambda _: False
     fleet_size: Callable[[], int] = lambda: 1
     urgent: bool = False
     recording: Recording = attrs.field(factory=Recording)
@@ -105,7 +105,7 @@ class Reconciler:
         requeue_for_metrics = self._count_provider_read(view, decision)
         if decision.check_spec:
             self.check_later(key)  # schedules a dry run of the spec
-        if self.reports_later(key) and only_reports_creation(view.status, decision):
+        if self.postpones_status(key) and only_reports_creation(view.status, decision):
             # Postpone the status write, for which no host waits. The machine is enqueued again later.
             return Result(requeue_times=memory.requeue_times(decision, decided.now, self.clock.monotonic()))
         return await self._act_and_write_status(key, view, decided, memory, requeue_for_metrics)
@@ -159,9 +159,10 @@ class Reconciler:
             result = result.failed(outcome.failed, outcome.failed.retry_after)
         self._notify_of_outcome(key, view, decision, outcome)
 
-        # Skip the write if another reconcile follows at once (`dirty`): that reconcile has a newer status.
+        # Skip the write if another reconcile follows at once (`is_rerun_queued`): that reconcile has a newer
+        # status.
         writes_after_actions = needs_write and not writes_before_actions
-        if writes_after_actions and not result.requeue_at_once and not self.dirty(key):
+        if writes_after_actions and not result.requeue_at_once and not self.is_rerun_queued(key):
             return await self._write_status_after_actions(view, decision, memory, result)
         return result
 
@@ -322,7 +323,7 @@ class Reconciler:
             stage = None  # the join has to wait for the host, so it needs no slot
             decision = self.decide(attrs.evolve(obs, host_taken=why_host_is_taken), now, self.policy)
         if stage is None:
-            self.slots.settled(view.metadata.key, decision.status)  # cancels a request for a slot
+            self.slots.cancel_request(view.metadata.key, decision.status)
             return decision
         last_reconcile_failed = obs.failure is not None  # then other machines get a slot first
         slot = self.slots.ask(stage, view, failed=last_reconcile_failed)

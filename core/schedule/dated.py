@@ -73,8 +73,9 @@ class Border:
 class Dated:
     """The Line of a schedule with special dates, stored as a sequence of weeks and borders.
 
-    Piece `i` covers the local times from `starts[i]` up to `starts[i + 1]`. The spans ascend from BEGINNING,
-    so the first piece has no beginning. A border is built when a search first reaches it, and then cached.
+    Piece `i` covers the local times from `starts[i]` up to `starts[i + 1]`. The spans ascend from
+    `EARLIEST_DAY`, so the first piece has no beginning. A border is built when a search first reaches it, and
+    then cached.
     """
 
     __slots__ = ("_first_days", "_pieces", "_spans", "_starts")

@@ -116,7 +116,7 @@ def meaning_of(reason: str) -> str:
     return _MEANINGS.get(reason) or reasons.row_of(reason).meaning
 
 
-def remark_on(machine: MachineView, reason: str, message: str) -> MachineMessage:
+def summarized_message(machine: MachineView, reason: str, message: str) -> MachineMessage:
     """Return a machine's message together with a summary, by which similar machines are grouped.
 
     The summary is the meaning of `reason`, plus the field that tells its causes apart, such as the Cluster.

@@ -83,7 +83,7 @@ def test_late_request_has_the_time_of_its_match(tmp_path: Path) -> None:
         scene.stepped.submit("process-match: java")
         scene.clock.advance(3600)
         await scene.sync()
-        assert scene.stepped.loan.overdue_since == scene.stepped.loan.match.at.replace(microsecond=0)
+        assert scene.stepped.loan.overdue_request_at == scene.stepped.loan.match.at.replace(microsecond=0)
 
     run(story, tmp_path)
 

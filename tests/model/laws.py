@@ -29,7 +29,7 @@ from fivespot.core.decision.observation import (
     Slot,
     machine_named_by,
     names_of,
-    owned_by,
+    owner_reference_to,
 )
 from fivespot.core.decision.owner.ends import is_hold_over
 from fivespot.core.decision.phase import PHASES_WITHOUT_OBJECTS, Phase, may_follow
@@ -716,7 +716,7 @@ def _waits_for_first_things(seen: Seen) -> bool:
     if FINALIZER not in meta.finalizers:
         return True
     return any(
-        (owner := owned_by(view.metadata, meta)) is not None and owner.uid != meta.uid
+        (owner := owner_reference_to(view.metadata, meta)) is not None and owner.uid != meta.uid
         for view in map(value_of, (seen.obs.capi_machine, seen.obs.infrastructure, seen.obs.bootstrap))
         if view is not None
     )

@@ -44,7 +44,7 @@ class Process:
         self.created[key] = ports.cached_machine() is not None
         if ports.fake.gone:
             self.views.pop(key, None)
-            self.slots.settled(key, None)
+            self.slots.cancel_request(key, None)
         elif self.views.get(key) is not view:
             self.views[key] = view
             self.slots.seen(view, ports.monotonic(), ports.now())

@@ -273,7 +273,7 @@ async def _ssl_argument(context: Context) -> ssl.SSLContext | bool:
     finally:
         _delete_written_files(auth, context)
     if isinstance(tls, ssl.SSLContext):
-        context.complete_trust(tls)
+        context.configure_trust(tls)
     return tls
 
 

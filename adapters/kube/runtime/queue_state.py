@@ -62,7 +62,7 @@ class Queue(Generic[K]):
         self._processing: dict[K, tuple[str, Urgency]] = {}  # each key's tenant and urgency class
         self._dirty: dict[K, Urgency] = {}
         self._due: _Appointments[K, float] = _Appointments()  # by the monotonic clock
-        self._dates: _Appointments[K, datetime] = _Appointments()  # by the wall clock
+        self._due_wall_time: _Appointments[K, datetime] = _Appointments()  # by the wall clock
         self._failures: dict[K, int] = {}
         self._regular_takes = 0  # counted so that every FAIR-th take can prefer the least urgent keys
 
@@ -109,7 +109,7 @@ class Queue(Generic[K]):
 
     def add_at_wall_time(self, key: K, instant: datetime) -> None:
         """Enqueue the key when the wall clock reaches `instant`, even if that clock is set meanwhile."""
-        self._dates.add(key, instant)
+        self._due_wall_time.add(key, instant)
 
     def retry(self, key: K, now: float, random: Random, at_least: float = 0.0) -> float:
         """Requeue a failed key after a back-off that grows with each failure in a row. Return its seconds.
@@ -168,7 +168,7 @@ class Queue(Generic[K]):
         while (key := self._due.pop(monotonic_now)) is not None:
             self.add(key)
         if wall_now is not None:
-            while (key := self._dates.pop(wall_now)) is not None:
+            while (key := self._due_wall_time.pop(wall_now)) is not None:
                 self.add(key)
 
     def ready(self, min_urgency: Urgency, min_busy_workers: int = 0) -> bool:
@@ -228,7 +228,7 @@ class Queue(Generic[K]):
     def _drop_appointments(self, key: K) -> None:
         """Cancel the delayed adds of a key that is about to run. The run has to request them anew."""
         self._due.drop(key)  # by the monotonic clock
-        self._dates.drop(key)  # by the wall clock
+        self._due_wall_time.drop(key)  # by the wall clock
 
     def done(self, key: K) -> None:
         """End the processing of a key, after a success or a failure. A dirty key is enqueued again.
@@ -248,7 +248,7 @@ class Queue(Generic[K]):
 
     def next_due_wall_time(self) -> datetime | None:
         """Return when the next key of `add_at_wall_time` is due; None if there is none."""
-        return self._dates.next()
+        return self._due_wall_time.next()
 
 
 def _flow(tenant: str, urgency: Urgency) -> tuple[str, Urgency]:

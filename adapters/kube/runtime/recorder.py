@@ -1,7 +1,8 @@
 """Publishes Kubernetes Events about our objects.
 
 `record` never blocks or raises. An Event that does not fit into the queue is dropped. One that the server
-refuses is logged and dropped. Repeats within SERIES seconds become one Event with a count, as in client-go.
+refuses is logged and dropped. Repeats within `SERIES_GAP_SECONDS` become one Event with a count, as in
+client-go.
 """
 
 import asyncio

@@ -109,7 +109,7 @@ class Watching(Generic[V]):
         self.served = True
         self._read = read
         self._index_keys = index_keys
-        self._labelled = labelled
+        self._has_label_selector = labelled
         self._index: ReverseIndex[Key, str] = ReverseIndex()
         self._stamps: dict[Key, _Stamp] = {}
         # Keys whose cached value is our own write, which the watch has not delivered yet.
@@ -352,8 +352,11 @@ class Watching(Generic[V]):
             key in self._keys_ahead_of_watch and older(stamp.version, cached_stamp.version)
         ):
             return None
-        # If the watch has a label selector (`_labelled`), DELETED may only mean that the object lost a label.
-        is_surely_deleted = not self._labelled or (item.get("metadata") or {}).get("deletionTimestamp")
+        # If the watch has a label selector (`_has_label_selector`), DELETED may only mean that the object
+        # lost a label.
+        is_surely_deleted = not self._has_label_selector or (item.get("metadata") or {}).get(
+            "deletionTimestamp"
+        )
         if is_surely_deleted:
             self._note_gone(key)
         return self._drop(key)

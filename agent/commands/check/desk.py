@@ -47,7 +47,7 @@ def read_desk(procfs: Procfs, node: NodeState | None, matches: Mapping[int, str]
         sessions=all_sessions,
         programs=programs,
         gnome_idle_times=gnome_idle_times,
-        matches=list(matches.values()),
+        running_entries=list(matches.values()),
         remote_desktops=remote_desktops(procfs, matches),
         why_sleep_is_needed=needed_sleep(lid_state, on_battery=is_on_battery(power_supplies())),
         has_alarm_clock=has_alarm_clock(),

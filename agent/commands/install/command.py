@@ -202,7 +202,7 @@ def _install(new: Installation, program: bytes, *, may_wait: bool) -> None:
     kubeconfigs = (kubeconfig,) if kubeconfig else KUBELET_KUBECONFIGS
     existing_kubeconfig = next((path for path in kubeconfigs if Path(path).exists()), "")
     no_kubeconfig_text = f"this host has no kubeconfig at {' or '.join(kubeconfigs)}"
-    is_installed_by_pod = new.is_the_pods  # by the agent's DaemonSet, not by an administrator
+    is_installed_by_pod = new.is_installed_by_pod  # by the agent's DaemonSet, not by an administrator
     if is_installed_by_pod and not existing_kubeconfig:
         raise FivespotError(f"{no_kubeconfig_text}; name the kubelet's kubeconfig with --kubeconfig")
     _check_files_visible([existing_kubeconfig] if existing_kubeconfig else kubeconfigs, new.text)

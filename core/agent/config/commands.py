@@ -7,7 +7,7 @@ from datetime import timedelta
 import attrs
 
 from fivespot.core.agent.config.file import AgentConfig
-from fivespot.core.agent.config.patterns import ARGV_PREFIX, Pattern, read_entry, why_no_name
+from fivespot.core.agent.config.patterns import ARGV_PREFIX, Pattern, read_entry, why_not_program_name
 from fivespot.core.agent.config.toml_lines import quoted
 from fivespot.core.values import TextEnum
 
@@ -131,7 +131,7 @@ def _meaning(pattern: Pattern) -> str:
     """Return what a pattern matches, as the end of a sentence that begins with its entry."""
     if pattern.in_command_line:
         # Why the text is not taken for a program's name, such as "contains a slash".
-        why = why_no_name(pattern.text) or f"is written {ARGV_PREFIX}"
+        why = why_not_program_name(pattern.text) or f"is written {ARGV_PREFIX}"
         meaning = f"{why}: looked for in the command line{', as whole arguments' if pattern.exact else ''}"
     else:
         meaning = f"matches programs of {'exactly ' if pattern.exact else ''}this name"

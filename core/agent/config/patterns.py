@@ -84,14 +84,14 @@ def read_entry(entry: str) -> Pattern:
     text = rest.removeprefix(ARGV_PREFIX).strip()
     return Pattern(
         text,
-        in_command_line=rest.startswith(ARGV_PREFIX) or bool(why_no_name(text)),
+        in_command_line=rest.startswith(ARGV_PREFIX) or bool(why_not_program_name(text)),
         exact=EXACT in qualifiers,
         ignore_case=NOCASE in qualifiers,
         is_exception=EXCEPT in qualifiers,
     )
 
 
-def why_no_name(text: str) -> str:
+def why_not_program_name(text: str) -> str:
     """Return why a text cannot be a program's name, such as `contains a slash`; empty if it can be one."""
     if "/" in text:
         return "contains a slash"

@@ -49,7 +49,7 @@ class Installation:
     proxy: bytes = b""
 
     @property
-    def is_the_pods(self) -> bool:
+    def is_installed_by_pod(self) -> bool:
         """Whether the DaemonSet's pod has made this installation, and keeps it up to date."""
         return _OF_THE_POD in self.options
 
@@ -117,7 +117,7 @@ def next_installation(old: Installation | None, given: Given, file: bytes | None
     Raises:
         FivespotError: a generated list would replace a file that somebody else has written.
     """
-    was_installed_by_pod = old is not None and old.is_the_pods
+    was_installed_by_pod = old is not None and old.is_installed_by_pod
     if given.is_generated and file and not is_installed_file(file):
         other_remedy = (
             "" if was_installed_by_pod else ", or edit it and run `install` without --program and --on-unlock"

@@ -14,7 +14,7 @@ import attrs
 from fivespot.core.agent.config.file import AgentConfig, Scope
 from fivespot.core.agent.config.patterns import Pattern
 from fivespot.core.agent.matching.command_line import WORD_BYTE, TextSearch, command_line
-from fivespot.core.agent.matching.ownership import is_borrowers, is_system_job
+from fivespot.core.agent.matching.ownership import belongs_to_pod, is_system_job
 from fivespot.core.agent.matching.process import (
     AgentIdentity,
     Exclusion,
@@ -157,7 +157,7 @@ class Matcher:
             return UNDECIDED
         if is_agent(facts, itself):
             return Miss(Exclusion.AGENT)
-        if self.config.scope is Scope.HOST and is_borrowers(facts):
+        if self.config.scope is Scope.HOST and belongs_to_pod(facts):
             return Miss(Exclusion.POD)
         exe, operands = names_of(facts)
         if is_system_job(facts, (exe, *operands), hit.pattern):

@@ -19,7 +19,7 @@ _UPGRADE: Final = re.compile(
 """The units that upgrade packages. The rest of system.slice has the owner's Docker, Slurm and crontab."""
 
 
-def is_borrowers(facts: ProcessFacts) -> bool:
+def belongs_to_pod(facts: ProcessFacts) -> bool:
     """Whether a process or one of its ancestors is in a pod.
 
     Such a process is a borrower's, and does not show that the owner needs the host. The ancestors matter for

@@ -3,7 +3,7 @@
 from datetime import tzinfo
 from typing import Final, NamedTuple
 
-from fivespot.core.agent.matching.ownership import is_borrowers
+from fivespot.core.agent.matching.ownership import belongs_to_pod
 from fivespot.core.agent.matching.process import ProcessFacts
 from fivespot.core.agent.owner.status import (
     HOW_TO_KEEP,
@@ -41,7 +41,7 @@ def refusal(caller: ProcessFacts | None, *, is_allowed: bool | None, group: str)
     `is_allowed` says whether the process's user is root, a member of `group`, or the user of the active local
     session. It is None if logind has not answered.
     """
-    may_be_in_pod = caller is None or caller.cgroup is None or caller.is_dead or is_borrowers(caller)
+    may_be_in_pod = caller is None or caller.cgroup is None or caller.is_dead or belongs_to_pod(caller)
     if may_be_in_pod:
         return "Only a program of the host may request this machine back, not one in a pod."
     if is_allowed is None:
@@ -150,7 +150,7 @@ def _opening_lines(loan: Loan, zone: tzinfo | None) -> list[str]:
         return [lent_line(loan)]
     # The Node has the request, the request is not overdue, and a controller manages the Node.
     is_request_on_course = (
-        loan.node.has_reclaim_request and loan.overdue_since is None and not loan.is_unmanaged
+        loan.node.has_reclaim_request and loan.overdue_request_at is None and not loan.is_unmanaged
     )
     if not is_request_on_course:
         return list(request_lines(loan, zone))

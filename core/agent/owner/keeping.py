@@ -105,7 +105,7 @@ def keep_of(ends: Mapping[int, datetime], now: datetime, uptime: float) -> Keep:
     return Keep(until, seconds=max((until - now).total_seconds(), 0), uptime=uptime, authors=authors)
 
 
-def keep_on(node: NodeState, before: Keep | None = None, *, written: bool = False) -> Keep | None:
+def keep_from_node(node: NodeState, before: Keep | None = None, *, written: bool = False) -> Keep | None:
     """Return the keep in a Node's `kept-until` annotation; None if the Node has no such annotation.
 
     The annotation does not name the authors, the users who asked for the keep. They are taken from `before`,

@@ -82,7 +82,7 @@ class Desk:
         programs: the kernel's names of the processes.
         gnome_idle_times: the idle times of each user and greeter whose GNOME runs, by uid; None for one whose
             settings cannot be read.
-        matches: the listed programs that run.
+        running_entries: the listed programs that run.
         remote_desktops: the name and the uid of each process of `REMOTE_DESKTOPS` that no entry matches.
         why_sleep_is_needed: why lid or battery allow no sleep lock now.
         has_alarm_clock: whether the kernel has a clock that ends a suspend.
@@ -97,7 +97,7 @@ class Desk:
     sessions: Sequence[Session] = ()
     programs: Collection[str] = ()
     gnome_idle_times: Mapping[int, IdleTimes | None] = attrs.Factory(dict)
-    matches: Collection[str] = ()
+    running_entries: Collection[str] = ()
     remote_desktops: Collection[tuple[str, int]] = ()
     why_sleep_is_needed: Sleep | None = None
     has_alarm_clock: bool = True
@@ -147,7 +147,7 @@ def _owner_warnings(desk: Desk) -> Iterator[str]:
     elif node.hold_cause is not None and not absence_ends_hold:
         yield "this host was taken back, so it is not lent; `5spot reclaim status` says until when"
     if desk.waits_for_absence:
-        for entry in desk.matches:
+        for entry in desk.running_entries:
             yield f"the host is not lent while {entry} runs; if that is all day, list a narrower entry"
 
 

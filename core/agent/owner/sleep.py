@@ -31,7 +31,7 @@ class Sleep(Enum):
 
 NEEDED_BECAUSE: Final = {Sleep.ON_BATTERY: "it runs on battery", Sleep.LID_CLOSED: "its lid is closed"}
 """The states in which a host needs its sleep, as a clause for messages."""
-LOCK_REASONS: Final = {
+REASON_BY_LOCKED_STATE: Final = {
     Sleep.BLOCKED: "This machine is lent to a cluster",
     Sleep.AWAITS_LOAN: "This machine is about to be lent to a cluster",
 }

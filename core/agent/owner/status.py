@@ -52,7 +52,7 @@ class Loan:
 
     Attributes:
         name: the name of the Node.
-        at: the current time, by the host's clock.
+        now: the current time, by the host's clock.
         node: the Node at its last read; None if there was none.
         problem: why `node` may be wrong now; empty if it was just read.
         match: the cause of the request, else the last match.
@@ -74,7 +74,7 @@ class Loan:
     """
 
     name: str
-    at: datetime
+    now: datetime
     node: NodeState | None = None
     problem: str = ""
     match: Match | None = None
@@ -116,7 +116,7 @@ class Loan:
     @property
     def is_kept(self) -> bool:
         """Whether the Node had a `request --until` at the last read that still applies."""
-        return self.node is not None and self.node.is_kept(self.at)
+        return self.node is not None and self.node.is_kept(self.now)
 
     @property
     def hold(self) -> RequestCause | None:
@@ -140,12 +140,12 @@ class Loan:
         return not is_node_in_doubt and (self.is_idle or requested)
 
     @property
-    def overdue_since(self) -> datetime | None:
+    def overdue_request_at(self) -> datetime | None:
         """When the request on the Node was made; None unless it is old enough to have had an answer."""
         node = self.node
         if node is None or not node.has_reclaim_request or node.requested_at is None:
             return None
-        return node.requested_at if self.at - node.requested_at > _ANSWER_WITHIN else None
+        return node.requested_at if self.now - node.requested_at > _ANSWER_WITHIN else None
 
     @property
     def is_requested(self) -> bool:
@@ -159,7 +159,7 @@ class Loan:
             return False
         # The controller closes a plain Node within seconds of a request. If the request is overdue, the
         # cordon must have another cause: a drain, or an administrator.
-        is_ignored = self.node.is_plain and self.overdue_since is not None
+        is_ignored = self.node.is_plain and self.overdue_request_at is not None
         return self.node.cordoned and not self.is_closed and not is_ignored
 
     @property
@@ -177,8 +177,8 @@ class Loan:
         an answer, because the controller may have stopped after setting it.
         """
         if self.is_requested:
-            requested_at = self.overdue_since  # None while the request is only seconds old
-            return requested_at is not None and self.at - requested_at >= _GIVE_UP
+            requested_at = self.overdue_request_at  # None while the request is only seconds old
+            return requested_at is not None and self.now - requested_at >= _GIVE_UP
         return self.awaits_delivery and self.undelivered_for >= _GIVE_UP.total_seconds()
 
 
@@ -236,7 +236,7 @@ def _why_lent_or_not(loan: Loan, zone: tzinfo | None) -> tuple[list[str], list[s
         return list(_why_lent_lines(loan, node, zone)), reasons
     if loan.is_kept:
         return [], reasons  # `keep_lines` has the main reason
-    if loan.hold or loan.undelivered_keep_end or node.asks_if_owner_is_away(loan.at):
+    if loan.hold or loan.undelivered_keep_end or node.asks_if_owner_is_away(loan.now):
         # The owner keeps the host out. `hold_and_presence_lines` puts the main reason first.
         return reasons[:1], reasons[1:]
     away = f", once you have been away for {node.away_for.text}" if node.away_for is not None else ""
@@ -295,7 +295,7 @@ def keep_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
     awaits_new_node = loan.keep_was_delivered and loan.node is None
     if until is not None and not awaits_new_node:
         # An end that is not in the future cancels a keep.
-        wish = f"to keep it until {_format_time(until, zone)}" if until > loan.at else "to keep it no longer"
+        wish = f"to keep it until {_format_time(until, zone)}" if until > loan.now else "to keep it no longer"
         yield (
             f"Your request {wish} has not reached the cluster. "
             f"{_REFUSED if loan.keep_was_refused else _TRYING}"
@@ -314,7 +314,7 @@ def request_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
         the_request = (
             f"The request to give it back ({one_line(loan.node.request_reason, 100) or 'no reason'})"
         )
-        made_at = loan.overdue_since  # None for a recent request, whose time is not shown
+        made_at = loan.overdue_request_at  # None for a recent request, whose time is not shown
         since = f" It was made on {_format_time(made_at, zone)}." if made_at else ""
         if loan.is_unmanaged:
             yield f"{the_request} is unanswered.{since}"
@@ -361,7 +361,7 @@ def hold_and_presence_lines(loan: Loan) -> list[str]:
     outlasts_absence = (
         loan.is_kept or loan.undelivered_keep_end is not None or loan.hold is RequestCause.BY_HAND
     )
-    if outlasts_absence or not node.asks_if_owner_is_away(loan.at):
+    if outlasts_absence or not node.asks_if_owner_is_away(loan.now):
         return [*hold_lines, waiting_line]
     if first_sign is not None:
         return [waiting_line, *hold_lines]
@@ -386,7 +386,7 @@ def _why_lent_lines(loan: Loan, node: NodeState, zone: tzinfo | None) -> Iterato
     seconds_lent = node.lent_seconds if node.lent_since else node.age
     since = ""
     if seconds_lent is not None and seconds_lent > 0:
-        now = loan.at
+        now = loan.now
         since = f" on {_format_time(now - timedelta(seconds=seconds_lent), zone)}"
     # `managed`: a machine may act on the Node. `claimed`: a machine lends it as a plain Node.
     is_cluster_api_node = node.managed and not node.claimed

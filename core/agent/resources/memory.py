@@ -263,7 +263,7 @@ def host_room(meminfo: str, arcstats: str = "", zram: Iterable[str] = ()) -> Roo
     """
 
     def size(name: str) -> int:
-        return number(meminfo, f"{name}:") * 1024
+        return labelled_number(meminfo, f"{name}:") * 1024
 
     total = size("MemTotal")
     swap = size("SwapTotal")
@@ -271,12 +271,14 @@ def host_room(meminfo: str, arcstats: str = "", zram: Iterable[str] = ()) -> Roo
     pool = size("Zswap")  # the memory that the pool takes
     in_pool = size("Zswapped")  # the size of its pages before compression
     for mm_stat in zram:
-        in_pool += number(mm_stat, label="", column=0)  # orig_data_size
-        pool += number(mm_stat, label="", column=2)  # mem_used_total, with the allocator's overhead
+        in_pool += labelled_number(mm_stat, label="", column=0)  # orig_data_size
+        pool += labelled_number(mm_stat, label="", column=2)  # mem_used_total, with the allocator's overhead
     # `used` includes two caches that the kernel can free slowly: the GPU's free pages, and the cache of ZFS
     # above its minimum size `c_min`. They are subtracted as `slow_cache`.
     used = max(total - size("MemAvailable"), 0)
-    zfs_cache = max(number(arcstats, "size ", column=1) - number(arcstats, "c_min ", column=1), 0)
+    zfs_cache = max(
+        labelled_number(arcstats, "size ", column=1) - labelled_number(arcstats, "c_min ", column=1), 0
+    )
     slow_cache = min(zfs_cache + size("GPUReclaim"), used)
     swapped = max(swap - size("SwapFree") - size("SwapCached"), 0)
     usage = MemoryUsage(
@@ -302,11 +304,11 @@ def group_usage(used: int, stat: str, in_swap: int = 0) -> MemoryUsage:
     prefix = "total_" if "\ntotal_" in stat else ""
 
     def size(name: str) -> int:
-        return number(stat, f"{prefix}{name} ")
+        return labelled_number(stat, f"{prefix}{name} ")
 
     # The kernel can drop these caches, but the kubelet counts them as used. Keys that only cgroup v2 has are
     # read without the prefix.
-    active = size("active_file") + number(stat, "slab_reclaimable ")
+    active = size("active_file") + labelled_number(stat, "slab_reclaimable ")
     return MemoryUsage(
         unreclaimable_bytes=max(used - active - size("inactive_file"), 0),
         # cgroup v1 has the key `swap`. In v2, subtract the swapped pages that are also still in memory.
@@ -314,12 +316,12 @@ def group_usage(used: int, stat: str, in_swap: int = 0) -> MemoryUsage:
         active=active,
         shared=size("shmem"),
         # cgroup v2 charges a group for its share of zswap. No group is charged for zram.
-        compressed_pool_bytes=number(stat, "zswap "),
-        in_pool=number(stat, "zswapped "),
+        compressed_pool_bytes=labelled_number(stat, "zswap "),
+        in_pool=labelled_number(stat, "zswapped "),
     )
 
 
-def number(text: str, label: str, column: int = 0) -> int:
+def labelled_number(text: str, label: str, column: int = 0) -> int:
     """Return a number from the first line of `text`, a kernel's file, that begins with `label`; else 0.
 
     `column` counts the words after the label, from 0. An empty label selects the first line.

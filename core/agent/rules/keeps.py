@@ -8,7 +8,7 @@ from fivespot.core.agent.actions import Log, SetProblem, WriteKeep
 from fivespot.core.agent.events import CallFailed, CallFailure, KeepRequested
 from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner.authors import keep_ends_after_request, uid_with_later_keep
-from fivespot.core.agent.owner.keeping import REFUSED_FOR_GOOD, keep_of, keep_on
+from fivespot.core.agent.owner.keeping import REFUSED_FOR_GOOD, keep_from_node, keep_of
 from fivespot.core.agent.state import AgentState, Clocks, StepResult, with_urgent_sync
 from fivespot.core.instant import format_instant
 
@@ -99,9 +99,9 @@ def adopt_keep_of_node(state: AgentState, clocks: Clocks, written: WriteKeep | N
     can_never_be_written = unwritten_end is not None and not may_be_plain
     changed_during_write = written is not None and written.keep != keep
     if (node.is_plain or is_cancelled or can_never_be_written) and not changed_during_write:
-        # The annotation does not name the users who asked for the keep. `keep_on` takes them from the
+        # The annotation does not name the users who asked for the keep. `keep_from_node` takes them from the
         # agent's copy if that copy has the same end, or was waiting to be written until now.
-        keep = keep_on(node, before=keep, written=unwritten_end is not None)
+        keep = keep_from_node(node, before=keep, written=unwritten_end is not None)
     actions = (SetProblem("keep", ""),) if keeping.last_write_failed else ()
     keeping = evolve(keeping, keep=keep, has_plain_node=has_plain_node, last_write_failed=False, refusals=0)
     return StepResult(evolve(state, keep_state=keeping), actions)

@@ -20,7 +20,7 @@ from fivespot.core.agent.actions import (
 from fivespot.core.agent.events import LockAnswered, NodeRead, PowerRead, SuspendAnswered
 from fivespot.core.agent.owner import sleep
 from fivespot.core.agent.owner.power import Lid, is_plasma, lid_after
-from fivespot.core.agent.owner.sleep import LOCK_REASONS, Sleep, lock_end
+from fivespot.core.agent.owner.sleep import REASON_BY_LOCKED_STATE, Sleep, lock_end
 from fivespot.core.agent.owner.waking import awaits_next_start, loan_alarms, was_woken
 from fivespot.core.agent.rules.keeps import node_with_keep
 from fivespot.core.agent.rules.watch import presence_now
@@ -132,14 +132,14 @@ def _take_or_release_lock(state: AgentState, needed: Sleep | None, *, is_lock_cu
     `is_lock_current` says that logind still has our lock, and that this lock has the right `blocks_idle`.
     """
     lock = state.sleep_lock
-    is_lock_wanted = lock.wanted in LOCK_REASONS
+    is_lock_wanted = lock.wanted in REASON_BY_LOCKED_STATE
     if not is_lock_wanted:
         return _enter_lock_state(state, lock.wanted)  # releases the lock
     if needed is not None:
         return _enter_lock_state(state, needed)  # releases the lock
     if lock.wanted is lock.state and is_lock_current:
         return StepResult(state)
-    return _start_call(state, TakeLock(LOCK_REASONS[lock.wanted], lock.blocks_idle))
+    return _start_call(state, TakeLock(REASON_BY_LOCKED_STATE[lock.wanted], lock.blocks_idle))
 
 
 def on_lock_answered(state: AgentState, event: LockAnswered, _clocks: Clocks) -> StepResult:
@@ -203,7 +203,7 @@ def _start_check(state: AgentState, wanted: Sleep, clocks: Clocks) -> StepResult
     """
     state, actions = _record_check(state, wanted, clocks)
     lock = state.sleep_lock
-    is_lock_wanted = wanted in LOCK_REASONS
+    is_lock_wanted = wanted in REASON_BY_LOCKED_STATE
     if not is_lock_wanted:
         state, actions = _enter_lock_state(state, wanted).with_earlier_actions(*actions)
     owes_suspend = lock.suspend_owed_since is not None
@@ -221,7 +221,7 @@ def _record_check(state: AgentState, wanted: Sleep, clocks: Clocks) -> StepResul
     the agent no longer owes the earlier suspend.
     """
     last_check = state.sleep_lock.checked_at
-    holds_lock = state.sleep_lock.state in LOCK_REASONS
+    holds_lock = state.sleep_lock.state in REASON_BY_LOCKED_STATE
     has_slept = last_check is not None and clocks.has_slept_since(last_check)
     lid = state.sleep_lock.lid
     if lid is Lid.OPEN and (has_slept or not holds_lock):
@@ -266,7 +266,7 @@ def _enter_lock_state(state: AgentState, new: Sleep) -> StepResult:
     old = state.sleep_lock.state
     if new is old:
         return StepResult(state)
-    release = (ReleaseLock(),) if old in LOCK_REASONS and new not in LOCK_REASONS else ()
+    release = (ReleaseLock(),) if old in REASON_BY_LOCKED_STATE and new not in REASON_BY_LOCKED_STATE else ()
     log = Log("info", f"{_PART}: {new.name.lower().replace('_', ' ')}")
     return StepResult(
         evolve(state, sleep_lock=evolve(state.sleep_lock, state=new)), (*release, SetProblem(_PART, ""), log)

@@ -7,7 +7,7 @@ from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.decision.actions import Role
 from fivespot.core.decision.cluster_api import ownership
 from fivespot.core.decision.cluster_api.context import CapiContext
-from fivespot.core.decision.cluster_api.nodes import joined_node, our_node
+from fivespot.core.decision.cluster_api.nodes import joined_node, node_of_our_machine
 from fivespot.core.decision.cluster_api.spec_check import current_check, next_dry_run_at
 from fivespot.core.decision.knowledge import Absent, Known, T, Unknown, value_of
 from fivespot.core.decision.lending import may_lack_record
@@ -44,7 +44,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> CapiContext:
     paused_by = _paused_by(machine, capi_view, cluster)
     # `linked_node` must have the provider id of our Machine. `joined` may also be a Node that still lacks
     # this link, because such a Node can already have pods and a reclaim request.
-    linked_node = our_node(obs, meta, capi)
+    linked_node = node_of_our_machine(obs, meta, capi)
     joined = joined_node(obs, meta, linked_node, capi_view, paused=paused_by is not None)
     request = reclaims.request_on(value_of(joined))
     accepted_request = None

@@ -10,7 +10,7 @@ from fivespot.core.decision.actions import ForgetHost
 from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.ownership import has_capi_owner, reference
 from fivespot.core.decision.knowledge import value_of
-from fivespot.core.decision.observation import DependentView, owned_by
+from fivespot.core.decision.observation import DependentView, owner_reference_to
 from fivespot.core.decision.plan import Plan, required
 from fivespot.core.names import HOST_IN_USE, K0SMOTRON_KIND, MACHINE_KIND, MACHINE_LABEL
 
@@ -32,13 +32,13 @@ def kind_of_user(user: DependentView) -> str:
 
     That is ScheduledMachine if a ScheduledMachine owns the object, and else the object's own kind.
     """
-    # `owned_by` looks for an owner reference to the ScheduledMachine with the name in `machine`. A
+    # `owner_reference_to` looks for an owner reference to the ScheduledMachine with the name in `machine`. A
     # ScheduledMachine has the same name as its objects, so the object's own metadata supplies that name.
-    owner_reference = owned_by(user.metadata, machine=user.metadata)
+    owner_reference = owner_reference_to(user.metadata, machine=user.metadata)
     return MACHINE_KIND if owner_reference is not None else user.kind
 
 
-def displaced_by(context: CapiContext) -> str:
+def other_installer_name(context: CapiContext) -> str:
     """Return the name of another object that has installed the host of our RemoteMachine; else empty.
 
     We must not reset that host: it would stop the other object's kubelet.
@@ -56,14 +56,14 @@ def displaced_by(context: CapiContext) -> str:
     return next((installer.metadata.name for installer in installers), "")
 
 
-def with_host_spared(context: CapiContext, plan: Plan) -> Plan:
+def without_host_reset(context: CapiContext, plan: Plan) -> Plan:
     """Extend a plan, so that none of its actions resets a host that another object has installed.
 
     k0smotron uninstalls the kubelet at each deletion of a RemoteMachine. So the plan first removes the
     host's address from our RemoteMachine.
     """
     ours = value_of(context.infrastructure)
-    installed_by = displaced_by(context)
+    installed_by = other_installer_name(context)
     if ours is None or not installed_by or not ours.host:
         return plan
     is_paused_without_actions = context.paused_by is not None and not plan.groups

@@ -7,7 +7,7 @@ from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.down.common import with_unmounts_limited
 from fivespot.core.decision.cluster_api.down.finalize import is_orphaning_machine
 from fivespot.core.decision.cluster_api.down.removal import plan_down, plan_replacement
-from fivespot.core.decision.cluster_api.host_users import with_host_spared
+from fivespot.core.decision.cluster_api.host_users import without_host_reset
 from fivespot.core.decision.cluster_api.leftovers import orphaned_node
 from fivespot.core.decision.cluster_api.leftovers.stray_nodes import with_stray_nodes_cordoned
 from fivespot.core.decision.cluster_api.up.provisioning import plan_up
@@ -40,7 +40,7 @@ def plan_for(context: CapiContext) -> Plan | Decision:
     plan = with_stray_nodes_cordoned(context, plan)
     plan = _with_hours_labels_removed(context, plan)
     # If another object has installed our host, keep the plan's deletions from uninstalling that kubelet.
-    return with_host_spared(context, plan)
+    return without_host_reset(context, plan)
 
 
 def _with_hours_labels_removed(context: CapiContext, plan: Plan) -> Plan:

@@ -9,7 +9,7 @@ from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.manifest import template_keys
 from fivespot.core.decision.cluster_api.ownership import reference
 from fivespot.core.decision.observation import CapiMachineView
-from fivespot.core.deprecated.removal import empty_annotations
+from fivespot.core.deprecated.removal import first_release_annotations
 
 REMOVAL_ANNOTATIONS = (names.SKIP_REMEDIATION, names.EXCLUDE_NODE_DRAINING, names.EXCLUDE_VOLUME_DETACH)
 """With these, Cluster API deletes a Machine without draining its Node, and does not replace it meanwhile."""
@@ -38,7 +38,7 @@ def removal_annotations(context: CapiContext, capi: CapiMachineView) -> dict[str
     them. An annotation with the same key stays if a user has set it. In the patch, None deletes a key.
     """
     ours = [key for key in REMOVAL_ANNOTATIONS if capi.metadata.annotations.get(key) == names.FIELD_MANAGER]
-    return dict.fromkeys([*ours, *empty_annotations(context, capi)])
+    return dict.fromkeys([*ours, *first_release_annotations(context, capi)])
 
 
 def machine_actions(context: CapiContext, capi: CapiMachineView) -> tuple[Action, ...]:

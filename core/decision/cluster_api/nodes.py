@@ -105,7 +105,7 @@ def recorded_node(machine: MachineView, nodes: Nodes) -> NodeView | None:
     return next(iter(nodes.matching(*names_of(machine.metadata))), None)
 
 
-def our_node(obs: Observation, machine: Metadata, capi: Known[CapiMachineView]) -> Known[NodeView]:
+def node_of_our_machine(obs: Observation, machine: Metadata, capi: Known[CapiMachineView]) -> Known[NodeView]:
     """Return the observed Node if it has our Machine's provider id; else Absent or Unknown.
 
     `machine` is the ScheduledMachine, and `capi` is our CAPI Machine. If `capi` cannot be read, a Node whose
@@ -153,9 +153,10 @@ def joined_node(
 ) -> Known[NodeView]:
     """Return the machine's Node, even if no provider id links it to our Machine yet.
 
-    `node` is Present only with that link (`our_node`), and is the default result. But a Node that still waits
-    for the link may already have pods and a reclaim request. So return the observed Node instead if it names
-    this machine, and either has no provider id yet, or Cluster API is `paused` before it has made the link.
+    `node` is Present only with that link (`node_of_our_machine`), and is the default result. But a Node that
+    still waits for the link may already have pods and a reclaim request. So return the observed Node instead
+    if it names this machine, and either has no provider id yet, or Cluster API is `paused` before it has made
+    the link.
     """
     observed = value_of(obs.node)
     if observed is None or _may_be_users_node(obs, observed):

@@ -8,7 +8,7 @@ from fivespot.core.decision.observation import (
     DependentView,
     MachineView,
     Observation,
-    owned_by,
+    owner_reference_to,
 )
 from fivespot.core.names import CAPI_MACHINE_KIND, CLUSTER_LABEL, MACHINE_LABEL
 
@@ -27,8 +27,9 @@ def is_ours(meta: Metadata, machine: Metadata, recorded: ObjectReference | None)
     If the object is the one that status has `recorded`, either the label or the owner reference is enough.
     """
     labelled = meta.labels.get(MACHINE_LABEL) == machine.name
-    # `owned_by` ignores the uid, because a ScheduledMachine that is restored from a backup has a new one.
-    owned = owned_by(meta, machine) is not None
+    # `owner_reference_to` ignores the uid, because a ScheduledMachine that is restored from a backup has a
+    # new one.
+    owned = owner_reference_to(meta, machine) is not None
     if recorded is not None and recorded.uid and recorded.uid == meta.uid:
         # Status alone proves nothing: a user who may write status could make us delete any object.
         return labelled or owned
@@ -88,7 +89,7 @@ def _is_our_machine(capi: CapiMachineView, machine: MachineView) -> bool:
 
     A Machine in another Cluster counts only if it has our owner reference already.
     """
-    if is_in_other_cluster(capi, machine) and owned_by(capi.metadata, machine.metadata) is None:
+    if is_in_other_cluster(capi, machine) and owner_reference_to(capi.metadata, machine.metadata) is None:
         return False  # if we adopted it, we could not drain its Node
     return is_ours(capi.metadata, machine.metadata, machine.status.machine_ref)
 
@@ -112,7 +113,7 @@ def adoptions(
         if not isinstance(known, Present):
             continue
         meta = known.value.metadata
-        needs_patch = owned_by(meta, machine) is not None if undo else _needs_owner(meta, machine)
+        needs_patch = owner_reference_to(meta, machine) is not None if undo else _needs_owner(meta, machine)
         if needs_patch:
             target = reference(known.value)
             version = meta.resource_version
@@ -125,7 +126,7 @@ def _needs_owner(metadata: Metadata, machine: Metadata) -> bool:
 
     The ScheduledMachine has a new uid after a restore from a backup.
     """
-    owner = owned_by(metadata, machine)
+    owner = owner_reference_to(metadata, machine)
     if owner is None:
         # If the ScheduledMachine is being deleted, `--cascade=orphan` has removed the reference. Adding it
         # again would make Kubernetes delete the object.

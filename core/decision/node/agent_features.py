@@ -68,7 +68,7 @@ def confirms_owner_detection(spec: ScheduledMachineSpec, beat: Heartbeat) -> boo
     return watches_programs_of_spec(spec, beat) and beat.fulfilled >= {*spec.triggers, AWAY_FOR}
 
 
-def ignored_triggers(triggers: Iterable[Trigger], node: NodeView) -> tuple[Trigger, ...]:
+def unwatched_triggers_of(triggers: Iterable[Trigger], node: NodeView) -> tuple[Trigger, ...]:
     """Return the triggers that the Node's heartbeat does not mention; none without a heartbeat.
 
     The agent does not watch for these, so it could miss the owner.

@@ -67,7 +67,7 @@ def drain_deadline(intent: Intent, since: datetime | None, now: datetime) -> dat
 
 def has_timed_out(context: ReconcileContext, shutdown: Shutdown | None) -> bool:
     """Whether the drain is past its deadline, and `onDrainTimeout: Hold` does not extend it."""
-    if shutdown is None or shutdown.drain_deadline is None or outlasts_deadlines(context, shutdown):
+    if shutdown is None or shutdown.drain_deadline is None or drain_ignores_deadlines(context, shutdown):
         return False
     return context.now_on_removal_clock >= shutdown.drain_deadline
 
@@ -86,7 +86,7 @@ def must_be_stored(stored: Shutdown, wanted: Shutdown) -> bool:
     )
 
 
-def outlasts_deadlines(context: ReconcileContext, shutdown: Shutdown) -> bool:
+def drain_ignores_deadlines(context: ReconcileContext, shutdown: Shutdown) -> bool:
     """Whether `onDrainTimeout: Hold` lets the drain continue past its deadlines.
 
     Then the drain ends only when the Node is empty, when the target changes, or at `forced_end`.

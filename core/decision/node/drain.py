@@ -223,14 +223,14 @@ class DrainHistory:
 
     Attributes:
         owners: the owner of each pod that was seen, by the pod's uid.
-        evicted_uids: owners of evicted pods.
+        evicted_owners: owners of evicted pods.
         returning: pods that their owners replaced on the same Node.
         volumes: whether any pod had a PersistentVolumeClaim.
         placed: whether any pod that has to leave got its `nodeName` from its creator (`PodView.placed`).
     """
 
     owners: Mapping[str, str] = attrs.field(factory=dict)
-    evicted_uids: frozenset[str] = frozenset()
+    evicted_owners: frozenset[str] = frozenset()
     returning: tuple[ReturningPods, ...] = ()
     volumes: bool = False
     placed: bool = False
@@ -245,17 +245,17 @@ class DrainHistory:
         tolerates the cordon would be evicted in a tight loop.
         """
         newly_evicted_owners = {self.owners.get(uid, "") for uid in evicted} - {""}
-        evicted_owners = self.evicted_uids | newly_evicted_owners
+        evicted_owners = self.evicted_owners | newly_evicted_owners
         owners_of_new_pods = {pod.uid: controller_of(pod) for pod in pods if pod.uid not in self.owners}
         returned_owners = evicted_owners.intersection(owners_of_new_pods.values())
-        if not owners_of_new_pods and evicted_owners == self.evicted_uids:
+        if not owners_of_new_pods and evicted_owners == self.evicted_owners:
             return self
         returning = {entry.owner: entry for entry in self.returning}
         for owner in returned_owners:
             returning[owner] = _count_return(owner, returning.get(owner), now)
         return DrainHistory(
             owners={**self.owners, **owners_of_new_pods},
-            evicted_uids=evicted_owners,
+            evicted_owners=evicted_owners,
             returning=tuple(returning.values()),
             volumes=self.volumes or any(pod.claims for pod in pods),
             # A pod is `placed` if its creator has set its `nodeName`, which bypasses the scheduler.

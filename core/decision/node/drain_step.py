@@ -13,7 +13,7 @@ from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Present, Unknown, value_of
 from fivespot.core.decision.node import messages
 from fivespot.core.decision.node.cordon import cordon, cordoned_by_us
-from fivespot.core.decision.node.deadlines import forced_end, outlasts_deadlines
+from fivespot.core.decision.node.deadlines import drain_ignores_deadlines, forced_end
 from fivespot.core.decision.node.disruption import cause_of_drain, with_disruption_cause
 from fivespot.core.decision.node.drain import Drain, confirmed_deletion, drain_of, may_run_to_completion
 from fivespot.core.decision.node.leaving import leaving
@@ -60,7 +60,7 @@ def drain_step(context: ReconcileContext, shutdown: Shutdown, node: NodeView) ->
     """
     obs = context.obs
     now = context.now_on_removal_clock
-    goes_on_after_timeout = outlasts_deadlines(context, shutdown)
+    goes_on_after_timeout = drain_ignores_deadlines(context, shutdown)
     pods: tuple[PodView, ...] = value_of(obs.pods) or ()
     drain = drain_of(
         node,

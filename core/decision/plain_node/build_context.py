@@ -8,7 +8,7 @@ from fivespot.core.decision.messages import PAUSED_ITSELF
 from fivespot.core.decision.node.absent_host import is_absent
 from fivespot.core.decision.node.memory import asks_to_end_pods
 from fivespot.core.decision.observation import MachineView, Nodes, NodeView, Observation
-from fivespot.core.decision.plain_node.closing import has_begun
+from fivespot.core.decision.plain_node.closing import has_closed_node
 from fivespot.core.decision.plain_node.consent import refusal
 from fivespot.core.decision.plain_node.context import PlainContext
 from fivespot.core.decision.plain_node.owner import owner_facts
@@ -99,7 +99,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
     target = targets.target_of(facts)
     should_be_lent = target.up
     removal = None if should_be_lent else status.shutdown
-    draining = removal is not None and node is not None and has_begun(removal, node)
+    draining = removal is not None and node is not None and has_closed_node(removal, node)
     should_have_our_taint = lent_since is None or draining
     is_node_forbidden = node is None and isinstance(obs.node, Present)
     return PlainContext(

@@ -51,7 +51,9 @@ def plan_closing(context: PlainContext, node: NodeView) -> Plan:
         claim = steps.claim(context, node) if may_claim else ()
         return attrs.evolve(plan, groups=groups_of(best_effort(*claim), *plan.groups))
     closing_patch = steps.close(context, node)  # empty if the Node needs no change
-    if context.status.shutdown is None or (closing_patch and not has_begun(context.status.shutdown, node)):
+    if context.status.shutdown is None or (
+        closing_patch and not has_closed_node(context.status.shutdown, node)
+    ):
         # First step: record the removal in status, and close the Node. The drain begins in a later reconcile.
         unanswered = context.target.decider is Decider.NEVER_RESOLVED
         text = messages.closing(node.name, context.verdict.message if unanswered else context.target.why)
@@ -64,7 +66,7 @@ def plan_closing(context: PlainContext, node: NodeView) -> Plan:
     return attrs.evolve(plan, groups=(best_effort(*closing_patch), *plan.groups))
 
 
-def has_begun(shutdown: Shutdown, node: NodeView) -> bool:
+def has_closed_node(shutdown: Shutdown, node: NodeView) -> bool:
     """Whether the removal `shutdown` has already closed the Node.
 
     If such a Node now lacks our taint or cordon, another program has removed that, and the drain goes on.

@@ -21,9 +21,9 @@ from fivespot.core.decision.knowledge import Unknown
 from fivespot.core.decision.node.agent_features import (
     announces_stop,
     confirms_owner_detection,
-    ignored_triggers,
     is_asked,
     is_overdue,
+    unwatched_triggers_of,
 )
 from fivespot.core.decision.node.lease import next_check_of
 from fivespot.core.decision.observation import MachineView, NodeView, Observation
@@ -106,7 +106,7 @@ def _keeps_ignoring_trigger(inputs: _RuleInputs) -> bool:
     Such an agent could miss the owner, so the open Node has to close.
     """
     spec = inputs.obs.machine.spec
-    if spec is None or not (ignored := ignored_triggers(spec.triggers, inputs.node)):
+    if spec is None or not (ignored := unwatched_triggers_of(spec.triggers, inputs.node)):
         return False
     removal = inputs.obs.machine.status.shutdown
     is_closing_for_owner = removal is not None and removal.cause == Decider.OWNER.value
@@ -193,7 +193,7 @@ def _waiting_message(machine: MachineView, node: NodeView, reply: Heartbeat | No
     `reply` is the heartbeat that reports whether the owner is away; None without a valid one. `away_for` is
     the text of `spec.reclaim.awayFor`.
     """
-    unwatched_triggers = () if machine.spec is None else ignored_triggers(machine.spec.triggers, node)
+    unwatched_triggers = () if machine.spec is None else unwatched_triggers_of(machine.spec.triggers, node)
     if unwatched_triggers:
         # The spec has a trigger for which the agent does not report that it watches.
         return messages.awaits_trigger(node.name, unwatched_triggers[0])

@@ -12,7 +12,12 @@ from fivespot.core.decision.node.lease import lease_end
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.owner.need import need_of
 from fivespot.core.decision.want.target import Facts, offer_of
-from fivespot.core.decision.want.verdict import TRANSITION_OVERDUE_AFTER, Verdict, announced_end, is_punctual
+from fivespot.core.decision.want.verdict import (
+    TRANSITION_OVERDUE_AFTER,
+    Verdict,
+    announced_end,
+    announces_exact_ends,
+)
 from fivespot.core.instant import add_clamped, format_instant
 from fivespot.core.protocol import keys
 from fivespot.core.protocol.features import AWAY_FOR
@@ -118,8 +123,8 @@ def _end_of_offer(facts: Facts, verdict: Verdict) -> datetime | None:
 def _has_answer_expired(facts: Facts, verdict: Verdict) -> bool:
     """Whether the provider's answer is past its announced end, so that `gate.py` begins no loan.
 
-    This applies only to 5-Spot's own provider kinds (`is_punctual`). The end that another kind announces may
-    be only an estimate.
+    This applies only to 5-Spot's own provider kinds (`announces_exact_ends`). The end that another kind
+    announces may be only an estimate.
     """
     end = _end_of_offer(facts, verdict)
-    return end is not None and facts.now >= end and is_punctual(facts.obs.machine.intent.schedule)
+    return end is not None and facts.now >= end and announces_exact_ends(facts.obs.machine.intent.schedule)

@@ -37,7 +37,7 @@ class _Copy(ReclaimRecord):
     host: str | None = prop("Address and port.", default=None)
 
 
-def has_copy(machine: MachineView) -> bool:
+def has_hold_copy(machine: MachineView) -> bool:
     """Whether the ScheduledMachine has an annotation with a backup copy of its own hold.
 
     The copy shows the hold even after a restore from a backup has dropped the machine's status.

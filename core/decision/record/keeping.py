@@ -17,7 +17,7 @@ from fivespot.core.decision.record.stretches import SeenNow, stretches_since
 from fivespot.core.decision.record.sums import UseAndReason, is_sound, with_stretches
 from fivespot.core.decision.want.override import Override
 from fivespot.core.decision.want.target import offer_of
-from fivespot.core.decision.want.verdict import is_punctual, overdue_at
+from fivespot.core.decision.want.verdict import announces_exact_ends, overdue_at
 from fivespot.core.names import AGENT_TAINT, MEMORY_TAINT
 
 _OWNER_DECIDERS: Final = (Decider.RECLAIM, Decider.OWNER)
@@ -91,10 +91,15 @@ def _present_use(context: ReconcileContext, status: ScheduledMachineStatus) -> U
 def _has_provider_stalled(context: ReconcileContext) -> bool:
     """Whether a provider is overdue with the change of its answer that it has announced.
 
-    Only 5-Spot's own kinds of providers count (`is_punctual`): other kinds may announce mere estimates.
+    Only 5-Spot's own kinds of providers count (`announces_exact_ends`): other kinds may announce mere
+    estimates.
     """
     overdue = overdue_at(context.verdict)
-    return overdue is not None and context.now >= overdue and is_punctual(context.machine.intent.schedule)
+    return (
+        overdue is not None
+        and context.now >= overdue
+        and announces_exact_ends(context.machine.intent.schedule)
+    )
 
 
 def _use_while_owner_decides(status: ScheduledMachineStatus) -> UseAndReason:
@@ -166,7 +171,7 @@ def _seen_now(context: ReconcileContext, state: UseAndReason) -> SeenNow:
     is_same_loan = context.loan_goes_on and context.loan_began_at == stored_loan_began_at
     return SeenNow(
         state,
-        answered_at=answered_at and answered_at.replace(microsecond=0),
+        answer_changed_at=answered_at and answered_at.replace(microsecond=0),
         has_stayed_open=is_same_loan and node is not None and node.ready,
         ready_changed_at=node.ready_changed_at if node is not None else None,
     )

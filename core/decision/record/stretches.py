@@ -29,14 +29,14 @@ class SeenNow(NamedTuple):
     """The machine, its provider and its Node in the reconcile that writes the record.
 
     Attributes:
-        answered_at: when the provider last changed its answer; None if that is unknown.
+        answer_changed_at: when the provider last changed its answer; None if that is unknown.
         has_stayed_open: whether the Node still has the loan that the status records.
         ready_changed_at: the last transition of the Node's condition `Ready`. It shows whether the host slept
             while no controller watched it.
     """
 
     state: UseAndReason
-    answered_at: datetime | None = None
+    answer_changed_at: datetime | None = None
     has_stayed_open: bool = False
     ready_changed_at: datetime | None = None
 
@@ -152,7 +152,7 @@ def _with_controller(record: MachineRecord, now: datetime, present: SeenNow | No
     the new use counts from the change of its answer, and not from the later write of the status.
     """
     before = state_of(record)
-    answered_at = present.answered_at if present is not None else None
+    answered_at = present.answer_changed_at if present is not None else None
     # A change of the answer counts only if it is recent, and newer than the record.
     earliest = max(record.counted_until, now - TRANSITION_OVERDUE_AFTER)
     if present is None or answered_at is None or not earliest < answered_at < now:
@@ -187,7 +187,9 @@ def _without_controller(
     first_use = while_offered if before.is_offered else before
     last_use = while_offered if after.is_offered else after
     announced_at = record.offer_changes_at
-    answer_changed_at = present.answered_at if _is_after(present.answered_at, outage_start) else None
+    answer_changed_at = (
+        present.answer_changed_at if _is_after(present.answer_changed_at, outage_start) else None
+    )
     has_offer_changed = before.is_offered != after.is_offered
     if announced_at is not None and announced_at <= now:
         yield Stretch(announced_at, first_use)

@@ -14,7 +14,7 @@ from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.lending import decided_by_override
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.want.override import Override
-from fivespot.core.decision.want.verdict import is_punctual
+from fivespot.core.decision.want.verdict import announces_exact_ends
 
 
 def unwanted_since(context: ReconcileContext) -> datetime | None:
@@ -131,7 +131,7 @@ def _provider_closed_at(context: ReconcileContext) -> datetime | None:
     opened_at = (stored.last_transition_time or closed_at).replace(microsecond=0)
     if closed_at < opened_at:
         return None
-    is_our_provider = is_punctual(reference)
+    is_our_provider = announces_exact_ends(reference)
     provider_was_edited = stored.generation != verdict.generation
     if provider_was_edited:
         # After an edit, `last_transition` is safe for 5-Spot's own providers: it is the time at which they

@@ -176,7 +176,7 @@ def announced_end(verdict: Verdict, status: ScheduledMachineStatus) -> datetime 
     return verdict.next_transition if is_change_pending else None
 
 
-def is_punctual(reference: ScheduleReference | None) -> bool:
+def announces_exact_ends(reference: ScheduleReference | None) -> bool:
     """Whether a provider is of our own kinds, whose answers end as announced. Others may only estimate."""
     return reference is not None and any(kind.name == reference.kind for kind in KINDS)
 

@@ -28,7 +28,7 @@ from fivespot.core.tools.doctor.groups import commands_per_namespace, limited_st
 from fivespot.core.tools.fleet import Machine
 from fivespot.core.tools.linting.embedded import Pitfall, pitfalls
 from fivespot.core.tools.linting.startup_taint import startup_taint_pitfalls
-from fivespot.core.tools.remarks import MachineMessage, Statement, remark_on, statements
+from fivespot.core.tools.remarks import MachineMessage, Statement, statements, summarized_message
 
 HELD: Final = reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE
 OUTDATED_STATUS_SUBJECT: Final = "status"
@@ -60,7 +60,7 @@ def problems(
         for each in _troubles(machine, providers, now):
             topic = _Topic(level_of(each.severity), each.reason)
             messages_by_topic.setdefault(topic, {}).setdefault(
-                key, remark_on(machine.view, each.reason, each.message)
+                key, summarized_message(machine.view, each.reason, each.message)
             )
         for pitfall in _pitfalls(machine.view):
             topic = _Topic(CheckLevel.WARNING, pitfall.field, pitfall.remedy)

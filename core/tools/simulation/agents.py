@@ -39,7 +39,7 @@ class SimulatedOwner:
     arrived_at: datetime | None = None
     left_at: datetime | None = None
 
-    def with_presence(self, visit_id: int, now: datetime, *, present: bool) -> "SimulatedOwner":
+    def with_visit(self, visit_id: int, now: datetime, *, present: bool) -> "SimulatedOwner":
         """Return the owner after a scripted visit to the desk has begun or ended. The call is idempotent.
 
         `present` is True at the start of the visit, and False at its end. Visits may overlap.

@@ -5,7 +5,7 @@ from typing import Final
 
 import attrs
 
-from fivespot.core.arguments import require_spans
+from fivespot.core.arguments import require_timedeltas
 from fivespot.core.errors import InvalidSpec
 
 
@@ -24,7 +24,7 @@ class Delays:
     remove: timedelta = timedelta(seconds=30)
 
     def __attrs_post_init__(self) -> None:
-        require_spans(self)
+        require_timedeltas(self)
         for name, span in attrs.asdict(self).items():
             if span < timedelta():
                 raise InvalidSpec(name, span, "a delay cannot be negative")

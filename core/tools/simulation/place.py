@@ -63,7 +63,7 @@ class Place:
             checkpoint_at=now,
         )
 
-    def has_simulated(self, now: datetime) -> bool:
+    def is_covered_by_checkpoint(self, now: datetime) -> bool:
         """Return whether the machine resumes from a checkpoint at or after `now`, and so skips `now`."""
         return self.checkpoint_at is not None and now <= self.checkpoint_at
 

@@ -51,7 +51,7 @@ class ReclaimSeries:
         """
         next_reclaim_index = bisect_right(self._times, now)
         stored = self._checkpoints.get(next_reclaim_index)
-        is_latest = stored is None or not stored.has_simulated(now)
+        is_latest = stored is None or not stored.is_covered_by_checkpoint(now)
         if is_latest:
             self._checkpoints[next_reclaim_index] = place.checkpoint(now)
 

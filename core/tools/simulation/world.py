@@ -134,7 +134,9 @@ class World:
             self._reindex(place)
         self._to_reconcile.clear()  # `_reindex` has enqueued machines; the next two calls choose their own
         self._skip_to_starting_phases()
-        self._settle(key for key, place in self.places.items() if not place.has_simulated(self.now))
+        self._settle(
+            key for key, place in self.places.items() if not place.is_covered_by_checkpoint(self.now)
+        )
         for event in script:
             self._queue_event(event.at, "script", event)
         while self._queue and self._next_event_at() < end:
@@ -305,7 +307,7 @@ class World:
         for provider in changed_providers:
             for machine in self.machine_keys_by_provider.get(provider, ()):
                 place = self.places[machine]
-                if place.has_simulated(self.now):
+                if place.is_covered_by_checkpoint(self.now):
                     continue
                 has_script_events = bool(
                     self._script_events_left[provider] or self._script_events_left[machine]
@@ -426,7 +428,7 @@ class World:
         """
         status = place.fake.machine.status
         capi = place.fake.capi
-        if place.has_simulated(self.now):
+        if place.is_covered_by_checkpoint(self.now):
             if place.requeue_at is not None:
                 self._queue_event(place.requeue_at, "wake", place.key)
             return

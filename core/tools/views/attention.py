@@ -13,7 +13,7 @@ from fivespot.core.tools.doctor import checks, fleet_health
 from fivespot.core.tools.doctor.checks import CheckLevel, CheckResult, warning
 from fivespot.core.tools.doctor.groups import commands_per_namespace, limited_statements, sentence
 from fivespot.core.tools.fleet import Fleet
-from fivespot.core.tools.remarks import remark_on
+from fivespot.core.tools.remarks import summarized_message
 from fivespot.core.tools.simulation.schedules import simulated_provider_of
 
 
@@ -113,7 +113,7 @@ def _invalid_specs(machines: Sequence[MachineView]) -> Iterator[CheckResult]:
 def _awaiting_release(machines: Sequence[MachineView]) -> Iterator[CheckResult]:
     """Yield check results for the machines that stay out after a reclaim until a person releases them."""
     remarks = [
-        remark_on(machine, fleet_health.HELD, f"stays out until it is released: {hold.reason}")
+        summarized_message(machine, fleet_health.HELD, f"stays out until it is released: {hold.reason}")
         for machine in machines
         if (hold := fleet_health.awaiting_release(machine))
     ]

@@ -13,7 +13,7 @@ from fivespot.core.tools.doctor.checks import CheckLevel, CheckResult, shortened
 from fivespot.core.tools.explanation import Explanation, verdicts
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.history import lost_windows
-from fivespot.core.tools.remarks import grouped, remark_on, statements
+from fivespot.core.tools.remarks import grouped, statements, summarized_message
 from fivespot.core.tools.simulation.results import Run
 from fivespot.core.tools.simulation.run import simulate
 from fivespot.core.tools.views.activity import JOINING_OR_LENT, Activity, activity_of
@@ -127,7 +127,9 @@ def _reported_causes(fleet: Fleet) -> Iterator[tuple[str, tuple[str | None, ...]
     )
     groups = grouped(waiting, lambda it: (it.view.status.phase, reason_of(it.view.status), it.paused_by))
     for (phase, reason, paused_by), machines in groups.items():
-        messages = [remark_on(each.view, reason, each.view.status.message or "") for each in machines]
+        messages = [
+            summarized_message(each.view, reason, each.view.status.message or "") for each in machines
+        ]
         # A statement is one text for all machines whose messages are equal or similar.
         for statement in statements(messages, reason):
             yield from ((key, (phase, reason, paused_by, statement.text)) for key in statement.machines)

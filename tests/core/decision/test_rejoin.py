@@ -9,7 +9,7 @@ import pytest
 from fivespot.core.api.machine_status import Reclaim, ReclaimState, ScheduledMachineStatus
 from fivespot.core.decision.observation import Observation
 from fivespot.core.decision.reclaim import request as reclaims
-from fivespot.core.decision.reclaim.hold_copy import has_copy
+from fivespot.core.decision.reclaim.hold_copy import has_hold_copy
 from fivespot.core.instant import format_instant
 from fivespot.core.names import RECLAIM_HOLD
 from tests.model.observations import (
@@ -139,7 +139,7 @@ def test_copy_holds_only_its_own_machine_or_host(renamed, address, held):
     obs = with_meta(_restored(_held()), **renamed)
     obs = attrs.evolve(obs, machine=attrs.evolve(obs.machine, host=address or obs.machine.host))
     made = look(obs)
-    assert (reclaims.held(made.status.reclaim), has_copy(obs.machine)) == (held, held)
+    assert (reclaims.held(made.status.reclaim), has_hold_copy(obs.machine)) == (held, held)
     assert kinds(made) == ([] if held else ["CopyHold"])
 
 

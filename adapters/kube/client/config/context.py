@@ -73,7 +73,7 @@ class Context:
             self, token=issued.token, certificate=Pem(issued.certificate), key=Pem(issued.key)
         )
 
-    def complete_trust(self, tls: ssl.SSLContext) -> None:
+    def configure_trust(self, tls: ssl.SSLContext) -> None:
         """Make `tls` verify servers as Go, and thus kubectl, does.
 
         An intermediate certificate may serve as the certificate authority. If the context has no authority

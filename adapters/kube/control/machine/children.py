@@ -73,7 +73,7 @@ class _Entry:
     news: asyncio.Event = attrs.field(factory=asyncio.Event)
     child: Child | None = None
     text: str | None = None
-    told: bool = False
+    known_unreachable: bool = False
     kept_until: float | None = None
     why: Unknown = Unknown(reasons.CHILD_CLUSTER_UNREACHABLE, "it is being connected")
 
@@ -153,7 +153,7 @@ class Children:
         entry = self._entries.get(key)
         if entry is None:
             return False
-        is_known_unreachable = entry.told
+        is_known_unreachable = entry.known_unreachable
         if is_known_unreachable:
             return False
         return entry.child is None or entry.child.watches.pending(NODES)
@@ -289,7 +289,7 @@ class Children:
         entry.why = why
         # Without a connection, the cluster is now known to be unreachable, and `pending` returns False.
         # A kept connection may still be reading its Nodes, so it can stay pending.
-        entry.told = entry.child is None
+        entry.known_unreachable = entry.child is None
         self._on_state(key, frozenset(entry.users))
 
     def _drop_if_unneeded(self, key: ChildKey, entry: _Entry) -> None:
@@ -306,7 +306,7 @@ class Children:
             self._close_in_background(entry.child.retire(lambda: self.writes.finished(key)))
             entry.child = None
             entry.kept_until = None
-            entry.told = True  # the cluster is known to be unreachable
+            entry.known_unreachable = True  # the cluster is known to be unreachable
             self._on_state(key, frozenset(entry.users))
 
     async def _swap(self, key: ChildKey, entry: _Entry, child: Child, text: str) -> None:
@@ -331,7 +331,7 @@ class Children:
             )
         entry.child = child
         entry.text = text
-        entry.told = False  # the cluster no longer counts as unreachable
+        entry.known_unreachable = False  # the cluster no longer counts as unreachable
         entry.kept_until = None  # the kubeconfig is not lost, so no close is due
         if previous is not None:
             self._close_in_background(previous.retire(lambda: self.writes.finished(key)))

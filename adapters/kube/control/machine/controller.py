@@ -258,8 +258,8 @@ class MachineController:
             check_later=self._dry_runs.add,
             # During a burst of creations, `_reports` postpones the first status write of each machine.
             created=self._reports.created,
-            reports_later=self._reports.waits,
-            dirty=self._loop.dirty,  # whether another reconcile of a key follows at once
+            postpones_status=self._reports.waits,
+            is_rerun_queued=self._loop.dirty,  # whether another reconcile of a key follows at once
             fleet_size=self._views.__len__,
             recording=recording,
             urgent=urgent,

@@ -60,12 +60,12 @@ class Slots:
         self._table.seen(machine, self._clock.monotonic(), self._clock.now())
         self._notify()
 
-    def settled(self, key: str, status: ScheduledMachineStatus | None) -> None:
+    def cancel_request(self, key: str, status: ScheduledMachineStatus | None) -> None:
         """Cancel a machine's request for a slot, because its decision begins neither a join nor a drain.
 
         Also free its slot, unless `status` shows a join or drain in progress. None means a deleted machine.
         """
-        self._table.settled(key, status)
+        self._table.cancel_request(key, status)
         self._notify()
 
     def refused(self, key: str) -> None:

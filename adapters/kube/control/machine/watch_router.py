@@ -292,7 +292,7 @@ class WatchRouter:
         self._views.pop(key, None)
         self._memory.pop(key, None)
         self.rewrites.pop(key, None)
-        self._slots.settled(key, status=None)
+        self._slots.cancel_request(key, status=None)
         for index in (self._by_provider, self._by_cluster, self._by_node):
             index.put(key, ())
         self.hosts.changed(key)

@@ -20,7 +20,7 @@ from fivespot.core.decision.node.agent_setup import withdraw_agent_config
 from fivespot.core.decision.node.cordon import uncordon
 from fivespot.core.decision.node.labels import withdraw_labels
 from fivespot.core.decision.node.notice import withdraw_notice
-from fivespot.core.decision.observation import owned_by
+from fivespot.core.decision.observation import owner_reference_to
 from fivespot.core.decision.phase import Existence, Phase
 from fivespot.core.decision.plan import (
     ConditionState,
@@ -145,7 +145,9 @@ def is_orphaning_machine(context: CapiContext) -> bool:
     capi = value_of(context.capi)
     if capi is not None and capi.metadata.deleting:
         return False
-    return ORPHAN_FINALIZER in meta.finalizers or (capi is not None and owned_by(capi.metadata, meta) is None)
+    return ORPHAN_FINALIZER in meta.finalizers or (
+        capi is not None and owner_reference_to(capi.metadata, meta) is None
+    )
 
 
 def _forbidden_node_suffix(context: CapiContext, settled: Settlement) -> str:

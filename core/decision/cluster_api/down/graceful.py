@@ -16,7 +16,7 @@ from fivespot.core.decision.cluster_api.down.common import (
 )
 from fivespot.core.decision.cluster_api.ownership import is_in_other_cluster
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, gone, value_of
-from fivespot.core.decision.node.deadlines import forced_end, outlasts_deadlines
+from fivespot.core.decision.node.deadlines import drain_ignores_deadlines, forced_end
 from fivespot.core.decision.node.drain import drain_of
 from fivespot.core.decision.node.drain_step import (
     DrainState,
@@ -63,7 +63,7 @@ def _await_cluster_api(context: CapiContext, shutdown: Shutdown, capi: CapiMachi
     deadline = shutdown.drain_deadline
     if capi is None or isinstance(context.node, Absent) or deadline is None:
         return plan
-    if context.paused_by is not None or outlasts_deadlines(context, shutdown):
+    if context.paused_by is not None or drain_ignores_deadlines(context, shutdown):
         return plan
     skip_drain = annotate_to_skip_drain(context, capi)
     if context.now_on_removal_clock >= deadline:
@@ -176,7 +176,7 @@ def _wait_for_node(context: CapiContext, shutdown: Shutdown, capi: CapiMachineVi
         reason = reasons.NODE_DRAINING
         why = "its pods have not been listed"
     is_past_deadline = shutdown.deadline is not None and context.now_on_removal_clock >= shutdown.deadline
-    if is_past_deadline and not outlasts_deadlines(context, shutdown):
+    if is_past_deadline and not drain_ignores_deadlines(context, shutdown):
         why = messages.removal_timed_out(why)
         return delete_machine(context, shutdown, capi, why, reasons.NODE_DRAIN_TIMED_OUT)
     text = messages.waiting_to_drain(why)

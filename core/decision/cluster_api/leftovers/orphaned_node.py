@@ -49,8 +49,8 @@ class Settlement:
 
     Attributes:
         doubt_text: a message about a Node that may be orphaned, without proof.
-        elsewhere: whether the Node is in another cluster than the spec names. Then a new Machine need not
-            wait for it.
+        in_other_cluster: whether the Node is in another cluster than the spec names. Then a new Machine need
+            not wait for it.
         unknown: why the Node could not be looked up.
         draining: whether its drain has begun. The time of the condition NodeRemoved says since when.
         requeue_times: when the drain times out.
@@ -62,7 +62,7 @@ class Settlement:
     events: tuple[Event, ...] = ()
     message: str = ""
     doubt_text: str = ""
-    elsewhere: bool = False
+    in_other_cluster: bool = False
     unknown: Unknown | None = None
     parts_to_read: tuple[Part, ...] = ()
     draining: bool = False
@@ -115,7 +115,7 @@ def settle_orphaned_node(context: CapiContext) -> Settlement:
         return Settlement(
             last_node=last,
             node_ref=_recorded_orphan(context),
-            elsewhere=in_other_cluster,
+            in_other_cluster=in_other_cluster,
             unknown=context.obs.last_node,
         )
     if node is None:
@@ -130,7 +130,7 @@ def settle_orphaned_node(context: CapiContext) -> Settlement:
             node_ref=_recorded_orphan(context),
             parts_to_read=(Part.MACHINE, Part.LAST_NODE),
         )
-    return attrs.evolve(_next_step(context, last, node), elsewhere=in_other_cluster)
+    return attrs.evolve(_next_step(context, last, node), in_other_cluster=in_other_cluster)
 
 
 def _recorded_orphan(context: CapiContext) -> NodeReference | None:

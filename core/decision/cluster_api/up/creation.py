@@ -224,7 +224,7 @@ def _wait_for_obstacle(context: CapiContext) -> Plan | None:
     """
     if (obstacle := obstacle_to_loan(context)) is None:
         return None
-    allows_clean_up = not obstacle.leaves_orphan_alone
+    allows_clean_up = not obstacle.forbids_clean_up
     if allows_clean_up:
         # If the obstacle is a missing kubeconfig, a missing Cluster is its real cause. An orphaned Node has
         # to be removed even while no loan may begin.
@@ -264,7 +264,7 @@ def _remove_orphaned_node(context: CapiContext) -> Plan | None:
     orphan = orphaned_node.settle_orphaned_node(context)
     if orphan.parts_to_read:
         return read_live_first(*orphan.parts_to_read)
-    if orphan.elsewhere or orphan.unknown is not None:
+    if orphan.in_other_cluster or orphan.unknown is not None:
         # The Node is in another cluster, or cannot be read, as with an expired kubeconfig. The new Machine
         # can join without access to that Node, so do not wait for its removal.
         # This empty settlement has nothing to do, and only keeps `status.lastNode`.
@@ -354,7 +354,7 @@ def _create(context: CapiContext) -> Plan | None:
     overridden = context.target.decider is Decider.OVERRIDE or decided_by_override(context.status)
     hold_was_released = reclaim_record(context) is not context.status.reclaim
     # The create does not wait for an orphaned Node in another cluster, so this plan removes that Node too.
-    cleanup_in_other_cluster = orphan.groups if orphan.elsewhere else ()
+    cleanup_in_other_cluster = orphan.groups if orphan.in_other_cluster else ()
     creates = [required(action) for action in wanted if not isinstance(observed.get(action.role), Present)]
     return _pending(
         context,

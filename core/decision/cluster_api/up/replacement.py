@@ -10,7 +10,7 @@ from fivespot.core.api.machine_status import Provisioning
 from fivespot.core.decision.actions import Delete, Role
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.context import CapiContext
-from fivespot.core.decision.cluster_api.host_users import displaced_by
+from fivespot.core.decision.cluster_api.host_users import other_installer_name
 from fivespot.core.decision.cluster_api.manifest import changed_spec_fields
 from fivespot.core.decision.cluster_api.ownership import reference
 from fivespot.core.decision.cluster_api.provider_errors import failure_of, with_provider_error
@@ -29,7 +29,7 @@ def replace_displaced(context: CapiContext, capi: CapiMachineView) -> Plan | Non
 
     The Machine that replaces it waits until the host is free.
     """
-    if not (other_remote_machine := displaced_by(context)):
+    if not (other_remote_machine := other_installer_name(context)):
         return None
     text = messages.replacing_displaced(capi.metadata.name, other_remote_machine)
     return _replace(context, capi, _keep_and_report(context, capi, reasons.HOST_SHARED, text), at_once=True)

@@ -59,7 +59,7 @@ def _move_owner(fake: FakeCluster, event: ScriptEvent) -> str:
     present = event.verb is Verb.PRESENT
     spec = fake.machine.spec
     visit_id = event.index  # the owner's visits to the desk may overlap
-    fake.owner = fake.owner.with_presence(visit_id, event.at, present=present)
+    fake.owner = fake.owner.with_visit(visit_id, event.at, present=present)
     goes_unnoticed = present and not (spec and spec.has_agent)
     return f"no node agent notices the owner; give the machine spec.{AGENT_FIELDS}" if goes_unnoticed else ""
 

@@ -99,7 +99,7 @@ def test_free_slot_wakes_the_next_machine() -> None:
         it.slots.seen(coming(first))
         await it.dealt()
         assert it.woken.empty(), "it is on its way, and has not arrived"
-        it.slots.settled("ns/a", ScheduledMachineStatus(phase="Active"))
+        it.slots.cancel_request("ns/a", ScheduledMachineStatus(phase="Active"))
         await it.dealt()
         assert it.woken.get_nowait() == "ns/b"
         assert it.slots.ask(UP, second) is Slot.GRANTED
@@ -128,7 +128,7 @@ def test_host_that_never_joins_gives_up_its_slot(clock_set_by: int, last_join: i
         it.clock.advance(5)
         await it.dealt()
         assert it.slots.ask(UP, other) is Slot.GRANTED
-        it.slots.settled("ns/b", None)
+        it.slots.cancel_request("ns/b", None)
         it.slots.seen(dead)
         it.slots.ask(UP, machine("c"))
         await it.dealt()
@@ -152,7 +152,7 @@ def test_raised_priority_moves_a_waiting_machine_ahead() -> None:
         table.ask(UP, machine(name))
     table.grant_free_slots(0)
     assert table.ask(UP, machine("c", 90)) is Slot.WAITING
-    table.settled("ns/a", None)
+    table.cancel_request("ns/a", None)
     assert table.grant_free_slots(1) == ["ns/c"]
 
 
@@ -161,8 +161,8 @@ def test_deleted_machine_gives_up_its_slot() -> None:
         for name in ("a", "b", "c"):
             it.slots.ask(UP, machine(name))
         await it.dealt()
-        it.slots.settled("ns/b", None)
-        it.slots.settled("ns/a", None)
+        it.slots.cancel_request("ns/b", None)
+        it.slots.cancel_request("ns/a", None)
         await it.dealt()
         assert it.slots.ask(UP, machine("c")) is Slot.GRANTED
 

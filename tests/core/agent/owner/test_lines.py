@@ -256,7 +256,7 @@ def test_status_names_the_start_of_the_loan(node, since: str) -> None:
 
 
 def test_time_of_a_removed_request_is_not_overdue() -> None:
-    assert loan(attrs.evolve(LENT, requested_at=NOW - timedelta(hours=1))).overdue_since is None
+    assert loan(attrs.evolve(LENT, requested_at=NOW - timedelta(hours=1))).overdue_request_at is None
 
 
 def test_until_and_cancel_say_what_remains() -> None:

@@ -15,7 +15,7 @@ from fivespot.core.agent.owner.delivery import Match
 from fivespot.core.agent.owner.keeping import (
     CANCELLED_KEEP_END,
     Keep,
-    keep_on,
+    keep_from_node,
     keep_patch,
     match_considering_keep,
     why_not_until,
@@ -36,7 +36,7 @@ JOINED = attrs.evolve(CLOSED, closed=False, age=60)
 
 
 def loan(node, **more) -> Loan:
-    return Loan(name="desk-7", at=NOW, node=node, **more)
+    return Loan(name="desk-7", now=NOW, node=node, **more)
 
 
 def requested(node, seconds_ago: int):
@@ -177,7 +177,7 @@ def test_step_of_the_clock_reverses_no_request(step: int, wrong_at_request: bool
 
 
 def test_only_another_plain_node_gets_the_end_again() -> None:
-    keep, new = keep_on(KEPT), attrs.evolve(CLOSED, uid="new")
+    keep, new = keep_from_node(KEPT), attrs.evolve(CLOSED, uid="new")
     assert keep.unwritten_end(new, NOW, 0) == keep.unwritten_end(None, NOW, 0) == MORNING
     assert keep.unwritten_end(attrs.evolve(new, clock_skew=HOUR), NOW, 0) == MORNING - HOUR
     assert keep.unwritten_end(new, NOW - 999 * HOUR, 0) == NOW - (999 - 7 * 24) * HOUR
@@ -301,7 +301,7 @@ def test_machine_without_an_agent_may_ignore_requests(labelled: bool) -> None:
 def test_authors_follow_the_clock_and_the_written_end() -> None:
     node = attrs.evolve(KEPT, clock_skew=HOUR)
     waiting = Keep(MORNING, 13 * 3600, uptime=0, authors=((1, 0), (2, 3600)))
-    for keep in (waiting, keep_on(node, waiting, written=True)):
+    for keep in (waiting, keep_from_node(node, waiting, written=True)):
         assert keep.end_times_by_uid(node, NOW, 0.1) == {1: MORNING, 2: MORNING - HOUR}
     assert uid_with_later_keep(waiting.end_times_by_uid(node, NOW, 0), NOW) == 1
 

@@ -12,7 +12,7 @@ from fivespot.core.decision.reading import read_machine
 from fivespot.core.tools.doctor.checks import CheckResult
 from fivespot.core.tools.doctor.fleet_health import HELD, problems
 from fivespot.core.tools.fleet import Fleet, Machine
-from fivespot.core.tools.remarks import remark_on, statements
+from fivespot.core.tools.remarks import statements, summarized_message
 from fivespot.core.tools.simulation.run import simulate
 from fivespot.core.tools.simulation.script.reading import read_script
 from fivespot.core.tools.views.attention import needs_attention
@@ -114,7 +114,9 @@ def test_many_desks_give_few_short_findings() -> None:
 
 def test_wording_of_a_routine_message_changes_no_group() -> None:
     machine = troubled("a/desk", reasons.PROVISIONING, "")
-    remarks = [remark_on(machine, reasons.PROVISIONING, text) for text in ("desk waits", "ksed: soon")]
+    remarks = [
+        summarized_message(machine, reasons.PROVISIONING, text) for text in ("desk waits", "ksed: soon")
+    ]
     assert [each.text for each in statements(remarks, reasons.PROVISIONING)] == ["waiting for the Node"]
 
 
