@@ -140,8 +140,8 @@ class WorkerLoop:
         """Start the regular workers of each urgency, and spare ones for the lowest urgency.
 
         `_workers` has the number of regular workers for each urgency. A spare worker takes a key only while
-        the number of busy workers has reached that of the lowest urgency. So if the regular workers hang on
-        the keys of one namespace, the spare workers serve the other namespaces.
+        at least as many workers are busy as the lowest urgency has regular workers. So if the regular workers
+        hang on the keys of one namespace, the spare workers serve the other namespaces.
         """
 
         def start(min_urgency: Urgency, *, min_busy_workers: int) -> asyncio.Task[None]:

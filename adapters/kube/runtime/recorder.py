@@ -200,7 +200,7 @@ class EventRecorder:
         if series.count > 1 and self._repeats:
             series_field = {"count": series.count, "lastObservedTime": micro_time(series.last_at)}
         if series.is_stored:
-            # After NotFound, go on and create the Event again: it has expired, or a user has deleted it.
+            # After NotFound, create the Event again: it has expired after an hour, or a user has deleted it.
             with contextlib.suppress(NotFound):
                 await self._gateway.merge_patch(
                     EVENTS, namespace, series.name, {"series": series_field}, field_manager=self._controller

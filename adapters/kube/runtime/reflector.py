@@ -331,7 +331,7 @@ class Reflector(Generic[V]):
     def _log_failure(self, error: ApiError) -> None:
         count_is_power_of_two = self._failures.bit_count() == 1
         if self._urgent and not count_is_power_of_two:
-            # An urgent reflector retries every two seconds, so only failures 1, 2, 4, 8 and so on stand out.
+            # An urgent reflector retries every two seconds, so log only failures 1, 2, 4, 8, ... above DEBUG.
             level = logging.DEBUG
         elif isinstance(error, Forbidden | Unauthorized) and self._failures > 1:
             # Warn, because a person has to fix missing permissions. Do not warn of the first failure: a

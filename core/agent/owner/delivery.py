@@ -73,8 +73,8 @@ def _did_node_exist(match: Match, node: NodeState, match_age: float) -> bool:
     """Whether the match happened after the creation of a Node of Cluster API, which begins its loan.
 
     `match_age` and `node.age` are in seconds. `match.uid` identifies the Node that the agent had read before
-    the match. Each match makes the agent read the Node again, which takes up to `_AT_ONCE` seconds. A Node
-    found within that time counts as older than the match, unless the agent had read a different Node before.
+    the match. Each match makes the agent read the Node again. A Node found within `_AT_ONCE` seconds counts
+    as older than the match, unless the agent had read a different Node before.
     """
     if match.uid is None:  # the agent had not read the Node
         return match_age <= max(_AT_ONCE, node.age)

@@ -357,7 +357,7 @@ def hold_and_presence_lines(loan: Loan) -> list[str]:
     waiting_line = f"{cluster_waits}: {first_sign.value}." if first_sign else f"{cluster_waits}."
     # The first line of the result is the main reason. The owner's presence comes first only if the
     # controller asks about it, and the owner's absence could end the wait. Absence ends neither a keep, nor
-    # the hold after a request that the owner has made by hand.
+    # the hold after a request that the owner or an operator has made by hand.
     outlasts_absence = (
         loan.is_kept or loan.undelivered_keep_end is not None or loan.hold is RequestCause.BY_HAND
     )

@@ -165,8 +165,8 @@ def owner_facts(
     away = reply is not None and reply.is_away
     opening_deadline = None
     if state is _State.OPENING and since is not None and since <= now:
-        # The agent must repeat within `scan_wait` that the owner is away. After that repetition, the Node may
-        # open for as long as a reply of the agent is valid.
+        # The agent must repeat within `scan_wait` that the owner is away. Once it has, the Node may open
+        # until `_AGENT_REPLY_LIFETIME` after the start of the loan.
         opening_deadline = add_clamped(since, _AGENT_REPLY_LIFETIME if away else policy.scan_wait)
     check_at = _next_check(node, opening_deadline, now, policy)
     owner_has_host = _OWNER_WAITS[state](_RuleInputs(obs, node, now, away, opening_deadline))

@@ -120,7 +120,7 @@ def read_dependent(document: Mapping[str, Any]) -> DependentView:
         metadata=metadata,
         api_version=text_of(document, "apiVersion"),
         kind=text_of(document, "kind"),
-        # An infrastructure provider is done with a provider id, and a bootstrap provider with its Secret.
+        # An infrastructure object is done once it has a provider id, a bootstrap object once it has a Secret.
         done=bool(spec.get("providerID") or status.get("dataSecretName")),
         failure=_failure(status),
         warning=_warning(status),

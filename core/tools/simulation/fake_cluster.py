@@ -316,7 +316,7 @@ def cluster_from_status(machine: MachineView, cluster: ClusterView | None, now: 
 def _concerns_agent(action: act.Action) -> bool:
     """Whether the action changes something that the simulated node agent reacts to."""
     if isinstance(action, act.SetLabels):
-        # Despite its name, this key is also used as a label, which the simulated agent reads.
+        # Despite its name, this key is a label, which the simulated agent reads.
         return AWAKE_UNTIL_ANNOTATION in action.labels
     return isinstance(action, act.ChangeNode | act.WriteAgentConfig)
 

@@ -23,7 +23,7 @@ def missing_objects(
         documents: all documents.
         kubeconfig: the text to put into the kubeconfig Secrets of the clusters.
     """
-    # Ignore the documents' Secrets, so that ours are always added: their kubeconfigs are for real clusters.
+    # Always add our own Secrets: a kubeconfig in the documents would be that of a real cluster.
     existing = {_identity(document) for document in documents if document.get("kind") != "Secret"}
     namespaces = {provider.namespace for provider in fleet.providers}
     namespaces |= {machine.view.metadata.namespace for machine in fleet.machines}
