@@ -184,7 +184,7 @@ def _readiness_from_heartbeat(
         return Readiness(failure, silent_at)
     check_at = silent_at
     if beat.owner_report is OwnerReport.LOCK_UNREPORTED and not context.loan_goes_on:
-        # The Node stays closed until the desktop reports a screen lock. Warn if that takes too long.
+        # Until the desktop reports a screen lock, only a logout counts. Warn if that takes too long.
         warn_at = _lock_overdue_at(context, stored)
         if warn_at <= context.now:
             text = messages.lock_not_reported(node.name)

@@ -100,7 +100,8 @@ def _node_patches(
 ) -> tuple[Action, ...]:
     """Return the next actions of the upkeep of a Node that is not paused, in their order.
 
-    `labelling` has the actions that update the Node's labels. `closes` says that the Node is leaving.
+    `labelling` has the actions that update the Node's labels. `closes` says that the Node is leaving, or has
+    to stay cordoned.
     """
     # Taints first, and also before the Node is Ready: the scheduler must never find it without them.
     actions: list[Action] = list(_set_taints(node, taints))
@@ -147,8 +148,9 @@ def _label_actions(
 ) -> tuple[tuple[SetLabels, ...], tuple[datetime, ...]]:
     """Return the action that updates the Node's labels, and when the next update is due.
 
-    The labels count the hours left of the loan. Without a loan, the action removes them. `closes` says that
-    the Node is leaving: then return no action and no time, because the removal itself deletes the labels.
+    The labels say that the Node is lent, and for how long. Without a loan, the action removes them. `closes`
+    says that the Node is leaving, or has to stay cordoned. Then return no action and no time: the removal
+    itself deletes the labels that count the hours left.
     """
     if not context.loan_goes_on:
         return withdraw_labels(node), ()

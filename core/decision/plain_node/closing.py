@@ -153,8 +153,8 @@ def _end_drained_loan(context: PlainContext, step: DrainStep, node: NodeView) ->
 def _end_timed_out_drain(context: PlainContext, step: DrainStep, node: NodeView) -> Plan:
     """Return the plan for a drain that has timed out: delete the pods that are left, then end the loan.
 
-    The loan ends no sooner than `unmount_wait` after the drain's deadline. In that time, the kubelet can end
-    the pods and free their volumes.
+    This plan ends the loan no sooner than `unmount_wait` after the drain's deadline. In that time, the
+    kubelet can end the pods and free their volumes.
     """
     unmounts_end = add_clamped(
         step.shutdown.drain_deadline or context.now_on_removal_clock, context.policy.unmount_wait

@@ -319,7 +319,7 @@ def _lint_timing(fleet: Fleet, providers: Providers, at: datetime | None) -> Ite
         # With `awayFor`, most holds end when the owner is away again. A finding on `rejoin` is then a note.
         rarely_matters = field == "spec.reclaim.rejoin" and machine.view.intent.away_for is not None
         yield _finding(machine, field, value, text, Level.NOTE if rarely_matters else Level.WARNING)
-    # These providers may announce no end, so the Node's label `hours-left` can be missing or too high.
+    # If a provider announces no end, the Node's label `hours-left` can be missing or too high.
     for machine, value, text in unknown_hours(fleet, providers, at):
         yield _finding(machine, "spec.notice", value, text, Level.NOTE)
 

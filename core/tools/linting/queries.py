@@ -19,7 +19,7 @@ def query_advice(query: str, *, hold_if_empty: bool) -> str | None:
     """Return a warning if a comparison without `bool` makes the query answer wrongly; else None.
 
     `hold_if_empty` means `onEmpty: Hold`: the schedule keeps its last answer if the query returns nothing.
-    A query that ends in a fallback, such as `or vector(0)`, always returns something.
+    A query that ends in a fallback, such as `or vector(0)`, is assumed to return something.
     """
     code = _NOT_CODE.sub(" ", query)  # without strings, label matchers and comments
     if hold_if_empty and (match := _COMPARISON_WITHOUT_BOOL.search(code)) and not _OR_FALLBACK.search(code):

@@ -81,7 +81,7 @@ class ManagementWrites:
         stream = role_stream(machine, action.role)
         reflector = self.watches.reflector(stream) if stream is not None else None
         if reflector is not None:
-            # Otherwise the cache could still call an object of this name deleted if the response is lost.
+            # Without this, a lost response would leave the name marked as deleted in the cache.
             reflector.expect_creation(namespace, action.name)
         try:
             self._put_into_cache(
