@@ -175,7 +175,7 @@ async def from_cluster(
 async def _with_missing_providers(
     gateway: "Gateway", old: Fleet, new: Fleet, scopes: Sequence[str | None]
 ) -> tuple[Fleet, Fleet]:
-    """Return `old` and `new`, both with the stored providers that `new` lacks and its machines may name.
+    """If a machine of `new` names a provider that `new` lacks, read the missing ones into both fleets.
 
     Such a provider may have been left unread because no stored machine uses its third-party kind. `scopes`
     are the namespaces to read; None stands for all namespaces.

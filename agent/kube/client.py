@@ -214,7 +214,7 @@ class NodeClient(ApiClient):
         """
         request = ApiRequest(verb, "nodes", name=self.name)
         if self._connection is not None and self._connection.sock is not None:
-            # After a suspend, the open connection is dead without any sign, so give it a short timeout.
+            # After a suspend, the open connection may be dead without any sign, so give it a short timeout.
             self._connection.sock.settimeout(_OPEN_SECONDS)
             try:
                 return self.request(request, path, _node, patch)

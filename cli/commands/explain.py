@@ -113,7 +113,7 @@ def command(
     else:
         timezone = display_tz or explained.timezone
         # Scripts may expect the output of earlier releases, which had no line about the last window. So a
-        # pipe gets that line only if a fault kept the host from being lent in that window.
+        # pipe gets that line only if that window was lost: faults took at least half of its time.
         shows_window = sys.stdout.isatty() or lost_in_a_row(history) > 0
         last_window = last_window_line(history, timezone) if shows_window else ""
         lines = list(as_lines(explained, timezone, warnings, last_window))

@@ -110,7 +110,7 @@ def _manifests_to_print(
             [*wanted.providers, *wanted.machines], {namespace: existing}, namespace, options.stock
         )
     if options.stock is not None:
-        # The schedule is the built-in (stock) one. Prefer a schedule of that name in the machines' namespace.
+        # The schedule is the built-in (stock) one. Prefer a stored schedule of the same name.
         wanted = with_stored_schedule(wanted, options.stock, existing.here)
     if wanted.follows_stored:
         # The machines use a stored schedule. The output only adds to the cluster, so it omits that schedule.

@@ -96,7 +96,7 @@ def must_leave_now(status: ScheduledMachineStatus, *, asked: bool) -> bool:
 def owner_waits(machine: MachineView, node: NodeView | None) -> bool:
     """Whether no pod may run on the host: the kill switch, a request, a reclaim or a hold applies.
 
-    It does not matter whether the host is lent.
+    It does not matter whether the host is lent. The result needs no call of `decide`.
     """
     record = machine.status.reclaim
     reclaimed = reclaims.in_progress(record) or reclaims.held(record) or reclaims.is_requested(machine, node)

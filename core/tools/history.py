@@ -171,7 +171,7 @@ def worst_first(found: Iterable[MachineHistory]) -> list[MachineHistory]:
 
 
 def lost_windows(machines: Iterable[MachineView], now: datetime) -> Iterator[CheckResult]:
-    """Yield a warning for each reason of a fault for which hosts have lost their last window.
+    """Yield a warning for each kind of fault that has cost hosts their last window.
 
     Only a window that has ended recently counts. If the window is still open, the machine's conditions name
     the present fault.

@@ -56,7 +56,7 @@ def _with_hours_labels_removed(context: CapiContext, plan: Plan) -> Plan:
     if is_machine_absent:
         node = value_of(context.obs.last_node)
     elif context.paused_by is not None and context.running_capi_machine is None:
-        # During a pause, the Machine is being deleted, or could not be read.
+        # Reconciliation is paused, and the Machine is being deleted or could not be read.
         node = context.joined_node
     else:
         return plan

@@ -56,7 +56,7 @@ def find_node(machine: MachineView, capi: CapiMachineView | None, nodes: Nodes) 
     first, because the Machine may record a wrong Node name. Then try that name, and last the Nodes whose
     annotations name this machine.
 
-    `Absent(live=True)` means that there is no name or provider id for a live read to look up.
+    `Absent(live=True)` needs no live read to confirm it: there is no name or provider id to look up.
     """
     if capi is None:
         ref = machine.status.node_ref
