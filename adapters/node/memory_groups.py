@@ -162,7 +162,7 @@ class MemoryGroups:
 def _allocate_in(group: Path) -> None:
     """Allocate memory in a group of cgroup v1, in a child process, to provoke an OOM kill there.
 
-    The kernel spares the child itself, because of OOMScoreAdjust in the agent's systemd unit.
+    The kernel spares the child itself, because of OOMScoreAdjust in the systemd unit of `owner-first`.
     """
     child_pid = os.fork()
     if child_pid != 0:

@@ -290,8 +290,8 @@ class Procfs:
     ) -> ProcessFacts:
         """Return the facts with the process's cgroup and ancestors added, and `exiting` read again.
 
-        Cgroup and ancestors tell whether the process belongs to a pod or to the agent. If `with_lineage` is
-        false and the process is in a pod, its ancestors are not read.
+        Cgroup and ancestors tell whether the process belongs to a pod or to the agent. They cost more reads
+        than the name. If `with_lineage` is false and the process is in a pod, its ancestors are not read.
         """
         cpuset = files.content("cpuset")
         cgroup = files.content("cgroup")

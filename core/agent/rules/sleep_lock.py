@@ -243,7 +243,7 @@ def _record_check(state: AgentState, wanted: Sleep, clocks: Clocks) -> StepResul
 def _with_idle_blocking(lock: SleepLock, power: PowerRead, clocks: Clocks) -> SleepLock:
     """Return the lock's state with `blocks_idle` updated, if `power` has a new read of the sessions.
 
-    The desktop KDE Plasma ignores the agent's sleep lock: it would try to suspend the idle host, and ask for
+    KDE Plasma ignores the agent's weak sleep lock: it would try to suspend the idle host, and ask for
     a password. Plasma does respect a lock that also blocks `idle`. But such a lock would keep an unlocked
     screen on, so the agent blocks `idle` only while Plasma's screen is locked.
     """
