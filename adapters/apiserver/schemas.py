@@ -84,7 +84,8 @@ def check(
     """Refuse an object that its schema does not allow.
 
     If the types and bounds are right, and the spec is new or changed, two more checks follow: the caller's
-    `further_causes`, and then the schema's validation rules. `old` is the object that `item` replaces.
+    `further_causes` and, if it finds nothing, the schema's validation rules. `old` is the object that `item`
+    replaces.
 
     Raises:
         Refused: the object is invalid; the Status lists every cause.

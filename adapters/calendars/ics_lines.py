@@ -110,7 +110,7 @@ def _tidy(line: str) -> str:
         if not value:
             return ""
         if _DATES.fullmatch(value):
-            # The value has only dates. Drop its zone, or the parser would read each date as a time of day.
+            # The value has only dates. Drop its zone, or the parser would read each date as an instant.
             parameters = f"{_ZONE_OR_TYPE.sub('', parameters)};VALUE=DATE"
             value = value.replace("Z", "")
     return f"{name}{parameters}:{value}"

@@ -76,7 +76,7 @@ def configure(level: str, form: Format, stream: TextIO | None = None) -> None:
 
 
 def sanitize_for_log(text: str) -> str:
-    """Return the text with secrets masked and control characters escaped, cut at LONGEST characters."""
+    """Mask what looks like a secret, escape control characters, and cut the text at LONGEST characters."""
     clean = escape_controls(_SECRET.sub(STRUCK, text))
     return clean if len(clean) <= LONGEST else f"{clean[:LONGEST]}... ({len(clean)} characters)"
 

@@ -94,7 +94,7 @@ class Daemon:
             node_name=client.name,
             # Without a list file, the program list comes from the Node. Start with its stored copy.
             listed=read_copy(around.files.list_copy) if list_file is None else list_file.load(),
-            waiting=around.files.read_matches(),  # matched programs that the last run has stored
+            waiting=around.files.read_matches(),  # causes for a request that the last run has not delivered
             keep=None if settings.dry_run else around.files.read_keep(),
         )
         self.store = StateStore(initial.state, self._enqueue, around.clocks)

@@ -166,7 +166,7 @@ class SlotTable:
         """Request one of the limited slots to join or to drain (`stage`) for a machine.
 
         Return GRANTED or WAITING; None for a new request, which the next `grant_free_slots` decides. A stage
-        without a limit is always granted. `failed` says that the machine's last try to join has failed, which
+        without a limit is always granted. `failed` says that the machine's last reconcile has failed, which
         puts it at the end of the queue.
         """
         table = self._tables.get(stage)
@@ -247,8 +247,8 @@ class SlotTable:
 def claim_of(machine: MachineView, *, failed: bool = False) -> Claim:
     """Return a machine's place in the queue for slots to join or drain: its cluster, priority and age.
 
-    A machine comes last if its last try to join has failed. That is so if its status counts failed joins, or
-    if the caller knows of a failure and passes `failed`.
+    A machine comes last if its status counts failed joins, or if the caller passes `failed` because the last
+    reconcile has failed.
     """
     meta = machine.metadata
     spec = machine.spec

@@ -55,7 +55,7 @@ def compile_local_timeline(spec: ScheduleSpec) -> Line:
         return _clipped_week(usual, override, early_close)
 
     def week_on(day: int) -> Week:
-        """Return the weekly pattern that applies on `day`, in days since 1970; inactive if closed."""
+        """Return the weekly pattern of `day`, in days since 1970; NEVER_ACTIVE_WEEK on a closed date."""
         if not valid.first <= day <= valid.last:
             return NEVER_ACTIVE_WEEK
         position = _index_containing(override_days, day)

@@ -22,7 +22,8 @@ class Week:
 
     Attributes:
         days: the segments of each weekday, from which `dated.py` builds single dates.
-        edges: local times within the week, from Monday 00:00, ascending and below WEEK; an even number.
+        edges: local times within the week, from Monday 00:00, ascending and below WEEK_SECONDS;
+            an even number of them.
         wraps: whether the last second of the week is active; without edges, whether every second is.
     """
 

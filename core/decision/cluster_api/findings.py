@@ -58,7 +58,7 @@ def _reference_for_status(
 
 
 def _provider_id(plan: Plan, capi: CapiMachineView | None, stored: str | None) -> str | None:
-    """Return the new `status.providerID`: None after a removal, `stored` if `capi` is None, else its id."""
+    """Return the new `status.providerID`: that of `capi`; `stored` without `capi`; None after a removal."""
     if plan.nothing_exists:
         return None
     return (capi.provider_id or None) if capi else stored
