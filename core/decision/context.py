@@ -62,7 +62,7 @@ class ReconcileContext(ABC):
         return value_of(self.obs.pods) or ()
 
     @property
-    def now_on_removal_clock(self) -> datetime:
+    def now_without_clock_jumps(self) -> datetime:
         """The present time to compare with a removal's deadlines.
 
         It is the wall clock, minus any jumps of that clock since the removal began.

@@ -287,10 +287,10 @@ def _next_requeue_at(
     """
     override = context.facts.override
     host = context.facts.owner_need.host
-    # Pods that return after each eviction are evicted again at `evicted_at`, a time in the future.
+    # Pods that return after each eviction are evicted again at `next_eviction_at`, a time in the future.
     # `clock_set_by` corrects that time by any jump of the wall clock during the removal.
     next_evictions = [
-        add_clamped(pods.evicted_at, context.obs.clock_set_by) for pods in context.obs.returning
+        add_clamped(pods.next_eviction_at, context.obs.clock_set_by) for pods in context.obs.returning
     ]
     candidates = (
         *plan.requeue_times,

@@ -372,6 +372,11 @@ class ReturningPods:
     times: int
     evicted_at: datetime
 
+    @property
+    def next_eviction_at(self) -> datetime:
+        """When to evict the pods again. This is the field `evicted_at`, whose released name must stay."""
+        return self.evicted_at
+
 
 class Slot(TextEnum):
     """Whether the concurrency caps let this machine join or drain now."""

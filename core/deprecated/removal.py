@@ -63,4 +63,4 @@ def agent_wait_ends(context: ReconcileContext, shutdown: Shutdown) -> datetime |
     if not context.obs.agent_present or shutdown.drained_at is None:
         return None
     end = add_clamped(shutdown.drained_at, context.policy.agent_grace)
-    return end if context.now_on_removal_clock < end else None
+    return end if context.now_without_clock_jumps < end else None

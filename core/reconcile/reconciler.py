@@ -208,7 +208,7 @@ class Reconciler:
         outcome = await self.performer.perform(view, (stop_work(context, node),))
         if outcome.evicted:
             memory.evicted |= outcome.evicted
-            memory.pods_stopped_at = context.now_on_removal_clock
+            memory.pods_stopped_at = context.now_without_clock_jumps
         # `returning` pods come back after each eviction, so they are deleted with a back-off. No watch event
         # marks the end of the back-off, so poll.
         requeue_at = (self.clock.monotonic() + HEAD_START,) if context.obs.returning else ()

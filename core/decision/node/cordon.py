@@ -42,7 +42,7 @@ def lifted_cordon_events(context: ReconcileContext, node: NodeView) -> tuple[Eve
     drain_timed_out = (
         removal is not None
         and removal.drain_deadline is not None
-        and context.now_on_removal_clock >= removal.drain_deadline
+        and context.now_without_clock_jumps >= removal.drain_deadline
     )
     lifts_cordon = (
         drain_timed_out

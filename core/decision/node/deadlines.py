@@ -44,12 +44,12 @@ def _with_deadlines(context: ReconcileContext, shutdown: Shutdown) -> Shutdown:
     if shutdown.started_at is None and needs_slot and context.obs.slot is Slot.WAITING:
         return shutdown
     # If the start is in the future, the clock was set back while no controller ran: start again now.
-    started = min(shutdown.started_at or context.now_on_removal_clock, context.now_on_removal_clock)
+    started = min(shutdown.started_at or context.now_without_clock_jumps, context.now_without_clock_jumps)
     if shutdown.deadline is not None and context.machine.spec is None:
         return shutdown  # an invalid spec must not shorten a deadline
     intent = context.machine.intent
     removal_timeout = timedelta(seconds=intent.graceful_shutdown_timeout.seconds)
-    drain_end = drain_deadline(intent, started, context.now_on_removal_clock)
+    drain_end = drain_deadline(intent, started, context.now_without_clock_jumps)
     removal_end = add_clamped(started, removal_timeout)
     if (started, drain_end, removal_end) == (shutdown.started_at, shutdown.drain_deadline, shutdown.deadline):
         return shutdown
@@ -69,7 +69,7 @@ def has_timed_out(context: ReconcileContext, shutdown: Shutdown | None) -> bool:
     """Whether the drain is past its deadline, and `onDrainTimeout: Hold` does not extend it."""
     if shutdown is None or shutdown.drain_deadline is None or drain_ignores_deadlines(context, shutdown):
         return False
-    return context.now_on_removal_clock >= shutdown.drain_deadline
+    return context.now_without_clock_jumps >= shutdown.drain_deadline
 
 
 def must_be_stored(stored: Shutdown, wanted: Shutdown) -> bool:
@@ -93,7 +93,7 @@ def drain_ignores_deadlines(context: ReconcileContext, shutdown: Shutdown) -> bo
     """
     ends = forced_end(context, shutdown)
     ignores_timeout = context.machine.intent.on_drain_timeout is DrainTimeout.HOLD
-    return ignores_timeout and (ends is None or context.now_on_removal_clock < ends)
+    return ignores_timeout and (ends is None or context.now_without_clock_jumps < ends)
 
 
 def forced_end(context: ReconcileContext, shutdown: Shutdown) -> datetime | None:

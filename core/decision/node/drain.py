@@ -100,8 +100,8 @@ def drain_of(
     grace_limit = _grace_limit_seconds(node, deadline, now)
     owners = {controller_of(pod) for pod in remaining} if returning else set()
     still_returning = tuple([entry for entry in returning if entry.owner in owners])
-    # Here, an owner is a pod's controller, and `evicted_at` is the time of its pods' next eviction.
-    owners_in_back_off = {entry.owner for entry in still_returning if now < entry.evicted_at}
+    # Here, an owner is a pod's controller, and `next_eviction_at` is the time of its pods' next eviction.
+    owners_in_back_off = {entry.owner for entry in still_returning if now < entry.next_eviction_at}
     due_pods = [pod for pod in leaving if not pod.deleting and controller_of(pod) not in owners_in_back_off]
     return Drain(
         remaining_pods=remaining,
@@ -161,9 +161,11 @@ def forced_deletions(
 
     Labels that exempt a pod from a graceful drain do not apply. `returning` has the pod controllers (owners)
     that have replaced a pod on this Node. From the second replacement on, a controller's pods are skipped
-    until its back-off ends at `evicted_at`, to prevent a tight loop of deletions.
+    until its back-off ends at `next_eviction_at`, to prevent a tight loop of deletions.
     """
-    owners_in_back_off = {entry.owner for entry in returning if entry.times > 1 and now < entry.evicted_at}
+    owners_in_back_off = {
+        entry.owner for entry in returning if entry.times > 1 and now < entry.next_eviction_at
+    }
     return [
         forced_deletion(pod, node)
         for pod in pods

@@ -59,7 +59,7 @@ def drain_step(context: ReconcileContext, shutdown: Shutdown, node: NodeView) ->
     Node is empty or the time is up. The result also has `shutdown` with the drain's progress.
     """
     obs = context.obs
-    now = context.now_on_removal_clock
+    now = context.now_without_clock_jumps
     goes_on_after_timeout = drain_ignores_deadlines(context, shutdown)
     pods: tuple[PodView, ...] = value_of(obs.pods) or ()
     drain = drain_of(
@@ -148,7 +148,7 @@ def evict(context: ReconcileContext, step: DrainStep, node: NodeView, before_evi
         volumes_unreadable=volumes.why if isinstance(volumes, Unknown) else None,
     )
     read_volumes_at = (
-        add_clamped(context.now_on_removal_clock, VOLUME_POLL_INTERVAL) if drain.volumes else None
+        add_clamped(context.now_without_clock_jumps, VOLUME_POLL_INTERVAL) if drain.volumes else None
     )
     return leaving(
         context,

@@ -34,7 +34,7 @@ def leaving(
 
     `shutdown` is the new `status.shutdown`. `reclaim` replaces `status.reclaim` if it is given. The machine
     is requeued at the shutdown's deadline, and at each time in `wakes`. These times must be on the clock of
-    `context.now_on_removal_clock`, which ignores any change of the wall clock since the removal began.
+    `context.now_without_clock_jumps`, which ignores any change of the wall clock since the removal began.
     """
     if context.target.manner is Manner.NOW:
         reason = (

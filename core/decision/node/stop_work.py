@@ -50,9 +50,11 @@ def pod_deletions(context: ReconcileContext, node: NodeView) -> list[DeletePod]:
     A pod that its controller keeps replacing on this Node is skipped until its back-off ends.
     """
     if context.resets_host_after_loan:
-        deletions = forced_deletions(node, context.pods, context.obs.returning, context.now_on_removal_clock)
+        deletions = forced_deletions(
+            node, context.pods, context.obs.returning, context.now_without_clock_jumps
+        )
     else:
-        due = [pod for pod, at in stop_times(context) if at <= context.now_on_removal_clock]
+        due = [pod for pod, at in stop_times(context) if at <= context.now_without_clock_jumps]
         deletions = [confirmed_deletion(pod) for pod in due]
     return with_disruption_cause(deletions, cause_of_stop(context, node), node, context.pods)
 
@@ -67,31 +69,32 @@ def stop_times(context: ReconcileContext) -> list[tuple[PodView, datetime]]:
     for pod in context.pods:
         if has_to_go(pod) and not pod.deleting:
             entries = back_off(context, pod, longest=FIRST_WAIT)
-            # `times` counts the replacements. The first is deleted at once, a later one at `evicted_at`.
-            back_off_ends = [entry.evicted_at for entry in entries if entry.times > 1]
-            times.append((pod, min(back_off_ends, default=context.now_on_removal_clock)))
+            # `times` counts the replacements. The first is deleted at once, a later one at
+            # `next_eviction_at`.
+            back_off_ends = [entry.next_eviction_at for entry in entries if entry.times > 1]
+            times.append((pod, min(back_off_ends, default=context.now_without_clock_jumps)))
     return times
 
 
 def first_seen(context: ReconcileContext, pod: PodView) -> datetime:
-    """Return when the controller first saw a pod, on the clock of `context.now_on_removal_clock`.
+    """Return when the controller first saw a pod, on the clock of `context.now_without_clock_jumps`.
 
     A pod's drain deadline and back-off count from then. A pod without a recorded age counts as new.
     """
-    return add_clamped(context.now_on_removal_clock, -context.obs.pod_ages.get(pod.uid, timedelta()))
+    return add_clamped(context.now_without_clock_jumps, -context.obs.pod_ages.get(pod.uid, timedelta()))
 
 
 def back_off(context: ReconcileContext, pod: PodView, longest: timedelta) -> list[ReturningPods]:
     """Return the back-off entry of the pod's controller, as a list of at most one.
 
     A controller, such as a ReplicaSet, has an entry if it replaces its evicted pods on the same Node. The
-    entry's `evicted_at` says when to end the replacement. In the result, that time is at most `longest` after
-    `pod` was first seen, so newer pods cannot prolong the back-off.
+    entry's `next_eviction_at` says when to end the replacement. In the result, that time is at most `longest`
+    after `pod` was first seen, so newer pods cannot prolong the back-off.
     """
     latest_end = add_clamped(first_seen(context, pod), longest)
     owner = controller_of(pod)
     entries = [entry for entry in context.obs.returning if entry.owner == owner]
-    return [attrs.evolve(entry, evicted_at=min(entry.evicted_at, latest_end)) for entry in entries]
+    return [attrs.evolve(entry, evicted_at=min(entry.next_eviction_at, latest_end)) for entry in entries]
 
 
 class StopState(Enum):
@@ -128,7 +131,7 @@ def stop_step(context: ReconcileContext, shutdown: Shutdown, record: Reclaim) ->
     number of pods, when they were deleted, and which of them cannot be stopped.
     """
     obs = context.obs
-    now = context.now_on_removal_clock
+    now = context.now_without_clock_jumps
     pods = value_of(context.obs.pods)
     if _is_cluster_out_of_reach(obs):
         return StopStep(StopState.OUT_OF_REACH, shutdown, record)
@@ -168,7 +171,7 @@ def _wait_for_kubelet(
     `empty` says that the list of pods has no pod left to stop. If that list is from the cache, which may lack
     pods, return UNCONFIRMED instead of TIME_IS_UP.
     """
-    now = context.now_on_removal_clock
+    now = context.now_without_clock_jumps
     since = record.pods_deleted_at or record.observed_at or now
     until = add_clamped(since, context.policy.pod_stop_wait)
     # `now` is before `since` if the clock was set back. Do not wait then: the owner needs the host.

@@ -116,7 +116,7 @@ def _wait_for_first_answer(context: PlainContext, step: DrainStep, node: NodeVie
         return None
     half_of_drain = (deadline - started) / 2
     until = add_clamped(started, min(STALE_GRACE, half_of_drain))
-    if context.now_on_removal_clock >= until:
+    if context.now_without_clock_jumps >= until:
         return None
     text = messages.closing(node.name, messages.awaits_answer(context.verdict.message))
     return leaving(context, step.shutdown, reasons.GRACE_PERIOD_ACTIVE, text, wakes=(until,))
@@ -157,10 +157,10 @@ def _end_timed_out_drain(context: PlainContext, step: DrainStep, node: NodeView)
     kubelet can end the pods and free their volumes.
     """
     unmounts_end = add_clamped(
-        step.shutdown.drain_deadline or context.now_on_removal_clock, context.policy.unmount_wait
+        step.shutdown.drain_deadline or context.now_without_clock_jumps, context.policy.unmount_wait
     )
     deletions = [*overdue_deletions(step.drain, node), *grace_period_cuts(context, node)]
-    is_over = not deletions and context.now_on_removal_clock >= unmounts_end
+    is_over = not deletions and context.now_without_clock_jumps >= unmounts_end
     giving_back = steps.give_back(context, node, reclaim_record(context)) if is_over else ()
     text = messages.closing(node.name, drain_timed_out(step.left))
     actions = best_effort(*deletions, *giving_back)

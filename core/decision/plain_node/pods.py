@@ -109,9 +109,10 @@ def _has_pods_value(context: PlainContext, node: NodeView) -> ClosedPods | None:
         return ClosedPods.STAYING
     # If a workload keeps replacing its evicted pods, `has-pods` stays until the next eviction is due.
     # Otherwise each new pod would cost two patches: one to set the annotation, and one to remove it.
-    # `times` counts how often the pods came back, and `evicted_at` is the time of their next eviction.
+    # `times` counts how often the pods came back, and `next_eviction_at` is the time of their next eviction.
     expects_return = any(
-        entry.times > 1 and context.now_on_removal_clock < entry.evicted_at for entry in context.obs.returning
+        entry.times > 1 and context.now_without_clock_jumps < entry.next_eviction_at
+        for entry in context.obs.returning
     )
     return ClosedPods.ENDING if pods or (expects_return and HAS_PODS_ANNOTATION in node.annotations) else None
 
@@ -144,7 +145,7 @@ def next_pod_endings(context: PlainContext, node: NodeView, *, urgent: bool) -> 
     """
     actions: list[EvictPod | DeletePod] = [*grace_period_cuts(context, node)]
     pods = unwanted_pods(context)
-    now = context.now_on_removal_clock
+    now = context.now_without_clock_jumps
     due_times = [_deletion_deadline(context, pod) for pod in pods]
     if urgent:
         uids = {pod.uid for pod in pods}
@@ -153,11 +154,12 @@ def next_pod_endings(context: PlainContext, node: NodeView, *, urgent: bool) -> 
     else:
         for pod in pods:
             deadline = _deletion_deadline(context, pod)
-            # A pod that replaces an evicted pod is evicted only after a back-off, which ends at `evicted_at`.
+            # A pod that replaces an evicted pod is evicted only after a back-off, which ends at
+            # `next_eviction_at`.
             back_offs = back_off(context, pod, longest=LONGEST_WAIT)
             drain = drain_of(node, [pod], blocked=(), deadline=deadline, now=now, returning=back_offs)
             actions += overdue_deletions(drain, node) if now >= deadline else evictions(context, drain, node)
-            due_times += [entry.evicted_at for entry in back_offs]
+            due_times += [entry.next_eviction_at for entry in back_offs]
     # `now` and `due_times` ignore the jumps of the wall clock. A requeue needs the time on the wall clock.
     clock_jump = context.obs.clock_set_by
     return PodEndings(actions, requeue_times=[add_clamped(at, clock_jump) for at in due_times])
@@ -179,7 +181,7 @@ def must_keep_finalizer(context: PlainContext, node: NodeView) -> bool:
             continue
         if not pod.deleting:
             return True
-        if pod.has_long_grace and context.now_on_removal_clock < _deletion_deadline(context, pod):
+        if pod.has_long_grace and context.now_without_clock_jumps < _deletion_deadline(context, pod):
             return True
     return False
 
@@ -243,7 +245,7 @@ def _deletion_deadline(context: PlainContext, pod: PodView) -> datetime:
     That is the drain timeout after the controller first saw the pod. `onDrainTimeout: Hold` does not postpone
     the deletion: that setting protects the work of a loan, and this pod came after the loan.
     """
-    return drain_deadline(context.machine.intent, first_seen(context, pod), context.now_on_removal_clock)
+    return drain_deadline(context.machine.intent, first_seen(context, pod), context.now_without_clock_jumps)
 
 
 def _pods_to_go(context: PlainContext) -> list[PodView]:

@@ -83,7 +83,7 @@ def _by_removal(context: ReconcileContext, why: str) -> Return:
     # Each pair is a possible start of the removal, and the time allowed from then. The removal starts now
     # at the latest. It started earlier if its cause is older, as when the controller was down.
     starts = (
-        (context.now_on_removal_clock, _TIME_FOR_RESET if is_urgent else graceful_time),
+        (context.now_without_clock_jumps, _TIME_FOR_RESET if is_urgent else graceful_time),
         (unwanted_since(context), graceful_time),
         (urgent_since(context) if is_urgent else None, _TIME_FOR_RESET),
     )
@@ -93,12 +93,12 @@ def _by_removal(context: ReconcileContext, why: str) -> Return:
     # The observation has the deadline of the last decision, even if the write of status failed.
     previous_deadlines = filter(None, (context.status.return_deadline, context.obs.return_deadline))
     deadline = min([*deadlines, *previous_deadlines])
-    # The removal clock ignores jumps of the wall clock during the removal; `clock_set_by` is their sum.
+    # The deadlines ignore jumps of the wall clock during the removal; `clock_set_by` is their sum.
     deadline_by_wall_clock = add_clamped(deadline, context.obs.clock_set_by)
     return Return(
         deadline=deadline,
         late_at=deadline_by_wall_clock,
-        condition=_late_condition(deadline, why) if context.now_on_removal_clock >= deadline else None,
+        condition=_late_condition(deadline, why) if context.now_without_clock_jumps >= deadline else None,
     )
 
 

@@ -148,7 +148,7 @@ def wait_until_gone(context: CapiContext, shutdown: Shutdown) -> Plan:
         )
     # During a pause, only an urgent removal deletes objects.
     must_not_delete = context.paused_by is not None and shutdown.manner is Manner.GRACEFUL
-    leftover = next_leftover(context, is_leftover=lambda _role, _view: True, hands_off=must_not_delete)
+    leftover = next_leftover(context, is_leftover=lambda _role, _view: True, must_not_delete=must_not_delete)
     if leftover is None:
         return finish_removal(context)
     if leftover.unknown is not None:
@@ -183,7 +183,7 @@ def with_removal_timeout(
             the object's kind, the user gets the advice on the finalizer even before the time-out.
     """
     times_out_at = None if deadline is None else add_clamped(deadline, context.policy.cleanup_grace)
-    is_late = times_out_at is not None and context.now_on_removal_clock >= times_out_at
+    is_late = times_out_at is not None and context.now_without_clock_jumps >= times_out_at
     kind_is_unserved = unknown is not None and not unknown.served
     # If there is a time-out, it replaces the check for a stalled wait. So both branches clear
     # `remedy_if_stalled`, and its advice is shown only after the time-out, as `remedy`.
@@ -193,7 +193,7 @@ def with_removal_timeout(
             plan, reason=reasons.FINALIZER_CLEANUP_TIMED_OUT, remedy=remedy, remedy_if_stalled=""
         )
     elif times_out_at is not None:
-        # Requeue at the time-out. `clock_set_by` converts it from the removal's clock to the wall clock.
+        # Requeue at the time-out. `clock_set_by` converts it to the wall clock.
         plan = attrs.evolve(
             plan,
             requeue_times=(*plan.requeue_times, add_clamped(times_out_at, context.obs.clock_set_by)),

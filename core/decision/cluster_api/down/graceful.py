@@ -66,7 +66,7 @@ def _await_cluster_api(context: CapiContext, shutdown: Shutdown, capi: CapiMachi
     if context.paused_by is not None or drain_ignores_deadlines(context, shutdown):
         return plan
     skip_drain = annotate_to_skip_drain(context, capi)
-    if context.now_on_removal_clock >= deadline:
+    if context.now_without_clock_jumps >= deadline:
         return attrs.evolve(
             plan, groups=groups_of(skip_drain, _delete_remaining_pods(context, shutdown), *plan.groups)
         )
@@ -94,7 +94,7 @@ def _delete_remaining_pods(context: CapiContext, shutdown: Shutdown) -> Group | 
         pods,
         blocked=(),
         deadline=None,
-        now=context.now_on_removal_clock,
+        now=context.now_without_clock_jumps,
         returning=context.obs.returning,
     )
     return best_effort(*overdue_deletions(drain, node))
@@ -175,7 +175,7 @@ def _wait_for_node(context: CapiContext, shutdown: Shutdown, capi: CapiMachineVi
     else:
         reason = reasons.NODE_DRAINING
         why = "its pods have not been listed"
-    is_past_deadline = shutdown.deadline is not None and context.now_on_removal_clock >= shutdown.deadline
+    is_past_deadline = shutdown.deadline is not None and context.now_without_clock_jumps >= shutdown.deadline
     if is_past_deadline and not drain_ignores_deadlines(context, shutdown):
         why = messages.removal_timed_out(why)
         return delete_machine(context, shutdown, capi, why, reasons.NODE_DRAIN_TIMED_OUT)

@@ -35,12 +35,12 @@ class Remains:
 
 
 def next_leftover(
-    context: CapiContext, is_leftover: Callable[[Role, DependentView], bool], *, hands_off: bool
+    context: CapiContext, is_leftover: Callable[[Role, DependentView], bool], *, must_not_delete: bool
 ) -> Remains | None:
     """Return the next leftover infrastructure or bootstrap object to delete or wait for; None without one.
 
-    Only objects for which `is_leftover` returns true are considered. With `hands_off`, as during a pause,
-    nothing is deleted. If an object could not be read, the result only says why, in `unknown`.
+    Only objects for which `is_leftover` returns true are considered. With `must_not_delete`, as during a
+    pause, nothing is deleted. If an object could not be read, the result only says why, in `unknown`.
     """
     # The order of deletion is Machine, infrastructure, bootstrap. Before an object is deleted, live reads
     # must confirm that the missing objects before it are really gone.
@@ -56,7 +56,7 @@ def next_leftover(
             missing_earlier_parts[part] = known
         elif is_leftover(role, view):
             kind_and_name = f"{view.kind} {view.metadata.name}"
-            if view.metadata.deleting or hands_off:
+            if view.metadata.deleting or must_not_delete:
                 return Remains(what=kind_and_name)
             # `gone` is true only after a live read; a cache that lacks the object is no proof.
             parts_to_read = tuple(

@@ -111,7 +111,7 @@ def _clean_up_refused_spec(context: CapiContext) -> Plan | None:
 
 def _with_leftover_deleted(context: CapiContext, plan: Plan) -> Plan:
     """Extend a plan, so that it deletes the next leftover infrastructure or bootstrap object."""
-    leftover = next_leftover(context, is_leftover=lambda _role, _view: True, hands_off=False)
+    leftover = next_leftover(context, is_leftover=lambda _role, _view: True, must_not_delete=False)
     if leftover is None:
         return plan
     if leftover.parts_to_read:
@@ -126,7 +126,7 @@ def _wait_for_previous_machine(context: CapiContext) -> Plan | None:
         # A Machine that still reports an ended pause needs a patch, so that Cluster API works on it again.
         return _waiting_for(context, f"Machine {capi.metadata.name}", best_effort(*unpause(context, capi)))
     is_paused = context.paused_by is not None  # nothing is deleted during a pause
-    leftover = next_leftover(context, partial(_is_left_over, context), hands_off=is_paused)
+    leftover = next_leftover(context, partial(_is_left_over, context), must_not_delete=is_paused)
     if leftover is None:
         return None
     if leftover.parts_to_read:
