@@ -15,7 +15,7 @@ from fivespot.cli.output import echo_remarks
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.text import join_first_names
-from fivespot.core.tools.doctor.checks import warning
+from fivespot.core.tools.doctor.checks import CheckResult, warning
 from fivespot.core.tools.fleet import DEFAULT_NAMESPACE, Document, Fleet
 from fivespot.core.tools.selection import Selection
 from fivespot.core.tools.views.applying import applied, applied_pauses, in_namespace, namespaces_of
@@ -111,32 +111,19 @@ async def from_cluster(
 ) -> FleetChange:
     """Return the change that applying the manifests at `path` would make in the cluster.
 
-    By default, only the namespaces that the manifests name are compared, so that the user needs no permission
-    in others.
-
-    The API server computes the result in a dry run, with the options of `kubectl apply` in `flags`. This also
-    reads what the report warns of: outages, pauses, the Nodes of new machines, and the machines of other
-    namespaces, which may have the same hosts. `lease` has the namespace and the name of the controller's
-    Lease.
+    The API server computes the result in a dry run, with the options of `kubectl apply` in `flags`. The
+    function also reads what `5spot diff` warns of: outages, pauses, the Nodes of new machines, and the
+    machines of other namespaces. `lease` has the namespace and the name of the controller's Lease.
     """
-    from fivespot.adapters.kube.client.apply_preview import preview_apply  # noqa: PLC0415 - not for two paths
-    from fivespot.adapters.kube.client.errors import ApiError  # noqa: PLC0415
-    from fivespot.adapters.kube.client.fleet import read_fleet, read_other_machines  # noqa: PLC0415
+    # Import the client late: a comparison of two paths does not need it.
+    from fivespot.adapters.kube.client.apply_preview import preview_apply  # noqa: PLC0415
+    from fivespot.adapters.kube.client.fleet import read_fleet  # noqa: PLC0415
     from fivespot.adapters.kube.doctor.obstacles import read_nodes, read_obstacles  # noqa: PLC0415
 
     documents = _read_documents(path)
     async with await cluster.connect() as gateway:
         default_namespace = selection.namespace or gateway.namespace
-        named_namespaces = namespaces_of(
-            (in_namespace(each, default_namespace) for each in documents), allowed
-        )
-        if not named_namespaces:
-            # The manifests have no valid machine or provider. This call ends the command, and says why.
-            require_valid_fleet(Fleet.from_documents(documents, allowed=allowed), [path], "compared")
-        # The namespaces to compare; None stands for all namespaces.
-        scopes = (
-            [selection.scope()] if selection.namespace or selection.all_namespaces else [*named_namespaces]
-        )
+        scopes = _namespaces_to_compare(documents, path, selection, default_namespace, allowed)
         selections = [Selection(namespace=each, all_namespaces=each is None) for each in scopes]
         old = _checked_fleet(_joined(*[await read_fleet(gateway, each, allowed) for each in selections]))
         pauses_in_manifests = applied_pauses(in_namespace(each, default_namespace) for each in documents)
@@ -153,23 +140,54 @@ async def from_cluster(
         require_no_problems(new.problems or preview.refused, "compared")
         old, new = await _with_missing_providers(gateway, old, new, scopes)
         obstacles = await read_obstacles(gateway, new.machines, *lease)
-        nodes, unread = await read_nodes(gateway, new_nodes(old, new))
-        obstacles = attrs.evolve(obstacles, unread=(*obstacles.unread, *unread))
-        others = Fleet()
-        try:
-            compares_all_namespaces = None in scopes
-            if not compares_all_namespaces:
-                others = await read_other_machines(gateway, map(str, scopes), allowed)
-        except ApiError as error:
-            # The unread machines matter only if the change adds a host, which one of them may have too.
-            old_hosts = {each.view.host for each in old.machines}
-            if any(each.view.host not in old_hosts for each in new.machines):
-                unknown = warning("hosts of other namespaces", f"could not be checked: {error}", "")
-                obstacles = attrs.evolve(obstacles, unread=(*obstacles.unread, unknown))
+        nodes, node_warnings = await read_nodes(gateway, new_nodes(old, new))
+        others, host_warnings = await _read_unselected_machines(gateway, old, new, scopes, allowed)
+        obstacles = attrs.evolve(obstacles, unread=(*obstacles.unread, *node_warnings, *host_warnings))
         await use_sandbox_clock_if_any(gateway)
     guesses = tuple(_guess_warnings(preview, old, new, allowed))
     new = new.with_pauses(obstacles.pauses).with_pauses(pauses_in_manifests)
     return FleetChange(old.with_pauses(obstacles.pauses), new, obstacles, others, guesses, nodes)
+
+
+def _namespaces_to_compare(
+    documents: list[Document], path: str, selection: Selection, default_namespace: str, allowed: AllowedGroups
+) -> list[str | None]:
+    """Return the namespace that the user has selected, or `[None]` for all namespaces.
+
+    Without such a selection, return the namespaces of the `documents`, so that the user needs no permission
+    in other namespaces. `path` is where the documents come from, for messages.
+    """
+    named_namespaces = namespaces_of((in_namespace(each, default_namespace) for each in documents), allowed)
+    if not named_namespaces:
+        # The documents have no valid machine or provider. This call ends the command, and says why.
+        require_valid_fleet(Fleet.from_documents(documents, allowed=allowed), [path], "compared")
+    if selection.namespace or selection.all_namespaces:
+        return [selection.scope()]
+    return [*named_namespaces]
+
+
+async def _read_unselected_machines(
+    gateway: "Gateway", old: Fleet, new: Fleet, scopes: Sequence[str | None], allowed: AllowedGroups
+) -> tuple[Fleet, tuple[CheckResult, ...]]:
+    """Return the machines outside the compared namespaces `scopes`, and warnings about a failed read.
+
+    Such a machine may have the same host as a machine that the change from `old` to `new` adds. So a failed
+    read causes a warning only if the change adds a host.
+    """
+    from fivespot.adapters.kube.client.errors import ApiError  # noqa: PLC0415 - only for a cluster
+    from fivespot.adapters.kube.client.fleet import read_other_machines  # noqa: PLC0415
+
+    compares_all_namespaces = None in scopes
+    if compares_all_namespaces:
+        return Fleet(), ()
+    try:
+        return await read_other_machines(gateway, map(str, scopes), allowed), ()
+    except ApiError as error:
+        old_hosts = {each.view.host for each in old.machines}
+        adds_host = any(each.view.host not in old_hosts for each in new.machines)
+        if not adds_host:
+            return Fleet(), ()
+        return Fleet(), (warning("hosts of other namespaces", f"could not be checked: {error}", ""),)
 
 
 async def _with_missing_providers(
@@ -177,10 +195,10 @@ async def _with_missing_providers(
 ) -> tuple[Fleet, Fleet]:
     """If a machine of `new` names a provider that `new` lacks, read the missing ones into both fleets.
 
-    Such a provider may have been left unread because no stored machine uses its third-party kind. `scopes`
-    are the namespaces to read; None stands for all namespaces.
+    The first read of the cluster skips each third-party kind of provider that no stored machine uses.
+    `scopes` are the namespaces to read; None stands for all namespaces.
     """
-    from fivespot.adapters.kube.client.fleet import with_providers  # noqa: PLC0415 - not for two paths
+    from fivespot.adapters.kube.client.fleet import with_providers  # noqa: PLC0415 - only for a cluster
 
     known = {provider.key for provider in new.providers}
     if all(machine.provider_key in known for machine in new.machines):

@@ -103,9 +103,10 @@ def perform(world: ApiWorld, info: RequestInfo, content: Content) -> tuple[int, 
         raise Refused(
             413, "RequestEntityTooLarge", f"Request entity too large: limit is {_MAX_BODY_BYTES}", {}
         )
-    # An eviction is the only subresource that can be created, and it allows no other verb.
+    # No subresource can be deleted. Only an eviction can be created, and an eviction allows no other verb.
     if info.subresource and info.verb in ("create", "delete"):
-        if info.subresource != "eviction" or info.verb != "create":
+        creates_eviction = info.subresource == "eviction" and info.verb == "create"
+        if not creates_eviction:
             raise method_not_allowed()
         return 201, evicting.evict(world, target, _decode_body(target, content))
     if info.subresource == "eviction":

@@ -161,6 +161,7 @@ def suspend() -> None:
 
 
 def _request_suspend(bus: DBusConnection, logind: DBusAddress) -> None:
+    """Ask logind to suspend the host, and to respect other programs' sleep locks if its version can."""
     try:
         call(bus, logind, "SuspendWithFlags", "t", _HEED_OTHER_LOCKS)
     except DBusErrorResponse as error:

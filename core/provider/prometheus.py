@@ -50,7 +50,7 @@ class QueryLogic:
         is_too_recent = inputs.published_active is not None and history.lasted_seconds < self.query.hold
         active = inputs.published_active if is_too_recent else result.active
         word, opposite = ("true", "false") if active else ("false", "true")
-        # The message is the same whether or not the result is too recent: a change would cost a status write.
+        # Add the suffix even if the result is not too recent: a changing message would cost status writes.
         suffix = f", or has not been {opposite} for {self.query.hold} s yet" if self.query.hold else ""
         return LogicAnswer(
             active=active,

@@ -125,8 +125,8 @@ class NodeHistory:
         """Return until when to delay a Node write that another program keeps undoing; None to write now.
 
         Without the delay, the controller and that program would flood the API server. An `urgent` write, for
-        a reclaim or the kill switch, waits at most a second. A delay also starts or extends the failure that
-        `report` returns for the status. Times are monotonic.
+        a reclaim or the kill switch, waits at most a second. `changes` is what `action` changes on the Node.
+        Times are monotonic.
         """
         keys = _most_important_keys(changes)
         longest_delay = _LONGEST_URGENT_DELAY if urgent else _LONGEST_DELAY
@@ -136,6 +136,16 @@ class NodeHistory:
         write_at = min(each.next_write_at(now, longest_delay) for each in repeats)
         if write_at <= now:
             return None
+        self._report_delay(action, keys, now, write_at, urgent=urgent)
+        return write_at
+
+    def _report_delay(
+        self, action: NodeWrite, keys: list[Key], now: float, write_at: float, *, urgent: bool
+    ) -> None:
+        """Start or extend the failure that `report` returns, because `action` is delayed until `write_at`.
+
+        `keys` are the parts of the Node whose changes another program has undone.
+        """
         is_already_reported = self.report(now, urgent=urgent) is not None
         if not is_already_reported:
             self._report = StepFailed(action, "Undone", _undone_message(keys), retry_after=write_at - now)
@@ -143,7 +153,6 @@ class NodeHistory:
             self._report_until = write_at
         # The report outlasts the delayed write, so that the status does not flap between two repeats.
         self._report_until = max(self._report_until, write_at + _CALM_AFTER)
-        return write_at
 
     def wrote(self, changes: Changes, now: float, *, urgent: bool) -> None:
         """Record a successful write to the Node, and count each change that repeats our last one.

@@ -24,9 +24,14 @@ _ENDLESS = -EARLIEST_DAY
 def compile_local_timeline(spec: ScheduleSpec) -> Line:
     """Compile a schedule's spec into the local times at which it is active, without regard to its zone.
 
-    For each date, the first of these decides: `enabled: false`, `validFrom` and `validThrough`, an override's
-    windows, holidays, the usual hours. An override's `open` and `close`, and early closes, then clip the
-    windows. Consecutive dates with the same rule form a span that follows one weekly pattern.
+    The windows of a date come from the first of these rules that applies:
+
+    1. `enabled: false`, or a date outside `validFrom` to `validThrough`: no windows.
+    2. An override with its own windows.
+    3. A holiday: no windows.
+    4. The usual hours, clipped by an early close.
+
+    An override's `open` and `close` also clip the windows.
     """
     if isinstance(spec, TimeBasedSpec) and not spec.enabled:
         return NEVER_ACTIVE_WEEK
@@ -65,6 +70,7 @@ def compile_local_timeline(spec: ScheduleSpec) -> Line:
             return NEVER_ACTIVE_WEEK
         return week_for_rule(override_index, early_closes.get(day))
 
+    # A span is a run of dates that follow one weekly pattern. `Dated` is a timeline of several spans.
     changes = _days_of_change([valid, *holidays, *override_days, *(Days(day, day) for day in early_closes)])
     spans = _spans(changes, week_on)
     return spans[0].week if len(spans) == 1 else Dated(spans)

@@ -126,7 +126,7 @@ class EventRecorder:
         series.count += 1
         series.last_monotonic = now
         series.last_at = wall_time
-        skips_repetition = series.count > 1 and not self._repeats
+        skips_repetition = series.count > 1 and not self._repeats  # `_repeats`: publish repetitions
         if series.is_queued or skips_repetition:
             return
         try:
@@ -195,7 +195,7 @@ class EventRecorder:
         """Create an Event, or patch its count and last time if the server has it from an earlier repeat."""
         body = self._body(series)
         namespace = body["metadata"]["namespace"]
-        # An Event that happened once has no series.
+        # The Event's field `series` counts repetitions. `_repeats` says whether this recorder publishes them.
         series_field = None
         if series.count > 1 and self._repeats:
             series_field = {"count": series.count, "lastObservedTime": micro_time(series.last_at)}

@@ -67,12 +67,14 @@ def on_node_read(state: AgentState, _event: NodeRead, clocks: Clocks) -> StepRes
     A valid list is stored, so that the agent has it after a boot without a network.
     """
     if not state.request_would_end_pods:
-        # Programs that are found now request nothing. Scan all processes again once a request would end pods.
+        # The agent does not request the host for a program that it finds now. Forget the last full scan, so
+        # that a new full scan finds such a program once a request would end pods.
         state = _without_scanned_loan(state)
     if state.settings.list_file or state.node is None:
         return StepResult(state)
-    # The controller writes newer keys as comments, for old agents. Uncomment them before the list is stored:
-    # the stored copy may be read as an ordinary file, in which comments have no effect, as after a rollback.
+    # The controller writes the list's newer keys as comments, so that old agents skip them. Uncomment the
+    # keys that this agent knows. Otherwise they would have no effect if the stored list is later read as an
+    # ordinary file, as after a rollback.
     text = with_known_keys(state.node.config_text)
     if text == state.scans.node_config_text:
         return StepResult(state)
@@ -138,8 +140,9 @@ def on_scan_finished(state: AgentState, event: ScanFinished, clocks: Clocks) -> 
         result = Heartbeat(digest=list_digest(scans.config), owner_first=event.owner_first)
         scans = evolve(scans, heartbeat_part=result, finished_at=clocks.uptime)
     had_no_result = state.scans.heartbeat_part is None  # as after the start, or during a full scan
-    updates_readyz = event.why_incomplete != state.scans.why_incomplete or had_no_result
-    actions = (SetProblem("processes", event.why_incomplete),) if updates_readyz else ()
+    has_problem_changed = event.why_incomplete != state.scans.why_incomplete
+    update_readyz = SetProblem("processes", event.why_incomplete)  # after a complete scan: no problem
+    actions = (update_readyz,) if has_problem_changed or had_no_result else ()
     return StepResult(evolve(state, scans=scans), actions)
 
 

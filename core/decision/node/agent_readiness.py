@@ -80,7 +80,7 @@ def agent_readiness(context: ReconcileContext) -> Readiness:
         return _with_taint_in_message(readiness) if _is_unwatched(context) else readiness
     if stored is None or not isinstance(context.node, Unknown):
         return _NO_AGENT
-    # The Node cannot be read.
+    # The Node cannot be read. Keep a stored state that is no problem only until the grace period ends.
     until = _heartbeat_expiry(context, _UNREADABLE_NODE_GRACE)
     if stored.reason in AGENT_PROBLEMS or (until is not None and context.now < until):
         return Readiness(ConditionState(stored.status, stored.reason, stored.message), until)
@@ -151,7 +151,7 @@ def _readiness_from_heartbeat(
 ) -> Readiness:
     """Derive AgentReady from the Node's heartbeat.
 
-    The first problem counts: no heartbeat, a silent agent, a host that stops, an outdated configuration, a
+    Report the first of these: no heartbeat, a silent agent, a host that stops, an outdated configuration, a
     failing feature, or a desktop that reports no lock. The result also says when to check again. `stored` is
     the AgentReady that status has now.
     """
@@ -161,14 +161,10 @@ def _readiness_from_heartbeat(
         text = messages.agent_not_seen(node.name, spec, lent=context.loan_goes_on)
         problem = ConditionState("Unknown", reasons.AGENT_NOT_SEEN, text)
         return _starting_or_problem(context, stored, starting, problem)
-    # A heartbeat that was on the Node before this controller started may have any age.
-    # So until the agent has renewed it, the reason of the stored condition counts.
-    measured_age = context.obs.heartbeat  # None if the caller measures no age; the heartbeat is then new
-    renewed = measured_age is None or measured_age.renewed
     stored_reason = stored.reason if stored is not None else ""
     silent_at = _heartbeat_expiry(context, context.policy.agent_silent_after)
     has_timed_out = silent_at is not None and context.now >= silent_at
-    is_still_silent = not renewed and stored_reason == reasons.AGENT_SILENT
+    is_still_silent = stored_reason == reasons.AGENT_SILENT and _may_heartbeat_be_old(context)
     if has_timed_out or is_still_silent:
         text = messages.agent_silent(node.name, spec, lent=context.loan_goes_on)
         return Readiness(ConditionState("False", reasons.AGENT_SILENT, text))
@@ -184,15 +180,25 @@ def _readiness_from_heartbeat(
         return Readiness(failure, silent_at)
     check_at = silent_at
     if beat.owner_report is OwnerReport.LOCK_UNREPORTED and not context.loan_goes_on:
-        # Until the desktop reports a screen lock, only a logout counts. Warn if that takes too long.
+        # Until the desktop reports its first screen lock, the owner counts as away only after a logout.
+        # Warn if that first lock is overdue.
         warn_at = _lock_overdue_at(context, stored)
         if warn_at <= context.now:
             text = messages.lock_not_reported(node.name)
             return Readiness(ConditionState("False", reasons.LOCK_NOT_REPORTED, text), silent_at)
         check_at = _earliest(silent_at, warn_at)
-    if renewed or stored_reason == reasons.AGENT_WATCHING:
-        return _watching_readiness(node, spec, beat, check_at)
-    return Readiness(starting, check_at)
+    if stored_reason != reasons.AGENT_WATCHING and _may_heartbeat_be_old(context):
+        return Readiness(starting, check_at)  # only a new heartbeat proves that the agent runs
+    return _watching_readiness(node, spec, beat, check_at)
+
+
+def _may_heartbeat_be_old(context: ReconcileContext) -> bool:
+    """Whether this controller has not yet seen the agent renew the heartbeat, which may then have any age.
+
+    If the observation has no measurement of the heartbeat's age, the heartbeat counts as new.
+    """
+    measurement = context.obs.heartbeat
+    return measurement is not None and not measurement.renewed
 
 
 def _earliest(*times: datetime | None) -> datetime | None:

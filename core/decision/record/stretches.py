@@ -55,8 +55,9 @@ def stretches_since(
     begins where the previous one ends.
     """
     if outage is not None and (ended_at := _end_of(outage, record)) is not None:
+        # The known outage has ended. Count it first, then look for signs of another outage.
         yield from _until_end_of_outage(record, outage, min(ended_at, now))
-        outage = None  # this outage is over and counted
+        outage = None
     outage_start = _outage_start(record, conditions, now, outage)
     if outage_start is None:
         yield from _with_controller(record, now, present)
@@ -173,25 +174,16 @@ def _without_controller(
 ) -> Iterator[Stretch]:
     """Yield the stretches from `outage_start` to `now`, a time in which no controller was running.
 
-    The stored offer is known to last until the schedule's announced change. The `present` offer is known
-    since the provider last changed its answer. The time in between is `_UNWATCHED`: the host may or may not
-    have been offered. Time in which the host was offered is `_LENT` if the same loan went on throughout, and
-    else `_UNKNOWN`. A Stretch names only its end.
+    A Stretch names only its end. In an `_UNWATCHED` stretch, it is not known whether the host was offered.
     """
-    before = state_of(record)
-    after = present.state
-    was_lent = present.has_stayed_open and _was_lent_throughout(
-        record, outage_start, present.ready_changed_at
-    )
-    while_offered = _LENT if was_lent else _UNKNOWN
-    first_use = while_offered if before.is_offered else before
-    last_use = while_offered if after.is_offered else after
+    first_use, last_use = _first_and_last_use(record, outage_start, present)
     announced_at = record.offer_changes_at
-    answer_changed_at = (
-        present.answer_changed_at if _is_after(present.answer_changed_at, outage_start) else None
-    )
-    has_offer_changed = before.is_offered != after.is_offered
+    has_new_answer = _is_after(present.answer_changed_at, outage_start)
+    answer_changed_at = present.answer_changed_at if has_new_answer else None
+    has_offer_changed = state_of(record).is_offered != present.state.is_offered
+    is_present_use_unknown = present.state == _UNWATCHED
     if announced_at is not None and announced_at <= now:
+        # The schedule had announced a change for `announced_at`. The stored offer lasted until then.
         yield Stretch(announced_at, first_use)
         if answer_changed_at is not None and answer_changed_at - announced_at > _MAX_GAP_WITHOUT_OUTAGE:
             # The answer last changed well after the announced time, and perhaps also in between.
@@ -200,8 +192,8 @@ def _without_controller(
             # The offer is the same despite the announced change, so it may have changed back at any time.
             yield Stretch(now, _UNWATCHED)
         yield Stretch(now, last_use)  # empty if the previous stretch already ends at `now`
-    elif after == _UNWATCHED:
-        # The present use is not known. If a change is announced for later, the stored offer still lasts.
+    elif is_present_use_unknown:
+        # If a change is announced for later, the stored offer still lasts.
         yield Stretch(now, first_use if announced_at is not None else _UNWATCHED)
     elif answer_changed_at is not None:
         # The answer has changed without an announcement, and perhaps more than once.
@@ -210,3 +202,21 @@ def _without_controller(
     else:
         # No time of a change is known. So if the offer has changed, that may have happened at any time.
         yield Stretch(now, _UNWATCHED if has_offer_changed else first_use)
+
+
+def _first_and_last_use(
+    record: MachineRecord, outage_start: datetime, present: SeenNow
+) -> tuple[UseAndReason, UseAndReason]:
+    """Return the use to record for the beginning of an outage, and the use for its end.
+
+    These are the stored and the present use, unless the host was offered. An offered host counts as lent if
+    the same loan went on throughout the outage. Otherwise its use is unknown.
+    """
+    stored = state_of(record)
+    was_lent = present.has_stayed_open and _was_lent_throughout(
+        record, outage_start, present.ready_changed_at
+    )
+    use_while_offered = _LENT if was_lent else _UNKNOWN
+    first_use = use_while_offered if stored.is_offered else stored
+    last_use = use_while_offered if present.state.is_offered else present.state
+    return first_use, last_use

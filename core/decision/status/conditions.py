@@ -63,19 +63,19 @@ def conditions_of(sources: Sources, phase: str | None) -> tuple[tuple[Condition,
     by_type = {entry.type: entry for entry in stored}
     has_changed = False
     warnings = []
-    # Each row has the function that computes one type of condition. If that returns None, `is_removed`
-    # decides whether the stored condition is removed or stays.
-    for of_type, state_of, is_removed, warns in _TABLE:
-        state = state_of(sources)
+    for of_type, compute_state, should_remove_stored, warns_of_problems in _TABLE:
+        state = compute_state(sources)
         old = by_type.get(of_type)
-        if state is None:
-            if old is not None and is_removed(sources):
+        if state is None:  # nothing to report for this type
+            if old is not None and should_remove_stored(sources):
                 del by_type[of_type]
                 has_changed = True
-        elif _set_condition(context, by_type, of_type, state):
+            continue
+        is_updated = _set_condition(context, by_type, of_type, state)
+        if is_updated:
             has_changed = True
             has_new_message = old is None or old.message != by_type[of_type].message
-            if warns and _is_problem(state) and has_new_message:
+            if warns_of_problems and _is_problem(state) and has_new_message:
                 warnings.append(Event(state.reason, state.message))
     # AsWanted comes last, because it sums up the other conditions.
     has_changed |= _set_condition(context, by_type, reasons.AS_WANTED, as_wanted(phase, by_type))
@@ -154,7 +154,7 @@ def _override_events(context: ReconcileContext) -> tuple[Event, ...]:
         # An earlier release wrote no OverrideValid, so take the override's message from Scheduled.
         before = condition(context.status.conditions, reasons.SCHEDULED)
     if before is None or before.reason == reasons.OVERRIDE_IGNORED:
-        return ()
+        return ()  # there was no override, or it had no effect
     return (Event(reasons.OVERRIDE_REMOVED, messages.override_removed(before.message, context.target.why)),)
 
 
@@ -181,15 +181,11 @@ def _scheduled(sources: Sources) -> ConditionState:
 def _resolved(sources: Sources) -> ConditionState | None:
     """Return the condition SpotScheduleResolved; None to keep the stored one.
 
-    It says whether the provider has a usable answer, and warns if an announced change is overdue. The stored
-    condition stays while there is no usable answer, but `status.spotSchedule` does not report that yet.
+    The condition says whether the provider has a usable answer, and warns if an announced change is overdue.
     """
     context = sources.context
     schedule_status = context.schedule_status  # the new `status.spotSchedule`
-    # The new status is the very object that is stored if the decision has left it untouched.
-    keeps_stored_answer = schedule_status is context.status.spot_schedule
-    is_briefly_stale = context.verdict.active is None and keeps_stored_answer
-    if schedule_status.reason is None or is_briefly_stale:
+    if schedule_status.reason is None or _is_missing_answer_unreported(context):
         return None
     overdue = overdue_at(context.verdict)
     if overdue is not None and context.now >= overdue:
@@ -197,6 +193,12 @@ def _resolved(sources: Sources) -> ConditionState | None:
     return ConditionState(
         "True" if schedule_status.resolved else "False", schedule_status.reason, schedule_status.message or ""
     )
+
+
+def _is_missing_answer_unreported(context: ReconcileContext) -> bool:
+    """Whether the provider has no usable answer, but the decision leaves `status.spotSchedule` as stored."""
+    is_left_as_stored = context.schedule_status is context.status.spot_schedule
+    return context.verdict.active is None and is_left_as_stored
 
 
 def _machine_ready(sources: Sources) -> ConditionState | None:

@@ -7,6 +7,7 @@ import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
+from fivespot.core.api.machine_record import MachineRecord
 from fivespot.core.api.machine_status import LastJoin, ScheduledMachineStatus, Taint
 from fivespot.core.decision import messages
 from fivespot.core.decision.actions import Event
@@ -56,29 +57,21 @@ def report(context: ReconcileContext, plan: Plan, findings: Findings) -> Report:
     The result also has the Events for what has changed, and the times at which the status may change through
     time alone. `findings` has the facts that Cluster API machines and plain Nodes each determine differently.
     """
-    failure = context.obs.failure
-    error_at = None
-    # Two kinds of failed steps never change the phase: setting up the node agent, and copying a hold to the
-    # Node. They are only logged and retried.
-    if failure is not None and failure.kind not in (StepKind.AGENT, StepKind.COPY_HOLD):
-        plan, error_at = _overlay_failure(context, plan, failure)
+    plan, error_at = _overlay_failure(context, plan)
     stored = context.status
     phase = phase_of(context.goal, plan.state, stored.phase)
     ready = phase == Phase.ACTIVE.value and _node_ready(context, plan)
     upcoming = _next_changes(context)
     message = _status_message(context, plan, findings)
-    due_back = return_deadline_of(context, node_stays=findings.node_stays)
+    host_return = return_deadline_of(context, node_stays=findings.node_stays)
     agent = agent_readiness(context)
     # This adds the condition NodeUndisturbed if a pressure taint or a foreign cordon keeps pods away.
     plan, pressure_recheck_at = with_node_that_takes_no_pods(context, plan)
     ready_condition = ConditionState("True" if ready else "False", plan.reason, message or "")
-    sources = Sources(context, plan, findings, ready=ready_condition, late=due_back.condition, agent=agent)
+    sources = Sources(context, plan, findings, ready=ready_condition, late=host_return.condition, agent=agent)
     conditions, condition_events = conditions_of(sources, phase)
     loan_began = context.loan_began_at
     last_join, failed_joins = _join_history(context, loan_began, ready=ready)
-    # `access_lost` is set while the kubeconfig is unreadable, but the old connection is still in use.
-    uses_old_connection = context.obs.access_lost is not None
-    removes_record = context.obs.keeps_record is False  # None leaves the stored record as it is
     status = ScheduledMachineStatus(
         phase=phase,
         ready=ready,
@@ -102,14 +95,14 @@ def report(context: ReconcileContext, plan: Plan, findings: Findings) -> Report:
         next_cleanup=upcoming.cleanup,
         next_transition=upcoming.transition,
         kept_until=context.facts.owner_need.host.kept_until,
-        connection_kept=uses_old_connection if unreachable(conditions) else None,
-        return_deadline=due_back.deadline,
+        connection_kept=_uses_old_connection(context) if unreachable(conditions) else None,
+        return_deadline=host_return.deadline,
         spot_schedule=context.schedule_status,
         spec_check=findings.spec_check,
         shutdown=plan.shutdown,
         reclaim=plan.reclaim,
         provisioning=plan.provisioning,
-        record=None if removes_record else stored.record,
+        record=_stored_record_unless_disabled(context),
     )
     has_changed = status != stored
     throttled_until = _throttled_until(context, status) if has_changed else None
@@ -122,9 +115,9 @@ def report(context: ReconcileContext, plan: Plan, findings: Findings) -> Report:
     return Report(
         status=status,
         events=_change_events(context, status, plan, condition_events) if has_changed else (),
-        late_at=due_back.late_at,
+        late_at=host_return.late_at,
         requeue_times=(
-            due_back.late_at,
+            host_return.late_at,
             agent.until,
             pressure_recheck_at,
             error_at,
@@ -133,6 +126,19 @@ def report(context: ReconcileContext, plan: Plan, findings: Findings) -> Report:
             verdicts.stale_until(context.verdict, context.now),
         ),
     )
+
+
+def _uses_old_connection(context: ReconcileContext) -> bool:
+    """Whether the kubeconfig of the Node's cluster is unreadable, but the old connection is still in use."""
+    return context.obs.access_lost is not None
+
+
+def _stored_record_unless_disabled(context: ReconcileContext) -> MachineRecord | None:
+    """Return the stored `status.record`; None, which removes it, if the controller keeps no records.
+
+    If `keeps_record` is None, the record is neither updated nor removed.
+    """
+    return None if context.obs.keeps_record is False else context.status.record
 
 
 def _status_message(context: ReconcileContext, plan: Plan, findings: Findings) -> str | None:
@@ -151,12 +157,16 @@ def _status_message(context: ReconcileContext, plan: Plan, findings: Findings) -
     return message
 
 
-def _overlay_failure(context: ReconcileContext, plan: Plan, failure: Failure) -> tuple[Plan, datetime | None]:
+def _overlay_failure(context: ReconcileContext, plan: Plan) -> tuple[Plan, datetime | None]:
     """Return the plan changed to report a failed step, and when that failure will set the phase Error.
 
-    A step that keeps failing, or that no retry can fix, sets the phase Error now; then the time is None. The
-    actions are still retried.
+    The time is None if there is no failure to report, or if the plan sets the phase Error now. It does so for
+    a step that keeps failing, or that no retry can fix. The actions are still retried.
     """
+    failure = context.obs.failure
+    # A failure to set up the node agent, or to copy a hold to the Node, is only logged and retried.
+    if failure is None or failure.kind in (StepKind.AGENT, StepKind.COPY_HOLD):
+        return plan, None
     error_at = add_clamped(failure.since, context.policy.error_after)
     reason = _failure_reason(failure)
     message = messages.step_failed(failure.step, failure.message)
@@ -204,19 +214,17 @@ def _join_history(
     if loan_began is None:
         return stored.last_join, failed_joins
     is_new_loan = loan_began != stored.last_scheduled_time
-    # A plain Node that is found open has a loan even if it should not be lent. That loan is no join.
+    # A plain Node that is found open has a loan even if the machine should not be lent. Do not count that.
     if is_new_loan and context.target.up:
         failed_joins = (failed_joins or 0) + 1
-    if not ready or not failed_joins:
+    is_join_pending = bool(failed_joins)  # a counted loan has not had a ready Node yet
+    if not (is_join_pending and ready):
         return stored.last_join, failed_joins
     # Record the join only for a recent loan. The host of an older loan, such as that of an adopted Machine,
     # did not join just now.
-    has_just_joined = (
-        loan_began <= context.now <= add_clamped(loan_began, context.policy.provisioning_timeout)
-    )
-    if has_just_joined:
-        return LastJoin(started_at=loan_began, joined_at=context.now), None
-    return stored.last_join, None
+    is_loan_recent = loan_began <= context.now <= add_clamped(loan_began, context.policy.provisioning_timeout)
+    last_join = LastJoin(started_at=loan_began, joined_at=context.now) if is_loan_recent else stored.last_join
+    return last_join, None
 
 
 def _applied_taints(plan: Plan, stored: ScheduledMachineStatus) -> tuple[Taint, ...]:
@@ -257,8 +265,9 @@ def _next_loan(
 ) -> datetime | None:
     """Return when the next loan can begin, postponed to the end of the owner's keep; None if unknown.
 
-    `planned_at` is when the loan would begin without a keep. `changes_at` is the schedule's next change. When
-    the keep ends, the host is lent only if the schedule is active, or an override `on` applies.
+    `planned_at` is when the loan would begin without a keep. `changes_at` is the schedule's next change.
+    With a keep, the result is None unless the host is known to be offered at the postponed time: by the
+    schedule, or else by an override `on`.
     """
     kept_until = context.facts.owner_need.host.kept_until
     if kept_until is None:
@@ -303,10 +312,7 @@ def _change_events(
     new_ready = condition(status.conditions, reasons.READY)
     if new_ready is None or any(event.reason == new_ready.reason for event in events):
         return events
-    if (
-        old_ready is not None
-        and old_ready.reason == new_ready.reason
-        and status.phase == context.status.phase
-    ):
+    has_same_reason = old_ready is not None and old_ready.reason == new_ready.reason
+    if has_same_reason and status.phase == context.status.phase:
         return events
     return (*events, Event(new_ready.reason, f"{status.phase}: {new_ready.message}"))

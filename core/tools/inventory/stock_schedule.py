@@ -41,9 +41,8 @@ def with_stored_schedule(
 ) -> Output:
     """Keep the built-in (stock) schedule of `5spot init` from replacing the cluster's one of the same name.
 
-    Return `wanted` unchanged if no stored schedule conflicts with it. Otherwise the machines follow the
-    stored schedule, and a note says so. The exception is a `--timezone` that differs from the stored
-    schedule's: the machines then get a new schedule, unless the user has chosen the stored schedule.
+    Return `wanted` unchanged if no stored schedule conflicts with it. Otherwise return machines that follow
+    the stored schedule or a renamed stock schedule, with a note that says so.
 
     Args:
         wanted: the stock schedule and its machines, in one namespace.
@@ -54,7 +53,7 @@ def with_stored_schedule(
     (schedule,) = wanted.providers
     name = schedule["metadata"]["name"]
     namesakes = [body for body in stored if body["metadata"]["name"] == name and body["kind"] != MACHINE_KIND]
-    namesake = next((body for body in namesakes if body["kind"] == TIME_BASED.name), None)
+    # `--schedule NAME` may name a stored schedule of another kind than the stock schedule's.
     other_kind_reference = (
         _reference_to_other_kind(name, namesakes, [*updated, *stored]) if stock.has_name else None
     )
@@ -66,6 +65,7 @@ def with_stored_schedule(
             follows_stored=True,
             notes=[note],
         )
+    namesake = next((body for body in namesakes if body["kind"] == TIME_BASED.name), None)
     if namesake is None or not differing_fields(schedule, namesake):
         return wanted
     # The user has named the stored schedule with `--schedule`, or an updated machine follows it already.
@@ -73,14 +73,27 @@ def with_stored_schedule(
     has_other_zone = stock.has_zone and zones.canonical(_zone(namesake)) != zones.canonical(_zone(schedule))
     if has_other_zone and not has_chosen_stored:
         return _with_zone_in_name(wanted, stock, stored, _zone(namesake))
+    return _following_stored(
+        wanted, namesake, ignores_timezone=has_other_zone, is_chosen_by_user=has_chosen_stored
+    )
+
+
+def _following_stored(
+    wanted: Output, namesake: Manifest, *, ignores_timezone: bool, is_chosen_by_user: bool
+) -> Output:
+    """Return `wanted` with the stored schedule `namesake` in place of the stock schedule, and a note.
+
+    The note is a warning if the stored schedule has another zone than `--timezone` (`ignores_timezone`), or
+    if the user has not chosen that schedule.
+    """
     hours = provider_spec_text(namesake)
     note = f"the machines follow the cluster's {label_of(namesake)}, which is not changed: {hours}"
-    if has_other_zone:
+    if ignores_timezone:
         note = warning(f"--timezone is ignored: {note}; to change it: {edit_command(namesake)}")
-    elif not has_chosen_stored:
+    elif not is_chosen_by_user:
         note = warning(f"{note}; for other hours, name a new schedule with --schedule NAME")
-    # Copy the stored schedule into the output. It may come from an earlier output, and Flux deletes an object
-    # that its files no longer have.
+    # Copy the stored schedule into the output. If this output replaces an earlier file that had the schedule,
+    # Flux would otherwise delete the schedule from the cluster.
     return attrs.evolve(wanted, providers=[_unchanging_manifest(namesake)], follows_stored=True, notes=[note])
 
 

@@ -48,7 +48,7 @@ def needs_attention(fleet: Fleet, now: datetime) -> tuple[CheckResult, ...]:
 
 
 def holdups(fleet: Fleet, now: datetime) -> tuple[CheckResult, ...]:
-    """Return check results for machines that do not follow their target, and for overdue schedules.
+    """Return check results for machines that lag behind their target, and for providers that are overdue.
 
     `5spot explain` shows these results, because its forecast may then differ from what the cluster does.
     """
@@ -58,11 +58,11 @@ def holdups(fleet: Fleet, now: datetime) -> tuple[CheckResult, ...]:
         for (namespace, reference), provider in needed.items()
         if verdict_of(provider, reference).resolved
     }
-    # A provider that has an answer, but does not pass the check, has an overdue schedule.
+    # A provider that has an answer can fail `checks.providers` only because its announced change is overdue.
     overdue = (each for each in checks.providers(answering_now, now) if each.level is not CheckLevel.OK)
-    subjects = (fleet_health.OUTDATED_STATUS_SUBJECT, reasons.LENT_TOO_LONG, reasons.PAUSED)
+    lag_subjects = (fleet_health.OUTDATED_STATUS_SUBJECT, reasons.LENT_TOO_LONG, reasons.PAUSED)
     problems = fleet_health.problems(fleet.machines, needed, now)
-    return (*overdue, *(each for each in problems if each.subject in subjects))
+    return (*overdue, *(each for each in problems if each.subject in lag_subjects))
 
 
 def _needed_providers(fleet: Fleet) -> checks.Providers:
@@ -112,13 +112,13 @@ def _invalid_specs(machines: Sequence[MachineView]) -> Iterator[CheckResult]:
 
 def _awaiting_release(machines: Sequence[MachineView]) -> Iterator[CheckResult]:
     """Yield check results for the machines that stay out after a reclaim until a person releases them."""
-    remarks = [
+    machine_messages = [
         summarized_message(machine, fleet_health.HELD, f"stays out until it is released: {hold.reason}")
         for machine in machines
         if (hold := fleet_health.awaiting_release(machine))
     ]
-    # A statement combines the remarks on one or more machines.
-    for each in limited_statements(remarks, fleet_health.HELD):
+    # A statement combines the messages of one or more machines.
+    for each in limited_statements(machine_messages, fleet_health.HELD):
         message = sentence(each, glue=" ")
         fix = commands_per_namespace(each.machines, release_command)
         yield CheckResult(_level_of_reason(fleet_health.HELD), "Reclaimed", message, fix, each.machines)

@@ -50,6 +50,7 @@ def rows(timeline: Timeline, start: datetime, end: datetime, timezone: str) -> I
     # The time spans of each activity. The key None has the spans in which the provider has no answer.
     layers = {None: timeline.unanswered} | {activity: timeline.spans(activity) for activity in Activity}
     for day in local_days(start, end, timezone):
+        # Each piece is a span within this day. Its start and end count from the beginning of the day.
         pieces = tuple(
             (layer, begins - day.start, ends - day.start)
             for layer, spans in layers.items()
@@ -89,8 +90,8 @@ def _cell(shares: Mapping[Activity | None, timedelta]) -> Cell:
     """Return what a cell shows, given the time of each activity in it.
 
     That is the longest activity, unless a shorter one must not be overlooked: an error, a reclaim, or lent
-    time. The key None in `shares` is time in which the provider has no answer. The cell then shows that the
-    machine stays lent, or stays out.
+    time. The key None in `shares` is time in which the provider has no answer, so that its held answer
+    applies. With such time, LENT becomes `HELD_IN`, and NOT_LENT becomes `HELD_OUT`.
     """
     lengths = {activity: length for activity, length in shares.items() if activity is not None}
     unanswered = None in shares

@@ -40,22 +40,36 @@ class DaemonSets:
         """Start an existence check for each DaemonSet that is named as the controller of a pod in `pods`.
 
         `pods` are the pods on the machine's Node. A drain spares the pods of DaemonSets, so a pod could
-        escape it with a false owner reference. Checks that no machine needs any more are cancelled.
+        escape the drain by a false owner reference. Checks that no machine needs any more are cancelled.
         """
         old_refs = self._refs_by_machine.pop(machine, set())
-        claims = (((pod.namespace, pod.controller), pod) for pod in pods if pod.daemon and pod.controller)
-        # A pod that ends soon starts no new check. Its DaemonSet may rightly be gone: on a host that sleeps,
-        # the pod of a deleted DaemonSet remains.
-        if named := {ref for ref, pod in claims if ref in old_refs or not pod.ends_soon}:
-            self._refs_by_machine[machine] = named
-        for ref in named.difference(self._checks):
-            tried = asyncio.Event()
-            self._checks[ref] = asyncio.create_task(self._check(ref, tried), name="check DaemonSet"), tried
-        for ref in old_refs - named:
-            if not any(ref in others for others in self._refs_by_machine.values()):
-                task, _ = self._checks.pop(ref)
-                task.cancel()
-                self._missing.discard(ref)
+        refs: set[_Ref] = set()
+        for pod in pods:
+            if pod.daemon and pod.controller:
+                ref = (pod.namespace, pod.controller)
+                # A pod that ends soon starts no new check, because its DaemonSet may really have existed:
+                # on a sleeping host, a pod remains after its DaemonSet was deleted.
+                if ref in old_refs or not pod.ends_soon:
+                    refs.add(ref)
+        if refs:
+            self._refs_by_machine[machine] = refs
+        for ref in refs.difference(self._checks):
+            self._start_check(ref)
+        for ref in old_refs - refs:
+            self._cancel_check_if_unused(ref)
+
+    def _start_check(self, ref: _Ref) -> None:
+        tried = asyncio.Event()
+        task = asyncio.create_task(self._check(ref, tried), name="check DaemonSet")
+        self._checks[ref] = (task, tried)
+
+    def _cancel_check_if_unused(self, ref: _Ref) -> None:
+        """Cancel the check of a DaemonSet and forget its result, unless a machine still needs the check."""
+        if any(ref in refs for refs in self._refs_by_machine.values()):
+            return
+        task, _tried = self._checks.pop(ref)
+        task.cancel()
+        self._missing.discard(ref)
 
     def with_daemon_flag_verified(self, pods: Known[tuple[PodView, ...]]) -> Known[tuple[PodView, ...]]:
         """Return the pods, with `daemon` cleared for those whose DaemonSet is known not to exist.
@@ -96,7 +110,7 @@ class DaemonSets:
             except Exception as error:  # noqa: BLE001 - no code awaits this task, so an error would end it
                 if failures == 1:
                     _LOG.warning("pods that name this DaemonSet stay, although it may not exist: %s", error)
-                # A missing permission lasts, so it gets the back-off with the longer pauses.
+                # A missing permission is not fixed soon, so use WORK_BACKOFF, which has longer pauses.
                 backoff = WORK_BACKOFF if isinstance(error, Forbidden) else REMOVAL_BACKOFF
                 pause = backoff.delay(failures, JITTER)
             finally:

@@ -25,7 +25,7 @@ from fivespot.core.decision.cluster_api.machine_annotations import REMOVAL_ANNOT
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, value_of
 from fivespot.core.decision.node.leaving import leaving
 from fivespot.core.decision.node.stop_work import StopState, stop_step, stop_work
-from fivespot.core.decision.observation import NodeView
+from fivespot.core.decision.observation import CapiMachineView, NodeView
 from fivespot.core.decision.plan import Plan, best_effort, groups_of, read_live_first, required
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.reclaim.messages import reclaim_in_progress
@@ -47,15 +47,20 @@ def plan_urgent_removal(context: CapiContext, shutdown: Shutdown) -> Plan:
     node = value_of(context.node)
     if record is not None and reclaims.in_progress(record) and not context.machine.intent.kill_switch:
         return _stop_pods_then_delete(context, shutdown, record)
-    # `annotate` changes nothing. It returns an action only if the Machine lacks one of the annotations.
     was_deleted_without_annotations = (
-        capi is not None and capi.metadata.deleting and annotate(capi, *REMOVAL_ANNOTATIONS) is not None
+        capi is not None and capi.metadata.deleting and _lacks_removal_annotations(capi)
     )
     # Stop the pods ourselves if Cluster API will not stop the host soon. During a pause, Cluster API does
     # nothing. Without our annotations, Cluster API drains the Node, and waits for the pods' volumes.
     if node is not None and (context.paused_by or was_deleted_without_annotations):
         return _delete_at_once(context, shutdown, context.target.why, stop_pods=stop_work(context, node))
     return _delete_at_once(context, shutdown, context.target.why)
+
+
+def _lacks_removal_annotations(capi: CapiMachineView) -> bool:
+    """Whether the Machine lacks one of our annotations that make Cluster API skip steps such as the drain."""
+    action_to_add_missing = annotate(capi, *REMOVAL_ANNOTATIONS)
+    return action_to_add_missing is not None
 
 
 def _stop_pods_then_delete(context: CapiContext, shutdown: Shutdown, record: Reclaim) -> Plan:
@@ -100,10 +105,10 @@ def _delete_at_once(
 ) -> Plan:
     """Return the plan that deletes the Machine at once, without a drain.
 
-    After that, the plan deletes `empty_node` if it is given, and otherwise performs the actions `stop_pods`.
-    `why` explains the deletion in the status message.
+    `why` explains the deletion in the status message. After the Machine, the plan deletes `empty_node` if it
+    is given, and otherwise performs the actions `stop_pods`.
 
-    An unreadable Machine is deleted by its uid in status. Without that uid, only the pods are stopped.
+    If the Machine cannot be read and status lacks its uid, the plan only performs `stop_pods`, and waits.
     """
     after = best_effort(DeleteNode(node=empty_node.name, uid=empty_node.uid)) if empty_node else stop_pods
     if context.running_capi_machine is not None:
@@ -121,10 +126,20 @@ def _delete_at_once(
             context, shutdown, context.first_unreadable_part or Unknown(reasons.MACHINE_MISSING)
         )
         return attrs.evolve(plan, groups=groups_of(*plan.groups, stop_pods))
+    return _delete_unreadable_machine(context, shutdown, recorded.uid, why, after)
+
+
+def _delete_unreadable_machine(
+    context: CapiContext, shutdown: Shutdown, uid: str, why: str, after: Group | None
+) -> Plan:
+    """Return the plan that deletes the Machine by its `uid` in status, and then performs the actions `after`.
+
+    `why` explains the deletion in the status message.
+    """
     # Do not use the name and kind in status: a user who may write status could make us delete any object.
     name = context.machine.metadata.name
     version = f"{CAPI_GROUP}/{context.obs.capi_version}"
-    target = ObjectReference(api_version=version, kind=CAPI_MACHINE_KIND, name=name, uid=recorded.uid)
+    target = ObjectReference(api_version=version, kind=CAPI_MACHINE_KIND, name=name, uid=uid)
     text = messages.deleting_machine(f"{name}, which could not be read", why)
     deletion = required(Delete(role=Role.MACHINE, target=target))
     return leaving(context, shutdown, _DEFAULT_REASON, text, deletion, after)

@@ -70,13 +70,12 @@ def _await_cluster_api(context: CapiContext, shutdown: Shutdown, capi: CapiMachi
         return attrs.evolve(
             plan, groups=groups_of(skip_drain, _delete_remaining_pods(context, shutdown), *plan.groups)
         )
+    has_our_annotations = skip_drain is None
+    if has_our_annotations:
+        return plan  # Cluster API runs no drain that we would have to end
+    # `deadline` ignores changes of the wall clock since the removal began, but requeue times do not.
     deadline_by_wall_clock = add_clamped(deadline, context.obs.clock_set_by)
-    lacks_our_annotations = skip_drain is not None
-    return (
-        attrs.evolve(plan, requeue_times=(*plan.requeue_times, deadline_by_wall_clock))
-        if lacks_our_annotations
-        else plan
-    )
+    return attrs.evolve(plan, requeue_times=(*plan.requeue_times, deadline_by_wall_clock))
 
 
 def _delete_remaining_pods(context: CapiContext, shutdown: Shutdown) -> Group | None:
@@ -105,8 +104,8 @@ def _delete_if_cluster_is_gone(
 ) -> Plan | None:
     """Delete the Machine without a drain if its Cluster is deleted or being deleted; else return None.
 
-    If only the cache lacks the Cluster, request a live read first. Also return None if the Machine belongs to
-    another Cluster than the one that was read, which is `spec.clusterName`.
+    If the cache lacks the Cluster, confirm that with a live read first. The Cluster in question is that of
+    `spec.clusterName`, so also return None if the Machine belongs to another Cluster.
     """
     is_absent = isinstance(context.obs.cluster, Absent)
     if is_absent and not gone(context.obs.cluster):
@@ -154,7 +153,7 @@ def _drain(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView) -> P
         return delete_machine(
             context, step.shutdown, capi, why, reasons.NODE_DRAIN_TIMED_OUT, after=pod_deletions
         )
-    # Keep a MachineHealthCheck from remediating the Machine during the drain. If no pods remain, save that
+    # Keep a MachineHealthCheck from remediating the Machine during the drain. If no pods remain, skip that
     # write: `delete_machine` follows soon, and sets this annotation together with the others.
     skip_remediation = annotate(capi, SKIP_REMEDIATION) if step.drain.remaining_pods else None
     return evict(context, step, node, skip_remediation)
@@ -181,8 +180,8 @@ def _wait_for_node(context: CapiContext, shutdown: Shutdown, capi: CapiMachineVi
         return delete_machine(context, shutdown, capi, why, reasons.NODE_DRAIN_TIMED_OUT)
     text = messages.waiting_to_drain(why)
     remedy = HELD_AFTER_TIMEOUT if is_past_deadline else ""
-    # A cordon would remove the Node's labels that promise pods more hours, such as `hours-left`. After a
-    # failed read, this plan only waits and does not cordon, so it removes those labels itself.
+    # Labels such as `hours-left` promise pods more hours on the Node. Normally the drain's cordon removes
+    # them. A failed read delays that cordon, so remove the labels here.
     hours_withdrawal = (
         best_effort(*withdraw_hours(value_of(context.node))) if isinstance(node_or_pods, Unknown) else None
     )
