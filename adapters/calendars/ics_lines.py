@@ -45,38 +45,58 @@ class Prepared:
 def prepare_for_parser(body: bytes, begin: date, end: date) -> Prepared:
     """Return the text of a file without the events that cannot touch the days from `begin` to before `end`.
 
-    The text is decoded, unfolded and tidied for the parser. Each event gets the property
-    `EVENT_PLACE_PROPERTY` with the number of its first line. Occurrences inherit that property, so the caller
-    can name the events that have no occurrence. The result also has a label for each event.
+    Each event gets an id in the property `EVENT_PLACE_PROPERTY`, and the result maps the ids to labels for
+    messages. Occurrences inherit the id, so the caller can name the events that have no occurrence.
 
     Raises:
         ValueError: the file is cut off, or its components do not nest.
     """
-    # Folded lines are joined before decoding, as a fold may split a character. `_FOLD` does not match the
-    # bytes of UTF-16, so convert such a file to UTF-8 first.
-    if office_encoding(body[:2]).startswith("utf-16"):
-        body = office_text(body).encode()
-    text = office_text(_FOLD.sub(b"", body))
-    lines = [line for line in map(_tidy, re.split("[\r\n]+", text)) if line]
+    lines = _tidy_lines(body)
     # A `place` is the slice of `lines` that one event takes.
     events = [(place, _properties_of(lines[place])) for place in _event_places(lines)]
+    starts_to_keep = _first_lines_of_needed_events(events, begin, end)
+    uses_zones = any(";TZID=" in line.upper() for line in lines if line.startswith(_TIMES))
+    labels = {}
+    id_by_content: dict[tuple[str, ...], str] = {}
+    for place, event in events:
+        # The id is the number of the event's first line. An exact copy of an earlier event gets that event's
+        # id, so that the copy is not reported as an event without occurrences.
+        event_id = id_by_content.setdefault(tuple(lines[place]), str(place.start))
+        labels[event_id] = _label(event)
+        lines[place.start] += f"\r\n{EVENT_PLACE_PROPERTY}:{event_id}"
+        if place.start not in starts_to_keep:
+            # Blank the lines instead of deleting them, so that the other places stay valid.
+            lines[place] = [""] * (place.stop - place.start)
+    return Prepared("".join(f"{line}\r\n" for line in lines if line), labels, uses_zones)
+
+
+def _tidy_lines(body: bytes) -> list[str]:
+    """Return the lines of a calendar file: unfolded, decoded, tidied, and without empty lines."""
+    # `_FOLD` does not match the bytes of UTF-16, so convert such a file to UTF-8 first.
+    if office_encoding(body[:2]).startswith("utf-16"):
+        body = office_text(body).encode()
+    # Join folded lines before decoding, because a fold may split a character.
+    text = office_text(_FOLD.sub(b"", body))
+    return [line for line in map(_tidy, re.split("[\r\n]+", text)) if line]
+
+
+def _first_lines_of_needed_events(
+    events: list[tuple[slice, dict[str, str]]], begin: date, end: date
+) -> set[int]:
+    """Return the first line number of each event that may affect the days from `begin` to before `end`.
+
+    `events` has each event's range of lines, and its properties.
+    """
     # Events with the same identity are versions of one occurrence. Keep all versions if any is relevant,
     # because a version outside the wanted days may replace a version inside them.
     relevant = {_identity(place, event) for place, event in events if _may_touch(event, begin, end)}
     # An event with RANGE changes all later occurrences of its series, so keep that whole series.
     moved_series = {event.get("UID") for _, event in events if "RANGE" in event}
-    uses_zones = any(";TZID=" in line.upper() for line in lines if line.startswith(_TIMES))
-    labels = {}
-    first_places = dict[tuple[str, ...], str]()
-    for place, event in events:
-        # Exact copies of an event share one place, so that none of them is reported as left out.
-        first_place = first_places.setdefault(tuple(lines[place]), str(place.start))
-        labels[first_place] = _label(event)
-        lines[place.start] += f"\r\n{EVENT_PLACE_PROPERTY}:{first_place}"
-        if _identity(place, event) not in relevant and event.get("UID") not in moved_series:
-            # Blank the lines instead of deleting them, so that the other places stay valid.
-            lines[place] = [""] * (place.stop - place.start)
-    return Prepared("".join(f"{line}\r\n" for line in lines if line), labels, uses_zones)
+    return {
+        place.start
+        for place, event in events
+        if _identity(place, event) in relevant or event.get("UID") in moved_series
+    }
 
 
 def _label(event: dict[str, str]) -> str:
@@ -218,8 +238,9 @@ def _last_start(rule: str, first: int) -> float:
             return inf
     if not re.fullmatch("[0-9]{1,9} [0-9]{1,9}", f"{count} {interval}"):  # no COUNT, or no valid numbers
         return inf
-    # Other frequencies, such as HOURLY, count with a gap of a week: BYDAY may skip six days.
-    return first + int(count) * int(interval) * _LONGEST_GAP_DAYS.get(frequency, 7)
+    # For a frequency that the table lacks, such as HOURLY, assume 7 days, because BYDAY may skip six days.
+    longest_gap_days = _LONGEST_GAP_DAYS.get(frequency, 7)
+    return first + int(count) * int(interval) * longest_gap_days
 
 
 def _day_ordinals(text: str) -> list[int]:

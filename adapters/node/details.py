@@ -18,12 +18,12 @@ class Details:
 
 
 def details_of(pid: int, proc_root: str) -> Details | None:
-    """Return the details of a process; None without psutil, or if the process has ended."""
+    """Return the details of a process; None without psutil, or if the process has ended or is unreadable."""
     if not HAS_PSUTIL:
         return None
     import psutil  # noqa: PLC0415 - only `match` and `check` need it
 
-    before = psutil.PROCFS_PATH
+    original_proc_root = psutil.PROCFS_PATH
     psutil.PROCFS_PATH = proc_root
     try:
         process = psutil.Process(pid)
@@ -31,4 +31,4 @@ def details_of(pid: int, proc_root: str) -> Details | None:
     except (psutil.Error, OSError, ValueError, LookupError):
         return None
     finally:
-        psutil.PROCFS_PATH = before
+        psutil.PROCFS_PATH = original_proc_root

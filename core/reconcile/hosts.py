@@ -20,8 +20,8 @@ def why_host_is_in_use(machine: MachineView, host: str, *, created: bool) -> str
 
     `created` says that the machine's CAPI Machine exists or is being created. Status records that only later.
 
-    A bootstrap or infrastructure object without a CAPI Machine does not take the host, because it changes
-    nothing on the host. If it did, two machines that have each created only those would block each other.
+    A machine that has only its bootstrap and infrastructure objects does not use the host, because they
+    change nothing on it. Otherwise two machines at that stage would block each other.
     """
     name = machine.metadata.name
     status = machine.status
@@ -75,8 +75,8 @@ class Sharing(Generic[T]):
     def put(self, key: str, value: T | None) -> tuple[str, ...]:
         """Set the value of a key, such as the host of a machine; None removes it.
 
-        Return the keys for which the method `other` may now have a different result, so that the caller can
-        requeue them. That result depends only on the first two keys of a value, in sorted order.
+        Return the keys that the caller has to requeue: those for which `self.other(key)`, which names another
+        key with the same value, may now have a different result.
         """
         old_value = self._value_by_key.pop(key, None)
         if value is not None:
@@ -137,7 +137,11 @@ class Hosts:
         enqueue: Callable[[Iterable[str]], None],
         installed: Callable[[MachineView], str] = lambda _: "",
     ) -> None:
-        """Start with empty indexes. `views` has the machines by key, and `enqueue` requeues keys."""
+        """Start with empty indexes. `views` has the machines by key, and `enqueue` requeues keys.
+
+        `exists` returns whether a machine has a CAPI Machine. `installed` returns the host that a machine's
+        infrastructure object names; empty without that object.
+        """
         self._views = views
         self._has_capi_machine = exists
         self._enqueue = enqueue
@@ -158,13 +162,7 @@ class Hosts:
         # While the machine uses its host, keep the indexed host, even if the address in the spec is edited.
         if not self._why_host_is_taken(key):
             self._index_host(key)
-        # A restart of the controller loses the index, and the spec may have been edited during the loan. So
-        # while the CAPI Machine exists, the address in its infrastructure object wins.
-        view = self._views.get(key)
-        if view is not None and self._has_capi_machine(view):
-            installed_host = self._installed_host_of(view)
-            if installed_host:
-                self._enqueue(self._host_index.put(key, (view.metadata.namespace, installed_host)))
+        self._prefer_installed_host(key)
         if key not in self._views:
             self._creating.discard(key)
         self._index_kill_switch(key)
@@ -230,6 +228,18 @@ class Hosts:
         if view is not None and view.host and not is_let_go(view):
             host = (view.metadata.namespace, view.host)
         self._enqueue(self._host_index.put(key, host))
+
+    def _prefer_installed_host(self, key: str) -> None:
+        """While a machine has a CAPI Machine, index it by the host that its infrastructure object names.
+
+        The spec may have been edited during the loan. After a restart of the controller, which loses the
+        index, only the infrastructure object still names the host that is in use.
+        """
+        view = self._views.get(key)
+        if view is not None and self._has_capi_machine(view):
+            installed_host = self._installed_host_of(view)
+            if installed_host:
+                self._enqueue(self._host_index.put(key, (view.metadata.namespace, installed_host)))
 
     def _index_kill_switch(self, key: str) -> None:
         """Record whether a machine's kill switch is on for its host.

@@ -119,7 +119,7 @@ class Memory:
             return None
         if self.owner_waits_since is None:
             self.owner_waits_since = now
-            # Clear the back-off for pods that came back after an eviction: the owner must not wait for it.
+            # `returning` delays the eviction of pods that keep coming back. The owner must not wait for that.
             self.drain = attrs.evolve(self.drain, returning=())
         head_start_ends = self.owner_waits_since + HEAD_START
         self.stops_work = now >= head_start_ends
@@ -175,10 +175,11 @@ class Memory:
         self.forcing = frozenset(uids) if uids else _NO_PODS
 
     def _period_without_controller(self, obs: Observation, recording: Recording) -> Unseen | None:
-        """Return the period without a controller before this process became leader.
+        """Return the period in which no controller reconciled the machine, for its history in status.
 
-        `status.record`, the machine's history, has to account for that gap. Return None once this process has
-        written the status, or if it keeps no record.
+        The period begins when the previous leader last renewed its Lease. It ends when this process first
+        finds that the stored status is correct. Return None once this process has written the status, or if
+        it keeps no history. This method also updates `self.ready_changed_at`.
         """
         if not recording.is_on or self.status_written_at is not None:
             return None
@@ -212,15 +213,17 @@ class Memory:
         self.tries = self.tries + 1 if refused_evictions else 0
         if outcome.evicted:
             self.evicted |= outcome.evicted
-            # `forcing` has the pods that the decision meant to delete with a short grace period.
+            # `forcing` has the pods that the decision meant to end with a short grace period. `forced` gets
+            # those for which the request has succeeded.
             self.forced |= self.forcing & outcome.evicted
         had_failure = self.failure is not None
         if outcome.failed is not None:
             self._remember_failure(outcome.failed, now)
-        elif not outcome.outdated:  # after a failed precondition, the earlier failure may still apply
+        elif not outcome.outdated:
+            # `outdated` means that a precondition stopped an action, so the earlier failure may still apply.
             self.failure = None
         failure_has_ended = had_failure and self.failure is None
-        # Requeue after an eviction too: the watch of the pods may not have begun, and would not report it.
+        # Requeue after an eviction, too: if the pods are not watched yet, no event would report the eviction.
         return refusals_have_changed or bool(outcome.evicted) or failure_has_ended
 
     def _remember_failure(self, failed: StepFailed, now: datetime) -> None:
@@ -308,8 +311,9 @@ class Memory:
         if isinstance(pods, Absent):
             self.drain = DrainHistory()
         elif isinstance(pods, Present):
-            # Limit the history: the pods of a closed Node are watched for as long as it stays closed.
-            pods_ever_seen = len(self.drain.owners)
+            # The pods of a closed Node are watched for as long as it stays closed. So start the history anew
+            # when it has too many pods that are gone, or it would grow without limit.
+            pods_ever_seen = len(self.drain.owners)  # `owners` has one entry for each pod
             pods_gone = pods_ever_seen - len(pods.value)
             if pods_gone > _MOST_PAST_PODS:
                 self.drain = DrainHistory()
@@ -341,7 +345,7 @@ class Memory:
         first_seen: dict[tuple[str, bool], float] = {}
         for pod in value_of(obs.pods) or ():
             if has_to_go(pod):
-                key = (pod.uid, pod.skips_drain)
+                key = (pod.uid, pod.skips_drain)  # a change of the label gives a new key, and so a new age
                 initial_age = _seconds_in_status(obs, pod, now) if is_first_list else 0.0
                 first_seen[key] = known_since.get(key, monotonic - initial_age)
         self.pods_first_seen_at = first_seen or None

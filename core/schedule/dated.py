@@ -83,19 +83,23 @@ class Dated:
     def __init__(self, spans: Sequence[Span]) -> None:
         """Divide time into pieces, so that a schedule with holidays or overrides can be searched quickly.
 
-        Each of the ascending `spans` is a run of dates with the same weekly windows. A span's inner days, all
-        but its first and last, become one piece. Windows cross midnight, so a span's last day and the next
-        span's first day form a separate piece, a border. A border is stored as None until a search needs it.
+        Each of the ascending `spans` is a run of dates with the same weekly windows. There are two kinds of
+        piece:
+
+        * A `Week` covers a span's inner days: all days but its first and its last.
+        * A `Border` covers days between two `Week` pieces, where a window may cross midnight from one span
+          into the next. It is stored as None until a search needs it.
         """
         self._spans = tuple(spans)
         self._first_days = tuple(span.first for span in spans)
         self._starts: list[int] = []
         self._pieces: list[Week | Border | None] = []
         for span, next_first_day in zip(spans, [*self._first_days[1:], None], strict=True):
-            if next_first_day is not None and next_first_day - span.first <= _REACH_DAYS * 2:
-                continue  # the span has no inner day, so the border before it goes on
+            has_inner_days = next_first_day is None or next_first_day - span.first > _REACH_DAYS * 2
+            if not has_inner_days:
+                continue  # the whole span is part of the preceding border
             first_inner_day = span.first + 1
-            self._split_long_border(first_inner_day)
+            self._split_long_border(first_inner_day)  # the preceding border ends on this day
             self._append_piece(first_inner_day, span.week)
             if next_first_day is not None:
                 last_day = next_first_day - 1

@@ -22,11 +22,12 @@ def override_change(override: Override | None) -> FieldChange:
 
 
 def lasting_keep_out_advice(machine: Mapping[str, Any], name: str) -> str:
-    """Return a sentence that advises a command which keeps the host out, and which no apply will undo.
+    """Return advice on how to keep the host out in a way that applying its manifest does not undo.
 
-    The sentence ends a warning that the next apply of a manifest will undo the user's command. Its "Until
-    then" means until the user has edited that manifest. It prefers `5spot override` to `5spot kill-switch`,
-    and is empty if an apply would undo both. `name` is the machine's name as the command should show it.
+    The advice names `5spot override`, else `5spot kill-switch`. It is empty if an apply would undo both.
+    `name` is the machine's name as the command should show it.
+
+    The advice follows a warning that asks the user to edit the manifest. "Until then" refers to that edit.
     """
     ways = {
         f"`5spot override {name} off` keeps the host out": override_change(Override(active=False)),

@@ -59,8 +59,10 @@ def provider_tree(root: ScheduleReference, members: Members, now: datetime) -> B
         repeated = (node.provider, decides) in expanded
         if repeated or depth > MAX_NESTING_DEPTH:
             return attrs.evolve(node, operator=logic.operator, repeated=repeated)
-        # A listing that decides also makes a later listing that does not decide unnecessary.
-        expanded.update({(node.provider, decides), (node.provider, False)})
+        # Any listing makes later listings needless, except the first listing in which the composite decides.
+        expanded.add((node.provider, False))
+        if decides:
+            expanded.add((node.provider, True))
         causes = logic.deciding_members(node.active, members, now) if decides else set()
         member_branches = tuple(
             branch(member, depth + 1, decides=member.label in causes) for member in logic.references

@@ -306,19 +306,20 @@ class Watches:
     def _check_reliability(self, stream: WatchSpec[Any], running: _Running) -> None:
         """Notify a stream's users if its cache has become unreliable, or is reliable again.
 
-        The reflector calls this after each failure and after a recovery. The users are notified:
+        The reflector calls this after each failure and after a recovery. A failure is long if it has lasted
+        `UNRELIABLE_AFTER` seconds. The users are notified:
 
-        * when the stream has been forbidden for long, which sets `running.denied`, and when it works again;
-        * when a `perishable` stream recovers from a long failure. Such a stream's cache is unreliable during
-          a long failure of any kind, not only while the stream is forbidden.
+        * when access has been forbidden for long, and when the stream works again after that;
+        * when a `perishable` stream recovers from a long failure of any kind. If no object has changed
+          meanwhile, no watch event would tell the users that they can trust the cache again.
         """
         reflector = running.reflector
         was_denied = running.denied is not None
         now = self._clock.monotonic()
-        recovered = False
-        if reflector is None or reflector.failing is None:
-            # The stream works. If no object has changed meanwhile, no watch event tells the users so.
-            recovered = stream.perishable and now - running.failing_since >= UNRELIABLE_AFTER
+        has_perishable_recovered = False
+        if reflector is None or reflector.failing is None:  # the stream works
+            had_long_failure = now - running.failing_since >= UNRELIABLE_AFTER
+            has_perishable_recovered = stream.perishable and had_long_failure
             running.denied = None
             running.failing_since = math.inf  # not failing
         else:
@@ -326,7 +327,7 @@ class Watches:
             if isinstance(reflector.failing, Forbidden) and reflector.failing_seconds >= UNRELIABLE_AFTER:
                 running.denied = reflector.failing
         is_denied = running.denied is not None
-        if recovered or is_denied != was_denied:
+        if has_perishable_recovered or is_denied != was_denied:
             self._report_state(stream, running)
 
     def _report_change(self, stream: WatchSpec[V], key: Key, old: V | None, new: V | None) -> None:

@@ -193,9 +193,12 @@ def _install_on_host(host_root: str, given: Given, config_path: str, *, while_la
 def _install(new: Installation, program: bytes, *, may_wait: bool) -> None:
     """Check the host, install the services, and print what runs now.
 
-    `program` is the content of the agent's executable. With `may_wait`, a first installation on a host
-    without Python keeps its files, but still raises FivespotError.
+    `program` is the content of the agent's executable. `new.text` is the content of its configuration file.
+
+    If the service needs a Python that the host lacks, raise FivespotError. With `may_wait`, a first
+    installation then keeps its files, so that the service starts when the host gets a Python.
     """
+    # `agent_unit` has separate parameters for the three options that are taken out of `flags` here.
     flags = {name: value for name, value in new.options.items() if name != "while-labelled"}
     kubeconfig = flags.pop("kubeconfig", "")
     node_name = flags.pop("node-name", "")

@@ -53,8 +53,7 @@ class Keep:
         """
         was_written = bool(self.node_uid)
         if node is not None and was_written:
-            # Convert from the cluster's clock to the host's.
-            end: datetime | None = add_clamped(self.until, -node.clock_skew)
+            end: datetime | None = self._until_on_host_clock(node)
         else:
             end = self.unwritten_end(node, now, uptime)
         if end is None:
@@ -69,27 +68,48 @@ class Keep:
         """
         # Whatever the clocks say, the time left is at most the keep's original length.
         latest_end = now + min(timedelta(seconds=self.seconds), LONGEST_KEEP)
-        end_if_cluster_time = add_clamped(self.until, -node.clock_skew) if node is not None else self.until
         was_written = bool(self.node_uid)
         if was_written:
-            # A written keep is written again only if a new plain Node replaces the Node that got it. If the
-            # original Node lacks the keep, an administrator has removed it on purpose.
-            lacks_keep = node is None or (node.is_plain and node.uid != self.node_uid)
-            if lacks_keep and now < end_if_cluster_time:
-                return min(end_if_cluster_time, latest_end)
-            return None
-        if self.uptime is None:  # the host has rebooted since the owner asked for the keep
-            # The reboot may have corrected the host's clock. So try `until` first as a time of the host's
-            # clock, then as a time of the cluster's clock, and return the first plausible end.
-            for end in (self.until, end_if_cluster_time):
-                if now < end <= latest_end:
-                    return end
-            return min(self.until, latest_end)
-        # Count by the uptime, so that a change of the wall clock does not change the keep's length.
-        uptime_at_end = self.uptime + self.seconds
-        end_by_uptime = now + timedelta(seconds=uptime_at_end - uptime)
-        clocks_agree = abs(end_by_uptime - self.until) < timedelta(seconds=1)
-        return min(self.until if clocks_agree else end_by_uptime, latest_end)
+            end = self._end_to_write_again(node, now)
+        elif self.uptime is None:  # the host has rebooted since the owner asked for the keep
+            end = self._end_after_reboot(node, now, latest_end)
+        else:
+            end = self._end_by_uptime(now, seconds_left=self.uptime + self.seconds - uptime)
+        return min(end, latest_end) if end is not None else None
+
+    def _end_to_write_again(self, node: NodeState | None, now: datetime) -> datetime | None:
+        """Return the end of a keep that was written once; None if it has passed, or needs no second write.
+
+        A second write is pending while no Node is known, or if a new plain Node has replaced the Node that
+        got the keep. If the original Node lacks the keep, an administrator has removed it on purpose.
+        """
+        end = self._until_on_host_clock(node)
+        needs_second_write = node is None or (node.is_plain and node.uid != self.node_uid)
+        return end if needs_second_write and now < end else None
+
+    def _end_after_reboot(self, node: NodeState | None, now: datetime, latest_end: datetime) -> datetime:
+        """Return the end of an unwritten keep after a reboot, which may have corrected the host's clock.
+
+        Read `until` as a time of the host's clock, then as a time of the cluster's clock. Return the first
+        reading that lies between `now` and `latest_end`; else `until` itself.
+        """
+        for end in (self.until, self._until_on_host_clock(node)):
+            if now < end <= latest_end:
+                return end
+        return self.until
+
+    def _end_by_uptime(self, now: datetime, *, seconds_left: float) -> datetime:
+        """Return the end of a keep that has `seconds_left` by the uptime, which no clock change affects.
+
+        If `until` differs from that end by less than a second, return `until`, the exact time.
+        """
+        end = now + timedelta(seconds=seconds_left)
+        clocks_agree = abs(end - self.until) < timedelta(seconds=1)
+        return self.until if clocks_agree else end
+
+    def _until_on_host_clock(self, node: NodeState | None) -> datetime:
+        """Return `until`, converted from the cluster's clock to the host's; unconverted without a Node."""
+        return add_clamped(self.until, -node.clock_skew) if node is not None else self.until
 
 
 def keep_of(ends: Mapping[int, datetime], now: datetime, uptime: float) -> Keep:
@@ -155,9 +175,15 @@ def match_considering_keep(
         # The host is lent in spite of the keep, for example by an older controller that ignores `kept-until`.
         # So the keep itself is the cause for a request.
         match = Match(reason=KEEP_REASON, at=now, uptime=0, uid=node.loan_id)
-    node_cannot_get_keep = not node.is_plain or (is_kept and refusals >= REFUSED_FOR_GOOD)
-    if match.reason == KEEP_REASON and node_cannot_get_keep:
-        # If the Node lacks `kept-until`, the controller ends a hold for KEEP_REASON at once and lends the
-        # host again, so loans and requests would alternate. A hold for `_UNRECORDED` does not end at once.
-        return attrs.evolve(match, reason=_UNRECORDED)
-    return match
+    is_write_refused = is_kept and refusals >= REFUSED_FOR_GOOD
+    node_can_store_keep = node.is_plain and not is_write_refused  # only a plain Node gets `kept-until`
+    return match if node_can_store_keep else _with_lasting_hold(match)
+
+
+def _with_lasting_hold(match: Match) -> Match:
+    """Return the match with a reason that keeps the host out although its Node lacks `kept-until`.
+
+    Without `kept-until`, the controller ends a hold for `KEEP_REASON` at once and lends the host again, so
+    loans and requests would alternate. The reason `_UNRECORDED` avoids that. Other reasons stay unchanged.
+    """
+    return attrs.evolve(match, reason=_UNRECORDED) if match.reason == KEEP_REASON else match

@@ -63,22 +63,19 @@ def alarm_at_suspend(
 ) -> SuspendAlarm:
     """Return the extra wake-up alarm for a host that is about to sleep.
 
-    A window is the time for which the cluster wants the host: from `wake-at` until `recheck-at`. A host that
-    is suspended during a window, and is on mains power, gets a second chance: it is woken again soon, but
-    only once in that window. `before` is the result of the previous suspend. Its `window_end` is the end of
-    the last window that had a second chance; each result passes it on.
+    A host that is suspended while the cluster wants it gets a second chance: it is woken again soon, but only
+    once per window, and not on battery. A host that would have no alarm is woken after `_LONGEST_SLEEP`.
 
-    A host that would have no alarm at all is woken after `_LONGEST_SLEEP`. No alarm is added if the Node asks
-    for no timer, or if no controller seems to run.
+    `before` is the result of the previous suspend. Each result carries `window_end`, the end of the last
+    window that had a second chance. No alarm is added (`at` is None) if the Node asks for no timer, if no
+    controller seems to run, or if the Node's own alarms suffice.
     """
     if node is None or not node.wants_timer or _is_abandoned(node, now):
         return SuspendAlarm(at=None, window_end=before.window_end)
     second_chance_at = add_clamped(now, _SECOND_CHANCE)
     longest_sleep_end = add_clamped(now, _LONGEST_SLEEP)
-    window_end = node.recheck_at or longest_sleep_end
-    alarms = loan_alarms(node)
-    has_window_begun = bool(alarms) and alarms[-1] <= now  # the last alarm is at `wake-at`
-    is_wanted = has_window_begun and second_chance_at < window_end and not node.is_kept(now)
+    window_end = node.recheck_at or longest_sleep_end  # `recheck-at` ends the window, if the Node has it
+    is_wanted = _has_window_begun(node, now) and second_chance_at < window_end and not node.is_kept(now)
     had_second_chance = before.window_end is not None and now < before.window_end
     if is_wanted and not on_battery and not had_second_chance:
         return SuspendAlarm(at=second_chance_at, window_end=window_end)
@@ -87,8 +84,17 @@ def alarm_at_suspend(
     return SuspendAlarm(at=None, window_end=before.window_end)
 
 
+def _has_window_begun(node: NodeState, now: datetime) -> bool:
+    """Whether the Node's `wake-at` announces a loan, and that time has come."""
+    alarms = loan_alarms(node)
+    if not alarms:
+        return False
+    _first_alarm, wake_at = alarms
+    return wake_at <= now
+
+
 def awaits_loan(node: NodeState | None, now: datetime) -> bool:
-    """Whether the host waits for a loan: it is about to be offered, or only its owner has yet to leave.
+    """Whether the host waits for a loan that begins soon, or that begins when the owner has left.
 
     The wait begins at the first alarm for the loan, and times out `_LOAN_TIMEOUT` after `wake-at`. While the
     controller asks whether the owner is away, it times out `LEASE` after `wake-at`.
@@ -97,8 +103,8 @@ def awaits_loan(node: NodeState | None, now: datetime) -> bool:
     if node is None or not alarms:
         return False
     first_alarm, wake_at = alarms
-    # A controller that asks moves `wake-at` forward at least once per LEASE, so this timeout passes only if
-    # it has stopped. The ask's own end, `wanted-until`, would be a bad timeout: it may be days ahead.
+    # While the controller asks, it moves `wake-at` forward at least once per `LEASE`. So the wait times out
+    # only if the controller has stopped. Do not wait until `wanted-until`, which may be days ahead.
     timeout = LEASE if node.asks_if_owner_is_away(now) else _LOAN_TIMEOUT
     return first_alarm <= now < add_clamped(wake_at, timeout)
 

@@ -27,7 +27,7 @@ def reset_condition(context: CapiContext, plan: Plan) -> ConditionState | None:
     Machine is deleted, and reports no error if the host is off.
 
     So the condition appears when a Machine is deleted while its Node is unreachable. It stays until a Node of
-    this machine is Ready.
+    this machine is Ready. `_last_warning` has further cases for a ScheduledMachine that is being deleted.
     """
     node = context.joined_node
     capi = value_of(context.capi)
@@ -40,14 +40,21 @@ def reset_condition(context: CapiContext, plan: Plan) -> ConditionState | None:
     stored = condition(context.status.conditions, reasons.HOST_RESET)
     if stored is not None:
         return _carried_over(context, stored)
-    if not context.machine.metadata.deleting:
-        return None
-    # The ScheduledMachine is being deleted, so this is the last chance to warn.
+    if context.machine.metadata.deleting:
+        return _last_warning(context, plan, plan_deletes=plan_deletes)
+    return None
+
+
+def _last_warning(context: CapiContext, plan: Plan, *, plan_deletes: bool) -> ConditionState | None:
+    """Return HostReset for a ScheduledMachine that is being deleted, and so cannot warn later; else None.
+
+    `plan_deletes` says that `plan` deletes a Cluster API object.
+    """
     are_capi_objects_gone = plan.nothing_exists
     if are_capi_objects_gone and (new_node := _reregistered_node(context)):
-        return _reset_missed(context, new_node.name)
-    if plan_deletes and node is None:
-        return _reset_in_doubt(context)
+        return _reset_missed(context, new_node.name)  # only a kubelet that still runs registers a Node
+    if plan_deletes and context.joined_node is None:
+        return _reset_in_doubt(context)  # without a Node, nothing shows whether the host is on
     return None
 
 
@@ -85,11 +92,15 @@ def _was_just_deleted(context: CapiContext, deleted_at: datetime | None) -> bool
         return False
     if context.status.phase == Phase.ACTIVE.value:
         return True  # status does not show the removal yet
-    # For a kill switch, the controller deletes the Machine before it writes status. `asked=False` makes
-    # `must_leave_now` tell only whether status shows an urgent removal.
-    status_lacks_kill = context.machine.intent.kill_switch and not must_leave_now(context.status, asked=False)
-    # The write of status may keep failing. So also demand that the reset cannot have silenced the Node yet.
-    return status_lacks_kill and context.now < add_clamped(deleted_at, _UNREACHABLE_AFTER)
+    # For a kill switch, the controller deletes the Machine before it writes status, and that write may keep
+    # failing. So an old status alone does not prove a recent deletion: check the time, too.
+    return _status_lacks_kill_switch(context) and context.now < add_clamped(deleted_at, _UNREACHABLE_AFTER)
+
+
+def _status_lacks_kill_switch(context: CapiContext) -> bool:
+    """Whether the kill switch is on, but status does not show a removal without a drain yet."""
+    # With `asked=False`, `must_leave_now` looks only at status.
+    return context.machine.intent.kill_switch and not must_leave_now(context.status, asked=False)
 
 
 def _reset_in_doubt(context: CapiContext) -> ConditionState | None:

@@ -123,10 +123,18 @@ class Place:
         if not (waits_for_owner or was_waiting):
             return
         cause, summary = cause_of(status)
-        if cause != self._owner_wait_cause:
-            # The entry has the same phase before and after. It also updates `_owner_wait_cause`.
-            self.record_phase_change(now, status.phase, status.phase, cause, status.decided_by, summary)
-            self.history.merge_last()  # only if the previous entry has the same instant
+        is_recorded = cause == self._owner_wait_cause  # `record_phase_change` has stored that cause
+        if is_recorded:
+            return
+        self.record_phase_change(
+            now,
+            before=status.phase,
+            after=status.phase,
+            cause=cause,
+            decided_by=status.decided_by,
+            summary=summary,
+        )
+        self.history.merge_last()  # join the new entry with the previous entry if both have the same instant
 
     def copy_earlier_reaction(self, now: datetime, provider: SimulatedProvider, *, scripted: bool) -> bool:
         """Handle a new answer of `provider` by copying the machine's earlier reaction, if that is safe.
@@ -135,13 +143,7 @@ class Place:
         Return whether a reaction was copied; the machine then needs no reconcile. `scripted` says that the
         simulation's script has further events for the machine or its provider.
         """
-        node = self.fake.node
-        # The owner may change the reaction by being at the host, or through a keep.
-        owner_matters = not self.fake.owner.is_away(node, now) or (
-            node and KEPT_UNTIL_ANNOTATION in node.annotations
-        )
-        has_pending_events = self.pending_capi_events or scripted
-        may_react_differently = has_pending_events or self.shares_host or provider.outages or owner_matters
+        may_react_differently = self._may_react_differently(now, provider, scripted=scripted)
         cluster_after_reaction = self.history.begin_episode(
             now,
             self.fake,
@@ -150,13 +152,26 @@ class Place:
             next_answer_at=provider.next_update_at if provider.schedule is not None else None,
         )
         if cluster_after_reaction is None:
-            # The history keeps `self.fake` as the state before the reaction, so continue with a copy.
+            # Nothing was copied. The history may have stored `self.fake`, so simulate on a duplicate.
             self.fake = attrs.evolve(self.fake)
             return False
         self.fake = cluster_after_reaction
         self.requeue_at = None
         self.memory = Memory()  # what the controller remembers is about the replaced cluster
         return True
+
+    def _may_react_differently(self, now: datetime, provider: SimulatedProvider, *, scripted: bool) -> bool:
+        """Whether anything other than the provider's answer may change the machine's phases.
+
+        `scripted` says that the simulation's script has further events for the machine or its provider.
+        """
+        node = self.fake.node
+        is_owner_present = not self.fake.owner.is_away(node, now)
+        has_keep = node is not None and KEPT_UNTIL_ANNOTATION in node.annotations
+        has_pending_events = self.pending_capi_events or scripted
+        return bool(
+            is_owner_present or has_keep or has_pending_events or self.shares_host or provider.outages
+        )
 
     def _verdict_text(self) -> str:
         """Return the provider's answer in the machine's status as text for the history; empty without one."""

@@ -141,7 +141,8 @@ def _warnings_after_edits(
     machines = tuple(Machine(view=places[machine.key].fake.machine) for machine in fleet.machines)
     providers = tuple(simulated.provider for simulated in world.providers.values())
     edited = Fleet(machines=machines, providers=providers)
-    at_end = unknown_answers(edited, answered, through=last_instant)
+    warnings_at_end = unknown_answers(edited, answered, through=last_instant)
+    # Between the edits, do not repeat a warning that the fleet has at the start or at the end.
     already_warned = {
         *warnings_by_provider(fleet, answered, last_instant),
         *warnings_by_provider(edited, answered, last_instant),
@@ -150,7 +151,7 @@ def _warnings_after_edits(
     in_between = warnings_between_edits(
         providers_by_time, _count_followers(fleet, places), answered, already_warned
     )
-    return (*at_end, *in_between)
+    return (*warnings_at_end, *in_between)
 
 
 def _machine_stories(
@@ -227,11 +228,13 @@ def _outcomes_by_machine(
     world: World,
     run_world: Callable[[Sequence[tuple[MachineGroup, Sequence[ScriptEvent]]]], World],
 ) -> dict[str, tuple[Place, Shift | None]]:
-    """Return, by machine key, the simulated machine (`Place`) that stands for it, and a `Shift` or None.
+    """Return, by machine key, the simulated machine (`Place`) whose history applies, and a `Shift` or None.
 
-    `world` has simulated one representative of each group. If `script` reclaims a group's members at
-    different times, `reclaim_series` has these times. `run_world` then simulates only some of the times. A
-    member with another time reuses a simulated history, and its `Shift` moves the reclaim to that time.
+    `world` has simulated one representative of each group, whose history normally applies to all members.
+
+    `reclaim_series` has the groups whose members `script` reclaims once each, possibly at different times.
+    `run_world` simulates some of these times. A member with another time reuses a simulated history, and its
+    `Shift` moves the reclaim in that history to the member's time.
     """
     outcomes: dict[str, tuple[Place, Shift | None]] = {
         it.machine.key: (world.places[group.representative.key], None)
@@ -243,23 +246,34 @@ def _outcomes_by_machine(
         for group in groups
         if group.representative.key in reclaim_series
     ]
-    # Each round records what the last world has simulated, then simulates each group's next reclaim time.
-    in_round = [(group, series, group.events[0].at) for group, series in reclaimed_groups]
-    while in_round:
-        for group, series, at in in_round:
-            series.add(at, world.places[group.representative.key])
-        in_round = [
-            (group, series, series.next_time_to_simulate)
-            for group, series, _ in in_round
-            if series.next_time_to_simulate is not None
-        ]
-        if in_round:
-            world = run_world([(group, [attrs.evolve(group.events[0], at=at)]) for group, _, at in in_round])
+    _simulate_reclaim_times(reclaimed_groups, world, run_world)
     for group, series in reclaimed_groups:
         for member in group.members:
-            reclaim = script[member.machine.key][0]
+            reclaim = script[member.machine.key][0]  # the member's only event
             outcomes[member.machine.key] = series[reclaim.at]
     return outcomes
+
+
+def _simulate_reclaim_times(
+    groups: Sequence[tuple[MachineGroup, ReclaimSeries]],
+    first_world: World,
+    run_world: Callable[[Sequence[tuple[MachineGroup, Sequence[ScriptEvent]]]], World],
+) -> None:
+    """Add simulated histories to each group's series, until the series needs no further reclaim time.
+
+    A group's only event, `events[0]`, is its reclaim. `first_world` has simulated that event at its own time.
+    `run_world` simulates groups with the given events.
+    """
+    for group, series in groups:
+        series.add(group.events[0].at, first_world.places[group.representative.key])
+    while pending := [
+        (group, series, series.next_time_to_simulate)
+        for group, series in groups
+        if series.next_time_to_simulate is not None
+    ]:
+        world = run_world([(group, [attrs.evolve(group.events[0], at=at)]) for group, _, at in pending])
+        for group, series, at in pending:
+            series.add(at, world.places[group.representative.key])
 
 
 def _with_ignored_marked(

@@ -206,29 +206,42 @@ class WatchRouter:
     def _changed(
         self, stream: WatchSpec[Any], of: Key, old: Known[Any] | None, new: Known[Any] | None
     ) -> None:
-        """Enqueue the machines that a changed object of the management cluster affects."""
+        """Enqueue the machines that a changed object of the management cluster affects.
+
+        The object is a ScheduledMachine, an object that is labelled with its machine's name, a Cluster, or
+        a provider.
+        """
         namespace, name = of
         if stream == MACHINES:
             self._machine_changed(f"{namespace}/{name}", new)
         elif stream.label is not None:
-            # The object belongs to a ScheduledMachine, which its label `stream.label` names. If the label has
-            # changed, requeue the old and the new machine. An unreadable object shows no labels, so also try
-            # the object's own name.
-            views = [found.value for found in (old, new) if isinstance(found, Present)]
-            names = {view.metadata.labels.get(stream.label) for view in views} | {name}
-            keys = {f"{namespace}/{machine_name}" for machine_name in names if machine_name}
-            for key in keys & self._views.keys():
-                if stream == CAPI_MACHINES:
-                    self._index_node(key, self._views[key])
-                self.hosts.changed(key)
-            # Also requeue the other machines that name the host of a changed infrastructure object.
-            for host in {view.host for view in views if isinstance(view, DependentView)}:
-                keys.update(self.hosts.keys_with(namespace, host))
-            self._loop.enqueue(keys)
+            self._labelled_object_changed(stream, stream.label, of, old, new)
         elif stream == CLUSTERS:
             self._loop.enqueue(self._by_cluster.keys_referring_to((namespace, name)))
         else:
             self._loop.enqueue(self._by_provider.keys_referring_to((stream, namespace, name)))
+
+    def _labelled_object_changed(
+        self, stream: WatchSpec[Any], label: str, of: Key, old: Known[Any] | None, new: Known[Any] | None
+    ) -> None:
+        """Update the indexes and requeue the machines after a change of an object such as a CAPI Machine.
+
+        `of` is the object's namespace and name. Its label `label` names the ScheduledMachine that it belongs
+        to. If that label has changed, both the old and the new machine are affected.
+        """
+        namespace, object_name = of
+        views = [found.value for found in (old, new) if isinstance(found, Present)]
+        # An unreadable object shows no labels, so also try the machine that has the object's name.
+        machine_names = {view.metadata.labels.get(label) for view in views} | {object_name}
+        keys = {f"{namespace}/{name}" for name in machine_names if name}
+        for key in keys & self._views.keys():
+            if stream == CAPI_MACHINES:
+                self._index_node(key, self._views[key])
+            self.hosts.changed(key)
+        # Also requeue the other machines that name the host of a changed infrastructure object.
+        for host in {view.host for view in views if isinstance(view, DependentView)}:
+            keys.update(self.hosts.keys_with(namespace, host))
+        self._loop.enqueue(keys)
 
     def _machine_changed(self, key: str, new: Known[MachineView] | None) -> None:
         """Store the new view of a ScheduledMachine, update the indexes, and enqueue the machine.

@@ -37,7 +37,7 @@ from fivespot.core.decision.node.drain_step import (
     with_volumes,
 )
 from fivespot.core.decision.node.stop_work import pod_deletions
-from fivespot.core.decision.observation import NodeView, machine_named_by, names_of
+from fivespot.core.decision.observation import NodeView, PodView, machine_named_by, names_of
 from fivespot.core.decision.plan import ConditionState, best_effort, groups_of
 from fivespot.core.decision.records import last_node
 from fivespot.core.instant import add_clamped
@@ -93,25 +93,21 @@ class Settlement:
 def settle_orphaned_node(context: CapiContext) -> Settlement:
     """Look for an orphaned Node of this machine, and return the next step of its removal.
 
-    The result also has the new `status.lastNode` and `status.nodeRef`. While no Machine exists, `nodeRef`
-    names an orphaned Node that the controller has cordoned and reported. If that Node loses our annotation
-    `cordoned-by` afterwards, a user has taken it over.
+    The result also has the new `status.lastNode`, which records the Node of the last loan, and the new
+    `status.nodeRef`, which names an orphaned Node once the controller has cordoned it.
     """
     node = value_of(context.obs.last_node)
+    orphan = node if node is not None and is_left_behind(context, node) else None
     last = context.status.last_node
-    is_orphaned = node is not None and is_left_behind(context, node)
-    if is_orphaned and node is not None and (last is None or last.name != node.name):
-        last = last_node(context, node)  # status does not name this orphaned Node yet
+    if orphan is not None and (last is None or last.name != orphan.name):
+        last = last_node(context, orphan)  # status does not name this orphaned Node yet
     if last is None:
         return Settlement(last_node=None)
     in_other_cluster = last.cluster != context.machine.intent.cluster_name
     if isinstance(context.obs.cluster, Absent) and not in_other_cluster:
-        # The Node is gone with its cluster, if a live read confirms that.
-        if gone(context.obs.cluster):
-            return Settlement(last_node=None)
-        return Settlement(last_node=last, parts_to_read=(Part.CLUSTER,))
+        return _forget_node_of_absent_cluster(context, last)
     if isinstance(context.obs.last_node, Unknown) and last.system_uuid:
-        # The record identifies a host, but its Node cannot be read. Keep the records, and pass on the cause.
+        # `last` identifies a host by its UUID, but the Node cannot be read. Report why, and change nothing.
         return Settlement(
             last_node=last,
             node_ref=_recorded_orphan(context),
@@ -120,17 +116,30 @@ def settle_orphaned_node(context: CapiContext) -> Settlement:
         )
     if node is None:
         return Settlement(last_node=last)
-    if not is_orphaned:
+    if orphan is None:
         return Settlement(last_node=last, doubt_text=_unproven_node_message(context, last, node))
     if not context.obs.last_node_confirmed:
-        # Read the Machine and the Node live before any change.
-        # Caches lag: a user may have just created a Machine for this Node, or the Node may be gone.
-        return Settlement(
-            last_node=context.status.last_node,
-            node_ref=_recorded_orphan(context),
-            parts_to_read=(Part.MACHINE, Part.LAST_NODE),
-        )
-    return attrs.evolve(_next_step(context, last, node), in_other_cluster=in_other_cluster)
+        return _confirm_orphan(context)
+    return attrs.evolve(_next_step(context, last, orphan), in_other_cluster=in_other_cluster)
+
+
+def _forget_node_of_absent_cluster(context: CapiContext, last: LastNode) -> Settlement:
+    """Clear `status.lastNode` if a live read has shown that the Cluster is gone; else request that read."""
+    if gone(context.obs.cluster):
+        return Settlement(last_node=None)
+    return Settlement(last_node=last, parts_to_read=(Part.CLUSTER,))
+
+
+def _confirm_orphan(context: CapiContext) -> Settlement:
+    """Request live reads of the Machine and the seemingly orphaned Node, and change nothing until then.
+
+    Caches lag: a user may have just created a Machine for this Node, or the Node may be gone.
+    """
+    return Settlement(
+        last_node=context.status.last_node,
+        node_ref=_recorded_orphan(context),
+        parts_to_read=(Part.MACHINE, Part.LAST_NODE),
+    )
 
 
 def _recorded_orphan(context: CapiContext) -> NodeReference | None:
@@ -176,11 +185,10 @@ def _next_step(context: CapiContext, last: LastNode, node: NodeView) -> Settleme
         text = messages.orphaned_node_paused(node.name, context.paused_by)
         return Settlement(last_node=last, node_ref=_recorded_orphan(context), message=text)
     is_same_node_as_last = node.uid == last.uid
-    # A cordoned Node needs no drain if it is being deleted, or if its drain has timed out. Such a Node may
-    # still be Ready: that lasts for 50 seconds after its kubelet has stopped, and a finalizer may keep a
-    # deleted Node for that long.
-    needs_no_drain = node.unschedulable and (node.deleting or has_timed_out(context, context.status.shutdown))
-    if is_same_node_as_last and (not node.ready or needs_no_drain):
+    is_drain_over = node.unschedulable and (node.deleting or has_timed_out(context, context.status.shutdown))
+    # After its drain, delete the Node even if it is Ready. A Node stays Ready for 50 seconds after its
+    # kubelet has stopped, and a finalizer may keep a deleted Node for that long.
+    if is_same_node_as_last and (not node.ready or is_drain_over):
         return Settlement(
             last_node=last,
             groups=(best_effort(DeleteNode(node=node.name, uid=node.uid)),),
@@ -239,18 +247,27 @@ def _drain(context: CapiContext, step: Settlement, node: NodeView, deadline: dat
     if pods is None:
         return step  # the pods are not known yet
     owner_is_waiting = _is_wanted_back(context, node)
+    if _has_pods_to_await(context, drain, pods, owner_is_waiting=owner_is_waiting):
+        actions = pod_deletions(context, node) if owner_is_waiting else evictions(context, drain, node)
+        return attrs.evolve(step, groups=groups_of(best_effort(*actions)))
+    # Any pods that remain would only come back, so treat the drain as complete.
+    completed_drain = attrs.evolve(drain, remaining_pods=())
+    return _delete_after_unmounts(context, step, node, completed_drain, deadline)
+
+
+def _has_pods_to_await(
+    context: CapiContext, drain: Drain, pods: tuple[PodView, ...], *, owner_is_waiting: bool
+) -> bool:
+    """Whether any of the Node's `pods` has to end before the Node is deleted."""
     awaited_pods = list(drain.remaining_pods)
     if owner_is_waiting:
-        # For the owner, wait for every pod that a removal has to end, even if the drain would skip it.
+        # The owner needs the whole host, so also wait for the pods that a normal drain would skip.
         awaited_pods += [pod for pod in pods if has_to_go(pod) and not pod.deleting]
     # Do not wait for pods whose controller always replaces them on this Node: the drain would never end.
     replacing_controllers = {
         entry.owner for entry in context.obs.returning if entry.times >= RETURNS_COUNTED_AS_ENDLESS
     }
-    if any(controller_of(pod) not in replacing_controllers for pod in awaited_pods):
-        actions = pod_deletions(context, node) if owner_is_waiting else evictions(context, drain, node)
-        return attrs.evolve(step, groups=groups_of(best_effort(*actions)))
-    return _delete_after_unmounts(context, step, node, attrs.evolve(drain, remaining_pods=()), deadline)
+    return any(controller_of(pod) not in replacing_controllers for pod in awaited_pods)
 
 
 def _delete_after_unmounts(
