@@ -127,7 +127,8 @@ def _length_problems(event: Any) -> Iterator[str]:
     length = timedelta()
     starts_with_time = isinstance(start, datetime)
     # Ignore a DURATION of zero beside a DTEND: Thunderbird writes both for a moved occurrence.
-    if "DURATION" in event and (event["DURATION"].dt or "DTEND" not in event):
+    uses_duration = "DURATION" in event and (bool(event["DURATION"].dt) or "DTEND" not in event)
+    if uses_duration:
         length = event["DURATION"].dt
         if "DTEND" in event:
             yield "it has both DTEND and DURATION"

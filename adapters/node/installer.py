@@ -6,7 +6,7 @@ import shutil
 import signal
 import stat
 import subprocess
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
@@ -77,16 +77,12 @@ def install(
         OWNER_FIRST_UNIT: units.OWNER_FIRST_UNIT_TEXT.encode() if owner_first else None,
     }
     hook = NETWORK_HOOK_SCRIPT.encode() if has_network_manager() else None
+    # A file whose content is None must not exist after the installation.
     changes = _changed_files(
         program, {**unit_texts, CONFIG_PATH: config, PROXY_FILE_PATH: proxy or None, NETWORK_HOOK: hook}
     )
     wanted_units = [path for path, text in unit_texts.items() if text]
-    # A service restarts if one of these files changes. CONFIG_PATH is not listed: a running agent rereads it.
-    files_read_at_start = {
-        OWNER_FIRST_UNIT: {PROGRAM_PATH, OWNER_FIRST_UNIT},
-        AGENT_UNIT_PATH: {PROGRAM_PATH, AGENT_UNIT_PATH, PROXY_FILE_PATH},
-    }
-    outdated_units = [path for path, files in files_read_at_start.items() if files & changes.keys()]
+    outdated_units = _units_to_restart(changes.keys())
     wait_reason = ""
     with _interruptible(), contextlib.closing(FileSet(changes)) as files:
         try:
@@ -100,9 +96,9 @@ def install(
         states_before = {path: _unit_states(path) for path in unit_texts}
         try:
             _switch_installation(files, outdated_units, wanted_units, awaits_python=bool(wait_reason))
-            _ignore_interrupts()
+            _ignore_interrupts()  # the switch has succeeded, so a signal must not undo it
         except BaseException as error:
-            _ignore_interrupts()
+            _ignore_interrupts()  # a signal must not abort the rollback
             why = _failure_text(error)
             _roll_back_installation(files, outdated_units, states_before, why)
             if isinstance(error, OSError | FivespotError):
@@ -116,6 +112,16 @@ def _failure_text(error: BaseException) -> str:
     if isinstance(error, OSError):
         return file_problem(error)
     return str(error) or "interrupted"
+
+
+def _units_to_restart(changed_files: Collection[Path]) -> list[Path]:
+    """Return the units whose service reads a changed file only at its start, and so has to restart."""
+    # CONFIG_PATH is not listed: a running agent rereads it.
+    files_read_at_start = {
+        OWNER_FIRST_UNIT: {PROGRAM_PATH, OWNER_FIRST_UNIT},
+        AGENT_UNIT_PATH: {PROGRAM_PATH, AGENT_UNIT_PATH, PROXY_FILE_PATH},
+    }
+    return [unit for unit, files in files_read_at_start.items() if files.intersection(changed_files)]
 
 
 def uninstall() -> None:

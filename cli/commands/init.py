@@ -19,7 +19,7 @@ from fivespot.cli.output import output_option
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.protocol.features import AWAY_FOR, KEEP_AWAKE, LOAD, TRIGGERS, WAKE_UP
 from fivespot.core.text import warning
-from fivespot.core.tools.inventory.pattern import for_cluster, with_schedule_name, with_value
+from fivespot.core.tools.inventory.pattern import FleetPattern, for_cluster, with_schedule_name, with_value
 from fivespot.core.tools.inventory.reclaim import with_reclaim
 from fivespot.core.tools.inventory.reservation import DISK, MEMORY, with_reservation
 from fivespot.core.tools.inventory.stock_schedule import StockSchedule
@@ -241,19 +241,15 @@ def command(
         pattern, notes = built_in_pattern(cluster_name, timezone, k0s_version)
     options.require_one_way_of_lending(pattern)
     if cluster_name is not None:
-        old_spec = pattern.machine["spec"]
-        pattern = for_cluster(pattern, cluster_name)
-        dropped_fields = old_spec.keys() - pattern.machine["spec"].keys()
-        notes += [
-            warning(f"not copied, because --cluster names another cluster: spec.{key}")
-            for key in dropped_fields
-        ]
+        pattern, cluster_notes = _moved_to_cluster(pattern, cluster_name)
+        notes += cluster_notes
     if schedule is not None:
         pattern = with_schedule_name(pattern, schedule)
     if namespace is not None:
         pattern = attrs.evolve(pattern, machine=with_value(pattern.machine, "metadata.namespace", namespace))
     if taint:
         pattern = attrs.evolve(pattern, machine=with_taint(pattern.machine))
+    # The fields of `spec.reclaim`. `triggers` has the values of options such as --on-unlock and --on-load.
     reclaim_options = {trigger.field: triggers[trigger.key] for trigger in TRIGGERS} | {
         AWAY_FOR.field: away_for,
         KEEP_AWAKE.field: keep_awake or wake_up,
@@ -295,3 +291,13 @@ def _needs_plain_nodes(*, has_nodes_option: bool, cluster_name: str | None) -> b
 
 def _without_unset(values: Mapping[str, Any]) -> dict[str, Any]:
     return {name: value for name, value in values.items() if value}
+
+
+def _moved_to_cluster(pattern: FleetPattern, cluster_name: str) -> tuple[FleetPattern, list[str]]:
+    """Return the template machine for the Cluster of `--cluster`, and a warning for each dropped field."""
+    old_spec = pattern.machine["spec"]
+    moved = for_cluster(pattern, cluster_name)
+    dropped_fields = old_spec.keys() - moved.machine["spec"].keys()
+    return moved, [
+        warning(f"not copied, because --cluster names another cluster: spec.{key}") for key in dropped_fields
+    ]

@@ -102,17 +102,26 @@ def _read_plain_sheet(
     `mapped` has the headings that `--column` gives to columns. Fail with a usage error if the sheet looks
     like one for Cluster API, and the user may have forgotten `--cluster`.
     """
-    has_like = options.stock is None  # whether the user gave `--like`
-    names_node_column = bool(mapped.keys() & NODE_HEADINGS)
+    has_like = options.stock is None  # only without `--like` is there a built-in (stock) schedule
+    has_mapped_node_column = bool(mapped.keys() & NODE_HEADINGS)
+    # The parser expects the Node in the column `name`, so `--column node=X` becomes `--column name=X`.
     mapped = {"name" if column in NODE_HEADINGS else column: heading for column, heading in mapped.items()}
-    sheet, labels = _parse_sheet(options, file, mapped, PLAIN_NODE_SHEET, optional_labels=[_ROOM])
-    if not has_like and not names_node_column:
+    sheet, wanted_labels = _parse_sheet(options, file, mapped, PLAIN_NODE_SHEET, optional_labels=[_ROOM])
+    may_have_forgotten_cluster = not has_like and not has_mapped_node_column
+    if may_have_forgotten_cluster:
         _refuse_sheet_for_cluster_api(sheet)
-    filled = filled_columns(sheet.rows)
-    # A `--label` that names no filled or mapped column is the key of a Node label. It is dropped here, and
-    # `_with_node_labels` copies it from the Nodes. The column `room` is a label even without `--label`.
-    labels = [name for name in (*labels, _ROOM) if name in filled or name in mapped]
+    labels = _plain_label_columns(sheet, wanted_labels, mapped)
     return sheet, _checked_labels(options.pattern, sheet, labels, mapped)
+
+
+def _plain_label_columns(sheet: Sheet, wanted_labels: Sequence[str], mapped: Mapping[str, str]) -> list[str]:
+    """Return the names among `wanted_labels` and `room` that are columns of a sheet of plain Nodes.
+
+    A name is a column if it has a value in some row, or is in `mapped`, the columns that `--column` names.
+    Any other `--label` is the key of a Node's label, which `_with_node_labels` copies later.
+    """
+    filled = filled_columns(sheet.rows)
+    return [name for name in (*wanted_labels, _ROOM) if name in filled or name in mapped]
 
 
 def _parse_sheet(
@@ -173,8 +182,7 @@ def _manifests_and_notes(
     labels, and `file` is the sheet's name for messages. The notes say, for example, which hosts do not
     protect their owners, and where a cell replaces the value of an option.
     """
-    given = click.get_current_context().params
-    has_like = given["like"] is not None
+    has_like = click.get_current_context().params["like"] is not None
     rows = sheet.rows
     prepare = _pattern_for_plain_nodes if options.pattern.is_plain else _pattern_for_cluster_api
     pattern, notes = prepare(options, sheet, labels, has_like=has_like)
@@ -188,16 +196,27 @@ def _manifests_and_notes(
             allowed=options.allowed,
         )
     require_no_problems(problems, done="printed")
-    # For each column, the option whose value a cell would replace. `--like` gives every column a value.
-    option_by_column = dict.fromkeys(sheet.kind.columns if given["like"] else (), "--like")
-    if given["namespace"]:
-        option_by_column["namespace"] = "--namespace"
-    if options.programs:  # the column then adds programs to those of the option, and replaces none
-        option_by_column.pop("programs", None)
+    option_by_column = _option_by_column(options, sheet.kind)
     notes += unprotected_notes(rows, pattern.machine) + replacement_notes(
         rows, pattern.machine, option_by_column
     )
     return manifests, notes + line_notes(sheet) + cell_notes(rows, labels)
+
+
+def _option_by_column(options: InitOptions, kind: SheetKind) -> dict[str, str]:
+    """Return, for the columns of this `kind` of sheet, the command-line option whose value a cell replaces.
+
+    A column is left out if its cells replace no option.
+    """
+    given = click.get_current_context().params
+    option_by_column: dict[str, str] = {}
+    if given["like"]:  # the machine of `--like` gives every column a value
+        option_by_column = dict.fromkeys(kind.columns, "--like")
+    if given["namespace"]:
+        option_by_column["namespace"] = "--namespace"
+    if options.programs:  # with `--program`, a cell adds programs and replaces none
+        option_by_column.pop("programs", None)
+    return option_by_column
 
 
 def _pattern_for_plain_nodes(
@@ -280,20 +299,21 @@ def _node_notes(machines: Sequence[Manifest], reading: ClusterReading, pattern: 
     nodes = reading.nodes
     if nodes is None:  # the Nodes could not be read
         return unchecked_notes(hosts_by_namespace)
-    with_machine = reading.hosts_with_machine
-    new_nodes = [nodes[name] for name in map(host_of, machines) if name not in with_machine]
-    # A machine that waits for its owner's absence drains an open Node at once: no agent has reported yet.
+    hosts = [*map(host_of, machines)]
+    hosts_with_machine = reading.hosts_with_machine  # the cluster has a machine for these hosts already
+    new_nodes = [nodes[name] for name in hosts if name not in hosts_with_machine]
+    # If the machines wait until the owner is away, an open Node is drained at once: its agent has not yet
+    # reported the owner as away.
     notes = drain_notes(new_nodes, reading.pods, at_once=waits_for_owner(pattern.machine))
-    if unregistered := [name for name in map(host_of, machines) if name not in nodes]:
+    if unregistered := [name for name in hosts if name not in nodes]:
         notes.append(
             warning(
                 f"these Nodes have a machine, but are not registered: {join_first_names(unregistered, 20)}"
             )
         )
-    for namespace, members in hosts_by_namespace.items():
-        notes += consent_notes(
-            [nodes[name] for name in members if name in nodes], namespace, with_machine=with_machine
-        )
+    for namespace, names in hosts_by_namespace.items():
+        registered = [nodes[name] for name in names if name in nodes]
+        notes += consent_notes(registered, namespace, with_machine=hosts_with_machine)
     return notes
 
 
@@ -327,8 +347,8 @@ def _memory_notes(pattern: FleetPattern) -> list[str]:
 def _require_labels(sheet: Sheet, labels: Sequence[str], mapped: Mapping[str, str]) -> None:
     """Fail with a usage error if a column for a label is empty, or two columns give the same label key.
 
-    `labels` are the columns of the sheet that become labels of the machines. `mapped` has those that
-    `--column` names, so that the error can name the right option.
+    `labels` are the columns of the sheet that become labels of the machines. `mapped` has the headings that
+    `--column` gives to columns; an error about such a column names that option and the heading.
     """
     filled = filled_columns(sheet.rows)
     column_by_key: dict[str, str] = {}

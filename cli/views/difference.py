@@ -157,9 +157,9 @@ def _spans_as_json(spans: Sequence[Interval]) -> list[dict[str, str]]:
 def _by_reason(machines: Mapping[str, str], limit: int) -> Iterator[tuple[str, str]]:
     """Group the machines by their reason, and yield the names and the reason of at most `limit` groups.
 
-    `machines` maps each machine to its reason. The largest groups come first. If there are too many, the last
-    one has all the others, so that the report of a large fleet stays short. Each group shows three times
-    `limit` names or ranges at most.
+    `machines` maps each machine to its reason. The largest groups come first. With more than `limit` reasons,
+    the rarest are merged into the last group, so that the report of a large fleet stays short. A group shows
+    at most `3 * limit` names or ranges of names.
     """
     keys_by_reason = grouped(machines, lambda key: machines[key])
     reasons = sorted(keys_by_reason, key=lambda why: -len(keys_by_reason[why]))
@@ -168,8 +168,8 @@ def _by_reason(machines: Mapping[str, str], limit: int) -> Iterator[tuple[str, s
         others = [key for _, keys in groups[limit - 1 :] for key in keys]
         groups[limit - 1 :] = [("other reasons; see -o json", others)]
     for why, keys in groups:
-        # Collapse the blanks before cutting. With `most`, `one_line` reads only the start of a text; if that
-        # start were mostly blanks, the rest would be dropped without a `...`.
+        # Two steps: with `most`, `one_line` reads only the start of a text. If that start were mostly blanks,
+        # the rest would be dropped without a `...`. So the first call collapses blanks, and the second cuts.
         collapsed = one_line(why)
         yield name_ranges(keys, limit=3 * limit), one_line(collapsed, most=200)
 

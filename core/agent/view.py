@@ -61,7 +61,7 @@ def loan_of(state: AgentState, clocks: Clocks, asked_at: float, *, runs_kubernet
             (clocks.uptime - match.uptime for match in state.requests.waiting_matches), default=0.0
         ),
         just_requested=asked_at - state.requests.written_at < _JUST_NOW,
-        undelivered_keep_end=_waiting_until(state, clocks),
+        undelivered_keep_end=_undelivered_keep_end(state, clocks),
         keep_was_delivered=keep is not None and bool(keep.node_uid),
         keep_was_refused=state.keep_state.refusals > 0,
         why_no_node=known.why_no_node,
@@ -105,15 +105,15 @@ def _shown_node(state: AgentState) -> NodeState | None:
     return node
 
 
-def _waiting_until(state: AgentState, clocks: Clocks) -> datetime | None:
-    """Return the end of a `request --until` that has yet to reach the Node; None if there is none."""
+def _undelivered_keep_end(state: AgentState, clocks: Clocks) -> datetime | None:
+    """Return the end of the owner's keep (`request --until`) if the Node still lacks the keep; else None."""
     node = state.known_node.node
-    # A Node that has registered again is not marked as plain until its machine has claimed it. Only then does
-    # it get the keep.
-    is_unclaimed = node is not None and not node.is_plain and node.kept_until is None
+    # The agent writes a keep only to a plain Node. A Node that has registered again is marked as plain only
+    # when its machine claims it.
+    awaits_claim_without_keep = node is not None and not node.is_plain and node.kept_until is None
     has_no_node = bool(state.known_node.why_no_node)
-    if has_no_node or is_unclaimed:
-        # The keep has to be written again, even if it was written to an earlier Node.
+    if has_no_node or awaits_claim_without_keep:
+        # Any keep in force counts as undelivered, even if the agent has written it to an earlier Node.
         return keeps.owner_keep_end(state, clocks)
     return keeps.undelivered_end(state, clocks)
 

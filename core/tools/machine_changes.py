@@ -150,28 +150,9 @@ def closed_node_notes(
 ) -> list[str]:
     """Return notes on how to open the Nodes that deleted machines leave closed, and on the Nodes left open.
 
-    `seen` has the Nodes of the controller's cluster after the deletion, by name. If `seen` is None, or a Node
-    is in another cluster, the machine's status tells whether the Node gets closed.
+    `seen` has the Nodes of the controller's cluster after the deletion, by name; None if they are unknown.
     """
-    # The names of closed Nodes, by the kubeconfig Secret of their cluster; "" is the controller's cluster.
-    closed_by_secret: dict[str, set[str]] = {}
-    left_open: set[str] = set()
-    deleted_keys = set(map(name_of, machines))
-    for machine in filter(plain_node_name, machines):
-        name = plain_node_name(machine)
-        secret = secret_of(machine)
-        if seen is None or secret:  # with a kubeconfig Secret, the Node is in another cluster than `seen`
-            if _will_close_node(machine):
-                closed_by_secret.setdefault(secret, set()).add(name)
-        elif name in seen:
-            claimed_by = seen[name].annotations.get(CLAIMED_BY_ANNOTATION)
-            is_lent_by_other_machine = claimed_by is not None and claimed_by not in deleted_keys
-            if is_lent_by_other_machine:
-                continue
-            if is_closed(seen[name]):
-                closed_by_secret.setdefault("", set()).add(name)
-            else:
-                left_open.add(name)
+    closed_by_secret, left_open = _closed_and_open_nodes(machines, seen)
     notes = []
     for secret, names in sorted(closed_by_secret.items()):
         where = f" of the cluster in Secret {secret}" if secret else ""
@@ -184,6 +165,36 @@ def closed_node_notes(
             f"  {close_command(sorted(left_open))}"
         )
     return notes
+
+
+def _closed_and_open_nodes(
+    machines: Sequence[Mapping[str, Any]], seen: Mapping[str, NodeView] | None
+) -> tuple[dict[str, set[str]], set[str]]:
+    """Return the names of the plain Nodes that deleted machines leave closed, and of those left open.
+
+    The closed Nodes are grouped by the kubeconfig Secret of their cluster; "" is the controller's cluster.
+    `seen` has the Nodes of the controller's cluster after the deletion, by name; None if they are unknown.
+    """
+    closed_by_secret: dict[str, set[str]] = {}
+    left_open: set[str] = set()
+    deleted_keys = set(map(name_of, machines))
+    for machine in filter(plain_node_name, machines):
+        name = plain_node_name(machine)
+        secret = secret_of(machine)
+        if seen is None or secret:
+            # The Node was not read, or is in another cluster. Predict its state from the machine.
+            if _will_close_node(machine):
+                closed_by_secret.setdefault(secret, set()).add(name)
+        elif name in seen:
+            claimed_by = seen[name].annotations.get(CLAIMED_BY_ANNOTATION)
+            is_lent_by_other_machine = claimed_by is not None and claimed_by not in deleted_keys
+            if is_lent_by_other_machine:
+                continue
+            if is_closed(seen[name]):
+                closed_by_secret.setdefault("", set()).add(name)
+            else:
+                left_open.add(name)
+    return closed_by_secret, left_open
 
 
 def _will_close_node(machine: Mapping[str, Any]) -> bool:
@@ -213,14 +224,16 @@ def kinds_that_stay(machine: Mapping[str, Any]) -> list[tuple[str, str]]:
     are orphaned so that the host stays in its cluster. The list is empty for a plain Node, and for a machine
     that is leaving already.
     """
+    if propagation(machine) != "Orphan":
+        return []
     spec = mapping_field(machine, "spec")
     status = mapping_field(machine, "status")
     refs = [
-        mapping_field(status, f"{it}Ref") or mapping_field(spec, f"{it}Spec")
-        for it in ("bootstrap", "infrastructure")
+        mapping_field(status, "bootstrapRef") or mapping_field(spec, "bootstrapSpec"),
+        mapping_field(status, "infrastructureRef") or mapping_field(spec, "infrastructureSpec"),
     ]
     kinds = [(group_of(text_of(ref, "apiVersion")), text_of(ref, "kind")) for ref in refs if ref.get("kind")]
-    return [*kinds, (CAPI_GROUP, CAPI_MACHINE_KIND)] if propagation(machine) == "Orphan" else []
+    return [*kinds, (CAPI_GROUP, CAPI_MACHINE_KIND)]
 
 
 def node_cleanup_notes(machines: Sequence[Mapping[str, Any]]) -> list[str]:
@@ -260,6 +273,7 @@ def _cleanup_commands(status: Mapping[str, Any]) -> list[str]:
     ]
     if mapping_field(status, "shutdown").get("cordoned"):
         commands.append("uncordon NODES")
+    # For kubectl, a key with a `-` at its end means: remove this label or taint.
     commands.append(f"label node NODES {'- '.join(LOAN_LABELS_REMOVAL)}-")
     return commands
 

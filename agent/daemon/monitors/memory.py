@@ -68,7 +68,7 @@ class MemoryMonitor:
         """Wake the memory thread if the loan has changed. During a loan, also read the shortage report.
 
         In that report, `owner-first` says whether memory is short. The memory thread reads it too, but may be
-        waiting for the API server to list pods. So the watcher's thread calls this method.
+        blocked while it lists pods. This method runs in another thread, so a slow list delays no report.
         """
         if node is not self._node:
             self._node = node
@@ -77,7 +77,7 @@ class MemoryMonitor:
             else:
                 self._set_loan_id(None)
         if self._loan_id:
-            self._read_shortage()
+            self._read_shortage()  # this also passes a changed report to the agent's state
 
     def _has_state_folder(self) -> bool:
         """Whether the state folder of `owner-first` exists, and this user may enter it."""
@@ -93,14 +93,22 @@ class MemoryMonitor:
             self._thread.start()
 
     def _read_shortage(self) -> str:
-        """Return the shortage report of `owner-first`, and send it as an event if it has changed."""
+        """Return the report of `owner-first` on a lack of memory, as text for the agent's heartbeat.
+
+        The text is empty if `owner-first` has written no report. If the agent's state has another text, send
+        an event that updates the state.
+        """
         shortage = read_shortage(self._folder / SHORTAGE_REPORT_FILE)
         if shortage != self._store.state.heartbeats.memory_shortage_words:
             self._store.send(ShortageRead(shortage))
         return shortage
 
     def _run(self) -> None:
-        """Keep exchanging files with `owner-first`: often during a loan, at once when the loan changes."""
+        """Run the memory thread: keep reading the shortage report, and writing the Node's own pods.
+
+        `owner-first` writes that report when memory is short, and reads the file with the pods. The thread
+        polls more often during a loan, and at once when a loan begins or ends.
+        """
         while True:
             self._loan_changed.wait(_POLL_INTERVAL if self._loan_id else _IDLE_POLL_INTERVAL)
             self._poll()
@@ -127,19 +135,20 @@ class MemoryMonitor:
     def _publish_own_pods(self) -> bool:
         """Write the file that tells `owner-first` whether the Node is closed, and which pods to end last.
 
-        These pods are the Node's own: its DaemonSet and static pods. Return whether the file is
-        up to date. A failure is reported as a warning.
+        The pods to end last are the Node's own: its DaemonSet and static pods. Return whether the file is up
+        to date. A failure is reported as a warning.
         """
         stored = read_own_pods(self._file)
         problem = ""
-        # `_loan_id` is "" while the Node is closed, and None without a Node or without `owner-first`.
-        with_closed_flag = attrs.evolve(stored, closed=self._loan_id == "")
+        is_node_closed = self._loan_id == ""
+        with_closed_flag = attrs.evolve(stored, closed=is_node_closed)
         try:
-            # Write the flag first, because the list request may fail.
-            self._write_if_changed(stored, with_closed_flag)
-            if self._loan_id is not None:
+            # Write the flag first, because the request that lists the pods may fail.
+            self._write_if_changed(old=stored, new=with_closed_flag)
+            has_node_and_owner_first = self._loan_id is not None
+            if has_node_and_owner_first:
                 with_pods = attrs.evolve(with_closed_flag, uids=self._client.own_pods())
-                self._write_if_changed(with_closed_flag, with_pods)
+                self._write_if_changed(old=with_closed_flag, new=with_pods)
         except (ApiError, NoAccess, OSError) as error:
             problem = f"`ownerFirst` may take the pod of a DaemonSet for a borrower's: {error}"
         finally:

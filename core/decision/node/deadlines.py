@@ -29,28 +29,38 @@ def current_removal(context: ReconcileContext) -> Shutdown:
 
 
 def _with_deadlines(context: ReconcileContext, shutdown: Shutdown) -> Shutdown:
-    """Return the removal with its deadlines, by the time-outs that the spec has now.
+    """Return `shutdown`, the status entry of a removal, with the start and the deadlines that apply now.
 
-    The time-outs count from the start of the drain. A drain does not start during a pause, or while it waits
-    for a slot.
+    A drain does not start during a pause, or while it waits for a slot.
     """
     if context.paused_by is not None:
-        # While the host is still lent, clear the times, so that the drain begins again after the pause.
-        unstarted = attrs.evolve(
-            shutdown, started_at=None, drain_deadline=None, deadline=None, drained_at=None
-        )
-        return unstarted if context.loan_goes_on else shutdown
-    needs_slot = shutdown.manner is Manner.GRACEFUL and context.target.decider not in _NEVER_WAITS
-    if shutdown.started_at is None and needs_slot and context.obs.slot is Slot.WAITING:
+        if not context.loan_goes_on:
+            return shutdown
+        # The host is still lent. Clear the times, so that the drain begins again after the pause.
+        return attrs.evolve(shutdown, started_at=None, drain_deadline=None, deadline=None, drained_at=None)
+    if _waits_for_slot(context, shutdown):
         return shutdown
-    # If the start is in the future, the clock was set back while no controller ran: start again now.
-    started = min(shutdown.started_at or context.now_without_clock_jumps, context.now_without_clock_jumps)
-    if shutdown.deadline is not None and context.machine.spec is None:
+    is_spec_invalid = context.machine.spec is None
+    if is_spec_invalid and shutdown.deadline is not None:
         return shutdown  # an invalid spec must not shorten a deadline
-    intent = context.machine.intent
-    removal_timeout = timedelta(seconds=intent.graceful_shutdown_timeout.seconds)
-    drain_end = drain_deadline(intent, started, context.now_without_clock_jumps)
-    removal_end = add_clamped(started, removal_timeout)
+    return _with_times_from_spec(shutdown, context.machine.intent, context.now_without_clock_jumps)
+
+
+def _waits_for_slot(context: ReconcileContext, shutdown: Shutdown) -> bool:
+    """Whether the drain has not started, and needs a slot for which the machine still waits."""
+    needs_slot = shutdown.manner is Manner.GRACEFUL and context.target.decider not in _NEVER_WAITS
+    return shutdown.started_at is None and needs_slot and context.obs.slot is Slot.WAITING
+
+
+def _with_times_from_spec(shutdown: Shutdown, intent: Intent, now: datetime) -> Shutdown:
+    """Return `shutdown` with its start, and with the deadlines of the drain and of the whole removal.
+
+    `intent` has the spec's time-outs. They count from the stored start, or from `now` if none is stored.
+    """
+    # If the start is in the future, the clock was set back while no controller ran: start again now.
+    started = min(shutdown.started_at or now, now)
+    drain_end = drain_deadline(intent, started, now)
+    removal_end = add_clamped(started, timedelta(seconds=intent.graceful_shutdown_timeout.seconds))
     if (started, drain_end, removal_end) == (shutdown.started_at, shutdown.drain_deadline, shutdown.deadline):
         return shutdown
     return attrs.evolve(shutdown, started_at=started, drain_deadline=drain_end, deadline=removal_end)

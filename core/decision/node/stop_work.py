@@ -65,15 +65,17 @@ def stop_times(context: ReconcileContext) -> list[tuple[PodView, datetime]]:
     That is now, unless the pod's controller keeps replacing it on this Node. Then a short back-off prevents a
     tight loop of deletions. These times apply on a host that is not reset after the loan.
     """
-    times = []
-    for pod in context.pods:
-        if has_to_go(pod) and not pod.deleting:
-            entries = back_off(context, pod, longest=FIRST_WAIT)
-            # `times` counts the replacements. The first is deleted at once, a later one at
-            # `next_eviction_at`.
-            back_off_ends = [entry.next_eviction_at for entry in entries if entry.times > 1]
-            times.append((pod, min(back_off_ends, default=context.now_without_clock_jumps)))
-    return times
+    return [(pod, _stop_time(context, pod)) for pod in context.pods if has_to_go(pod) and not pod.deleting]
+
+
+def _stop_time(context: ReconcileContext, pod: PodView) -> datetime:
+    """Return when to delete a pod: now, or at the end of the back-off of the pod's controller.
+
+    The back-off applies only after that controller has replaced its pods on this Node more than once.
+    """
+    entries = back_off(context, pod, longest=FIRST_WAIT)
+    back_off_ends = [entry.next_eviction_at for entry in entries if entry.times > 1]
+    return min(back_off_ends, default=context.now_without_clock_jumps)
 
 
 def first_seen(context: ReconcileContext, pod: PodView) -> datetime:
@@ -130,29 +132,37 @@ def stop_step(context: ReconcileContext, shutdown: Shutdown, record: Reclaim) ->
     the containers. The result also has the new `status.shutdown` and `status.reclaim`, which record the
     number of pods, when they were deleted, and which of them cannot be stopped.
     """
-    obs = context.obs
-    now = context.now_without_clock_jumps
-    pods = value_of(context.obs.pods)
-    if _is_cluster_out_of_reach(obs):
+    if _is_cluster_out_of_reach(context.obs):
         return StopStep(StopState.OUT_OF_REACH, shutdown, record)
-    pods_to_go = [pod for pod in pods or () if has_to_go(pod)]
-    empty = pods is not None and not pods_to_go
-    if pods is None or not all(pod.deleting for pod in pods_to_go):
-        # The pods are unknown, or some still have to be deleted. Record their number once.
-        if pods_to_go and not shutdown.remaining_pods:
+    pods = value_of(context.obs.pods)
+    if pods is None:  # the pods are unknown
+        return _wait_for_kubelet(context, shutdown, record, empty=False)
+    pods_to_go = [pod for pod in pods if has_to_go(pod)]
+    if not all(pod.deleting for pod in pods_to_go):
+        if not shutdown.remaining_pods:  # record the number of pods only once
             shutdown = attrs.evolve(shutdown, remaining_pods=len(pods_to_go))
-    elif record.pods_deleted_at is None:
+        return _wait_for_kubelet(context, shutdown, record, empty=False)
+    empty = not pods_to_go
+    if record.pods_deleted_at is None:
         # No pod is left to delete. Record that, but only from a live list: a cache may lack pods.
-        if obs.pods_cached:
+        if context.obs.pods_cached:
             return StopStep(StopState.UNCONFIRMED, shutdown, record)
-        # The list may no longer show whether any pod was deleted. Pods were deleted if an earlier step has
-        # counted them in `remaining_pods`. Otherwise `pods_stopped_at` says when `stop_work` deleted pods
-        # independently of the plan; it is None if there were no such deletions either.
-        deleted_at = now if shutdown.remaining_pods else obs.pods_stopped_at
+        deleted_at = _deletion_time(context, shutdown)
         record = attrs.evolve(record, pods_deleted_at=deleted_at, running_pods=unstoppable_pods(pods) or None)
         if deleted_at is None:
             return StopStep(StopState.NOTHING_TO_STOP, shutdown, record, empty=empty)
     return _wait_for_kubelet(context, shutdown, record, empty=empty)
+
+
+def _deletion_time(context: ReconcileContext, shutdown: Shutdown) -> datetime | None:
+    """Return when a reclaim's pods count as deleted; None if the reclaim has deleted no pod.
+
+    Call this when no pod is left to delete. Deleted pods may have left the list of pods by then.
+    """
+    if shutdown.remaining_pods:  # an earlier reconcile has found pods to delete
+        return context.now_without_clock_jumps
+    # If the removal is slow, the controller deletes the pods without waiting for it, and records this time.
+    return context.obs.pods_stopped_at
 
 
 def _is_cluster_out_of_reach(obs: Observation) -> bool:

@@ -131,13 +131,13 @@ def leave(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
     """
     # The label `exclude-disruption` is removed only if it has our value. Another value is an administrator's.
     exclusion = node.labels.get(names.EXCLUDE_DISRUPTION)
+    # With no taint wanted, the plan removes the taints that the Node's annotations list as applied by 5-Spot.
+    taint_plan = plan_taints(wanted=(), present=_with_taint(node), applied=applied_taints(node.annotations))
     return _patch_with_claim(
         context,
         node,
         NodeStep.LEAVE,
-        taints=plan_taints(
-            wanted=(), present=_with_taint(node), applied=applied_taints(node.annotations)
-        ).taints,
+        taints=taint_plan.taints,
         labels={
             **removed_by(NodeStep.LEAVE, KeyLocation.LABEL),
             names.EXCLUDE_DISRUPTION: None if exclusion == OUR_EXCLUSION else exclusion,
@@ -194,28 +194,46 @@ def _patch_with_claim(
     # Without the label `exclude-disruption`, Kubernetes mistakes many sleeping desks for a network outage. It
     # then stops evicting pods from failed servers, too. An existing value of the label is kept.
     exclusion = node.labels.get(names.EXCLUDE_DISRUPTION, OUR_EXCLUSION)
-    cordoned = _cordon_change(context, node, step)
-    # If a person has lifted our cordon, `cordoned-by` is removed. Otherwise a later cordon would seem ours.
-    has_cordon_after = has_our_cordon(node) if cordoned is None else cordoned
+    cordon_change = _cordon_change(context, node, step)  # True sets the cordon, False lifts it, None keeps it
+    # If a person has lifted our cordon, this is false, so the claim drops the annotation `cordoned-by`.
+    # With that annotation left behind, a person's later cordon would seem ours.
+    has_cordon_after = has_our_cordon(node) if cordon_change is None else cordon_change
     claimed = _claim_annotations(context, node, step, has_cordon_after=has_cordon_after)
     change = ChangeNode(
         step=step,
         node=node.name,
         resource_version=node.resource_version,
         taints=None if taints == node.taints else taints,
-        cordoned=cordoned,
+        cordoned=cordon_change,
         labels=minimal_patch(node.labels, {names.EXCLUDE_DISRUPTION: exclusion, **(labels or {})}),
         annotations=minimal_patch(node.annotations, {**claimed, **(annotations or {})}),
     )
-    changes = change.taints is not None or cordoned is not None or change.labels or change.annotations
-    return (change,) if changes else ()
+    has_effect = change.taints is not None or cordon_change is not None or change.labels or change.annotations
+    return (change,) if has_effect else ()
 
 
 def _claim_annotations(
     context: PlainContext, node: NodeView, step: NodeStep, *, has_cordon_after: bool
 ) -> _Texts:
-    """Return the annotations that say which machine lends the Node since when, and what its agent needs."""
-    is_lent_after = step is NodeStep.LEND or (context.loan_goes_on and step is not NodeStep.RETURN)
+    """Return the annotations that say which machine lends the Node since when, and what its agent needs.
+
+    A value of None removes the annotation. `has_cordon_after` says that the Node has our cordon after `step`.
+    """
+    return {
+        **_annotations_for_agent(context, node, step),
+        names.CLAIMED_BY_ANNOTATION: context.machine_key,
+        names.LENT_SINCE: format_instant(context.lent_since) if context.lent_since is not None else None,
+        names.CORDONED_BY: context.machine_key if has_cordon_after else None,
+        names.RECLAIM_HOLD: _hold_value(context),
+    }
+
+
+def _annotations_for_agent(context: PlainContext, node: NodeView, step: NodeStep) -> _Texts:
+    """Return the annotations for the Node's agent: about the owner, leftover pods, and when to wake the host.
+
+    The values are those that apply after `step`. A value of None removes the annotation.
+    """
+    is_lent_after = _is_lent_after(context, step)
     about_owner = owner_annotations(context, node, step)
     about_pods = {} if is_lent_after else pod_annotations(context, node)
     # `wanted-until` on a closed Node means that the loan begins once the agent reports the owner as away.
@@ -225,8 +243,17 @@ def _claim_annotations(
         **about_pods,
         names.WAKE_AT_ANNOTATION: wake_at_value(context, node, waits_for_owner=waits_for_owner),
         names.RECHECK_AT_ANNOTATION: recheck_at_value(context),
-        names.CLAIMED_BY_ANNOTATION: context.machine_key,
-        names.LENT_SINCE: format_instant(context.lent_since) if context.lent_since is not None else None,
-        names.CORDONED_BY: context.machine_key if has_cordon_after else None,
-        names.RECLAIM_HOLD: None if context.loan_goes_on else copy_for_host(context, reclaim_record(context)),
     }
+
+
+def _is_lent_after(context: PlainContext, step: NodeStep) -> bool:
+    """Whether the Node is lent after the step: LEND begins a loan, and only RETURN ends it."""
+    return step is NodeStep.LEND or (context.loan_goes_on and step is not NodeStep.RETURN)
+
+
+def _hold_value(context: PlainContext) -> str | None:
+    """Return the annotation value that records the machine's hold; None without a hold, or during a loan.
+
+    With this copy on the Node, the hold survives a deletion of the ScheduledMachine.
+    """
+    return None if context.loan_goes_on else copy_for_host(context, reclaim_record(context))

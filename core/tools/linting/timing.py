@@ -20,26 +20,8 @@ def timing_pitfalls(
     notice. A rejoin needs a gap of an hour between two windows. The windows and gaps are measured from `at`
     on. If `at` is None, their lengths are not checked.
     """
-
-    @functools.cache
-    def longest_if_too_short(key: ProviderKey, needed: timedelta, *, active: bool) -> timedelta | None:
-        """Return the length of the longest coming window (if `active`) or gap, if all are below `needed`.
-
-        Return None if a window or gap is long enough, or may be, or if the lengths are unknown.
-        """
-        if at is None:
-            return None
-        lengths = []
-        for period in periods(providers, key, at):
-            length = period.length if period.active is active else timedelta()
-            # A provider without a schedule follows a person or a query. They may end a period at any time,
-            # and a long enough period may follow.
-            is_unpredictable = period.end is None and providers[key].schedule is None
-            if length >= needed or is_unpredictable:
-                return None
-            lengths.append(length)
-        return max(lengths, default=None)
-
+    # Many machines share a provider, so cache the measurements.
+    longest_if_too_short = functools.cache(functools.partial(_longest_if_too_short, providers, at))
     for machine in fleet.machines:
         spec = machine.view.spec
         key = machine.provider_key
@@ -63,9 +45,36 @@ def timing_pitfalls(
                 )
                 yield machine, "spec.notice", spec.notice.text, text
         if rejoin is not None and longest_if_too_short(key, LEAST_GAP, active=False) is not None:
-            hold = "the hold of a request by hand" if machine.view.intent.away_for else "the hold"
-            text = (
-                f"{name} is never inactive for an hour, so no window ends {hold}; "
-                "replace rejoin with spec.reclaim.rejoinAfter"
-            )
-            yield machine, "spec.reclaim.rejoin", rejoin.value, text
+            yield machine, "spec.reclaim.rejoin", rejoin.value, _rejoin_advice(machine, name)
+
+
+def _rejoin_advice(machine: Machine, provider_name: str) -> str:
+    """Return the advice for a machine with `rejoin` whose provider has no gap of an hour between windows."""
+    hold = "the hold of a request by hand" if machine.view.intent.away_for else "the hold"
+    return (
+        f"{provider_name} is never inactive for an hour, so no window ends {hold}; "
+        "replace rejoin with spec.reclaim.rejoinAfter"
+    )
+
+
+def _longest_if_too_short(
+    providers: Providers, at: datetime | None, key: ProviderKey, needed: timedelta, *, active: bool
+) -> timedelta | None:
+    """Return the length of a provider's longest window from `at` on, if each is shorter than `needed`.
+
+    Without `active`, measure the gaps between the windows instead. Return None if a period is long enough, or
+    if the lengths are unknown, as they are without `at`.
+    """
+    if at is None:
+        return None
+    lengths = []
+    for period in periods(providers, key, at):
+        is_measured_kind = period.active is active
+        length = period.length if is_measured_kind else timedelta()
+        # A provider without a schedule follows a person or a query. So its open-ended period may end at any
+        # time, and a long enough period may follow.
+        is_unpredictable = period.end is None and providers[key].schedule is None
+        if length >= needed or is_unpredictable:
+            return None
+        lengths.append(length)
+    return max(lengths, default=None)

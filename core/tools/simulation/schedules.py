@@ -141,13 +141,18 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
         self._update_order = {key: rank for rank, key in enumerate(self.members_first())}
         self._zones: dict[ProviderKey, frozenset[str]] = {}
         for key in self._update_order:
-            schedule = self._by_key[key].schedule
-            status = self._by_key[key].view.status
-            own_zone = schedule.timezone if schedule is not None else stored_status(status).effective_timezone
-            self._zones[key] = zone_names() & {own_zone}  # empty if the zone is missing or unknown
+            self._zones[key] = self._own_zones(key)
             for member in self._members_of(key):
                 self._composites_above.setdefault(member, []).append(key)
+                # A composite also has the time zones of its members.
                 self._zones[key] |= self._zones.get(member, frozenset())
+
+    def _own_zones(self, key: ProviderKey) -> frozenset[str]:
+        """Return a set with the provider's own time zone; empty if the zone is missing or unknown."""
+        schedule = self._by_key[key].schedule
+        status = self._by_key[key].view.status
+        own_zone = schedule.timezone if schedule is not None else stored_status(status).effective_timezone
+        return zone_names() & {own_zone}
 
     def __getitem__(self, key: ProviderKey) -> SimulatedProvider:
         return self._by_key[key]

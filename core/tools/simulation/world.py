@@ -129,14 +129,7 @@ class World:
         self._script_events_left.update(event.machine or event.target for event in script)
         for key in self.providers.members_first():
             self._advance_provider(key)
-        for place in self.places.values():
-            self._resume_machine(place)
-            self._reindex(place)
-        self._to_reconcile.clear()  # `_reindex` has enqueued machines; the next two calls choose their own
-        self._skip_to_starting_phases()
-        self._settle(
-            key for key, place in self.places.items() if not place.is_covered_by_checkpoint(self.now)
-        )
+        self._start_machines()
         for event in script:
             self._queue_event(event.at, "script", event)
         while self._queue and self._next_event_at() < end:
@@ -144,6 +137,22 @@ class World:
                 self._end_instant()
             self._run_next_instant()
         self.now = end
+
+    def _start_machines(self) -> None:
+        """Resume each machine from its stored state, and run the first reconciles.
+
+        A machine that resumes from a checkpoint (its state saved by an earlier run) needs no first reconcile.
+        """
+        for place in self.places.values():
+            self._resume_machine(place)
+            self._reindex(place)
+        # `_reindex` has enqueued machines. Drop them: `_skip_to_starting_phases` chooses for itself which
+        # machines it reconciles without delays.
+        self._to_reconcile.clear()
+        self._skip_to_starting_phases()
+        self._settle(
+            key for key, place in self.places.items() if not place.is_covered_by_checkpoint(self.now)
+        )
 
     def _apply_starting_events(self, script: Sequence[ScriptEvent]) -> None:
         """Apply the script's answers and owners' arrivals that are at `start`, before the first reconcile."""
@@ -262,24 +271,32 @@ class World:
 
     def _apply_script_event(self, event: ScriptEvent) -> Iterable[str]:
         """Apply an event of the script. Return the machines that it affects."""
-        if event.machine is None:  # an event of the provider `event.target`
-            change_provider(self.providers[event.target], event)
-            if event.verb is Verb.EDIT:
-                self.providers.rebuild_indexes()
-                # Only a composite schedule has references. Keep all providers as they are after its edit.
-                if self.providers[event.target].references:
-                    self.providers_after_edits[self.now] = [it.provider for it in self.providers.values()]
-            touched = self._advance_provider(event.target)
+        if event.machine is None:
+            affected = self._apply_provider_event(event)
         else:
-            place = self.places[event.machine]
-            touched = [place.key]
-            why_ignored = change_machine(place.fake, event)  # empty if the event had an effect
-            place.ignored.append(why_ignored)
-            self._share_node(place)
-            self._reindex(place)
-            self._follow_edited_schedule(place)
+            affected = self._apply_machine_event(self.places[event.machine], event)
         self._script_events_left[event.machine or event.target] -= 1
-        return touched
+        return affected
+
+    def _apply_provider_event(self, event: ScriptEvent) -> Iterable[str]:
+        """Apply a scripted event to the provider `event.target`. Return the machines to reconcile."""
+        change_provider(self.providers[event.target], event)
+        if event.verb is Verb.EDIT:
+            self.providers.rebuild_indexes()
+            is_composite = bool(self.providers[event.target].references)
+            if is_composite:
+                # Save a snapshot of all providers, for the warnings that are computed after the run.
+                self.providers_after_edits[self.now] = [it.provider for it in self.providers.values()]
+        return self._advance_provider(event.target)
+
+    def _apply_machine_event(self, place: Place, event: ScriptEvent) -> Iterable[str]:
+        """Apply a scripted event to the simulated machine `place`. Return the machines to reconcile."""
+        why_ignored = change_machine(place.fake, event)  # empty if the event had an effect
+        place.ignored.append(why_ignored)
+        self._share_node(place)
+        self._reindex(place)
+        self._follow_edited_schedule(place)
+        return [place.key]
 
     def _follow_edited_schedule(self, place: Place) -> None:
         """If an edit has given the machine another provider, follow that one, and record the move."""
@@ -295,8 +312,7 @@ class World:
     def _advance_provider(self, key: ProviderKey) -> Iterable[str]:
         """Update a provider, and queue its next change. Return the machines that need a reconcile.
 
-        If a machine's earlier reaction to the same answer can be copied, copy it instead of reconciling the
-        machine. Also skip a machine that resumes from a checkpoint at or after `now`.
+        The composites that refer to the provider are updated, too.
         """
         changed_providers = self.providers.advance(key, self.now)
         next_change_at = self.providers[key].next_update_at
@@ -305,17 +321,25 @@ class World:
             self._queue_event(next_change_at, "boundary", key)
         to_reconcile = []
         for provider in changed_providers:
-            for machine in self.machine_keys_by_provider.get(provider, ()):
-                place = self.places[machine]
-                if place.is_covered_by_checkpoint(self.now):
-                    continue
-                has_script_events = bool(
-                    self._script_events_left[provider] or self._script_events_left[machine]
-                )
-                if not place.copy_earlier_reaction(
-                    self.now, self.providers[provider], scripted=has_script_events
-                ):
-                    to_reconcile.append(machine)
+            to_reconcile += self._pass_answer_to_machines(provider)
+        return to_reconcile
+
+    def _pass_answer_to_machines(self, provider: ProviderKey) -> list[str]:
+        """Pass a provider's new answer to its machines. Return the machines that need a reconcile.
+
+        As a shortcut, a machine may repeat the phase changes that followed the same answer earlier, without a
+        reconcile. A machine is skipped if it resumes from a state that was saved at or after `now`.
+        """
+        to_reconcile = []
+        for key in self.machine_keys_by_provider.get(provider, ()):
+            place = self.places[key]
+            if place.is_covered_by_checkpoint(self.now):
+                continue
+            has_script_events = bool(self._script_events_left[provider] or self._script_events_left[key])
+            if not place.copy_earlier_reaction(
+                self.now, self.providers[provider], scripted=has_script_events
+            ):
+                to_reconcile.append(key)
         return to_reconcile
 
     def _enqueue(self, keys: Iterable[str]) -> None:
@@ -357,7 +381,8 @@ class World:
         fake = place.fake
         machine_before = place.fake.machine
         node_before = place.fake.node
-        if fake.owner is not ALWAYS_AWAY:  # the agent has to report whether the owner is at the host
+        # The simulated agent reports whether the owner is at the host. Skip it if the owner never comes.
+        if fake.owner is not ALWAYS_AWAY:
             fake.run_agent(self.now)
         ports = FakePorts(
             fake=fake,
@@ -376,23 +401,28 @@ class World:
         if fake.node is not node_before:
             self._share_node(place)
         if fake.gone:
-            status = fake.machine.status
-            text = "nothing is left"
-            place.record_phase_change(
-                self.now,
-                before=status.phase,
-                after=None,
-                cause=f"Deleted: {text}",
-                decided_by=status.decided_by,
-                summary=text,
-            )
+            self._record_deletion(place)
         if ports.stored_decisions or ports.performed or result.requeue_at_once:
             self._reindex(place)
             return True
         place.record_owner_wait(self.now)
-        requeue_times = (*map(ports.instant, result.requeue_times), fake.owner.away_at(fake.node, self.now))
-        self._requeue(place, min(filter(None, requeue_times), default=None))
+        requeue_times = [ports.instant(time) for time in result.requeue_times]
+        owner_away_at = fake.owner.away_at(fake.node, self.now)
+        self._requeue(place, min(filter(None, (*requeue_times, owner_away_at)), default=None))
         return False
+
+    def _record_deletion(self, place: Place) -> None:
+        """Add to a machine's history that the machine is gone, and so has no phase any more."""
+        status = place.fake.machine.status
+        text = "nothing is left"
+        place.record_phase_change(
+            self.now,
+            before=status.phase,
+            after=None,
+            cause=f"Deleted: {text}",
+            decided_by=status.decided_by,
+            summary=text,
+        )
 
     def _share_node(self, place: Place) -> None:
         """Copy a machine's Node, agent configuration and owner to the other machines that name that Node.
@@ -424,10 +454,10 @@ class World:
     def _resume_machine(self, place: Place) -> None:
         """Record the stored phase, and continue what Cluster API was doing when the status was stored.
 
-        A machine that resumes from a checkpoint only gets its pending requeue back.
+        A machine that resumes from a checkpoint (its state saved by an earlier run) only gets its pending
+        requeue back.
         """
         status = place.fake.machine.status
-        capi = place.fake.capi
         if place.is_covered_by_checkpoint(self.now):
             if place.requeue_at is not None:
                 self._queue_event(place.requeue_at, "wake", place.key)
@@ -439,14 +469,20 @@ class World:
                 after=status.phase,
                 cause=status.message or "",
                 decided_by=status.decided_by,
-                check=False,
+                check=False,  # a stored phase may be any phase, so do not check the transition
             )
-        if capi is not None and place.fake.node is None:
-            self._queue_capi_step(
-                add_clamped(self.now, self.delays.provision), "provision", place, capi.metadata.uid
-            )
-        elif capi is not None and place.fake.node is not None and not place.fake.node.ready:
-            self._queue_capi_step(add_clamped(self.now, self.delays.join), "join", place, capi.metadata.uid)
+        self._resume_capi_join(place)
+
+    def _resume_capi_join(self, place: Place) -> None:
+        """Queue the next step of Cluster API if the machine has a Machine, but no ready Node yet."""
+        capi = place.fake.capi
+        if capi is None:
+            return
+        uid = capi.metadata.uid
+        if place.fake.node is None:
+            self._queue_capi_step(add_clamped(self.now, self.delays.provision), "provision", place, uid)
+        elif not place.fake.node.ready:
+            self._queue_capi_step(add_clamped(self.now, self.delays.join), "join", place, uid)
 
     def _requeue(self, place: Place, at: datetime | None) -> None:
         """Queue a reconcile of the machine for `at`, in place of an earlier requeue. None does nothing."""

@@ -120,15 +120,15 @@ def causes_of(period: Period) -> list[str]:
     """Return why a period was not lent: each fault, and then each other cause that is not negligible."""
     if result_of(period) is WindowOutcome.LENT and period.fault <= _NEGLIGIBLE_FAULT_SHARE * period.offered:
         return []
-    # Each key of `_CAUSES` is a use: the field of Period with the time that was not lent for that cause.
-    uses_longest_first = sorted(_CAUSES, key=lambda use: -getattr(period, use))
-    notable_uses = [
-        use for use in uses_longest_first if getattr(period, use) > (1 - _FULLY_LENT_SHARE) * period.offered
-    ]
-    if not notable_uses and not period.faults and period.offered:
+    # `_CAUSES` maps fields of Period to their words. Each field has the time not lent for one cause.
+    seconds_by_cause = {cause: getattr(period, cause) for cause in _CAUSES}
+    longest_first = sorted(seconds_by_cause, key=lambda cause: -seconds_by_cause[cause])
+    negligible_seconds = (1 - _FULLY_LENT_SHARE) * period.offered
+    notable_causes = [cause for cause in longest_first if seconds_by_cause[cause] > negligible_seconds]
+    if not notable_causes and not period.faults and period.offered:
         # Time was lost, but every single cause is small: name the longest, so that there is an explanation.
-        notable_uses = uses_longest_first[:1]
-    return [*map(fault_in_words, fault_reasons(period)), *(_CAUSES[use] for use in notable_uses)]
+        notable_causes = longest_first[:1]
+    return [*map(fault_in_words, fault_reasons(period)), *(_CAUSES[cause] for cause in notable_causes)]
 
 
 def why_not_lent(history: MachineHistory) -> str:
