@@ -179,7 +179,8 @@ async def _run_with_restarts(run_once: Callable[[], Awaitable[None]], stop: asyn
             error_type = type(_first_error(group))
             message = str(_first_error(group))
             is_first_run = not last_message
-            # Later runs retry every error: an API server that is starting refuses permissions and lacks CRDs.
+            # Only the first run can fail for good. Later, even a missing permission or CRD may be temporary,
+            # because the API server may be starting.
             if is_first_run and error_type not in (LeadershipLost, Throttled, Unavailable):
                 raise
         else:
@@ -188,7 +189,8 @@ async def _run_with_restarts(run_once: Callable[[], Awaitable[None]], stop: asyn
         if not is_repeated and not stop.is_set():
             _LOG.warning("%s; this process does not act now, and keeps trying to restart", message)
         last_message = message
-        # Wait longer after a repeated error, but not if the server is silent: such a try costs one request.
+        # Wait longer after a repeated error, to spare the server. If the server does not answer at all, keep
+        # the short wait: such a run is cheap, because it ends at its first request.
         backs_off = is_repeated and error_type is not _NoAnswer
         seconds = _RETRY_SECONDS if backs_off else _RESTART_SECONDS
         with contextlib.suppress(TimeoutError):

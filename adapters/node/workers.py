@@ -87,24 +87,23 @@ class Job(Generic[T]):
     def wait(self, seconds: float) -> bool:
         """Wait up to `seconds` for the job, and return whether it has a result.
 
-        Restart the job in two cases:
-
-        * The job hangs in `read_with_hang_guard`. The stuck thread stays behind, and in the new run the same
-          read raises Hangs.
-        * The job has raised Busy because another thread was in the same read, and that read has now ended or
-          hangs.
+        If a read in `read_with_hang_guard` has held the job up, start a new run of the job and return False.
         """
         attempt = self._attempt
         has_run_ended = attempt.running.acquire(timeout=seconds)
-        if has_run_ended:
-            attempt.running.release()
-            if not isinstance(attempt.error, Busy):
-                return True
-            time.sleep(seconds)  # give the other thread's read time to end
-        awaited_read = attempt.read
-        if awaited_read is None:
+        if not has_run_ended:
+            last_read = attempt.read
+            if last_read is not None and last_read.hangs:
+                # The stuck thread stays behind. In the new run, the same read raises Hangs at once.
+                self._attempt = _Attempt(attempt.function)
             return False
-        if awaited_read.hangs or (has_run_ended and awaited_read.ended):
+        attempt.running.release()
+        if not isinstance(attempt.error, Busy):
+            return True
+        # Busy: the run gave up because another thread was in the same read. Give that read time to end.
+        time.sleep(seconds)
+        other_read = attempt.read
+        if other_read is not None and (other_read.hangs or other_read.ended):
             self._attempt = _Attempt(attempt.function)
         return False
 
@@ -133,7 +132,7 @@ def count_reads_in_flight() -> int:
 
 
 def read_with_hang_guard(
-    name: str, read: Callable[[], T], subject: Callable[[], object] = bool, limit: int = MAX_WORKERS
+    name: str, read: Callable[[], T], subject: Callable[[], object] = lambda: False, limit: int = MAX_WORKERS
 ) -> T:
     """Return the value of a read that can hang. Call this through `Job` or `call_in_worker`.
 
@@ -142,10 +141,10 @@ def read_with_hang_guard(
     Args:
         name: identifies the read, for example by its path.
         read: the function that performs the read.
-        subject: returns the identity of the thing that `name` refers to now, such as the process behind a
-            pid. A hanging read blocks only reads of the same subject, because a new process may reuse the
-            pid. The default, `bool()`, always returns the same identity.
-        limit: the read does not begin while this many others wait.
+        subject: returns what `name` refers to now, such as the process behind a pid. If the pid is reused,
+            a hanging read of the old process then does not block reads of the new process. By default,
+            the subject never changes.
+        limit: the read does not begin while this many other reads are in progress.
 
     Raises:
         Busy: another thread is in the same read.
@@ -155,17 +154,8 @@ def read_with_hang_guard(
     own_read = _Read(time.monotonic())
     assert attempt is not None  # noqa: S101 - in another thread, a hang would stop the caller
     while (other_read := _READS.setdefault(name, own_read)) is not own_read:
-        if not other_read.hangs:
-            attempt.read = other_read
-            raise Busy
-        current_subject = subject()
-        # A read learns its subject only here, when a second thread first finds that it hangs.
-        if other_read.subject is None:
-            other_read.subject = current_subject
-        if other_read.subject == current_subject:
-            raise Hangs
-        # The read that hangs is of an earlier subject, so register this one under another name.
-        name += "'"
+        _raise_if_blocked_by(other_read, attempt, subject)
+        name += "'"  # `other_read` hangs on another subject and occupies the name, so try a new name
     attempt.read = own_read
     try:
         if len(_READS) > limit:
@@ -174,6 +164,23 @@ def read_with_hang_guard(
     finally:
         own_read.ended = True
         del _READS[name]
+
+
+def _raise_if_blocked_by(other_read: _Read, attempt: _Attempt[Any], subject: Callable[[], object]) -> None:
+    """Raise an error if `other_read`, another thread's read of the same name, forbids `attempt` to read.
+
+    Raise Busy if that read is still in time, and Hangs if it hangs on the same subject. `subject` returns
+    what the name refers to now, such as the process behind a pid.
+    """
+    if not other_read.hangs:
+        attempt.read = other_read  # `Job.wait` restarts the job when this read has ended or hangs
+        raise Busy
+    current_subject = subject()
+    if other_read.subject is None:
+        # This thread is the first to notice the hang. It assumes that the subject has not changed yet.
+        other_read.subject = current_subject
+    if other_read.subject == current_subject:
+        raise Hangs
 
 
 class _Pool:

@@ -116,7 +116,7 @@ class _Previewer:
         """
         label = object_label(document.body)
         manifest = as_manifest(document.body)
-        current = self._stored[label]() if label in self._stored else None
+        current = self._stored[label]() if label in self._stored else None  # the object in the cluster
         last = None if current is None else last_applied(current)  # the manifest of the last apply
         if current is not None and not self._flags.server_side:
             if last is None:
@@ -124,19 +124,28 @@ class _Previewer:
                 self.preview.unrecorded.append(document)
             if not changes(current, apply_patch(last, manifest)):
                 return ""
-        permission = _Permission(manifest["kind"], manifest["metadata"]["namespace"], creates=current is None)
+        return await self._add_dry_run(document, manifest, last, exists=current is not None)
+
+    async def _add_dry_run(self, document: Document, manifest: Object, last: Any, *, exists: bool) -> str:
+        """Send the dry run of a document's `manifest`, and add the outcome to `preview`.
+
+        `exists` says that the cluster has the object, and `last` is the manifest of its last client-side
+        apply, or None. Return why the outcome is uncertain or missing; else "".
+        """
+        permission = _Permission(manifest["kind"], manifest["metadata"]["namespace"], creates=not exists)
         if self._in_sandbox:
             return "a sandbox has no dry run"
         if permission in self._denials:
             return self._denials[permission]
         try:
-            response = await _dry_run(self._gateway, manifest, last, self._flags, exists=current is not None)
+            response = await _dry_run(self._gateway, manifest, last, self._flags, exists=exists)
         except (ApiError, KindNotServed) as error:
             return self._add_failure(document, permission, error)
         # A real server-side apply also takes over the fields of an earlier client-side apply, and removes
         # those that the manifest lacks. The dry run does not, so `after_takeover` removes them here.
         result = after_takeover(response, last, manifest) if self._flags.server_side else response
-        self.preview.answers[label] = as_manifest(result)
+        self.preview.answers[object_label(document.body)] = as_manifest(result)
+        # The server has not computed such a change of the spec, so it is only our guess.
         takeover_changes_spec = result.get("spec") != response.get("spec")
         return _CLIENT_SIDE_APPLY_TEXT if takeover_changes_spec else ""
 

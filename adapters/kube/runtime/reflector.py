@@ -114,6 +114,7 @@ class Reflector(Generic[V]):
         self._longest_retry_after = URGENT_BACKOFF.most if self._urgent else _LONGEST_RETRY_AFTER
         self._interrupted = False
         self._state = Watching(self._read, self._index_keys, labelled=self._label_selector is not None)
+        # The objects that the cache had when the server stopped serving the kind.
         self._objects_before_unserved: dict[Key, V] = {}
         self._failures = 0
         # Whether the last watch ended because its version was too old, and none has been healthy since.
@@ -208,7 +209,8 @@ class Reflector(Generic[V]):
         was_served = self._state.served
         from_server_cache = self._brief and not self.synced.is_set()
         if not from_server_cache:
-            # Only a consistent list is sure to include the writes that we have made before it.
+            # Tell the cache that this list will include all our writes so far. A list from the server's
+            # cache may lack some of them.
             self._state.begin_list()
         try:
             result = await self._gateway.list(self.resource, *self._selection, cached=from_server_cache)
@@ -232,8 +234,9 @@ class Reflector(Generic[V]):
     async def _watch(self, version: str) -> float:
         """Follow one watch from `version` until it ends. Return the seconds until the next step.
 
-        Apply each event to the cache. After an interrupted watch, first check for a restore of etcd: the
-        server would accept a watch from a version in its future, and send nothing.
+        Apply each event to the cache. If the previous watch failed or did not end at its time-out, first
+        check for a restore of etcd. A restore can set the server's versions back to before `version`. The
+        server would then accept the watch, but send nothing.
         """
         timeout_seconds = self._random.uniform(*self._lasting)
         begun = self._clock.monotonic()
@@ -265,12 +268,10 @@ class Reflector(Generic[V]):
         lasted_seconds = self._clock.monotonic() - begun
         ended_at_timeout = abs(lasted_seconds - timeout_seconds) <= _TIMEOUT_TOLERANCE
         self._interrupted = error is not None or not ended_at_timeout
-        # The only list request above is that of `_versions_went_back`.
-        could_not_check_for_restore = isinstance(error, Unavailable) and error.request.verb == "list"
-        if could_not_check_for_restore:
+        if _is_failed_check_for_restore(error):
             # List again. A later check could miss a restore, because the versions may have caught up by then.
             self._state.drop_expired_version()
-        # Events that end in a 410 or a 404 are no progress, so they must not reset the count of failures.
+        # A watch that ends with a 410 or a 404 has made no progress, even if it delivered events before.
         made_progress = got_event and not isinstance(error, Gone | NotFound)
         if made_progress or lasted_seconds >= _HEALTHY_AFTER:
             self._failures = 0
@@ -356,3 +357,11 @@ class Reflector(Generic[V]):
         """Call `on_change` with a change of the cache; None means that nothing has changed."""
         if change is not None:
             self._on_change(change.key, change.old, change.new)
+
+
+def _is_failed_check_for_restore(error: ApiError | None) -> bool:
+    """Whether the error of a watch means that the server was unavailable for the check for a restore of etcd.
+
+    That check precedes the watch. It sends a request with the verb `list`, which the watch itself never does.
+    """
+    return isinstance(error, Unavailable) and error.request.verb == "list"

@@ -117,8 +117,9 @@ class WorkQueue(Generic[K]):
     async def wait_until_quiet(self) -> None:
         """Wait until no key waits, the workers are stalled, or the queue is closed.
 
-        Low-priority work calls this first. The workers are stalled if keys are in progress, and no regular
-        worker for routine keys has taken a new one for `_STALLED_AFTER` seconds.
+        Low-priority work calls this first. The workers are stalled if keys are in progress, but no regular
+        worker has taken a key for `_STALLED_AFTER` seconds. Workers that are reserved for urgent keys, or
+        that only help under load, are not regular.
         """
         while len(self._queue) and not self._closed:
             now = self._clock.monotonic()

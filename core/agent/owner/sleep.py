@@ -49,11 +49,12 @@ def lock_end(node: NodeState | None) -> datetime | None:
 def sleep_asked_by(node: NodeState | None, now: datetime, *, owner_there: bool) -> Sleep:
     """Return the state of the sleep lock that the Node asks for.
 
-    While a loan is only expected, the host is kept awake only if its owner is not there.
+    The lock keeps the host awake. A lent Node asks for it until a set time. A Node that awaits a loan asks
+    for it only while the owner is not there. The host may sleep during a keep or a reclaim.
     """
     if node is None or node.is_kept(now):
         return Sleep.ALLOWED
-    # A request on a closed Node without pods to end has nothing left to give back.
+    # Once the Node is closed and idle, the reclaim is over, even if its request is still on the Node.
     is_being_reclaimed = node.has_reclaim_request and not node.is_closed_and_idle
     if is_being_reclaimed:
         return Sleep.ALLOWED

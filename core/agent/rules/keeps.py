@@ -25,8 +25,9 @@ def on_keep_requested(state: AgentState, event: KeepRequested, clocks: Clocks) -
     new_ends = keep_ends_after_request(old_ends, event.asker, event.until, clocks.now)
     overruled_by = uid_with_later_keep(new_ends, event.until)
     had_own_end = uid in old_ends
-    # If another user keeps the host for longer, the asker may only change an end that the asker already has.
-    if overruled_by is None or had_own_end:
+    # If another user's keep lasts longer, the command is refused, unless it changes the asker's own keep.
+    is_refused = overruled_by is not None and not had_own_end
+    if not is_refused:
         keep = keep_of(new_ends, clocks.now, clocks.uptime)
     state = evolve(state, keep_state=evolve(state.keep_state, keep=keep, overruled_by_uid=overruled_by))
 
@@ -35,7 +36,7 @@ def on_keep_requested(state: AgentState, event: KeepRequested, clocks: Clocks) -
         log = Log("info", f"accepted `request {option}`", (("uid", uid),))
     else:
         why = f"uid {overruled_by} keeps this machine until {format_instant(new_ends[overruled_by])}"
-        verb = "changed only the user's own end by" if had_own_end else "refused"
+        verb = "refused" if is_refused else "changed only the user's own end by"
         log = Log("warning", f"{verb} `request {option}`: {why}", (("uid", uid),))
     return StepResult(with_urgent_sync(state), (log,))
 
@@ -80,31 +81,48 @@ def due_write(state: AgentState, clocks: Clocks) -> WriteKeep | None:
 def adopt_keep_of_node(state: AgentState, clocks: Clocks, written: WriteKeep | None = None) -> StepResult:
     """Replace the agent's copy of the keep by the Node's, and clear the failures of earlier writes.
 
-    Call this when the Node needs no write of the keep, or right after the write `written` has succeeded.
-    From then on the Node's annotation counts, so an administrator can end the keep by removing it. The
-    agent's copy stays if the user has changed the keep during the write, or if the Node is not plain yet but
-    may still need the keep.
+    Call this when the Node needs no write of the keep, or with `written`, the write that has just succeeded.
+    From then on the Node's annotation counts, so an administrator can end the keep by removing it.
     """
     node = state.node
-    keeping = state.keep_state
+    keep_state = state.keep_state
     if node is None:
         return StepResult(state)
-    keep = keeping.keep
+    keep = keep_state.keep
     unwritten_end = undelivered_end(state, clocks)
-    has_plain_node = keeping.has_plain_node or node.is_plain
-    # Only a plain Node can get a keep. A Node may still turn out to be plain if a machine names it in
-    # `spec.node` (claimed), or if no machine acts on it yet (not managed).
-    may_be_plain = has_plain_node or node.claimed or not node.managed
-    is_cancelled = unwritten_end is not None and unwritten_end <= clocks.now
-    can_never_be_written = unwritten_end is not None and not may_be_plain
-    changed_during_write = written is not None and written.keep != keep
-    if (node.is_plain or is_cancelled or can_never_be_written) and not changed_during_write:
-        # The annotation does not name the users who asked for the keep. `keep_from_node` takes them from the
-        # agent's copy if that copy has the same end, or was waiting to be written until now.
+    user_changed_keep_during_write = written is not None and written.keep != keep
+    if _may_replace_copy(state, node, unwritten_end, clocks.now) and not user_changed_keep_during_write:
+        # `before` and `written` only serve to carry over the list of the users who asked for the keep.
         keep = keep_from_node(node, before=keep, written=unwritten_end is not None)
-    actions = (SetProblem("keep", ""),) if keeping.last_write_failed else ()
-    keeping = evolve(keeping, keep=keep, has_plain_node=has_plain_node, last_write_failed=False, refusals=0)
-    return StepResult(evolve(state, keep_state=keeping), actions)
+    actions = (SetProblem("keep", ""),) if keep_state.last_write_failed else ()  # "" clears the problem
+    keep_state = evolve(
+        keep_state,
+        keep=keep,
+        has_plain_node=keep_state.has_plain_node or node.is_plain,
+        last_write_failed=False,
+        refusals=0,
+    )
+    return StepResult(evolve(state, keep_state=keep_state), actions)
+
+
+def _may_replace_copy(
+    state: AgentState, node: NodeState, unwritten_end: datetime | None, now: datetime
+) -> bool:
+    """Whether the Node's keep may replace the agent's copy of the keep. On a plain Node, it always may.
+
+    A Node that is not plain cannot store a keep. The agent then retains its copy, unless the copy is
+    unwritten and useless: the keep is cancelled, or the Node will never be plain. `unwritten_end` is the end
+    time of the copy; None if the copy need not be written.
+    """
+    if node.is_plain:
+        return True
+    if unwritten_end is None:
+        return False
+    is_cancelled = unwritten_end <= now
+    had_plain_node = state.keep_state.has_plain_node
+    # `claimed`: a machine names the Node in `spec.node`. Not `managed`: no machine acts on the Node yet.
+    may_become_plain = had_plain_node or node.claimed or not node.managed
+    return is_cancelled or not may_become_plain
 
 
 def record_failure(state: AgentState, event: CallFailed) -> StepResult:

@@ -130,8 +130,8 @@ def on_call_failed(state: AgentState, event: CallFailed, clocks: Clocks) -> Step
 def _finish_failed_sync(state: AgentState, event: CallFailed, clocks: Clocks) -> StepResult:
     """End the sync, record the failure as the Node's error, and schedule a retry."""
     is_conflict = event.failure is CallFailure.CONFLICT
-    # A user's command, such as `status`, waits until `fresh_as_of` advances. After a conflict, do not advance
-    # it, so that the command waits for the retry instead of reporting the error.
+    # A user's command, such as `status`, waits for a finished sync, which it recognizes by a later
+    # `fresh_as_of`. After a conflict, keep the old value, so that the command waits for the retry.
     fresh_as_of = state.sync.fresh_as_of if is_conflict else state.sync.begun_at
     state = evolve(
         state,
@@ -201,8 +201,8 @@ def _start_request_if_due(state: AgentState, clocks: Clocks, *, is_cached: bool 
 def _finish_successful_sync(state: AgentState, clocks: Clocks) -> StepResult:
     """End a sync in which the Node has got its request, or needs none. Then write a due heartbeat.
 
-    The last error is cleared. The causes to request the host (matches) that this sync has handled are
-    dropped, unless they have to wait for the kubelet's first report after a boot.
+    The last error is cleared. This sync's causes to request the host (matches) are dropped as handled. After
+    a boot, they stay until the kubelet has updated the Node: only then can the agent recognize its own Node.
     """
     sync = state.sync
     online_since = clocks.uptime if sync.online_since is None else sync.online_since
@@ -237,21 +237,31 @@ def _awaits_kubelet(state: AgentState, clocks: Clocks, online_since: float) -> b
 
 
 def _end_sync(state: AgentState, clocks: Clocks, *, needs_retry: bool) -> AgentState:
-    """Return the state after a sync with the API server, with the time of the next one.
+    """Return the state after a sync with the API server, with the time of the next sync.
 
-    With `needs_retry`, the sync counts as a failure, and so is retried soon, but only if the owner waits for
-    a request or a keep to be written.
+    `needs_retry` says that this sync has left work undone. If the owner's request or keep is still unwritten,
+    the sync then counts as failed, which brings the next sync forward.
     """
-    has_written_request = state.requests.written_at >= state.sync.begun_at
-    if state.sync.matches and not has_written_request:
-        # Programs have matched, but led to no request. Delay the next sync, because a build may start a
-        # hundred matching programs a second. Delay it longer on an idle Node, whose owner works all day.
-        is_idle = state.known_node.node is not None and state.known_node.node.is_closed_and_idle
-        state = _with_pause(state, clocks, _IDLE_PAUSE if is_idle else _PAUSE)
-    owner_waits = bool(state.requests.waiting_matches) or keeps.undelivered_end(state, clocks) is not None
+    state = _with_pause_if_nothing_requested(state, clocks)
+    has_unwritten_request = bool(state.requests.waiting_matches)
+    owner_waits = has_unwritten_request or keeps.undelivered_end(state, clocks) is not None
     failures = state.sync.failures + 1 if needs_retry and owner_waits else 0
     state = evolve(state, sync=evolve(state.sync, matches=(), failures=failures))
     return _schedule_next_sync(state, clocks)
+
+
+def _with_pause_if_nothing_requested(state: AgentState, clocks: Clocks) -> AgentState:
+    """Delay the next sync if this sync had causes to request the host (matches), but wrote no request.
+
+    Each start of a listed program is such a cause, and a build may start a hundred programs a second.
+    """
+    has_written_request = state.requests.written_at >= state.sync.begun_at
+    if not state.sync.matches or has_written_request:
+        return state
+    node = state.known_node.node
+    # While the Node is closed and idle, the owner may start such programs all day, so pause for longer.
+    is_idle = node is not None and node.is_closed_and_idle
+    return _with_pause(state, clocks, _IDLE_PAUSE if is_idle else _PAUSE)
 
 
 def _with_pause(state: AgentState, clocks: Clocks, seconds: float) -> AgentState:

@@ -52,18 +52,29 @@ def machine_actions(context: CapiContext, capi: CapiMachineView) -> tuple[Action
     actions: list[Action] = list(unpause(context, capi))
     if deletions := removal_annotations(context, capi):
         actions.append(AnnotateMachine(target=reference(capi), annotations=deletions))
-    spec = context.machine.spec
-    if spec is not None and (spec.machine_template or names.TEMPLATE_KEYS in capi.metadata.annotations):
-        template = spec.machine_template or EmbeddedMetadata()
-        # The annotation lists the keys that we have set from the template: `LABEL,LABEL;ANNOTATION,...`.
-        our_keys = capi.metadata.annotations.get(names.TEMPLATE_KEYS, "")
-        our_label_keys, _, our_annotation_keys = our_keys.partition(";")
-        labels = _template_patch(template.labels, capi.metadata.labels, our_label_keys)
-        annotations = _template_patch(template.annotations, capi.metadata.annotations, our_annotation_keys)
-        if labels or annotations:
-            annotations[names.TEMPLATE_KEYS] = template_keys(template)
-            actions.append(LabelMachine(target=reference(capi), labels=labels, annotations=annotations))
+    actions.extend(_template_actions(context, capi))
     return tuple(actions)
+
+
+def _template_actions(context: CapiContext, capi: CapiMachineView) -> tuple[LabelMachine, ...]:
+    """Return the patch, if one is needed, that gives a Machine the metadata of `spec.machineTemplate`.
+
+    The Machine's annotation `TEMPLATE_KEYS` records the keys that came from the template, in the form
+    `LABEL,LABEL;ANNOTATION,...`. So these keys can be removed again, even after the whole template is gone.
+    """
+    spec = context.machine.spec
+    had_template = names.TEMPLATE_KEYS in capi.metadata.annotations
+    if spec is None or not (spec.machine_template or had_template):
+        return ()
+    template = spec.machine_template or EmbeddedMetadata()
+    our_keys = capi.metadata.annotations.get(names.TEMPLATE_KEYS, "")
+    our_label_keys, _, our_annotation_keys = our_keys.partition(";")
+    labels = _template_patch(template.labels, capi.metadata.labels, our_label_keys)
+    annotations = _template_patch(template.annotations, capi.metadata.annotations, our_annotation_keys)
+    if not labels and not annotations:
+        return ()
+    annotations[names.TEMPLATE_KEYS] = template_keys(template)
+    return (LabelMachine(target=reference(capi), labels=labels, annotations=annotations),)
 
 
 def _template_patch(

@@ -76,23 +76,23 @@ def as_wanted(phase: str | None, conditions: Mapping[str, Condition]) -> Conditi
     It follows from the phase and the new `conditions` alone, so it never causes an extra status write.
     """
     for each in _troubles_in_conditions(conditions.values()):
-        if each.severity >= ReasonSeverity.FAULT and each.condition != reasons.AS_WANTED:
+        is_previous_summary = each.condition == reasons.AS_WANTED
+        if each.severity >= ReasonSeverity.FAULT and not is_previous_summary:
             return ConditionState("False", each.reason, each.message)
     ready = conditions[reasons.READY]
     is_wanted = conditions[reasons.SCHEDULED].status == "True"
-    has_arrived = ready.status == "True" if is_wanted else phase in PHASES_WITHOUT_OBJECTS
+    seems_arrived = ready.status == "True" if is_wanted else phase in PHASES_WITHOUT_OBJECTS
     agent = conditions.get(reasons.AGENT_READY)
-    if has_arrived and agent is not None and agent.status != "True":
-        # Not True: a GitOps tool would then report success for a commit that adds killIfCommands, although
-        # no agent is installed.
+    if seems_arrived and agent is not None and agent.status != "True":
+        # The agent has not confirmed the spec. With AsWanted True, a GitOps tool would report success for a
+        # commit that adds killIfCommands, even if no agent is installed.
         return ConditionState("Unknown", agent.reason, agent.message)
-    # The condition Progressing exists only while the controller waits. `phase` may then be out of date, so
-    # the machine does not count as arrived.
-    has_arrived = has_arrived and reasons.PROGRESSING not in conditions
     # A Node that should be closed has not arrived while it still has pods, or has lost its taint.
     undisturbed = conditions.get(reasons.NODE_UNDISTURBED)
     if undisturbed is not None and undisturbed.reason in _NOT_CLOSED:
         return ConditionState("Unknown", undisturbed.reason, undisturbed.message)
+    # The condition Progressing exists only while the controller waits, and `phase` may then be out of date.
+    has_arrived = seems_arrived and reasons.PROGRESSING not in conditions
     return ConditionState("True" if has_arrived else "Unknown", ready.reason, ready.message)
 
 
@@ -130,8 +130,8 @@ def _troubles_in_conditions(conditions: Collection[Condition]) -> list[MachineTr
 def _may_be_trouble(each: Condition) -> bool:
     """Whether a condition may be reported as a trouble: it is ours, and does not repeat another one."""
     if each.type == reasons.AS_WANTED:
-        # AsWanted repeats the reason of another condition, so it counts only if that reason is unknown. A
-        # later release has then written it, perhaps on a type of condition that this release ignores.
+        # AsWanted copies its reason from another condition, which is reported itself. But an unknown reason
+        # comes from a later release, and its original may be a type of condition that this release ignores.
         return each.reason not in reasons.REASONS
     if each.type == reasons.PROGRESSING:
         # False means that a wait has stalled. True only repeats what the controller waits for.

@@ -62,8 +62,8 @@ def _by_announcement(context: ReconcileContext) -> Return:
         return _NOT_DUE
     deadline = add_clamped(end, TRANSITION_OVERDUE_AFTER)
     if context.now < deadline:
-        # Leave `Return.deadline` unset, because it is stored in status and then never moves later. It would
-        # cut short the time of a removal that begins punctually at `end`.
+        # Set only `late_at`. `Return.deadline` would be stored in status, where it can only move earlier. A
+        # removal that begins punctually at `end` would then inherit it, and get too little time.
         return Return(late_at=deadline)
     why = messages.end_not_confirmed(provider=context.schedule_status.held_from)
     return Return(deadline=deadline, late_at=deadline, condition=_late_condition(deadline, why))
@@ -76,29 +76,37 @@ def _by_removal(context: ReconcileContext, why: str) -> Return:
 
     `why` is the explanation in the condition once the host is late.
     """
-    is_urgent = context.is_due_back_now
-    graceful_time = (
-        timedelta(seconds=context.machine.intent.graceful_shutdown_timeout.seconds) + _TIME_FOR_RESET
-    )
-    # Each pair is a possible start of the removal, and the time allowed from then. The removal starts now
-    # at the latest. It started earlier if its cause is older, as when the controller was down.
-    starts = (
-        (context.now_without_clock_jumps, _TIME_FOR_RESET if is_urgent else graceful_time),
-        (unwanted_since(context), graceful_time),
-        (urgent_since(context) if is_urgent else None, _TIME_FOR_RESET),
-    )
-    deadlines = [
-        add_clamped(since, allowed).replace(microsecond=0) for since, allowed in starts if since is not None
-    ]
-    # The observation has the deadline of the last decision, even if the write of status failed.
+    # `obs.return_deadline` is the deadline of the last decision, even if the write of status failed.
     previous_deadlines = filter(None, (context.status.return_deadline, context.obs.return_deadline))
-    deadline = min([*deadlines, *previous_deadlines])
-    # The deadlines ignore jumps of the wall clock during the removal; `clock_set_by` is their sum.
+    deadline = min([_deadline_of_removal(context), *previous_deadlines])
+    # `deadline` ignores jumps of the wall clock during the removal. `clock_set_by` is the sum of these jumps.
     deadline_by_wall_clock = add_clamped(deadline, context.obs.clock_set_by)
     return Return(
         deadline=deadline,
         late_at=deadline_by_wall_clock,
         condition=_late_condition(deadline, why) if context.now_without_clock_jumps >= deadline else None,
+    )
+
+
+def _deadline_of_removal(context: ReconcileContext) -> datetime:
+    """Return when the removal must be finished, in whole seconds.
+
+    A graceful removal gets the time for a drain and for the host's reset; an urgent one only for the reset.
+    The time counts from the cause of the removal, which may lie in the past, as when the controller was down.
+    It counts from now at the latest.
+    """
+    is_urgent = context.is_due_back_now
+    drain_time = timedelta(seconds=context.machine.intent.graceful_shutdown_timeout.seconds)
+    graceful_time = drain_time + _TIME_FOR_RESET
+    starts_and_allowed_times = (
+        (context.now_without_clock_jumps, _TIME_FOR_RESET if is_urgent else graceful_time),
+        (unwanted_since(context), graceful_time),
+        (urgent_since(context) if is_urgent else None, _TIME_FOR_RESET),
+    )
+    return min(
+        add_clamped(start, allowed).replace(microsecond=0)
+        for start, allowed in starts_and_allowed_times
+        if start is not None
     )
 
 

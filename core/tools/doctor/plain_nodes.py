@@ -1,7 +1,7 @@
 """Check what else runs on the Nodes of machines with `spec.node`: DaemonSets, our pods, and the agent."""
 
 import math
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from fivespot.core.api import reasons
@@ -44,7 +44,7 @@ class _LentNode(NamedTuple):
 def check_daemon_sets(
     found: Iterable[Object], nodes: Sequence[Object], subject: str, machines: Iterable[MachineView] = ()
 ) -> list[CheckResult]:
-    """Warn of DaemonSets that our taints keep off lent Nodes, that reboot them, or whose rollout can stall.
+    """Warn of DaemonSets that our taints keep off lent Nodes, that reboot hosts, or whose rollout can stall.
 
     `found` are the DaemonSets of a cluster, and `nodes` are its Nodes that `machines` lend. `subject` is the
     heading of the results.
@@ -52,30 +52,22 @@ def check_daemon_sets(
     specs = {machine.intent.node_name: machine.spec for machine in machines}
     lent_nodes = [_with_taints_split(node, specs.get(name_of(node))) for node in nodes]
     on_lent_nodes: list[Object] = []
-    # Names of DaemonSets, by the keys of the taints that keep them off, and by whether pods need them.
+    # The names of the DaemonSets that share a warning, by (keys of the untolerated taints, `is_needed`).
     kept_off: dict[tuple[frozenset[str], bool], list[str]] = {}
     findings = []
     for daemon_set in found:
         name = name_of(daemon_set)
-        untolerated_by_node = {
-            name_of(lent.node): _untolerated(daemon_set, lent.our_taints)
-            for lent in lent_nodes
-            if _belongs_on(daemon_set, lent)
-        }
-        # The DaemonSet can have a pod on a Node if only temporary taints keep it off. A misscheduled pod may
-        # be on any of these Nodes, whatever their taints.
-        reached_nodes = [
-            node
-            for node, keys in untolerated_by_node.items()
-            if keys <= _TEMPORARY_TAINTS or _is_misscheduled(daemon_set)
-        ]
+        untolerated_by_node = _untolerated_by_node(daemon_set, lent_nodes)
+        reached_nodes = _nodes_that_can_have_pod(daemon_set, untolerated_by_node)
         if add_on := rebooter(daemon_set):
-            # An add-on that reboots hosts should be kept off lent Nodes, so warn only if it reaches one.
+            # An add-on that reboots hosts belongs on no lent Node, so it is fine if our taints keep it off.
             if reached_nodes:
                 findings.append(_reboot_warning(subject, name, add_on, reached_nodes))
             continue
-        if untolerated := frozenset[str]().union(*untolerated_by_node.values()):
-            kept_off.setdefault((untolerated, serves_pods(daemon_set)), []).append(name)
+        untolerated = frozenset(key for keys in untolerated_by_node.values() for key in keys)
+        if untolerated:
+            is_needed = serves_pods(daemon_set)  # it gives other pods their network, storage or devices
+            kept_off.setdefault((untolerated, is_needed), []).append(name)
         if reached_nodes:
             on_lent_nodes.append(daemon_set)
     for (keys, is_needed), names in kept_off.items():
@@ -87,6 +79,28 @@ def check_daemon_sets(
         f"{len(on_lent_nodes)} on {count_with_noun(len(nodes), 'Node')} of spec.node, and none needs a change"
     )
     return [ok(subject, text)]
+
+
+def _untolerated_by_node(daemon_set: Object, lent_nodes: Iterable[_LentNode]) -> dict[str, set[str]]:
+    """Return, by the name of each Node that a DaemonSet belongs on, the keys of our taints that block it."""
+    return {
+        name_of(lent.node): _untolerated(daemon_set, lent.our_taints)
+        for lent in lent_nodes
+        if _belongs_on(daemon_set, lent)
+    }
+
+
+def _nodes_that_can_have_pod(daemon_set: Object, untolerated_by_node: Mapping[str, set[str]]) -> list[str]:
+    """Return the names of the Nodes on which no lasting taint of ours keeps the DaemonSet's pod away.
+
+    `untolerated_by_node` has the keys of our taints that the pod does not tolerate. If the DaemonSet reports
+    a misscheduled pod, return all these Nodes: that pod runs in spite of a taint, and its Node is unknown.
+    """
+    return [
+        node
+        for node, keys in untolerated_by_node.items()
+        if keys <= _TEMPORARY_TAINTS or _is_misscheduled(daemon_set)
+    ]
 
 
 def _rollout_warnings(subject: str, on_lent_nodes: Iterable[Object]) -> list[CheckResult]:
@@ -113,8 +127,9 @@ def check_own_pod_placement(
 ) -> list[CheckResult]:
     """Return a warning for each pod of the controller or the providers on a Node that consents to be lent.
 
-    Their node affinity avoids such Nodes, but does not move a pod that runs there already. So the fix is to
-    delete the pod. `movable` says that another Node would take it; otherwise the deletion would stop 5-Spot.
+    The node affinity of these pods avoids such Nodes, but does not move a running pod. So the fix is to
+    delete the pod. `movable` says that the pod's replacement could run on another Node. If it could not, the
+    deletion would stop 5-Spot.
     """
     step_before = "" if movable else "first let another Node take it; then: "
     consenting = {node["metadata"]["name"] for node in nodes if CONSENT_LABEL in labels_of(node)}
@@ -132,26 +147,32 @@ def check_own_pod_placement(
 def check_unconfirmed_agents(machines: Iterable[MachineView]) -> list[CheckResult]:
     """Report the plain Nodes whose node agent is not confirmed, although no condition shows a fault.
 
-    These are closed Nodes, and Nodes in the first minutes of a loan.
+    A closed Node gets a note, because its agent need not report. A Node in the first minutes of a loan gets a
+    warning.
     """
     with_agent = [each for each in machines if each.intent.node_name and each.spec and each.spec.has_agent]
     results = []
-    reason_by_closed_node = {
-        each.intent.node_name: _agent_reason(each) for each in with_agent if not is_lent(each.status)
-    }
-    unconfirmed = {"", reasons.AGENT_STARTING}  # "": the machine has no condition AgentReady
-    if names := [name for name, reason in reason_by_closed_node.items() if reason in unconfirmed]:
-        asked = ", or while awayFor asks it" if any(each.intent.away_for for each in with_agent) else ""
-        text = f"not checked on {join_first_names(names)}: it reports only while lent{asked}"
+    if closed := _unconfirmed_closed_nodes(with_agent):
+        uses_away_for = any(each.intent.away_for for each in with_agent)
+        or_when_asked = ", or while awayFor asks it" if uses_away_for else ""
+        text = f"not checked on {join_first_names(closed)}: it reports only while lent{or_when_asked}"
         results.append(ok("node agent", f"{text}; on the host, run: 5spot-agent check"))
-    if names := [each.intent.node_name for each in with_agent if _awaits_agent(each)]:
+    if lent := [each.intent.node_name for each in with_agent if _awaits_agent(each)]:
         text = (
-            f"has not confirmed the spec on {join_first_names(names)} yet, "
+            f"has not confirmed the spec on {join_first_names(lent)} yet, "
             "so the owner may not get the host back"
         )
         fix = f"none, if it is just starting; else install it, or run on the host: sudo {AGENT_PROGRAM} check"
         results.append(warning("node agent", text, fix))
     return results
+
+
+def _unconfirmed_closed_nodes(machines: Iterable[MachineView]) -> list[str]:
+    """Return the names of closed Nodes whose machine has no condition AgentReady, or awaits its agent."""
+    reason_by_node = {
+        each.intent.node_name: _agent_reason(each) for each in machines if not is_lent(each.status)
+    }
+    return [name for name, reason in reason_by_node.items() if not reason or reason == reasons.AGENT_STARTING]
 
 
 def _awaits_agent(machine: MachineView) -> bool:

@@ -104,7 +104,7 @@ def _split_entries(text: str, separator: str = "[,;\n]") -> list[str]:
     `separator` is a regular expression.
     """
     if bracketed := _IN_BRACKETS.fullmatch(text):
-        text = "".join(bracketed.groups(""))
+        text = "".join(bracketed.groups(""))  # the inside; each kind of bracket has its own group
     # An entry is in double quotes, in single quotes, or bare; each form has one group. A quoted entry with a
     # backslash counts as bare and keeps its quotes, because YAML, JSON and PowerShell read escapes
     # differently. A later check refuses it.
@@ -123,8 +123,8 @@ def program_entries(text: str) -> list[str]:
     """
     entries = _split_entries(text, _BETWEEN_PROGRAMS)
     for entry in entries:
-        # Any text is valid after `argv:`. Only other prefixes may come before it, and these begin with a
-        # letter. So an entry such as `[argv:x` is still checked.
+        # An `argv:` pattern may contain any text, also a single bracket. But a valid pattern begins with the
+        # letter of a prefix: `[argv:x` is a piece of a broken list.
         is_free_text = ARGV_PREFIX in entry and entry[0].isalpha()
         if not is_free_text and any(entry.count(left) != entry.count(right) for left, right in _BRACKETS):
             raise ValueError(

@@ -38,11 +38,11 @@ def rejoin_field(text: str) -> dict[str, str]:
     if text in (_NEXT_WINDOW, Rejoin.NEXT_WINDOW.value):
         return {"rejoin": Rejoin.NEXT_WINDOW.value}
     try:
-        return {"rejoinAfter": Duration.parse(text).text}
+        return {"rejoinAfter": Duration.parse(text).text}  # the spec's own form, such as `90m`
     except InvalidSpec:
         pass
     try:
-        return {"rejoinAfter": duration_text(parse_span(text))}
+        return {"rejoinAfter": duration_text(parse_span(text))}  # convert a form such as `1h30m`
     except InvalidSpec as error:
         raise InvalidSpec("", text, f"write {_NEXT_WINDOW}, or a duration in {_DURATION}") from error
 
@@ -89,7 +89,10 @@ def owner_first_notes(machine: Mapping[str, Any]) -> list[str]:
 
 
 def _hold_notes(machine: Mapping[str, Any]) -> list[str]:
-    """Return notes on when a reclaimed machine is lent again, and on which holds only a person can end."""
+    """Return the notes that tell the user when a reclaimed machine is lent again.
+
+    That depends on `awayFor`, with which a Node opens once the owner is away, and on a rule to rejoin.
+    """
     reclaim = _reclaim_spec(machine)
     has_rejoin_rule = any(reclaim.get(key) for key in _REJOIN_FIELDS)
     stays_out = f"stays out until `5spot reclaim release`, unless you add --rejoin {_NEXT_WINDOW}"

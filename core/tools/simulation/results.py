@@ -111,14 +111,23 @@ class MachineStory:
         changes: tuple[Change, ...] | None = None,
         intervals: tuple[PhaseInterval, ...] | None = None,
     ) -> None:
-        """Create the simulation result of one machine. A `group` of equal machines is simulated only once.
+        """Create the simulation result of one machine.
 
-        `history` is the result of that one simulation. `member` has this machine's names, which replace the
-        placeholders in the history's messages. `shift` moves the reclaim in the history to the time of this
-        machine's own reclaim. `changes` and `intervals` are deprecated, and replace the history. If any of
-        these arguments is omitted, its value comes from `source`, the data of an earlier MachineStory.
+        Args:
+            namespace: the namespace of the ScheduledMachine.
+            name: its name.
+            provider: kind, namespace and name of its schedule at the start.
+            labels: its labels.
+            end: the end of the run; by default, the end of the last of `intervals`.
+            source: the data of an earlier MachineStory, as `attrs.evolve` passes it. It supplies the default
+                of each argument below.
+            group: the machines that behave like this one. Only one of them is simulated.
+            history: the result of that simulation.
+            member: this machine's names, which replace the placeholders in the history's messages.
+            shift: moves the reclaim in the history to the time of this machine's own reclaim.
+            changes: deprecated; the phase changes to report instead of those of the history.
+            intervals: deprecated; the phases to report instead of those of the history.
         """
-        # `attrs.evolve` passes the old `source`, and the parts to replace in it.
         old = source or _NO_SOURCE
         self.__attrs_init__(
             namespace=namespace,
@@ -159,14 +168,14 @@ class MachineStory:
         filled in.
         """
         source = self._source
-        member = self._source.member
+        member = source.member  # what sets this machine apart in its group: names, initial message and reason
         if source.changes is not None:
             return source.changes or ()  # given by the constructor's deprecated argument
         if not (member and source.history):
             return ()
         key = self.key
-        # The simulated machine had placeholders for its names, and for the message in its initial status.
-        words = {
+        # The history is that of one stand-in for the group, the representative. Its texts have placeholders.
+        replacements = {
             MESSAGE_PLACEHOLDER: member.message,
             **member.placeholder_values,
             source.representative: self.name,
@@ -177,11 +186,11 @@ class MachineStory:
                 machine=key,
                 before=step.before,
                 after=step.after,
-                cause=fill_placeholders(step.cause, words),
+                cause=fill_placeholders(step.cause, replacements),
                 decided_by=step.decided_by,
                 verdict=step.verdict,
-                summary=fill_placeholders(step.summary, words),
-                # A step that shows the initial message also shows this machine's initial reason.
+                summary=fill_placeholders(step.summary, replacements),
+                # While the status still has its initial message, it also has its initial reason.
                 reason=member.reason if step.cause == MESSAGE_PLACEHOLDER else step.reason,
             )
             for at, step in self._steps(source.history)
@@ -257,8 +266,10 @@ class MachineStory:
         """Return the hours in phase Active and the number of phase changes, cached in the shared history."""
         history = self._shared_history()
         if history is None:
+            # The constructor got explicit changes or intervals, or no history. There is no cache to use.
             spans = (it.end - it.start for it in self.intervals if it.phase is Phase.ACTIVE)
             return sum(spans, timedelta()) / _HOUR, _count_transitions([it.after for it in self.changes])
+        # Machines that share a history can still differ in the time of their reclaim (`shift`).
         cache_key = (self.end, self._source.shift)
         if cache_key not in history.totals:
             steps = self._steps(history)

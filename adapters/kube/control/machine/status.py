@@ -8,7 +8,8 @@ import attrs
 
 from fivespot.adapters.kube.client.errors import Conflict, Invalid, NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
-from fivespot.adapters.kube.client.resources import Resource
+from fivespot.adapters.kube.client.operations import Operations
+from fivespot.adapters.kube.client.resources import Object, Resource
 from fivespot.adapters.kube.control.machine.watch_router import WatchRouter
 from fivespot.adapters.kube.control.streams import MACHINES
 from fivespot.adapters.kube.runtime.recorder import EventRecorder
@@ -52,8 +53,8 @@ class KubeStatusWriter:
     async def write(self, view: MachineView, decision: Decision, memory: Memory) -> bool:
         """Write the status, then report the changes as metrics, Events and logs.
 
-        If the server drops fields or refuses the status, keep the sent status in `memory`. The next reconcile
-        restores the lost fields from there, because a removal cannot proceed without them.
+        If the server drops fields or refuses the status, keep the sent status in `memory.pruned`. The next
+        reconcile restores the lost fields from there, because a removal cannot proceed without them.
 
         Return False if the machine is gone, or has changed since `view` was read; else True.
         """
@@ -75,30 +76,48 @@ class KubeStatusWriter:
         except (Invalid, NotFound) as error:
             if isinstance(error, NotFound) and error.kind_not_served:
                 raise
-            # Invalid means that the installed CRD is stricter than ours. NotFound means that the machine is
-            # gone, or that the CRD lacks the status subresource. Read the machine to tell these two apart.
-            try:
-                body = await gateway.get(resource, meta.namespace, meta.name)
-            except NotFound:
+            # The installed CRD may have refused the status: it is stricter than ours (Invalid), or lacks the
+            # status subresource (NotFound). But first rule out that the machine is gone or has changed.
+            unchanged_body = await self._read_if_unchanged(gateway, view)
+            if unchanged_body is None:
                 return False
-            if version_of(body) != meta.resource_version:
-                # The machine has changed, too. Treat that as a conflict: the refused status is out of date.
-                self._router.watches.feed(MACHINES, body)
-                return False
+            body = unchanged_body
             _LOG.warning("%s", error, extra={"machine": meta.key})
             # Empty `fields` means that the server has refused the whole status.
             memory.pruned = Pruned(fields=(), sent=decision.status, stored=read_status(body.get("status")))
             events += (status_refused(str(error)),)
         memory.status_written_at = self._clock.now()
-        self._router.watches.feed(MACHINES, body)
-        if memory.pruned is not None:
-            # The watch may have cached the incomplete status before `memory.pruned` was set. Rebuild the
-            # cached view, so that it gets the lost fields back.
-            self._router.reread(meta.namespace, meta.name)
+        self._update_cache(view, body, has_lost_fields=memory.pruned is not None)
         # Record the write, to detect another program that keeps replacing our status.
         self._router.rewrites[meta.key].wrote(meta.key, view.status, decision.status, self._clock.monotonic())
         self._report(view, decision, events)
         return True
+
+    async def _read_if_unchanged(self, gateway: Operations, view: MachineView) -> Object | None:
+        """Read the machine from the server. Return None if it is gone, or has changed since `view`.
+
+        A changed machine is put into the cache, so that the next reconcile sees it.
+        """
+        meta = view.metadata
+        try:
+            body = await gateway.get(self._resource, meta.namespace, meta.name)
+        except NotFound:
+            return None
+        if version_of(body) != meta.resource_version:
+            self._router.watches.feed(MACHINES, body)
+            return None
+        return body
+
+    def _update_cache(self, view: MachineView, body: Object, *, has_lost_fields: bool) -> None:
+        """Put `body`, the machine as the server stores it after a write of the status, into the cache.
+
+        `has_lost_fields` says that the server has not stored the whole status. The cached view is then built
+        again, which restores the lost fields from the machine's `Memory`.
+        """
+        self._router.watches.feed(MACHINES, body)
+        if has_lost_fields:
+            # `feed` is not enough: the watch may have cached this version before `Memory` had the fields.
+            self._router.reread(view.metadata.namespace, view.metadata.name)
 
     def _report(self, view: MachineView, decision: Decision, events: Iterable[Event]) -> None:
         """Report a written status as metrics and Events, and log a change of phase.

@@ -36,10 +36,11 @@ from fivespot.core.names import ORPHAN_FINALIZER
 
 
 def finish_removal(context: CapiContext) -> Plan:
-    """Return the plan for an unwanted machine of which no object was found.
+    """Return the plan for an unwanted machine whose Cluster API objects seem to be gone.
 
-    Once live reads confirm that, the plan clears the references in status, and turns a reclaim into a hold.
-    It also removes a Node that is left behind, and the finalizer of a deleted ScheduledMachine.
+    Live reads must confirm their absence first. Then the plan clears the references in status, and turns a
+    reclaim into a hold. It also removes a Node that is left behind, and the finalizer of a deleted
+    ScheduledMachine.
     """
     orphan = settle_orphaned_node(context)  # what to do about a Node that is left without its Machine
     parts_to_read = (*_parts_to_read_live(context), *orphan.parts_to_read)
@@ -47,21 +48,9 @@ def finish_removal(context: CapiContext) -> Plan:
         return read_live_first(*parts_to_read)
     reclaim, events = hold_after_reclaim(context)
     hold_until = reclaim.hold_until if reclaim is not None else None
-    # `doubt_text` is a message about a Node that may be left behind, if nothing proves that it is ours.
-    doubt = f"; {orphan.doubt_text}" if orphan.doubt_text else ""
-    if context.target.decider is Decider.DELETED:
-        state = None
-        reason = reasons.MACHINE_DELETED
-        message = messages.REMOVED_FOR_DELETION
-    else:
-        state = Existence.GONE
-        reason, message = why_not_lent(context)
-    if context.target.decider is Decider.KILL_SWITCH and Role.MACHINE in context.foreign_roles:
-        # A Machine of this name exists, but is not ours, so the kill switch cannot free the host.
-        meta = context.machine.metadata
-        state = Existence.FAILING
-        reason = reasons.NAME_CONFLICT
-        message = messages.not_ours_to_kill(meta.namespace, meta.name)
+    state, reason, message = _state_reason_and_message(context)
+    doubt = f"; {orphan.doubt_text}" if orphan.doubt_text else ""  # about a Node that may not be ours
+    is_out_after_reclaim = reason == reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE
     return Plan(
         state=state,
         reason=reason,
@@ -75,10 +64,22 @@ def finish_removal(context: CapiContext) -> Plan:
         node_ref=orphan.node_ref,
         machine_ready=ConditionState("False", reasons.MACHINE_DELETED, messages.NO_MACHINE),
         node_removed=orphan.condition,
-        # After a reclaim, the condition Scheduled gets this message too.
-        scheduled=message if reason == reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE else "",
+        # The message of the condition Scheduled; "" selects its usual message.
+        scheduled=message if is_out_after_reclaim else "",
         requeue_times=(hold_until, *orphan.requeue_times) if hold_until is not None else orphan.requeue_times,
     )
+
+
+def _state_reason_and_message(context: CapiContext) -> tuple[Existence | None, str, str]:
+    """Return what the status reports once no object of ours exists. A deleted machine has no state."""
+    if context.target.decider is Decider.DELETED:
+        return None, reasons.MACHINE_DELETED, messages.REMOVED_FOR_DELETION
+    if context.target.decider is Decider.KILL_SWITCH and Role.MACHINE in context.foreign_roles:
+        # A Machine of this name exists, but is not ours, so the kill switch cannot free the host.
+        meta = context.machine.metadata
+        return Existence.FAILING, reasons.NAME_CONFLICT, messages.not_ours_to_kill(meta.namespace, meta.name)
+    reason, message = why_not_lent(context)
+    return Existence.GONE, reason, message
 
 
 def leave_machine(context: CapiContext) -> Plan:
@@ -168,18 +169,18 @@ def _forbidden_node_suffix(context: CapiContext, settled: Settlement) -> str:
 def _parts_to_read_live(context: CapiContext) -> tuple[Part, ...]:
     """Return the parts that need a live read to confirm that they are gone.
 
-    A lagging cache must not clear references, begin a hold or remove the finalizer. If none of these
-    steps is left, only the CAPI Machine is read, and only when the kill switch is new.
+    The controller must not clear references, begin a hold or remove the finalizer because of a stale cache.
     """
     status = context.status
     status_to_clear = (
         status.machine_ref or status.bootstrap_ref or status.infrastructure_ref or status.shutdown
     )
-    if not status_to_clear and not reclaims.in_progress(status.reclaim) and not awaits_finalizer(context):
-        # The kill switch must report a Machine that a user has taken over, and the cache lacks such Machines.
-        kill_switch_is_new = context.machine.intent.kill_switch and status.phase != Phase.TERMINATED.value
-        return (Part.MACHINE,) if kill_switch_is_new and not gone(context.capi) else ()
-    return tuple(part for part, seen in context.parts if not gone(seen))
+    if status_to_clear or reclaims.in_progress(status.reclaim) or awaits_finalizer(context):
+        return tuple(part for part, seen in context.parts if not gone(seen))
+    # A user may have taken over the Machine, which removes it from our cache. Its host would still run, and
+    # the status must say so after a kill switch. So look for the Machine when the kill switch is new.
+    kill_switch_is_new = context.machine.intent.kill_switch and status.phase != Phase.TERMINATED.value
+    return (Part.MACHINE,) if kill_switch_is_new and not gone(context.capi) else ()
 
 
 def _clear_handled_request(context: CapiContext) -> Group | None:
