@@ -23,8 +23,8 @@ _RARE_DAYS: Final = {"BYMONTHDAY", "BYYEARDAY", "BYWEEKNO", "BYSETPOS", "BYEASTE
 def refuse_too_many(calendars: Sequence[Any], components: Sequence[str], begin: date, end: date) -> None:
     """Refuse calendars with so many recurrences that expanding them would exhaust the memory.
 
-    `components` names the iCalendar components to count: events, or the clock changes of zones. One limit
-    applies to their occurrences from `begin` to `end`, and another to those from each series' start to `end`.
+    `components` names the iCalendar components to count: events, or the clock changes of zones. There are two
+    limits: on the occurrences from `begin` to `end`, and on the occurrences from each series' start to `end`.
 
     Raises:
         ValueError: a rule exceeds a limit, or names no day.
@@ -74,27 +74,45 @@ def _starts(rule: Any, first: datetime, end: datetime) -> Iterator[datetime]:
     """
     from dateutil.rrule import rrulestr  # type: ignore[import-untyped]  # noqa: PLC0415 - of an extra
 
-    if rule.get("INTERVAL", [1])[0] < 1:
-        raise ValueError("write an INTERVAL of at least 1")
-    frequency = rule["FREQ"][0]
-    filters = {name for name in rule if name.startswith("BY")}
-    # A rule that repeats within a day makes dateutil step slowly through the times that its filters reject.
-    slow_filters = filters if frequency == "SECONDLY" else filters & _RARE_DAYS
-    if frequency in _WITHIN_A_DAY and slow_filters:
-        raise ValueError(f"{', '.join(sorted(filters))} is not supported with it; use FREQ=DAILY with BYHOUR")
+    _refuse_slow_rule(rule)
+    # Without UNTIL and COUNT, the rule can be tried in any year. Both limits are applied further down.
     parts = rule.to_ical().decode().split(";")
-    # UNTIL and COUNT are applied at the end of this function, so that the rule can be tried in another year.
     endless_rule = ";".join(part for part in parts if not part.startswith(("UNTIL", "COUNT")))
-    # For a day that never comes, like 30 February, dateutil searches until the year 9999. To keep that search
-    # short, first try the rule in a late year that has the same weekdays as the year of `first`.
-    probe_start = first.replace(year=_PROBE_YEAR - (_PROBE_YEAR - first.year) % _CYCLE_YEARS)
-    if next(iter(rrulestr(endless_rule, dtstart=probe_start)), None) is None:
+    trial_starts = rrulestr(endless_rule, dtstart=_in_late_year(first))
+    if next(iter(trial_starts), None) is None:
         raise ValueError("it names no day that exists; correct it, or remove the event")
     last = min([end, *map(_naive, rule.get("UNTIL", []))])
     count = rule.get("COUNT", [-1])[0]  # negative without COUNT
     starts = takewhile(lambda start: start <= last, rrulestr(endless_rule, dtstart=first))
+    if count < 0:
+        return starts
     # One start beyond MAX_SINCE_START is enough for the caller to refuse the rule.
-    return islice(starts, min(count, MAX_SINCE_START + 1) if count >= 0 else None)
+    return islice(starts, min(count, MAX_SINCE_START + 1))
+
+
+def _refuse_slow_rule(rule: Any) -> None:
+    """Raise ValueError for an RRULE whose next occurrence dateutil could search for too long.
+
+    dateutil steps through every second, minute or hour that a rule's filters (`BY...`) reject. So SECONDLY
+    may have no filter, and MINUTELY and HOURLY may have no filter that selects rare days.
+    """
+    if rule.get("INTERVAL", [1])[0] < 1:
+        raise ValueError("write an INTERVAL of at least 1")
+    frequency = rule["FREQ"][0]
+    filters = {name for name in rule if name.startswith("BY")}
+    slow_filters = filters if frequency == "SECONDLY" else filters & _RARE_DAYS
+    if frequency in _WITHIN_A_DAY and slow_filters:
+        raise ValueError(f"{', '.join(sorted(filters))} is not supported with it; use FREQ=DAILY with BYHOUR")
+
+
+def _in_late_year(start: datetime) -> datetime:
+    """Move `start` close to `_PROBE_YEAR`, by whole cycles of 400 years, which keep the weekdays.
+
+    For a day that never comes, like 30 February, dateutil searches until the year 9999. A late start keeps
+    that search short.
+    """
+    cycles = (_PROBE_YEAR - start.year) // _CYCLE_YEARS
+    return start.replace(year=start.year + cycles * _CYCLE_YEARS)
 
 
 def _naive(at: date) -> datetime:

@@ -151,7 +151,7 @@ def _accept_queued(server: socket.socket) -> dict[socket.socket, int]:
     """Accept the connections that the kernel has queued, and return the caller's uid for each."""
     uids: dict[socket.socket, int] = {}
     with suppress(OSError):
-        # The kernel queues one more than it is asked to.
+        # The kernel's queue holds one connection more than the backlog that `listen` sets.
         for _ in range(_LISTEN_BACKLOG + 1):
             connection, _address = server.accept()
             _pid, uid, _gid = _credentials(connection)

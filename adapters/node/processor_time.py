@@ -38,7 +38,8 @@ def processor_times(patterns: str, mount: Path = MOUNT) -> dict[str, float]:
                 f"run `systemctl set-property {Path(pattern).name} CPUAccounting=yes`"
             )
         seconds |= times
-    # A missing group is no error if its parent exists: that of a login or a container exists only while used.
+    # The group of a login or a container exists only while in use. So a missing group is no error, as long as
+    # its parent exists.
     if not seconds and not any(_has_counted_parent(mount, pattern) for pattern in group_patterns):
         raise FivespotError(
             f"there is no control group {patterns} in {mount}; correct --load-cgroups, "
@@ -65,7 +66,11 @@ def _seconds_by_group(mount: Path, pattern: str) -> dict[Path, float]:
 def _read_counters(
     top: Path, pattern: str, file_name: str, line_prefix: str, units_per_second: float
 ) -> dict[Path, float]:
-    """Return the processor seconds of each cgroup below `top` that matches a glob pattern."""
+    """Return the processor seconds of each cgroup below `top` that matches a glob pattern.
+
+    A group's counter is in its file `file_name`, on the line that starts with `line_prefix`. The counter
+    grows by `units_per_second` for each second. A group without a readable counter is omitted.
+    """
     seconds = {}
     for group in _matching_groups(top, pattern):
         # A group may end while it is read.

@@ -114,7 +114,8 @@ class IdleSelector(selectors.DefaultSelector):
     def set_speed(self, speed: float | None) -> None:
         """Let the clock run at `speed` times the real speed. 0 stops it; None jumps to the next deadline."""
         self.speed = speed
-        self._real, self._virtual = time.monotonic(), self._clock.monotonic()
+        self._real_start = time.monotonic()
+        self._virtual_start = self._clock.monotonic()
 
     def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
         """Return the sockets that are ready. If there are none, advance the clock.
@@ -136,7 +137,11 @@ class IdleSelector(selectors.DefaultSelector):
         return self.idle(timeout)
 
     def idle(self, timeout: float | None) -> list[tuple[selectors.SelectorKey, int]]:
-        """Advance the clock towards the next deadline. Return once a socket is ready, or after `timeout`."""
+        """Advance the clock towards the next deadline, and return the sockets that are ready.
+
+        If the clock lags by less than the time to that deadline, first wait in real time for the rest. A
+        ready socket, or `timeout` real seconds, end that wait early.
+        """
         until_deadline = self._clock.until_next()
         if until_deadline is None or self.speed == 0:
             return super().select(timeout)
@@ -156,20 +161,21 @@ class IdleSelector(selectors.DefaultSelector):
         return ready
 
     def _lag_seconds(self, speed: float) -> float:
-        """Return the virtual seconds by which the clock lags behind real time multiplied by `speed`.
+        """Return the virtual seconds that the clock has to catch up, because it stood still during work.
 
-        The clock pauses during work, and catches up afterwards. The lag is measured from `_real` and
-        `_virtual`, which are readings of the two clocks. A lag beyond `_MAX_LAG_REAL_SECONDS` is dropped, by
-        moving these readings.
+        Since `_real_start`, the clock should have run from `_virtual_start` at `speed`. If the lag exceeds
+        `_MAX_LAG_REAL_SECONDS` of real time, both start times are moved, so that the excess is forgotten.
         """
-        now = time.monotonic()
-        clock = self._clock.monotonic()
-        behind = self._virtual + (now - self._real) * speed - clock
-        if behind > _MAX_LAG_REAL_SECONDS * speed:
-            behind = _MAX_LAG_REAL_SECONDS * speed
-            self._real = now
-            self._virtual = clock + behind
-        return max(0.0, behind)
+        real_now = time.monotonic()
+        virtual_now = self._clock.monotonic()
+        expected_virtual_now = self._virtual_start + (real_now - self._real_start) * speed
+        lag = expected_virtual_now - virtual_now
+        max_lag = _MAX_LAG_REAL_SECONDS * speed
+        if lag > max_lag:
+            lag = max_lag
+            self._real_start = real_now
+            self._virtual_start = virtual_now + max_lag
+        return max(0.0, lag)
 
 
 class _InlineExecutor(ThreadPoolExecutor):

@@ -79,27 +79,27 @@ def _find_context(given_paths: list[str], places: Sequence[str]) -> Context:
     """
     if not given_paths and (pod := in_cluster()) is not None:
         return pod_context(pod, ContextChoice())
-    # Record the state of missing files too, so that `Access.outdated` notices a kubeconfig that appears.
     files = Files()
     for place in given_paths or places:
+        # Remember missing files too, so that `Access.outdated` notices a kubeconfig that appears.
         files.remember_state(Path(place))
     if given_paths:
         merged = merge(given_paths, files)
+        if not merged.existing_paths:
+            raise NotJoined(
+                f"{', '.join(given_paths)} cannot be read: No such file or directory; check the path, "
+                "or wait until this host joins a cluster"
+            )
     else:
         existing_places = [place for place in places if not _is_missing(place)]
         merged = merge(existing_places[:1], files)
-    if given_paths and not merged.existing_paths:
-        raise NotJoined(
-            f"{', '.join(given_paths)} cannot be read: No such file or directory; check the path, "
-            "or wait until this host joins a cluster"
-        )
-    if not merged.existing_paths:
-        raise NotJoined(
-            f"there is no kubeconfig at {' or '.join(places)}; wait until this host joins a cluster, "
-            "or name a kubeconfig with --kubeconfig"
-        )
+        if not merged.existing_paths:
+            raise NotJoined(
+                f"there is no kubeconfig at {' or '.join(places)}; wait until this host joins a cluster, "
+                "or name a kubeconfig with --kubeconfig"
+            )
     # The agent has no --context, so a single context needs no current-context.
-    only_context = min(merged.contexts) if len(merged.contexts) == 1 else ""
+    only_context = next(iter(merged.contexts)) if len(merged.contexts) == 1 else ""
     name = merged.current or only_context
     if name not in merged.contexts:
         raise NoAccess(

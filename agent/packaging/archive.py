@@ -124,9 +124,10 @@ def _sources(package: str) -> Iterator[tuple[str, bytes]]:
 def _licences(name: str) -> Iterator[tuple[str, bytes]]:
     """Yield the path in the archive and the content of each licence file of a Python distribution.
 
-    If a Linux distribution has removed these files, yield a file with the licence's name instead.
+    Packagers for Linux may remove these files. Then yield one file whose content is the licence's name.
     """
-    # A name may have several distributions. In a checkout, the first may be an egg-info without a licence.
+    # Python may find several distributions of one name. In a Git checkout, the first may be an egg-info
+    # folder without licence files, so use the first distribution that has such files.
     distributions = list(metadata.distributions(name=name))
     for distribution in distributions:
         folder = f"licenses/{name}-{distribution.version}"

@@ -137,25 +137,23 @@ async def _uninstall(
     annotations of 5-Spot from these Nodes, also if the CRD is gone already.
     """
     from fivespot.adapters.kube.client.errors import KindNotServed  # noqa: PLC0415 - not for --help
-    from fivespot.adapters.kube.uninstall import clean_nodes, release  # noqa: PLC0415
+    from fivespot.adapters.kube.uninstall import clean_nodes  # noqa: PLC0415
 
     kind = SCHEDULED_MACHINE
-    is_confirmed = drain_timeout is not None
     async with await cluster.connect(announce=True) as gateway:
         try:
             resource = await gateway.resolve(kind.group, kind.name, kind.version)
         except KindNotServed:
             if not open_nodes:
                 raise
-            cleanups = await clean_nodes(
-                gateway, namespace, machines=(), deleted=(), dry_run=not is_confirmed
+            cleanups, summary = await _open_nodes_without_crd(
+                gateway, namespace, dry_run=drain_timeout is None
             )
-            return [], cleanups, "\n".join([_NO_CRD, *cleanup_notes(cleanups, (), done=is_confirmed)])
+            return [], cleanups, summary
         machines = list((await gateway.list(resource, namespace)).each())
         count = count_with_noun(len(machines), "ScheduledMachine")
         keys = set(map(name_of, machines))
-        # Print the remarks before the deletion. They come from the machines' status, so after a deletion and
-        # a failure of this command, a second run could not print them.
+        # The remarks come from the machines' status. Print them now: after the deletion they are lost.
         _echo_machine_remarks(machines)
         # Do this dry run also with --yes, so that a user who may not read Nodes fails before any deletion.
         cleanups = (
@@ -171,24 +169,47 @@ async def _uninstall(
                 notes = closed_node_notes(machines, seen=None)
             return machines, cleanups, "\n".join([summary, *notes])
         with progress(f"deleting {count}"):
-            for machine in machines:
-                # Delete the ScheduledMachine, but orphan the objects that have to stay.
-                await release(gateway, resource, machine, warn=lambda text: echo_remarks(warnings=[text]))
-            capi_machines = [each for each in machines if not plain_node_name(each)]
-            await _wait_for_collector(gateway, resource, namespace, capi_machines)
+            await _delete_machines(gateway, resource, namespace, machines)
         plain_machines = [*filter(plain_node_name, machines)]
         await _wait_for_nodes(
             gateway, resource, namespace, plain_machines, drain_timeout, open_nodes=open_nodes
         )
         if open_nodes:
             remaining = list((await gateway.list(resource, namespace)).each())
-            cleanups = await clean_nodes(gateway, namespace, remaining, keys, dry_run=False)
+            cleanups = await clean_nodes(gateway, namespace, machines=remaining, deleted=keys, dry_run=False)
             notes = cleanup_notes(cleanups, plain_machines, done=True)
         else:
             notes = await _notes_on_closed_nodes(gateway, plain_machines)
         how_to_delete_rest = _DELETE_REST_OF_TRIAL if open_nodes else _DELETE_REST
         next_step = await _next_step(gateway, resource, how_to_delete_rest)
         return machines, cleanups, "\n".join([f"{count} deleted", *notes, next_step])
+
+
+async def _open_nodes_without_crd(
+    gateway: "Gateway", namespace: str | None, *, dry_run: bool
+) -> tuple[list[Cleanup], str]:
+    """Open the plain Nodes of a cluster that has no CRD of ScheduledMachine, and therefore no machines.
+
+    Return the changes to the Nodes, and a summary for the user.
+    """
+    from fivespot.adapters.kube.uninstall import clean_nodes  # noqa: PLC0415 - not for --help
+
+    cleanups = await clean_nodes(gateway, namespace, machines=(), deleted=(), dry_run=dry_run)
+    no_machines = ()
+    return cleanups, "\n".join([_NO_CRD, *cleanup_notes(cleanups, no_machines, done=not dry_run)])
+
+
+async def _delete_machines(
+    gateway: "Gateway", resource: "Resource", namespace: str | None, machines: "Sequence[Object]"
+) -> None:
+    """Delete the ScheduledMachines, and wait until those that use Cluster API are gone."""
+    from fivespot.adapters.kube.uninstall import release  # noqa: PLC0415 - not for --help
+
+    for machine in machines:
+        # Delete the ScheduledMachine, but orphan the objects that have to stay.
+        await release(gateway, resource, machine, warn=lambda text: echo_remarks(warnings=[text]))
+    capi_machines = [each for each in machines if not plain_node_name(each)]
+    await _wait_for_collector(gateway, resource, namespace, capi_machines)
 
 
 def _echo_machine_remarks(machines: "Sequence[Object]") -> None:
@@ -243,7 +264,8 @@ async def _wait_for_nodes(
     with progress("draining Nodes"):
         left = await wait_until_gone(gateway, resource, namespace, machines, drain_timeout.total_seconds())
     if left:
-        # Print the command for all Nodes now: the next run cannot name those whose machines are gone by then.
+        # The command that opens the Nodes names all of them, not only those in `left`. A second run of
+        # `uninstall` could not name the Nodes whose machines are gone.
         by_hand = open_command(sorted(set(map(plain_node_name, machines))))
         raise click.ClickException(
             f"these Nodes may still be open: {join_first_names(sorted(map(plain_node_name, left)), 20)}\n"

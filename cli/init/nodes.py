@@ -35,7 +35,8 @@ def print_machines(options: InitOptions, cluster: ClusterAccess, node_arguments:
     `node_arguments` are the values of `--nodes`: names, or label selectors. Each Node gets a copy of
     `options.pattern`, the template machine, without the labels that describe only the template's own host.
     """
-    # `has_programs` is about programs from a sheet, and `--nodes` reads no sheet.
+    # Refuse options that need the node agent if the hosts get no agent. `has_programs`, `rows` and
+    # `label_columns` describe a sheet, and `--nodes` reads no sheet.
     require_agent(options.pattern, has_programs=False, programs_hint="--program NAME")
     pattern, label_notes = without_host_metadata(
         options.pattern, rows=(), label_columns=(), keys=options.labels
@@ -43,14 +44,10 @@ def print_machines(options: InitOptions, cluster: ClusterAccess, node_arguments:
     no_agent_warning = warning(
         "these hosts stay lent while their owners work; add --program NAME or --on-unlock"
     )
-    notes = [
-        *options.notes,
-        *label_notes,
-        *(plain_node_notes(pattern.machine, has_programs=False) or [no_agent_warning]),
-    ]
-    output, notes = asyncio.run(
-        _manifests_and_notes(attrs.evolve(options, pattern=pattern, notes=notes), cluster, node_arguments)
-    )
+    agent_notes = plain_node_notes(pattern.machine, has_programs=False)  # empty if the hosts get no agent
+    template_notes = [*options.notes, *label_notes, *(agent_notes or [no_agent_warning])]
+    options = attrs.evolve(options, pattern=pattern, notes=template_notes)
+    output, notes = asyncio.run(_manifests_and_notes(options, cluster, node_arguments))
     echo_manifests([*output.providers, *output.machines], options.output)
     echo_remarks(notes)
 
@@ -70,30 +67,35 @@ async def _manifests_and_notes(
             node_list = await read_node_list(gateway)
             namespace = options.pattern.machine["metadata"].get("namespace") or gateway.namespace
             names, choice_notes = select_node_names(node_arguments, node_list.labels)
-            nodes, refusal_notes = lendable([node_list.view(name) for name in names])
-            wanted = node_manifests(nodes, options.pattern, namespace)
-            machines, label_notes = with_node_labels(wanted.machines, options.labels, node_list.labels)
+            lendable_nodes, refusal_notes = lendable([node_list.view(name) for name in names])
+            unlabelled = node_manifests(lendable_nodes, options.pattern, namespace)
+            machines, label_notes = with_node_labels(unlabelled.machines, options.labels, node_list.labels)
+            wanted = attrs.evolve(unlabelled, machines=machines)
+
             existing, access_notes = await _read_existing(gateway, namespace, options)
-            output = _manifests_to_print(options, attrs.evolve(wanted, machines=machines), nodes, existing)
+            output = _manifests_to_print(options, wanted, lendable_nodes, existing)
             printed_hosts = set(map(host_of, output.machines))
             hosts_with_stored_machine = set(map(host_of, stored_machines(output.machines, existing)))
-            nodes = [node for node in nodes if node.name in printed_hosts]
+            printed_nodes = [node for node in lendable_nodes if node.name in printed_hosts]
             # Only a Node without a stored machine has its first drain ahead, so only its pods are read.
-            new_nodes = [node for node in nodes if node.name not in hosts_with_stored_machine]
+            new_nodes = [node for node in printed_nodes if node.name not in hosts_with_stored_machine]
             pods = await read_pods(gateway, new_nodes)
-    heading = f"{count_with_noun(len(nodes), 'machine')} in namespace {namespace}"
+    heading = f"{count_with_noun(len(printed_nodes), 'machine')} in namespace {namespace}"
     selection_notes = [*choice_notes, *refusal_notes, *label_notes, *access_notes, *output.notes]
-    if not nodes:
+    if not printed_nodes:
         return output, [heading, *selection_notes]
-    # The summary describes the template's schedule, so omit it if the machines follow a stored schedule.
+    uses_template_schedule = not output.follows_stored  # else the machines use a schedule of the cluster
+    if uses_template_schedule:
+        heading = f"{heading} {options.pattern.summary}"
     # With `awayFor`, an open Node is drained at once, because no agent has reported its owner as away yet.
+    drains_at_once = waits_for_owner(options.pattern.machine)
     return output, [
-        heading if output.follows_stored else f"{heading} {options.pattern.summary}",
-        *drain_notes(new_nodes, pods, at_once=waits_for_owner(options.pattern.machine)),
+        heading,
+        *drain_notes(new_nodes, pods, at_once=drains_at_once),
         *options.notes,
         *selection_notes,
-        *node_list.system_notes(node.name for node in nodes),
-        *consent_notes(nodes, namespace, with_machine=hosts_with_stored_machine),
+        *node_list.system_notes(node.name for node in printed_nodes),  # warns of Windows and WSL
+        *consent_notes(printed_nodes, namespace, with_machine=hosts_with_stored_machine),
     ]
 
 
@@ -110,7 +112,8 @@ def _manifests_to_print(
             [*wanted.providers, *wanted.machines], {namespace: existing}, namespace, options.stock
         )
     if options.stock is not None:
-        # The schedule is the built-in (stock) one. Prefer a stored schedule of the same name.
+        # The machines use the built-in schedule of `init`. Prefer a schedule of the same name that is stored
+        # in their namespace (`existing.here`).
         wanted = with_stored_schedule(wanted, options.stock, existing.here)
     if wanted.follows_stored:
         # The machines use a stored schedule. The output only adds to the cluster, so it omits that schedule.
@@ -124,8 +127,8 @@ async def _read_existing(
     """Return the stored machines and schedules of the cluster, and warnings.
 
     `5spot init --nodes` needs these objects, so that an apply of its output replaces nothing unnoticed.
-    If the user may not list them, raise FivespotError. With `--overwrite`, return a warning instead, and
-    only the stored schedules that have the name of a new schedule.
+    If the user may not list them, raise FivespotError. With `--overwrite`, a refusal is only a warning. The
+    result then has no machines, and only the stored schedules that have the name of a new schedule.
     """
     from fivespot.adapters.kube.client.errors import Forbidden  # noqa: PLC0415 - not for --help
     from fivespot.adapters.kube.client.existing import read_existing  # noqa: PLC0415
@@ -136,5 +139,6 @@ async def _read_existing(
         if not options.overwrite:
             raise FivespotError(f"{error}\n{NOTHING_PRINTED_TEXT}") from error
         warnings: list[str] = []
+        # This call appends to `warnings`.
         schedules = await read_forbidden_namespace(gateway, namespace, options, error, warnings)
         return Existing(here=schedules), warnings

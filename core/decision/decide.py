@@ -81,7 +81,7 @@ def decide(observation: Observation, now: datetime, policy: Policy = DEFAULT_POL
             return decision
     plan = way.plan_for(context)
     if isinstance(plan, Decision):
-        # Something has to be stored before a plan can be made.
+        # No plan is possible yet: this decision first stores something that the plan needs.
         return plan
     if plan.parts_to_read:
         # The caller reads these parts live, and then calls `decide` again.
@@ -191,10 +191,7 @@ def _to_decision(way: Way[Any], context: ReconcileContext, plan: Plan) -> Decisi
     `Decision.intent` says whether the status must be stored before the actions.
     """
     if not plan.write_status:
-        # The plan creates objects. The next reconcile sees them, and writes the status.
-        stale_answer_reported_at = verdicts.stale_until(context.verdict, context.now)
-        wake_at = _next_requeue_at(context, plan, other_times=(stale_answer_reported_at,))
-        return Decision(status=context.status, intent=False, groups=plan.groups, wake_at=wake_at)
+        return _decision_without_status_write(context, plan)
     findings = way.findings_of(context, plan)
     reported = report(context, plan, findings)
     last_reconcile_failed = context.obs.failure is not None
@@ -204,7 +201,8 @@ def _to_decision(way: Way[Any], context: ReconcileContext, plan: Plan) -> Decisi
     needs_last_status = is_about_to_vanish and _last_status_matters(context, reported)
     skips_write = is_about_to_vanish and not needs_last_status
     status = context.status if skips_write else reported.status
-    # After a failed reconcile, `_take_ownership` returns no decision. So its actions go before the plan's.
+    # Our finalizer and owner references are normally written by a decision of their own. After a failure they
+    # are retried together with the plan, so that a write that keeps failing cannot block the plan.
     ownership_retries = _ownership_groups(context) if last_reconcile_failed else ()
     stores_status_first = needs_last_status or _must_store_status_first(
         context, plan, status, reported.events
@@ -219,6 +217,14 @@ def _to_decision(way: Way[Any], context: ReconcileContext, plan: Plan) -> Decisi
         late_at=reported.late_at,
         check_spec=spec_dry_run_at is not None and spec_dry_run_at <= context.now,
     )
+
+
+def _decision_without_status_write(context: ReconcileContext, plan: Plan) -> Decision:
+    """Return the decision for a plan that creates objects. The next reconcile sees them and writes status."""
+    # Status reports a provider's stale answer only after a grace period, so requeue when that period ends.
+    stale_grace_ends_at = verdicts.stale_until(context.verdict, context.now)
+    wake_at = _next_requeue_at(context, plan, other_times=(stale_grace_ends_at,))
+    return Decision(status=context.status, intent=False, groups=plan.groups, wake_at=wake_at)
 
 
 def _last_status_matters(context: ReconcileContext, reported: Report) -> bool:
@@ -242,18 +248,25 @@ def _must_store_status_first(
     if not plan.groups or last_reconcile_failed:
         return True
     if context.machine.intent.kill_switch:
-        # A kill switch is urgent, so its actions wait only for facts that a crash would lose. Its own Event
-        # is no such fact: the next controller sees the kill switch in the spec.
-        # Once the actions have set our taint again, only this Event shows that the taint had been removed.
-        restores_taint = any(event.reason == CLOSED_TAINT_REMOVED for event in events)
-        return restores_taint or _UNRECOVERABLE_FIELDS(context.status) != _UNRECOVERABLE_FIELDS(status)
+        # A kill switch is urgent, so its actions wait only for facts that would otherwise be lost.
+        return _crash_would_lose_facts(context.status, status, events)
     # LENT_TOO_LONG is exempt: the removal is late already, and must not also wait for this warning.
     if any(event.severity is EventType.WARNING and event.reason != LENT_TOO_LONG for event in events):
         return True
     does_more_than_upkeep = any(
         not isinstance(action, UPKEEP_ACTION_TYPES) for action in actions_in(plan.groups)
     )
-    return does_more_than_upkeep and status is not context.status and _successor_needs(context.status, status)
+    may_have_changed = status is not context.status  # only saves the comparison of the fields
+    return does_more_than_upkeep and may_have_changed and _successor_needs(context.status, status)
+
+
+def _crash_would_lose_facts(
+    stored: ScheduledMachineStatus, new: ScheduledMachineStatus, events: tuple[Event, ...]
+) -> bool:
+    """Whether the new status or its Events have facts that no controller can find again after the actions."""
+    # The actions put a removed taint back on the Node. Only this Event then shows that the taint was missing.
+    restores_taint = any(event.reason == CLOSED_TAINT_REMOVED for event in events)
+    return restores_taint or _UNRECOVERABLE_FIELDS(stored) != _UNRECOVERABLE_FIELDS(new)
 
 
 def _successor_needs(stored: ScheduledMachineStatus, new: ScheduledMachineStatus) -> bool:
@@ -286,7 +299,7 @@ def _next_requeue_at(
     times that apply to every plan, such as the end of a hold or an override.
     """
     override = context.facts.override
-    host = context.facts.owner_need.host
+    host_report = context.facts.owner_need.host
     # Pods that return after each eviction are evicted again at `next_eviction_at`, a time in the future.
     # `clock_set_by` corrects that time by any jump of the wall clock during the removal.
     next_evictions = [
@@ -296,12 +309,13 @@ def _next_requeue_at(
         *plan.requeue_times,
         *other_times,
         *next_evictions,
-        verdicts.overdue_at(context.verdict),
+        verdicts.overdue_at(context.verdict),  # the provider's announced transition becomes overdue
+        # The answer of a flapping provider counts again.
         verdicts.steady_at(context.schedule_status, context.policy.unsteady_window),
         hold_until(context.machine) if context.status.reclaim is not None else None,
         override.until if isinstance(override, Override) else None,
-        host.kept_until,
-        host.check_at,  # `wanted-until` needs renewal, or it or the agent's reply expires
+        host_report.kept_until,
+        host_report.check_at,  # the ask (`wanted-until`) needs renewal or expires, or its reply expires
     )
     return min([at for at in candidates if at is not None and at > context.now], default=None)
 

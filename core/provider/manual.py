@@ -46,9 +46,11 @@ class Manual(StandaloneLogic):
         return prediction
 
     def _answer_until(self, until: datetime | None, *, active: bool, changes: bool) -> LogicAnswer:
-        """Return the answer `active`, valid up to `until`; for ever if `until` is None.
+        """Return the answer `active`, which applies until `spec.until`; `until` is None if no end is ahead.
 
-        `changes` says whether another answer follows at `until`. Abstaining counts as another answer.
+        `changes` says whether `spec.then` gives a different answer, or abstains, at `until`. If not, the
+        answer announces no transition, and only its message names `until`. Either way, the provider answers
+        again at `until`.
         """
         has_end = changes and until is not None
         word = "active" if active else "inactive"

@@ -8,10 +8,11 @@ import attrs
 
 from fivespot.core.decision.actions import Decision, DeleteNode, Part, actions_in
 from fivespot.core.decision.cluster_api.spec_check import current_check, for_full_check, next_dry_run_at
+from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.decide import decide, node_to_stop
 from fivespot.core.decision.knowledge import Known, Unknown, value_of
 from fivespot.core.decision.node.stop_work import HEAD_START, stop_work
-from fivespot.core.decision.observation import MachineView, Observation, Slot
+from fivespot.core.decision.observation import MachineView, NodeView, Observation, Slot
 from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.status.judge import needs_provider
 from fivespot.core.decision.status.metrics import reclaim_times
@@ -106,7 +107,8 @@ class Reconciler:
         if decision.check_spec:
             self.check_later(key)  # schedules a dry run of the spec
         if self.postpones_status(key) and only_reports_creation(view.status, decision):
-            # Postpone the status write, for which no host waits. The machine is enqueued again later.
+            # The new status only reports that the machine's objects were created, so its write can wait.
+            # `postpones_status` arranges that the machine is enqueued again.
             return Result(requeue_times=memory.requeue_times(decision, decided.now, self.clock.monotonic()))
         return await self._act_and_write_status(key, view, decided, memory, requeue_for_metrics)
 
@@ -121,13 +123,14 @@ class Reconciler:
     ) -> Result:
         """Perform the actions of a decision, and write its status before or after them.
 
-        A status that the actions depend on is written first. Any other status only reports: it is written
-        afterwards, or left to the next reconcile. `requeue_at` is added to the times in the result.
+        A status that the actions depend on is written first. Any other status is written afterwards, unless
+        another reconcile follows at once with a newer status. `requeue_at` is added to the result's times.
         """
         decision = decided.decision
         has_actions = bool(decision.groups)
         writes_before_actions = decision.intent
-        # With an outdated CRD, the API server prunes status fields. Only a write shows whether it still does.
+        # With an outdated CRD, the API server prunes status fields. Even an unchanged status is then written
+        # again, because only the response shows whether the pruning has ended.
         retries_pruned_fields = not has_actions and memory.must_retry_pruned_fields(view.status, decided.now)
         needs_write = retries_pruned_fields or decision.status != view.status
         if not needs_write and not has_actions:
@@ -135,7 +138,7 @@ class Reconciler:
 
         monotonic = self.clock.monotonic()
         if needs_write and not has_actions and not self.urgent:
-            # Limit the rate of these writes: another installation may replace each of our statuses.
+            # Limit the rate of writes: a second installation of 5-Spot may keep overwriting this status.
             write_at = self.writer.earliest_status_write_at(view, monotonic)
             if write_at > monotonic:
                 return Result(Progress.WAITING, requeue_times=(write_at,))
@@ -145,32 +148,45 @@ class Reconciler:
                 return Result(Progress.OUTDATED)
 
         outcome = await self._perform(view, decision, memory)
-        # After a failed live read, the decision may be outdated, so the reconcile must be retried.
-        outcome.outdated = outcome.outdated or decided.has_failed_read
-        outcome_needs_requeue = memory.remember_outcome(outcome, decided.now)
-        result = Result(
-            Progress.OUTDATED if outcome.outdated else Progress.DONE,
-            # A retry of pruned fields may change nothing, so no watch event follows it. Requeue anyway: its
-            # response may show that the pruning has ended.
-            requeue_at_once=outcome_needs_requeue or retries_pruned_fields,
-            requeue_times=requeue_at + memory.requeue_times(decision, decided.now, self.clock.monotonic()),
-        )
-        if outcome.failed is not None:
-            result = result.failed(outcome.failed, outcome.failed.retry_after)
+        # A write of an unchanged status may cause no watch event, so requeue to act on its response.
+        result = self._result_of(outcome, decided, memory, requeue_at, must_requeue=retries_pruned_fields)
         self._notify_of_outcome(key, view, decision, outcome)
 
-        # Skip the write if another reconcile follows at once (`is_rerun_queued`): that reconcile has a newer
-        # status.
         writes_after_actions = needs_write and not writes_before_actions
         if writes_after_actions and not result.requeue_at_once and not self.is_rerun_queued(key):
             return await self._write_status_after_actions(view, decision, memory, result)
         return result
 
+    def _result_of(
+        self,
+        outcome: Outcome,
+        decided: _Decided,
+        memory: Memory,
+        requeue_at: tuple[float, ...],
+        *,
+        must_requeue: bool,
+    ) -> Result:
+        """Store the outcome of the actions in `memory`, and return the result of the reconcile.
+
+        The machine is requeued at the decision's times and at `requeue_at`; with `must_requeue`, at once.
+        """
+        # After a failed live read, the decision may be outdated, so the reconcile must be retried.
+        outcome.outdated = outcome.outdated or decided.has_failed_read
+        outcome_needs_requeue = memory.remember_outcome(outcome, decided.now)
+        decision_times = memory.requeue_times(decided.decision, decided.now, self.clock.monotonic())
+        result = Result(
+            Progress.OUTDATED if outcome.outdated else Progress.DONE,
+            requeue_at_once=outcome_needs_requeue or must_requeue,
+            requeue_times=requeue_at + decision_times,
+        )
+        return result if outcome.failed is None else result.failed(outcome.failed, outcome.failed.retry_after)
+
     def _notify_of_outcome(self, key: str, view: MachineView, decision: Decision, outcome: Outcome) -> None:
         """Report the outcome of a decision's actions to the slot allocator, the controller or the metrics.
 
         If creating the Machine has failed, free the slot to join. If it has succeeded, call `created`.
-        After other actions that have not failed, record the times of a reclaim that has just finished.
+        After other actions that have not failed, record a finished reclaim's times in the metrics. An outcome
+        that is `outdated` rests on stale data, and does not count as a creation.
         """
         creates_machine = stage_begun_by(view.status, decision) is Stage.PROVISIONING
         if outcome.failed is not None:
@@ -205,18 +221,32 @@ class Reconciler:
             self.observer.follow(view, memory)
         if node is None:
             return Result()
+        return await self._stop_pods(context, node, view, memory, is_first_run=not was_stopping_work)
+
+    async def _stop_pods(
+        self,
+        context: ReconcileContext,
+        node: NodeView,
+        view: MachineView,
+        memory: Memory,
+        *,
+        is_first_run: bool,
+    ) -> Result:
+        """Cordon the Node, delete its pods, and remember the deleted pods in `memory`.
+
+        `is_first_run` says that the watch of the Node's pods may have just started, so `context` may lack the
+        pods. The machine is then requeued at once: pods that are cached already cause no watch event.
+        """
         outcome = await self.performer.perform(view, (stop_work(context, node),))
         if outcome.evicted:
             memory.evicted |= outcome.evicted
             memory.pods_stopped_at = context.now_without_clock_jumps
         # `returning` pods come back after each eviction, so they are deleted with a back-off. No watch event
-        # marks the end of the back-off, so poll.
+        # marks the end of the back-off, so poll every `HEAD_START` seconds.
         requeue_at = (self.clock.monotonic() + HEAD_START,) if context.obs.returning else ()
         result = Result(
             Progress.OUTDATED if outcome.outdated else Progress.DONE,
-            # The first run may have seen no pods yet. Start the second run here: if the pods are cached
-            # already, no watch event would start it.
-            requeue_at_once=not was_stopping_work,
+            requeue_at_once=is_first_run,
             requeue_times=requeue_at,
         )
         return result if outcome.failed is None else result.failed(outcome.failed)
@@ -310,7 +340,7 @@ class Reconciler:
     def _with_caps_applied(
         self, view: MachineView, obs: Observation, decision: Decision, now: datetime
     ) -> Decision | None:
-        """Let a decision begin a join or a drain only if the machine gets a slot, and for a join, its host.
+        """Let a decision begin a join or a drain only with a slot. A join must also reserve the host.
 
         Return `decision` if it may go ahead, or a new decision that waits for the host or for a slot. Return
         None while the slot allocator has not answered.
@@ -320,8 +350,9 @@ class Reconciler:
         if stage is not Stage.PROVISIONING:
             self.hosts.release(view.metadata.key)
         elif why_host_is_taken := self.hosts.claim(view.metadata.key):
-            stage = None  # the join has to wait for the host, so it needs no slot
-            decision = self.decide(attrs.evolve(obs, host_taken=why_host_is_taken), now, self.policy)
+            waits_for_host = self.decide(attrs.evolve(obs, host_taken=why_host_is_taken), now, self.policy)
+            self.slots.cancel_request(view.metadata.key, waits_for_host.status)
+            return waits_for_host
         if stage is None:
             self.slots.cancel_request(view.metadata.key, decision.status)
             return decision

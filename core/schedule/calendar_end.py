@@ -47,8 +47,10 @@ class CalendarEnd:
 def calendar_end(schedule: Mapping[str, Any]) -> CalendarEnd | None:
     """Return the last day that a schedule's calendar covers, so that `lint` and a gauge can warn in time.
 
-    That is the earlier of two days; None if the schedule has neither. After `spec.validThrough`, the schedule
-    is never active. After the last day that `5spot calendar` has imported, the schedule knows no holidays.
+    Two fields can name such a day. The earlier day counts; the result is None if neither field has a date.
+
+    * `spec.validThrough`: after that day, the schedule is never active.
+    * The annotation with the days that `5spot calendar` has imported: after them, no holidays are known.
 
     Args:
         schedule: a whole object with a valid spec.
@@ -60,7 +62,7 @@ def calendar_end(schedule: Mapping[str, Any]) -> CalendarEnd | None:
         (VALID_THROUGH, spec.get("validThrough")),
         (_DAYS, annotations.get(CALENDAR_DAYS)),
     ):
-        with contextlib.suppress(ValueError):  # no schema checks an annotation
+        with contextlib.suppress(ValueError):  # the field is missing, or the annotation has no date
             last_date = (text or "").rpartition("/")[2]  # the annotation is a range: `first/last`
             last_day_by_field[field] = date.fromisoformat(last_date)
     if not last_day_by_field:
@@ -68,8 +70,8 @@ def calendar_end(schedule: Mapping[str, Any]) -> CalendarEnd | None:
     field = min(last_day_by_field, key=last_day_by_field.__getitem__)
     last_day = last_day_by_field[field]
     zone = zones.zone(spec.get("timezone") or zones.DEFAULT_ZONE)
-    # The day ends a second after 23:59:59; after the later one (`fold=1`) if the clock is put back. The next
-    # midnight is not computed directly, because it may be in the year 10000, which datetime refuses.
+    # Add a second to 23:59:59, because the next midnight may be in the year 10000, which datetime refuses.
+    # If the clock is put back and 23:59:59 occurs twice, `fold=1` selects the second occurrence.
     last_second = datetime.combine(last_day, time(23, 59, 59, fold=1), zone)
     return CalendarEnd(field=field, last_day=last_day, timestamp=last_second.timestamp() + 1)
 

@@ -199,7 +199,8 @@ def _lint_overrides(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[
                 entry["close"],
                 "not later than open, so the schedule is closed on these dates",
             )
-        # `close: "24:00"` alone only ends a window at midnight, so it is not meant to reopen a holiday.
+        # An override without `windows` only moves the opening or closing time, and so cannot open a holiday.
+        # Warn of that, unless the override has only `close: "24:00"`, which is meant to end a window.
         only_closes_at_midnight = override.open is None and override.close == "24:00"
         if override.windows is None and not only_closes_at_midnight:
             for position, days in enumerate(map(days_of, override.dates)):
@@ -240,21 +241,31 @@ def _lint_repeated_transitions(
     _, changes_at, old_offset = zone_offsets.at(second)
     while changes_at < end:
         _, next_change, new_offset = zone_offsets.at(changes_at)
-        # The local times that occur twice. If the clock goes forward, this range is empty.
-        repeats_from = changes_at + new_offset
-        repeats_until = changes_at + old_offset
-        edge = timeline.after(repeats_from)  # the local time at which the schedule next opens or closes
-        if edge is not None and edge < repeats_until:
-            text = (
-                f"at {format_instant(from_unix_seconds(changes_at))} the clock in {checked.timezone} "
-                "goes back, "
-                f"so the times from {format_clock(repeats_from)} to {format_clock(repeats_until)} "
-                f"occur twice: the schedule changes at {format_clock(edge)}, changes back, "
-                f"and changes again at the second {format_clock(edge)}"
-            )
-            yield Advice(_usual_hours_field(checked), format_day(edge // DAY_SECONDS), text)
+        yield from _lint_clock_change(checked, timeline, changes_at, old_offset, new_offset)
         changes_at = next_change
         old_offset = new_offset
+
+
+def _lint_clock_change(
+    checked: ScheduleSpec, timeline: Line, changes_at: int, old_offset: int, new_offset: int
+) -> Iterator[Advice]:
+    """Yield advice if the schedule opens or closes at a local time that one change of the clock repeats.
+
+    At `changes_at`, in Unix seconds, the zone's offset from UTC changes from `old_offset` to `new_offset`
+    seconds. `timeline` is the schedule in local time, which is Unix seconds plus the offset.
+    """
+    # If the clock goes forward, this range of local times is empty.
+    repeats_from = changes_at + new_offset
+    repeats_until = changes_at + old_offset
+    transition = timeline.after(repeats_from)  # when the schedule next opens or closes
+    if transition is not None and transition < repeats_until:
+        text = (
+            f"at {format_instant(from_unix_seconds(changes_at))} the clock in {checked.timezone} goes back, "
+            f"so the times from {format_clock(repeats_from)} to {format_clock(repeats_until)} "
+            f"occur twice: the schedule changes at {format_clock(transition)}, changes back, "
+            f"and changes again at the second {format_clock(transition)}"
+        )
+        yield Advice(_usual_hours_field(checked), format_day(transition // DAY_SECONDS), text)
 
 
 def _usual_hours_field(checked: ScheduleSpec) -> str:

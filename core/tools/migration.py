@@ -65,9 +65,9 @@ def _fields_lost_in_split(body: Mapping[str, Any]) -> list[str]:
             lost.append(f"metadata.{key}")
     spec = mapping_field(body, "spec")
     schedule_enabled = mapping_field(spec, "schedule").get("enabled", True)
-    # The conversion copies `spec.schedule.enabled` to `spec.enabled`, unless the former is true. If
-    # `spec.enabled` had another value, that value is lost.
-    if schedule_enabled is not True and spec.get("enabled", schedule_enabled) != schedule_enabled:
+    replaces_spec_enabled = schedule_enabled is not True  # the conversion does not copy the default, true
+    values_differ = spec.get("enabled", schedule_enabled) != schedule_enabled
+    if replaces_spec_enabled and values_differ:
         lost.append("spec.enabled (spec.schedule.enabled replaces it)")
     return lost
 

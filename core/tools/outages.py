@@ -150,23 +150,23 @@ class Outages:
 def node_outage(machine: MachineView) -> NodeOutage | None:
     """Return why the controller cannot act on the machine's Node; None if the status names no cause.
 
-    A lost kubeconfig is no cause while the controller keeps its connection to the cluster.
+    The controller either may not touch the Node, or cannot reach the Node's cluster. A cluster whose
+    kubeconfig is lost still counts as reachable while the controller keeps its earlier connection.
     """
     status = machine.status
     ready = condition(status.conditions, reasons.READY)
     has_plain_node = bool(machine.intent.node_name)
     if has_plain_node and ready is not None and ready.reason in NODE_LEFT_ALONE_REASONS:
-        # The controller may not touch this Node.
         return NodeOutage(OutageCause.NODE_LEFT_ALONE, ready.message)
     unreachable_condition = unreachable(status.conditions)
     if unreachable_condition is None:
         return None
     is_connected = status.connection_kept
-    if is_connected is None:  # status lacks the field, so judge by the condition
+    if is_connected is None:  # release 0.5.0 wrote this fact only into the condition's message
         is_connected = reports_kept_connection(unreachable_condition)
     if is_connected:
         return None
-    has_node = has_plain_node or is_lent(status)
+    has_node = has_plain_node or is_lent(status)  # with Cluster API, a Node exists only during a loan
     return NodeOutage(OutageCause.NODE_OUT_OF_REACH, unreachable_condition.message, has_node)
 
 
@@ -227,24 +227,32 @@ def stopped_providers(
     `leases` has the name and the check result of each Lease. A provider that never had a Lease gets no
     warning here: either it runs without an election, or it has never run and its schedules have no answer.
     """
-    held_leases = [lease for lease, result in leases if result.level is CheckLevel.OK]
+    leases_with_leader = [lease for lease, result in leases if result.level is CheckLevel.OK]
     stopped = {
         kind.name
         for kind in PROVIDER_KINDS
-        if not any(_lease_covers(lease, kind.name) for lease in held_leases)
+        if not any(_lease_covers(lease, kind.name) for lease in leases_with_leader)
     }
     for lease, result in leases:
-        affected = {provider for provider in stopped if _lease_covers(lease, provider)}
-        runs_only_some_providers = lease != PROVIDER_LEASE
-        if affected and runs_only_some_providers:
-            # A composite schedule combines the answers of other schedules. So it may depend on a stopped
-            # provider, even if its own provider runs in another process.
-            affected.add(PROVIDER_KIND_BY_NAME[COMPOSITE.name].name)
+        affected = _providers_affected(lease, stopped)
         if keys := tuple(each.metadata.key for each in machines if provider_of(each) in affected):
             message = f"{result.message}; without a provider, no window opens or closes"
             yield CheckResult(
                 CheckLevel.WARNING, result.subject, message, f"{result.fix}; {_OLD_PROVIDER_LEASE}", keys
             )
+
+
+def _providers_affected(lease: str, stopped: set[str]) -> set[str]:
+    """Return the providers among `stopped` that belong to this Lease, and any provider that depends on them.
+
+    A composite schedule combines the answers of other schedules. So the composite provider is affected even
+    if it still runs under another Lease.
+    """
+    affected = {provider for provider in stopped if _lease_covers(lease, provider)}
+    is_lease_of_all_providers = lease == PROVIDER_LEASE
+    if affected and not is_lease_of_all_providers:
+        affected.add(PROVIDER_KIND_BY_NAME[COMPOSITE.name].name)
+    return affected
 
 
 def _lease_covers(lease: str, provider: str) -> bool:
@@ -269,7 +277,7 @@ def waiting_owners(machines: Iterable[MachineView], nodes: Mapping[str, NodeView
         if request is None:
             continue
         reclaim = machine.status.reclaim
-        # During a hold, the request may be the one that began the hold, and was not removed from the Node.
+        # The request that began the present hold may still be on the Node. That request is handled.
         is_handled = held(reclaim) and may_be_handled(request, reclaim)
         if not is_handled:
             yield WaitingOwner(machine.metadata.key, name, request)

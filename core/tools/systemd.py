@@ -61,18 +61,19 @@ def for_systemd(manifests: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
     a later Helm installation can adopt them without taking a role from the service.
     """
     objects = for_trial(manifests)
-    subjects = [{"kind": "ServiceAccount", **_ACCOUNT}]
+    controller_account = [{"kind": "ServiceAccount", **_ACCOUNT}]
     for manifest in manifests:
         is_binding = manifest["kind"] in ("RoleBinding", "ClusterRoleBinding")
-        if is_binding and manifest["subjects"] != subjects:
-            # The copy precedes the original. In release 0.5.0, the original named the service's account, so
-            # applying it first would take the role from a running service.
+        is_provider_binding = is_binding and manifest["subjects"] != controller_account
+        if is_provider_binding:
+            # The copy must be applied before the original. Release 0.5.0 bound the controller's account in
+            # the original, so applying the original first would take the role from a running service.
             renamed = manifest["metadata"] | {"name": f"{manifest['metadata']['name']}-systemd"}
-            objects.append(copy.deepcopy(manifest | {"metadata": renamed, "subjects": subjects}))
+            objects.append(copy.deepcopy(manifest | {"metadata": renamed, "subjects": controller_account}))
         if is_binding or manifest["kind"] in ("Role", "ClusterRole", "ServiceAccount"):
             objects.append(manifest)
     # The token in this Secret does not expire, unlike one from `kubectl create token`. Kubernetes invalidates
-    # an unused token only if the ServiceAccount lists its Secret.
+    # an unused token only if the ServiceAccount lists the Secret in its field `secrets`.
     metadata = {
         "name": CONTROLLER_TOKEN,
         "namespace": SYSTEM_NAMESPACE,

@@ -65,51 +65,67 @@ def choose_pods_to_limit(
     # The bytes that the pods may still take before the reserve; negative if they have taken part of it.
     spare = room.bytes_pods_may_grow(pods)
     borrowed = {uid: size for uid, size in sizes.items() if uid not in own}
+    # By uid, until when each pod stays listed in `Shortage.named`.
     named_until = {uid: until for uid, until in before.named.items() if now < until and uid not in own}
-    to_name = _choose_pods_to_shrink(
+    # Both results have the bytes that each chosen pod may keep, by its uid.
+    to_end = _choose_pods_to_shrink(
         borrowed, missing=room.margin - spare, min_total=room.min_borrower_bytes, chosen_before=named_until
     )
     to_limit = _choose_pods_to_shrink(
         borrowed, missing=-spare, min_total=room.min_borrower_bytes, chosen_before=named_until
     )
-    for uid in to_name | to_limit:
-        seconds = _SHORTAGE_SECONDS if uid in to_limit else _CALM_SECONDS
-        named_until[uid] = max(named_until.get(uid, 0), now + seconds)
+    for uid in to_end | to_limit:
+        seconds_listed = _SHORTAGE_SECONDS if uid in to_limit else _CALM_SECONDS
+        named_until[uid] = max(named_until.get(uid, 0), now + seconds_listed)
 
-    # The Node's own pods may stay while the host has free memory. So `free` is used here, and not `spare`,
-    # which also subtracts what the owner's programs have in swap.
     own_sizes = {uid: size for uid, size in sizes.items() if uid in own}
-    free = room.size - room.usage.unreclaimable_bytes
     freed_by_borrowers = sum(borrowed[uid] for uid in to_limit)
-    still_missing = room.reserve - free - freed_by_borrowers
-    to_limit |= _choose_pods_to_shrink(
-        own_sizes, missing=still_missing, min_total=room.reserve, chosen_before=()
-    )
+    to_limit |= _choose_own_pods_to_shrink(room, own_sizes, freed_by_borrowers)
     limits = {uid: limit_below(size) for uid, size in to_limit.items()}
 
     shortage = attrs.evolve(before, named=named_until)
-    borrowed_bytes = sum(borrowed.values())
     return limits, _extend_or_end(
-        shortage, room, now, borrowed_bytes=borrowed_bytes, spare=spare, pods_must_end=bool(to_name)
+        shortage, room, now, borrowed_bytes=sum(borrowed.values()), spare=spare, pods_must_end=bool(to_end)
     )
+
+
+def _choose_own_pods_to_shrink(
+    room: Room, sizes: Mapping[str, int], freed_by_borrowers: int
+) -> dict[str, int]:
+    """Choose among the Node's own pods, if the borrowers' pods free too little for the owner's reserve.
+
+    `sizes` has the bytes that each own pod uses, and the result the bytes that each chosen pod may keep.
+    """
+    # Own pods may stay while the host has free memory, so the owner's pages in swap are not subtracted.
+    free = room.size - room.usage.unreclaimable_bytes
+    still_missing = room.reserve - free - freed_by_borrowers
+    return _choose_pods_to_shrink(sizes, missing=still_missing, min_total=room.reserve, chosen_before=())
 
 
 def _extend_or_end(
     shortage: Shortage, room: Room, now: float, *, borrowed_bytes: int, spare: int, pods_must_end: bool
 ) -> Shortage:
-    """Return the shortage with a new end time, `until`, and a new threshold for an early end, `needed`.
+    """Return the shortage after a reading of the memory: extended, ended, shortened or unchanged.
 
     A shortage lasts `_SHORTAGE_SECONDS` after memory was last short, so that no new pod takes the freed
-    memory. Once `needed` bytes are available to borrowers, it ends within `_CALM_SECONDS`. The borrowers'
-    pods use `borrowed_bytes`, and may grow by `spare` bytes before they reach the owner's reserve.
+    memory. It ends sooner, within `_CALM_SECONDS`, once `shortage.needed` bytes are left for borrowers.
+
+    Args:
+        shortage: the shortage before this reading.
+        room: the memory of the host. Pods must stay `room.margin` bytes away from the owner's reserve.
+        now: seconds of a monotonic clock.
+        borrowed_bytes: the memory that the borrowers' pods use.
+        spare: the bytes by which the pods may grow before they reach the reserve.
+        pods_must_end: whether this reading has chosen a pod to end.
     """
     left_for_borrowers = borrowed_bytes + spare - room.margin
-    if pods_must_end or left_for_borrowers < room.min_borrower_bytes:
-        # Memory is short. For an early end, pods of the present size must fit, plus half of `room.margin`.
+    is_memory_short = pods_must_end or left_for_borrowers < room.min_borrower_bytes
+    if is_memory_short:
+        # For an early end, pods of the present size must fit again, with half a margin to spare.
         needed = max(borrowed_bytes, room.min_borrower_bytes) + room.margin // 2
         return attrs.evolve(shortage, needed=max(shortage.needed, needed), until=now + _SHORTAGE_SECONDS)
     if now >= shortage.until:
-        return attrs.evolve(shortage, needed=0, until=0.0)
+        return attrs.evolve(shortage, needed=0, until=0.0)  # the shortage is over
     if left_for_borrowers >= shortage.needed:
         return attrs.evolve(shortage, until=min(shortage.until, now + _CALM_SECONDS))
     return shortage
@@ -121,13 +137,14 @@ def _choose_pods_to_shrink(
     """Choose pods, largest first, whose end frees `missing` bytes. Return the bytes that each could keep.
 
     `sizes` and the result are by uid. `missing` is reduced so that all pods together keep `min_total` bytes.
-    The pods in `chosen_before` come first. Such a pod shrinks while it ends, so by size alone a second pod
-    would be ended for the same memory.
+
+    The pods in `chosen_before` are already ending, and are chosen first. They shrink while they end, so an
+    order by size alone would pass over them and end a second pod for the same missing memory.
     """
     new_sizes = {}
     missing = min(missing, sum(sizes.values()) - min_total)
-    largest_first = sorted(sizes, key=lambda uid: (uid not in chosen_before, -sizes[uid], uid))
-    for uid in largest_first:
+    candidates = sorted(sizes, key=lambda uid: (uid not in chosen_before, -sizes[uid], uid))
+    for uid in candidates:
         if missing > 0 and sizes[uid] > 0:
             new_sizes[uid] = max(sizes[uid] - missing, 0)
             missing -= sizes[uid]

@@ -51,7 +51,7 @@ def other_installer_name(context: CapiContext) -> str:
     if recorded_name := ours.metadata.annotations.get(HOST_IN_USE):
         return recorded_name  # an earlier reconcile has found that object
     if context.joined_node is not None:
-        return ""  # our Node has joined, so our kubelet runs there, and only the reset stops it
+        return ""  # the kubelet on the host is ours, because our Node has joined; a reset must stop it
     installers = (other for other in _other_objects_with_host(context, ours.host) if other.done)
     return next((installer.metadata.name for installer in installers), "")
 

@@ -63,9 +63,9 @@ def applied(
     Objects of `old` without a uid are manifests, not stored objects, and are replaced whole. `prune` removes
     the objects that have no document.
 
-    `answers` has the results of dry runs, by `object_label`; other documents are merged by kubectl's rules.
-    If a stored object has no last-applied annotation, the document replaces its spec, except for `enabled`
-    and `killSwitch`. With `client_side`, such an object loses no field.
+    `answers` has the objects that the API server has returned from dry runs, by `object_label`. A document
+    without such an object is merged with its stored object by kubectl's rules. `client_side` selects the
+    rules of client-side apply, which removes no field from an object without a last-applied annotation.
     """
     stored_machines = {_label(each): each for each in old.machines if each.view.metadata.uid}
     stored_providers = {each.label: each for each in old.providers if each.body["metadata"].get("uid")}
@@ -83,6 +83,7 @@ def applied(
 
     new = Fleet.from_documents(map(result, documents), allowed=allowed)
     kept = Fleet() if prune else old
+    # The new objects come last, so that they replace the kept objects with the same key.
     all_machines = (
         *kept.machines,
         *(_machine_after_apply(each, stored_machines.get(_label(each))) for each in new.machines),
