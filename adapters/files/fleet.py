@@ -60,7 +60,8 @@ def read_contents(
 ) -> Contents:
     """Return the objects of files, folders and `-` in order, the read errors, and the skipped files.
 
-    `seen` is called with the text of each file. A caller that needs the texts cannot read a pipe again.
+    `seen` is called with the text of each file, for a caller that needs the texts too: a pipe can be read
+    only once.
     """
     contents = Contents()
     for text in read_files(paths, kustomize=kustomize):
@@ -88,10 +89,17 @@ def _add_text(contents: Contents, text: Text, *, is_alone: bool) -> None:
         if Path(text.file).name in KUSTOMIZATIONS:
             contents.ignored_kustomizations.append(text.file)
             return
-        is_foreign = text.in_folder and _is_foreign(text, values, broken=len(values) < len(parts))
-        if is_foreign or (not parts and not is_alone):
+        has_unreadable_part = len(values) < len(parts)
+        is_foreign = text.in_folder and _is_foreign(text, values, broken=has_unreadable_part)
+        is_empty = not parts
+        if is_foreign or (is_empty and not is_alone):
             contents.skipped_files.append(text.file)
             return
+    _add_parts(contents, parts)
+
+
+def _add_parts(contents: Contents, parts: Sequence[_Parsed | Problem]) -> None:
+    """Add each parsed object of a file to `contents` as a document, and each failure as a problem."""
     for part in parts:
         if isinstance(part, Problem):
             contents.problems.append(part)

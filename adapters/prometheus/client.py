@@ -47,7 +47,7 @@ class Prometheus:
         self._ca: bytes | None = None
         self._tls: ssl.SSLContext | bool = True
         headers = {"User-Agent": f"5spot/{VERSION}"} | ({"X-Scope-OrgID": tenant} if tenant else {})
-        # trust_env stays off: it would also send passwords from ~/.netrc.
+        # Do not set `trust_env`: besides using the proxy variables, aiohttp would send ~/.netrc's passwords.
         self._session = aiohttp.ClientSession(timeout=aiohttp.ClientTimeout(total=_TIMEOUT), headers=headers)
 
     async def __aenter__(self) -> Self:
@@ -96,7 +96,10 @@ class Prometheus:
             raise _query_failed(f"no answer from {self._url}", str(error)) from error
 
     def _decode(self, status: int, body: bytes) -> dict[str, Any]:
-        """Return the JSON of a response. Raise QueryError if access is denied, or it is not Prometheus'."""
+        """Return the JSON of a response.
+
+        Raise QueryError if access is denied, or if the body does not have the format of Prometheus.
+        """
         if status in (401, 403):
             raise _query_failed(
                 f"{self._url} answered HTTP {status}; check --prometheus-token-file, "

@@ -143,7 +143,9 @@ def api_reference() -> str:
     parts.extend(_kind_section(kind, seen) for kind in KINDS)
     parts.append("## What a provider publishes")
     parts.append(_CONTRACT.rstrip())
-    parts.append(_status_table(_rows_with_references("status", schema_of(ProviderStatus), "", seen)))
+    parts.append(
+        _status_table(_rows_with_references("status", schema_of(ProviderStatus), section="", seen=seen))
+    )
     parts.append("The reasons of `Ready`:")
     parts.append(_bullet_list(reasons.PROVIDER_REASONS.items()))
     parts.append("## Reserved keys")
@@ -236,29 +238,42 @@ def _rows_with_references(
 ) -> Iterator[_FieldRow]:
     """Yield the rows of the fields below `root`, which is "spec" or "status".
 
-    Nested fields and long rules that the page has shown before become references to that place. `seen`
-    records these places, and gets the new ones under the heading `section`.
+    A row refers to an earlier place on the page instead of repeating its nested fields or its long rule.
+
+    Args:
+        root: the start of each field's path.
+        schema: the schema of `root`.
+        section: the heading under which the rows appear.
+        seen: where the page first shows each rule and each set of nested fields. New ones are added.
+        parent: the schema of the whole object, which may have more rules for these fields.
     """
     rows = _rows_by_path(root, schema, parent)
     omitted_prefixes: tuple[str, ...] = ()
     for path, row in rows.items():
         if path.startswith(omitted_prefixes):
-            continue
-        child_prefixes = (f"{path}.", f"{path}[]")
-        children = tuple(
-            child._replace(path=child.path.removeprefix(path))
-            for child in rows.values()
-            if child.path.startswith(child_prefixes)
-        )
+            continue  # an enclosing field's row already refers to an earlier place
         description = row.description
-        same_fields = _earlier_place(seen, children, section, path) if children else ""
-        if same_fields:
-            omitted_prefixes += child_prefixes
-            description += f" Fields as in {same_fields}."
-        has_long_rule = root == "spec" and len(row.rule) > _LONG_RULE
-        same_rule = _earlier_place(seen, row.rule, section, path) if has_long_rule else ""
-        rule = f"as for {same_rule}" if same_rule else row.rule
+        nested_rows = _nested_rows(rows.values(), path)
+        if nested_rows and (place_of_fields := _earlier_place(seen, nested_rows, section, path)):
+            omitted_prefixes += _nested_prefixes(path)
+            description += f" Fields as in {place_of_fields}."
+        rule = row.rule
+        has_long_rule = root == "spec" and len(rule) > _LONG_RULE  # the table of a status shows no rules
+        if has_long_rule and (place_of_rule := _earlier_place(seen, rule, section, path)):
+            rule = f"as for {place_of_rule}"
         yield row._replace(path=f"`{path}`", rule=rule, description=description)
+
+
+def _nested_prefixes(path: str) -> tuple[str, str]:
+    """Return how the paths below `path` begin: for the fields of an object, and for the items of a list."""
+    return f"{path}.", f"{path}[]"
+
+
+def _nested_rows(rows: Iterable[_FieldRow], path: str) -> tuple[_FieldRow, ...]:
+    """Return the rows below `path` with relative paths, so that equal fields elsewhere compare equal."""
+    prefixes = _nested_prefixes(path)
+    nested = (row for row in rows if row.path.startswith(prefixes))
+    return tuple(row._replace(path=row.path.removeprefix(path)) for row in nested)
 
 
 def _earlier_place(seen: _Seen, content: object, section: str, path: str) -> str:
@@ -271,7 +286,7 @@ def _earlier_place(seen: _Seen, content: object, section: str, path: str) -> str
 
 def _rows_by_path(root: str, schema: Schema, parent: Schema | None) -> dict[str, _FieldRow]:
     """Return the row of each field below `root`. The schema `parent` may have more rules for these fields."""
-    # A rule of an object is shown at the field that it names.
+    # A rule belongs to an object's schema, but is shown in the row of the field that `rule.field` names.
     rules_with_paths = [(rule.field, rule) for rule in parent.bounds.rules] if parent else []
     for path, node in walk(schema, root):
         rules_with_paths += [(f"{path}.{rule.field}", rule) for rule in node.bounds.rules]
@@ -280,8 +295,9 @@ def _rows_by_path(root: str, schema: Schema, parent: Schema | None) -> dict[str,
     for path, node in walk(schema, root):
         if path == root and not _rule_phrases(node):
             continue  # the root gets a row only to show its own rules
-        if path.endswith("[]") and (root == "status" or node.type is not Type.OBJECT):
-            continue  # `[]` marks a list's items; the row of the list describes these
+        is_list_item = path.endswith("[]")
+        if is_list_item and (root == "status" or node.type is not Type.OBJECT):
+            continue  # of the items of lists, only the objects in a spec get a row of their own
         phrases = _rule_phrases(node)
         phrases += [_rule_text(rule) for rule_path, rule in rules_with_paths if rule_path == path]
         rows[path] = _FieldRow(
@@ -309,11 +325,11 @@ def _rule_text(rule: Rule | Bounds) -> str:
 def _rule_phrases(node: Schema) -> list[str]:
     """Return the phrases that say which values a field accepts, for the API reference's column "rule"."""
     bounds = node.bounds
-    rules = [_rule_text(bounds) if bounds.pattern else _limit_phrase(node)]
-    rules += [_rule_text(rule) for rule in bounds.rules if not rule.field]
+    format_phrase = _rule_text(bounds) if bounds.pattern else _limit_phrase(node)
+    # A rule that names a nested field is shown in the row of that field instead.
+    rules = [format_phrase, *(_rule_text(rule) for rule in bounds.rules if not rule.field)]
     if _type_name(node) in ("duration", "instant"):
         # The page's introduction describes the format of these two types, so the row does not repeat it.
-        format_phrase = rules[0]
         rules = [text for text in rules if text != format_phrase]
     rules += [f"no `{name}`" for name in bounds.forbidden]
     if node.item is not None and node.item.type is not Type.OBJECT:

@@ -18,7 +18,7 @@ from fivespot.core.decision.observation import (
     Slot,
 )
 
-_PARTS: Final[dict[str, tuple[type, ...]]] = {
+_VALUE_TYPES_BY_PART: Final[dict[str, tuple[type, ...]]] = {
     "provider": (ProviderView,),
     "cluster": (ClusterView,),
     "capi_machine": (CapiMachineView,),
@@ -29,13 +29,13 @@ _PARTS: Final[dict[str, tuple[type, ...]]] = {
     "pods": (tuple, list, set, frozenset),
     "agent_config": (AgentConfigView,),
 }
-_PARTS_OF: Final = attrgetter(*_PARTS)
+_get_parts: Final = attrgetter(*_VALUE_TYPES_BY_PART)
 
 
 def require_observation(obs: Observation) -> None:
     """Raise TypeError unless the argument is an Observation with parts of the right types.
 
-    `decide` would otherwise take a part of the wrong type for an absent object.
+    Without this check, `decide` would treat a part of the wrong type as an absent object.
     """
     require_type("observation", obs, Observation, "an Observation")
     require_type(
@@ -47,10 +47,15 @@ def require_observation(obs: Observation) -> None:
     if isinstance(obs.cluster, Present) and isinstance(obs.cluster.value, ClusterView):
         require_flag("observation.cluster.paused", obs.cluster.value.paused)
     require_type("observation.slot", obs.slot, Slot, "a Slot")
-    for part, (name, kinds) in zip(_PARTS_OF(obs), _PARTS.items(), strict=True):
+    _require_known_parts(obs)
+
+
+def _require_known_parts(obs: Observation) -> None:
+    """Raise TypeError unless each part is Absent, Unknown, or Present with a value of the right type."""
+    for part, (name, value_types) in zip(_get_parts(obs), _VALUE_TYPES_BY_PART.items(), strict=True):
         if part.__class__ is Absent:  # the most frequent case, by the fastest test
             continue
-        has_right_value = isinstance(part, Present) and isinstance(part.value, kinds)
+        has_right_value = isinstance(part, Present) and isinstance(part.value, value_types)
         if not has_right_value and not isinstance(part, Absent | Unknown):
-            wanted = f"Present({kinds[0].__name__}(...)), Absent() or Unknown(reason)"
+            wanted = f"Present({value_types[0].__name__}(...)), Absent() or Unknown(reason)"
             raise wrong_type(f"observation.{name}", part, wanted)

@@ -173,6 +173,7 @@ def request_reason(before: Session | None, after: Session, *, announced: bool) -
     if not after.is_unlocked:
         return ""
     has_reported_unlock = announced and before.locked
+    # Some screen lockers report no lock, and only give the seat (screen and keyboard) to a greeter.
     has_seat_again = before.displaced and after.active
     return UNLOCK if has_reported_unlock or has_seat_again else ""
 

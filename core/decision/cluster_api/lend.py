@@ -2,7 +2,7 @@
 
 import attrs
 
-from fivespot.core.decision.actions import Cordon, Decision, DeleteNode, Part, actions_in
+from fivespot.core.decision.actions import Action, Cordon, Decision, DeleteNode, Part, actions_in
 from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.down.common import with_unmounts_limited
 from fivespot.core.decision.cluster_api.down.finalize import is_orphaning_machine
@@ -48,29 +48,44 @@ def _with_hours_labels_removed(context: CapiContext, plan: Plan) -> Plan:
 
     These labels promise pods a time on the Node. The promise no longer holds if the Node's Machine is gone,
     or if a pause delays the Machine's deletion.
-
-    A plan stays unchanged if it cordons or deletes the Node, or first needs a live read. If only the cache
-    says that the Machine is gone, return a plan that reads the Machine live instead.
     """
-    is_machine_absent = isinstance(context.capi, Absent)
-    if is_machine_absent:
-        node = value_of(context.obs.last_node)
-    elif context.paused_by is not None and context.running_capi_machine is None:
-        # Reconciliation is paused, and the Machine is being deleted or could not be read.
-        node = context.joined_node
-    else:
+    if isinstance(context.capi, Absent):
+        return _with_hours_labels_removed_from_orphan(context, plan)
+    is_machine_deleting_or_unreadable = context.running_capi_machine is None
+    if context.paused_by is None or not is_machine_deleting_or_unreadable:
         return plan
-    if node is None or node.unschedulable or plan.parts_to_read:
+    node = context.joined_node
+    if node is None or not (label_removal := _hours_label_removal(node, plan)):
         return plan
-    withdrawal = withdraw_hours(node)
-    if not withdrawal or any(isinstance(action, Cordon | DeleteNode) for action in actions_in(plan.groups)):
+    return attrs.evolve(plan, groups=(*plan.groups, best_effort(*label_removal)))
+
+
+def _with_hours_labels_removed_from_orphan(context: CapiContext, plan: Plan) -> Plan:
+    """Extend a plan, so that it removes `hours-left` and `stays-*` from a Node whose Machine is gone.
+
+    If only the cache says that the Machine is gone, replace the plan by a live read of the Machine.
+    """
+    node = value_of(context.obs.last_node)
+    if node is None or not (label_removal := _hours_label_removal(node, plan)):
         return plan
-    if is_machine_absent:
-        if not orphaned_node.is_left_behind(context, node):
-            return plan  # the Node is not provably an orphan of this machine
-        if not context.machine_is_proven_gone:
-            return read_live_first(Part.MACHINE)
-    return attrs.evolve(plan, groups=(*plan.groups, best_effort(*withdrawal)))
+    if not orphaned_node.is_left_behind(context, node):
+        return plan  # the Node is not provably an orphan of this machine
+    if not context.machine_is_proven_gone:
+        return read_live_first(Part.MACHINE)
+    return attrs.evolve(plan, groups=(*plan.groups, best_effort(*label_removal)))
+
+
+def _hours_label_removal(node: NodeView, plan: Plan) -> tuple[Action, ...]:
+    """Return the actions to add to a plan, so that it removes `hours-left` and `stays-*` from the Node.
+
+    Return no action if the Node is cordoned, or if the plan cordons or deletes a Node or needs a live read.
+    """
+    if node.unschedulable or plan.parts_to_read:
+        return ()
+    label_removal = withdraw_hours(node)
+    if label_removal and any(isinstance(action, Cordon | DeleteNode) for action in actions_in(plan.groups)):
+        return ()
+    return label_removal
 
 
 def _store_reclaim_of_orphaned_node(context: CapiContext) -> Decision | None:

@@ -45,40 +45,45 @@ def leave_notice_of(context: ReconcileContext) -> Notice | None:
     """Return when a wanted machine with `spec.notice` is expected to leave; None for all other machines.
 
     The Node's labels and the taint `leaving` follow from these times, so that pods can avoid a Node that
-    leaves soon. The provider announces the end. An override's `until` extends that end if the schedule is
-    active, and otherwise replaces it.
-
-    `leaves_at` is the announced end. `stays_until` is only a lower bound: the machine stays at least so long.
+    leaves soon. The provider announces the end, and an override can move that end.
     """
     spec = context.machine.spec
     target = context.target
     if spec is None or spec.notice is None or not target.up:
         return None
-    leaves_at = announced_end(context.verdict, context.status)
-    stays_until = context.verdict.active_until
-    if target.decider is Decider.OVERRIDE:
-        if target.until is None:  # the override never ends
-            return Notice(stays_until=NO_END)
-        if context.schedule.active:
-            # The machine stays until the window or the override ends, whichever is later. If the provider
-            # names no time at all, the override's end is still a lower bound.
-            if stays_until is not None:
-                stays_until = max(stays_until, target.until)
-            elif leaves_at is None:
-                stays_until = target.until
-            if leaves_at is not None:
-                leaves_at = max(leaves_at, target.until)
-        elif _opens_by(context, target.until):
-            # A window opens before the override ends, so the machine may stay longer, and gets no taint.
-            # The provider announces the end of that window only after it has opened, so until then the
-            # override's end is the only known end.
-            return Notice(leaves_at=target.until)
-        else:
-            leaves_at = target.until
-            stays_until = None
+    notice_seconds = spec.notice.seconds
+    window_end = announced_end(context.verdict, context.status)
+    active_at_least_until = context.verdict.active_until
+    if target.decider is not Decider.OVERRIDE:
+        return _notice(notice_seconds, leaves_at=window_end, stays_until=active_at_least_until)
+    override_end = target.until
+    if override_end is None:  # the override never ends
+        return Notice(stays_until=NO_END)
+    if context.schedule.active:
+        # The machine stays until the window or the override ends, whichever is later.
+        if window_end is None and active_at_least_until is None:
+            return Notice(stays_until=override_end)
+        return _notice(
+            notice_seconds,
+            leaves_at=max(window_end, override_end) if window_end else None,
+            stays_until=max(active_at_least_until, override_end) if active_at_least_until else None,
+        )
+    if _opens_by(context, override_end):
+        # A window opens before the override ends. Its end is not announced yet, so the label shows the
+        # override's end. The machine may stay longer than that, so the notice has no `taint_at`.
+        return Notice(leaves_at=override_end)
+    return _notice(notice_seconds, leaves_at=override_end, stays_until=None)
+
+
+def _notice(notice_seconds: float, *, leaves_at: datetime | None, stays_until: datetime | None) -> Notice:
+    """Return a Notice whose taint is due `notice_seconds` before `leaves_at`.
+
+    `leaves_at` is the announced end; without it, there is no taint. `stays_until` is only a lower bound: the
+    machine stays at least so long.
+    """
     if leaves_at is None:
         return Notice(stays_until=stays_until)
-    taint_at = add_clamped(leaves_at, -timedelta(seconds=spec.notice.seconds))
+    taint_at = add_clamped(leaves_at, -timedelta(seconds=notice_seconds))
     if stays_until is not None and stays_until >= leaves_at:
         stays_until = None  # the lower bound adds nothing to `leaves_at`
     return Notice(leaves_at=leaves_at, taint_at=taint_at, stays_until=stays_until)

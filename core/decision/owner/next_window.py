@@ -21,7 +21,8 @@ def follow_provider(context: ReconcileContext, hold: Reclaim) -> Reclaim:
     """Return the hold with `inactiveSince` and `windowOpenedAt` updated from the provider's answer.
 
     With `rejoin: NextWindow`, a hold ends when the provider turns active after at least an hour of being
-    inactive. These two fields record the steps, so that a restart loses neither.
+    inactive. The two fields record when the provider became inactive and when it turned active again, so
+    that both times survive a restart of the controller.
     """
     if context.machine.intent.rejoin is not Rejoin.NEXT_WINDOW:
         return attrs.evolve(hold, inactive_since=None, window_opened_at=None)
@@ -29,17 +30,26 @@ def follow_provider(context: ReconcileContext, hold: Reclaim) -> Reclaim:
     active = context.verdict.active
     if active is False:
         return attrs.evolve(hold, inactive_since=inactive_since or _estimate_inactive_since(context, hold))
-    # An edit of the provider makes its answer unknown (None) for a moment. Meanwhile the schedule's status
-    # stays `resolved`, and the inactive time goes on.
+    if inactive_since is None:
+        return hold  # the provider has to become inactive first
     is_stale_after_edit = active is None and context.schedule_status.resolved
-    if inactive_since is None or is_stale_after_edit:
+    if is_stale_after_edit:
+        # An edit of the provider makes its answer unknown (None) for a moment, while the schedule still
+        # counts as resolved. That moment does not end the inactive time.
         return hold
-    # The provider was inactive, and is now active or unreadable. Either ends the known inactive time.
+    return _with_inactive_time_ended(context, hold, inactive_since)
+
+
+def _with_inactive_time_ended(context: ReconcileContext, hold: Reclaim, inactive_since: datetime) -> Reclaim:
+    """Return the updated hold for a provider that was inactive, and is now active or unreadable.
+
+    An inactive time shorter than `LEAST_GAP` is forgotten. After a longer time, an active answer opens the
+    window that ends the hold.
+    """
     inactive_until = _provider_transition_after(context, inactive_since) or context.now
     if inactive_until - inactive_since < LEAST_GAP:
-        return attrs.evolve(hold, inactive_since=None)  # too short: wait for the next inactive answer
-    # The provider was inactive for long enough. The window opens only with an active answer.
-    return attrs.evolve(hold, window_opened_at=inactive_until) if active else hold
+        return attrs.evolve(hold, inactive_since=None)
+    return attrs.evolve(hold, window_opened_at=inactive_until) if context.verdict.active else hold
 
 
 def _estimate_inactive_since(context: ReconcileContext, hold: Reclaim) -> datetime:

@@ -90,27 +90,32 @@ def _with_host_off_reported(context: PlainContext, node: NodeView, plan: Plan) -
 def _with_hold(context: PlainContext, plan: Plan) -> Plan:
     """Extend the plan for a host that is back with its owner: turn a finished reclaim into a hold.
 
-    The hold lists the pods that still run. If the pods cannot be read, it keeps the stored list.
+    The hold's record in `status.reclaim` and the plan's message name the pods that still run.
     """
     record, events = hold_after_reclaim(context)
     message_describes_hold = plan.reason == reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE
     running: tuple[str, ...] = ()
     if record is not None and held(record) and context.joined_node is not None:
-        if isinstance(context.obs.pods, Present):
-            running = pods.survivors(context)
-        elif context.status.reclaim is not None:
-            running = context.status.reclaim.running_pods or ()
+        running = _still_running_pods(context)
         record = attrs.evolve(record, running_pods=running or None)
-    until = record.hold_until if record is not None else None
+    hold_until = record.hold_until if record is not None else None
     return attrs.evolve(
         plan,
         message=f"{messages.pods_survive(running)}; {plan.message}" if running else plan.message,
         reclaim=record,
         events=plan.events + events,
-        # The message of the condition Scheduled. If it is empty, the target supplies the text.
+        # `scheduled` replaces the message of the condition Scheduled; "" keeps the usual message.
         scheduled=plan.message if message_describes_hold else "",
-        requeue_times=(*plan.requeue_times, until) if until is not None else plan.requeue_times,
+        requeue_times=(*plan.requeue_times, hold_until) if hold_until is not None else plan.requeue_times,
     )
+
+
+def _still_running_pods(context: PlainContext) -> tuple[str, ...]:
+    """Return the pods that still run after a reclaim; the stored list if the pods cannot be read."""
+    if isinstance(context.obs.pods, Present):
+        return pods.survivors(context)
+    stored = context.status.reclaim
+    return (stored.running_pods or ()) if stored is not None else ()
 
 
 def _report_only(context: PlainContext, state: Existence | None, reason: str, message: str) -> Plan:
@@ -141,13 +146,8 @@ def _report_unreadable_node(context: PlainContext, unknown: Unknown) -> Plan:
     """
     name = context.machine.intent.node_name
     status = context.status
-    state = None  # keeps the stored phase
     is_new_machine = status.phase is None
-    if is_new_machine:
-        # A cluster also counts as unreachable while the first list of its Nodes is merely slow. So a wanted
-        # machine then begins as joining, not as failing. Its conditions still report the fault.
-        may_still_join = context.target.up and unknown.reason == reasons.CHILD_CLUSTER_UNREACHABLE
-        state = Existence.JOINING if may_still_join else Existence.FAILING
+    state = _first_state_without_node(context, unknown) if is_new_machine else None  # None keeps the phase
     plan = _report_only(context, state, unknown.reason, messages.node_unreadable(name, unknown.why))
     # `status.lastNode` is written before the first change to the Node. Without it, nothing is left to undo.
     untouched = status.last_node is None and unknown.reason in _NEVER_HAD_ACCESS
@@ -158,6 +158,16 @@ def _report_unreadable_node(context: PlainContext, unknown: Unknown) -> Plan:
         remedy=messages.close_by_hand(name) if context.loan_goes_on and not context.target.up else "",
         remedy_if_stalled=shared.RUN_DOCTOR,
     )
+
+
+def _first_state_without_node(context: PlainContext, unknown: Unknown) -> Existence:
+    """Return the state in which a new machine begins if its Node cannot be read.
+
+    An unreachable cluster may only be slow with the first list of its Nodes. So a machine that should be lent
+    begins as joining in that case, and only its conditions report the fault.
+    """
+    may_still_join = context.target.up and unknown.reason == reasons.CHILD_CLUSTER_UNREACHABLE
+    return Existence.JOINING if may_still_join else Existence.FAILING
 
 
 def _report_missing_or_refused_node(context: PlainContext) -> Plan:
@@ -237,10 +247,9 @@ def _with_deletion_timeout(context: PlainContext, plan: Plan) -> Plan:
         return attrs.evolve(plan, groups=(finalizer_removal, *plan.groups))
     is_about_to_finish = finalizer_removal in plan.groups and context.obs.failure is None
     if is_about_to_finish:
-        return plan
-    remedy = plan.remedy + shared.stuck_deletion_remedy(
-        shared.remove_finalizers("sm", meta.namespace, meta.name)
-    )
+        return plan  # the plan removes the finalizer anyway, and no failure was observed
+    kubectl_command = shared.remove_finalizers("sm", meta.namespace, meta.name)  # sm: ScheduledMachine
+    remedy = plan.remedy + shared.stuck_deletion_remedy(kubectl_command)
     return attrs.evolve(plan, reason=reasons.FINALIZER_CLEANUP_TIMED_OUT, remedy=remedy, remedy_if_stalled="")
 
 

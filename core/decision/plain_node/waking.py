@@ -23,18 +23,26 @@ def wake_at_value(context: ReconcileContext, node: NodeView, *, waits_for_owner:
     """
     if not _wakes_up(context):
         return None
-    now = context.now
     start = _earliest_loan(context, announced_start(context.verdict, context.status))
     if start is None:
         return None
-    stored_wake_at = keys.WAKE_AT.value_on(node)
-    # If a loan could begin now, a value in the past stays, so that not every reconcile writes the Node. Only
-    # a Node that waits for its owner gets a new value from time to time.
-    if start <= now and stored_wake_at is not None and stored_wake_at <= now:
-        renewal = wake_annotation_renewal_at(context, node) if waits_for_owner else None
-        if renewal is None or now < renewal:
-            return node.annotations[WAKE_AT_ANNOTATION]
+    could_begin_now = start <= context.now
+    if could_begin_now and _keeps_past_wake_at(context, node, waits_for_owner=waits_for_owner):
+        return node.annotations[WAKE_AT_ANNOTATION]
     return format_instant(start.replace(microsecond=0))
+
+
+def _keeps_past_wake_at(context: ReconcileContext, node: NodeView, *, waits_for_owner: bool) -> bool:
+    """Whether the Node's `wake-at` has passed, and need not be written again yet.
+
+    While a loan could begin now, every reconcile would otherwise write the present time to the Node. Only a
+    Node that waits for its owner to leave gets a new value from time to time.
+    """
+    stored_wake_at = keys.WAKE_AT.value_on(node)
+    if stored_wake_at is None or stored_wake_at > context.now:
+        return False
+    renewal_at = wake_annotation_renewal_at(context, node) if waits_for_owner else None
+    return renewal_at is None or context.now < renewal_at
 
 
 def recheck_at_value(context: ReconcileContext) -> str | None:
@@ -46,22 +54,44 @@ def recheck_at_value(context: ReconcileContext) -> str | None:
     """
     if not _wakes_up(context):
         return None
-    opens = announced_start(context.verdict, context.status)
-    closes = announced_end(context.verdict, context.status)
-    # During a window, the next start is not announced. It cannot be before this window closes.
-    if (earliest := _earliest_loan(context, opens or closes)) is None:
+    window_start = announced_start(context.verdict, context.status)
+    window_end = announced_end(context.verdict, context.status)
+    # During a window, the next start is not announced, so the window's end serves as a lower bound for it.
+    earliest_loan = _earliest_loan(context, opens=window_start or window_end)
+    if earliest_loan is None:
         return None
     offer = offer_of(context.facts)
-    is_offered_now = offer.is_override_on or context.facts.schedule.active
-    if not is_offered_now:
-        # A keep, hold or override may put the loan off beyond the start of the next window. That window may
-        # have closed by `earliest`, so the host has to read its Node again then.
-        is_put_off = opens is not None and max(opens, context.now) < earliest
-        return format_instant(earliest.replace(microsecond=0)) if is_put_off else None
-    offer_ends = offer.until if offer.is_override_on else closes
-    if offer_ends is None or offer_ends <= context.now:
+    if offer.is_override_on:
+        recheck_at = _recheck_after_offer(offer.until, earliest_loan, context.now)
+    elif context.facts.schedule.active:
+        recheck_at = _recheck_after_offer(window_end, earliest_loan, context.now)
+    else:
+        recheck_at = _recheck_between_windows(window_start, earliest_loan, context.now)
+    return None if recheck_at is None else format_instant(recheck_at.replace(microsecond=0))
+
+
+def _recheck_after_offer(
+    offer_end: datetime | None, earliest_loan: datetime, now: datetime
+) -> datetime | None:
+    """Return when a host that is offered now has to read its Node again; None if no future end is known.
+
+    That is the end of the offer, but not before the next loan can begin.
+    """
+    if offer_end is None or offer_end <= now:
         return None
-    return format_instant(max(earliest, offer_ends).replace(microsecond=0))
+    return max(earliest_loan, offer_end)
+
+
+def _recheck_between_windows(
+    window_start: datetime | None, earliest_loan: datetime, now: datetime
+) -> datetime | None:
+    """Return `earliest_loan` if a keep, hold or override delays the loan past the next window's start.
+
+    That window may have closed by `earliest_loan`, so the host has to read its Node again at that time.
+    Return None without such a delay.
+    """
+    is_delayed = window_start is not None and max(window_start, now) < earliest_loan
+    return earliest_loan if is_delayed else None
 
 
 def wake_annotation_renewal_at(context: ReconcileContext, node: NodeView) -> datetime | None:
@@ -86,14 +116,13 @@ def _wakes_up(context: ReconcileContext) -> bool:
 def _earliest_loan(context: ReconcileContext, opens: datetime | None) -> datetime | None:
     """Return the earliest time at which a loan can begin if the owner is away; None if unknown.
 
-    `opens` is the start of the next window.
-
-    The schedule, an override, a hold and a keep must all allow the loan by then. A sleeping host need not
-    wake earlier.
+    That is when the last obstacle ends: an inactive schedule, an override, a hold or a keep. A sleeping host
+    need not wake earlier. `opens` is the start of the next window.
     """
     facts = context.facts
     now = context.now
     hold = facts.owner_need.reclaim
+    # A hold or keep that does not exist counts as ending now.
     ends_of_obstacles = (
         *_ends_of_schedule_and_override(facts, opens),
         now if hold is None else _end_of_hold(hold.ending_events, opens, now),

@@ -74,17 +74,23 @@ def problems(
 
 def _results_on(topic: _Topic, machine_messages: list[MachineMessage]) -> Iterator[CheckResult]:
     """Yield the check results for one problem, from the messages of the machines that have this problem."""
-    about = topic.reason_or_field
-    is_about_spec_field = bool(topic.remedy)
-    # A statement is one text for a group of machines with similar messages. `limited_statements` also limits
-    # the number of groups. It works only for a condition's reason, and not for a field of the spec.
-    summarise = statements if is_about_spec_field else limited_statements
-    for statement in summarise(machine_messages, about):
-        # Quote no example for a hold: it would add only the command that releases that one machine.
-        message = sentence(statement, example=about != HELD)
-        fix = topic.remedy or _remedy_with_command(about, statement)
-        subject = _SUBJECTS.get(about, about)  # two reasons are printed under another name
+    reason_or_field = topic.reason_or_field
+    subject = _SUBJECTS.get(reason_or_field, reason_or_field)  # two reasons are printed under another name
+    # An example message of a hold would add only the command that releases a single machine.
+    quotes_example = reason_or_field != HELD
+    for statement in _statements_on(topic, machine_messages):
+        message = sentence(statement, example=quotes_example)
+        fix = topic.remedy or _remedy_with_command(reason_or_field, statement)
         yield CheckResult(topic.level, subject, message, fix, statement.machines)
+
+
+def _statements_on(topic: _Topic, machine_messages: list[MachineMessage]) -> list[Statement]:
+    """Return one text (a statement) for each group of machines with similar messages about a problem."""
+    is_about_spec_field = bool(topic.remedy)  # the topic of a condition's reason has no remedy of its own
+    if is_about_spec_field:
+        return statements(machine_messages, topic.reason_or_field)
+    # Merge the smallest groups if there are too many. Their shared text is the meaning of the reason.
+    return limited_statements(machine_messages, topic.reason_or_field)
 
 
 def dry_run_problem(machine: MachineView, result: SpecCheck) -> CheckResult | None:
@@ -112,43 +118,59 @@ def awaiting_release(machine: MachineView) -> ReclaimedMachine | None:
 
 
 def _troubles(fleet_machine: Machine, providers: Providers, now: datetime) -> Iterator[MachineTrouble]:
-    """Yield what needs a person in a machine's status, and what an outdated status does not show yet.
-
-    An outdated status can lack three things: a change of the target, an overdue return of the host, and a
-    pause. A hold that ends by itself needs no person, so it is not yielded.
-    """
+    """Yield what needs a person in a machine's status, and what an outdated status does not show yet."""
     machine = fleet_machine.view
-    # Two conditions may have the same reason. Report only the first condition, which names the cause.
-    first_by_reason: dict[str, MachineTrouble] = {}
-    for each in find_troubles(machine.status, now):
-        first_by_reason.setdefault(each.reason, each)
-    troubles = first_by_reason.values()
+    stored_troubles = _first_trouble_per_reason(machine, now)
     context = _reconcile_context(fleet_machine, providers, now)
-    change = _unhandled_change(context)
-    if machine.status.observed_generation != machine.metadata.generation:
-        # The spec was edited after status was written. The edit may have corrected each stored trouble,
-        # except that the host is lent too long.
-        yield from (each for each in troubles if each.reason == reasons.LENT_TOO_LONG)
-        message = "the controller has not handled the latest spec"
-        if change:
-            message += f"; the machine should be {'up' if context.target.up else 'down'}: {change}"
-        yield trouble(reasons.STATUS_OUTDATED, message)
+    is_spec_newer_than_status = machine.status.observed_generation != machine.metadata.generation
+    if is_spec_newer_than_status:
+        yield from _troubles_after_spec_edit(context, stored_troubles)
     else:
-        ends_by_itself = reclaimed(machine) and not awaiting_release(machine)
-        yield from (each for each in troubles if not (each.reason == HELD and ends_by_itself))
-        if change:
+        # A hold that ends by itself needs no person.
+        hold_ends_by_itself = reclaimed(machine) and not awaiting_release(machine)
+        yield from (each for each in stored_troubles if not (each.reason == HELD and hold_ends_by_itself))
+        if change := _unhandled_change(context):
             yield trouble(reasons.STATUS_OUTDATED, f"the controller has not handled this yet: {change}")
-    # Status has no deadline until the controller sees that the host is due back. So compute it here.
-    if is_lent(machine.status) and machine.status.return_deadline is None:
-        host_return = return_deadline_of(context)
-        is_overdue = host_return.condition is not None  # only an overdue host gets this condition
-        if is_overdue and host_return.deadline is not None:
-            yield trouble(
-                reasons.LENT_TOO_LONG, messages.lent_too_long(host_return.deadline, messages.STILL_LENT)
-            )
+    yield from _unreported_overdue_return(machine, context)
     # Status reports a pause only after the pause has delayed a join or a removal. Report it earlier.
     if fleet_machine.paused_by:
         yield trouble(reasons.PAUSED, f"{paused(fleet_machine.paused_by)}, so it neither joins nor leaves")
+
+
+def _first_trouble_per_reason(machine: MachineView, now: datetime) -> Iterable[MachineTrouble]:
+    """Return the troubles in a machine's status. Of two with the same reason, the first names the cause."""
+    first_by_reason: dict[str, MachineTrouble] = {}
+    for each in find_troubles(machine.status, now):
+        first_by_reason.setdefault(each.reason, each)
+    return first_by_reason.values()
+
+
+def _troubles_after_spec_edit(
+    context: ReconcileContext, stored_troubles: Iterable[MachineTrouble]
+) -> Iterator[MachineTrouble]:
+    """Yield the troubles of a machine whose spec was edited after its status was written.
+
+    The edit may have corrected any of the `stored_troubles`, except that the host is lent too long.
+    """
+    yield from (each for each in stored_troubles if each.reason == reasons.LENT_TOO_LONG)
+    message = "the controller has not handled the latest spec"
+    if change := _unhandled_change(context):
+        message += f"; the machine should be {'up' if context.target.up else 'down'}: {change}"
+    yield trouble(reasons.STATUS_OUTDATED, message)
+
+
+def _unreported_overdue_return(machine: MachineView, context: ReconcileContext) -> Iterator[MachineTrouble]:
+    """Yield a trouble if a lent host is overdue, although its status has no deadline for the return.
+
+    Status gets the deadline only when the controller sees that the host is due back.
+    """
+    if not is_lent(machine.status) or machine.status.return_deadline is not None:
+        return
+    host_return = return_deadline_of(context)
+    is_overdue = host_return.condition is not None  # only an overdue host gets this condition
+    if is_overdue and host_return.deadline is not None:
+        message = messages.lent_too_long(host_return.deadline, messages.STILL_LENT)
+        yield trouble(reasons.LENT_TOO_LONG, message)
 
 
 def _reconcile_context(fleet_machine: Machine, providers: Providers, now: datetime) -> ReconcileContext:
@@ -185,9 +207,7 @@ def _unhandled_change(context: ReconcileContext) -> str:
     kept_until = stored_kept_until(context.machine) if is_out_for_owner else None
     if kept_until is not None and add_clamped(kept_until, TRANSITION_OVERDUE_AFTER) <= context.now:
         return f"the owner's request has ended at {format_instant(kept_until)}"
-    scheduled = condition(context.status.conditions, reasons.SCHEDULED)
-    was_wanted = is_lent(context.status) if scheduled is None else scheduled.status == "True"
-    if target.up is was_wanted:
+    if target.up is _was_target_up(context):
         return ""
     # If the provider has never answered, the target depends on the CAPI Machine, which is not read here.
     if target.decider is Decider.NEVER_RESOLVED:
@@ -202,23 +222,32 @@ def _unhandled_change(context: ReconcileContext) -> str:
     return target.why
 
 
-def _remedy_with_command(reason: str, statement: Statement) -> str:
-    """Return the remedy for a reason, with a command that shows the details of the affected machines.
+def _was_target_up(context: ReconcileContext) -> bool:
+    """Whether the machine was meant to be lent when the controller last wrote its status.
 
-    Return only the remedy if the machines' conditions have no details on this reason, or if the statement is
-    about a hold on several machines. `statement` is the text that `doctor` prints for the machines.
+    The condition Scheduled records that. Without the condition, assume that a lent machine was meant to be.
+    """
+    scheduled = condition(context.status.conditions, reasons.SCHEDULED)
+    return is_lent(context.status) if scheduled is None else scheduled.status == "True"
+
+
+def _remedy_with_command(reason: str, statement: Statement) -> str:
+    """Return the remedy for a reason, followed by a `kubectl describe` command where that shows more.
+
+    `statement` has the affected machines, and the text that `doctor` prints for them.
     """
     machines = statement.machines
-    fix = (
-        commands_per_namespace(machines, release_command) if reason == HELD else reasons.row_of(reason).remedy
-    )
+    is_hold = reason == HELD
+    fix = commands_per_namespace(machines, release_command) if is_hold else reasons.row_of(reason).remedy
     conditions_lack_details = reason in _SUBJECTS
-    if conditions_lack_details or (reason == HELD and len(machines) > 1):
+    is_hold_on_several_machines = is_hold and len(machines) > 1
+    if conditions_lack_details or is_hold_on_several_machines:
         return fix
-    whose = "its" if len(machines) == 1 else "their"
-    # `is_quote` means that the statement already has the exact message of each machine.
-    where = f"see {whose} conditions and Events" if statement.is_quote else "for the message of each machine"
-    return f"{fix}; {where}: {commands_per_namespace(machines, _describe_command)}"
+    describe = commands_per_namespace(machines, _describe_command)
+    if statement.is_quote:  # `doctor` already prints the exact message of each machine
+        whose = "its" if len(machines) == 1 else "their"
+        return f"{fix}; see {whose} conditions and Events: {describe}"
+    return f"{fix}; for the message of each machine: {describe}"
 
 
 def _describe_command(namespace: str, *names: str) -> str:

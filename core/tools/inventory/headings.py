@@ -46,24 +46,27 @@ def column_notes(sheet: Sheet, labels: Sequence[str]) -> list[str]:
     An ignored column gets a warning if its heading suggests that it was meant to have an effect. `labels` are
     the columns that become labels, and so are not ignored.
     """
-    # `heading_by_column` has the columns that were found under another heading. A column that is not in
-    # COLUMNS becomes a label. The note says so, because the column's name may be misspelt.
-    notes = [
-        f"{'' if column in COLUMNS else 'the label '}{column} is read from the column {heading}"
-        for column, heading in sheet.heading_by_column.items()
-    ]
-    filled = filled_columns(sheet.rows)
-    others = []
-    for name in sorted(filled.difference(sheet.kind.columns, labels, sheet.heading_by_column.values())):
+    notes = [_renaming_note(column, heading) for column, heading in sheet.heading_by_column.items()]
+    used = {*sheet.kind.columns, *labels, *sheet.heading_by_column.values()}
+    ignored_without_remedy = []
+    for name in sorted(filled_columns(sheet.rows) - used):
         if remedy := _remedy(name, sheet):
             notes.append(warning(f"the column {name} is ignored; {remedy}"))
         else:
-            others.append(name)
-    if others:
-        notes.append(
-            f"ignored columns: {join_first_names(others, len(others))}; --label COLUMN makes one a label"
-        )
+            ignored_without_remedy.append(name)
+    if ignored_without_remedy:
+        all_names = join_first_names(ignored_without_remedy, len(ignored_without_remedy))
+        notes.append(f"ignored columns: {all_names}; --label COLUMN makes one a label")
     return notes
+
+
+def _renaming_note(column: str, heading: str) -> str:
+    """Return the note that the values of `column` are read from under another heading.
+
+    A column that 5-Spot does not know becomes a label. The note says so, because the name may be misspelt.
+    """
+    subject = column if column in COLUMNS else f"the label {column}"
+    return f"{subject} is read from the column {heading}"
 
 
 def _remedy(heading: str, sheet: Sheet) -> str:

@@ -82,9 +82,11 @@ def _warnings(
 ) -> Iterator[tuple[ProviderKey, str]]:
     """Yield the key and a warning for each needed provider whose answer a simulation lacks.
 
-    Such a provider is missing, is neither computable nor `scripted`, has faulty nesting, or stops answering
-    by the instant `through`. `counts` has the number of machines of each provider; if it is empty, all
-    providers are needed.
+    Args:
+        providers: all providers of the fleet.
+        counts: how many machines use each provider. If it is empty, all providers are needed.
+        scripted: the providers whose answers the simulation's script gives, so that they need no `logic`.
+        through: the last instant that needs an answer.
     """
     roots = set(counts or providers)  # the providers that are needed for themselves, not only as members
     abstentions = _abstention_times(providers)
@@ -101,14 +103,25 @@ def _warnings(
         elif key in roots and (fault := nesting_fault(providers, key)):
             yield key, f"{label} never has an answer{_needed_by_clause(counts[key], composites=())}: {fault}"
         elif key in abstentions and abstentions[key] <= through:
-            # A composite with `firstOf` falls back on its next member. Other users get no answer.
-            without_fallback = [each for each in composites if not _is_first_of(providers[each])]
-            is_used_only_with_fallback = bool(composites) and not without_fallback and not counts[key]
-            if not is_used_only_with_fallback:
-                since = format_instant(abstentions[key])
-                needed_by = _needed_by_clause(counts[key], without_fallback)
-                remedy = "use `then: Abstain` only in firstOf, before a schedule that always answers"
-                yield key, f"{label} abstains from {since}, and then has no answer{needed_by}; {remedy}"
+            text = _abstention_warning(providers, abstentions[key], counts[key], composites)
+            if text:
+                yield key, f"{label} {text}"
+
+
+def _abstention_warning(
+    providers: Providers, since: datetime, machine_count: int, composites: Collection[ProviderKey]
+) -> str:
+    """Return the warning, without its subject, that a provider gives no answer from `since` on.
+
+    `machine_count` machines and the `composites` use that provider. Return "" if only composites with
+    `firstOf` use it, because they fall back on their next member.
+    """
+    without_fallback = [each for each in composites if not _is_first_of(providers[each])]
+    if composites and not without_fallback and not machine_count:
+        return ""
+    needed_by = _needed_by_clause(machine_count, without_fallback)
+    remedy = "use `then: Abstain` only in firstOf, before a schedule that always answers"
+    return f"abstains from {format_instant(since)}, and then has no answer{needed_by}; {remedy}"
 
 
 def nesting_fault(providers: Providers, key: ProviderKey) -> str:

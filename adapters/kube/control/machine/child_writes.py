@@ -55,13 +55,7 @@ class ChildWrites:
         """
         match action:
             case act.Cordon() | act.Uncordon():
-                # `mark` identifies the cordon as ours. In a merge patch, None removes a field.
-                mark = action.mark if isinstance(action, act.Cordon) else None
-                meta = {"resourceVersion": action.resource_version, "annotations": {CORDONED_BY: mark}}
-                # A cordon also removes the labels that say how long the Node stays, such as `hours-left`.
-                meta |= {"labels": dict(HOUR_LABELS_REMOVAL)} if mark else {}
-                patch = {"spec": {"unschedulable": True if mark else None}, "metadata": meta}
-                await self._patch_node(action.node, patch, FIELD_MANAGER)
+                await self._set_cordon(action)
             case act.SetTaints():
                 await self._set_taints(action)
             case act.SetLabels():
@@ -76,11 +70,8 @@ class ChildWrites:
             case act.WriteAgentConfig():
                 await self._write_agent_config(action)
             case act.DeleteAgentConfig():
-                name = f"{AGENT_CONFIG_PREFIX}{action.node}"
-                deletion = self.client.delete(CONFIG_MAPS, SYSTEM_NAMESPACE, name, uid=action.uid)
-                configs = self.child.watches.reflector(streams.AGENT_CONFIGS)
-                await await_deleted(deletion, configs, SYSTEM_NAMESPACE, name, action.uid)
-            case act.LabelNode():  # unlike SetLabels, this selects the Node for the agent, or deselects it
+                await self._delete_agent_config(action)
+            case act.LabelNode():  # sets or removes the label that makes the agent's DaemonSet run here
                 metadata = {"labels": dict(action.labels), "annotations": dict(action.annotations)}
                 patch = {"metadata": {"uid": action.uid, **metadata}}
                 await self._patch_node(action.node, patch, AGENT_FIELD_MANAGER)
@@ -96,6 +87,23 @@ class ChildWrites:
         """Merge-patch a Node as the field manager `manager`, and cache the result for the next reconcile."""
         body = await self.client.merge_patch(NODES, None, node, patch, field_manager=manager)
         self.child.watches.feed(streams.NODES, body)
+
+    async def _set_cordon(self, action: act.Cordon | act.Uncordon) -> None:
+        """Cordon or uncordon a Node, and set or remove the annotation that marks the cordon as ours."""
+        # In a merge patch, None removes a field.
+        mark = action.mark if isinstance(action, act.Cordon) else None
+        meta = {"resourceVersion": action.resource_version, "annotations": {CORDONED_BY: mark}}
+        # A cordon also removes the labels that say how long the Node stays, such as `hours-left`.
+        meta |= {"labels": dict(HOUR_LABELS_REMOVAL)} if mark else {}
+        patch = {"spec": {"unschedulable": True if mark else None}, "metadata": meta}
+        await self._patch_node(action.node, patch, FIELD_MANAGER)
+
+    async def _delete_agent_config(self, action: act.DeleteAgentConfig) -> None:
+        """Delete the ConfigMap that configures a Node's agent, and update the cache."""
+        name = f"{AGENT_CONFIG_PREFIX}{action.node}"
+        deletion = self.client.delete(CONFIG_MAPS, SYSTEM_NAMESPACE, name, uid=action.uid)
+        cache = self.child.watches.reflector(streams.AGENT_CONFIGS)
+        await await_deleted(deletion, cache, SYSTEM_NAMESPACE, name, action.uid)
 
     async def _write_agent_config(self, action: act.WriteAgentConfig) -> None:
         """Create or update the ConfigMap that configures a Node's agent, and cache the result.
@@ -120,8 +128,8 @@ class ChildWrites:
                 CONFIG_MAPS, SYSTEM_NAMESPACE, body, field_manager=AGENT_FIELD_MANAGER
             )
         except AlreadyExists:
-            # Only a configuration that old agents cannot read has the entry `FULL_KEY`. If the new
-            # configuration has no such entry, None removes the stored entry.
+            # `FULL_KEY` is an optional entry, for a configuration that old agents cannot read. A merge patch
+            # without the entry would keep its stored value, so send None, which removes it.
             body["data"].setdefault(FULL_KEY, None)
             written = await self.client.merge_patch(
                 CONFIG_MAPS, SYSTEM_NAMESPACE, name, body, field_manager=AGENT_FIELD_MANAGER

@@ -98,7 +98,8 @@ class MachineController:
             on_change=self._changed,
             on_result=self._count,
         )
-        # Workers of their own: all others may hang in requests to the management cluster.
+        # This loop ends pods at once for a waiting owner. It has its own workers, because all workers of
+        # `_loop` may hang in requests to the management cluster.
         self._stop_work_loop = WorkerLoop(
             gateway,
             clock,
@@ -206,15 +207,21 @@ class MachineController:
         if memory is not None and memory.owner_waits_since is not None:
             # The request or kill switch is already known. The ordinary reconcile first has `HEAD_START`
             # seconds to end the pods. After that, a timer enqueues the key, and `stops_work` becomes true.
-            due = memory.stops_work
+            must_stop_pods = memory.stops_work
         else:
-            # Look for a new request or kill switch. A false alarm is harmless: `stop_work` checks again.
-            node = self._router.node_of(view) if view.intent.reclaim_enabled else None
-            # The kill switch of another machine with the same host applies, too.
-            is_owner_waiting = owner_waits(self._router.hosts.with_kill_switch(view), node)
-            due = must_leave_now(view.status, asked=is_owner_waiting)
-        if due:
+            must_stop_pods = self._may_have_to_leave_now(view)
+        if must_stop_pods:
             self._stop_work_loop.enqueue([key])
+
+    def _may_have_to_leave_now(self, view: MachineView) -> bool:
+        """Whether the caches show a reason to skip the drain, such as a reclaim request or a kill switch.
+
+        A false alarm is harmless, because `stop_work` checks again.
+        """
+        node = self._router.node_of(view) if view.intent.reclaim_enabled else None
+        # The kill switch of another machine with the same host applies, too.
+        view_with_host_kill_switch = self._router.hosts.with_kill_switch(view)
+        return must_leave_now(view.status, asked=owner_waits(view_with_host_kill_switch, node))
 
     def _urgency(self, key: str) -> Urgency:
         """Return a changed machine's priority in the queue.
@@ -255,7 +262,7 @@ class MachineController:
             clock=clock,
             policy=self._policy,
             metrics=metrics,
-            check_later=self._dry_runs.add,
+            check_later=self._dry_runs.add,  # queues the dry run of a machine's spec
             # During a burst of creations, `_reports` postpones the first status write of each machine.
             created=self._reports.created,
             postpones_status=self._reports.waits,

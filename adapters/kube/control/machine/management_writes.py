@@ -81,7 +81,8 @@ class ManagementWrites:
         stream = role_stream(machine, action.role)
         reflector = self.watches.reflector(stream) if stream is not None else None
         if reflector is not None:
-            # Without this, a lost response would leave the name marked as deleted in the cache.
+            # The cache may have marked this name as deleted. Announce the creation first, so that the mark
+            # does not stay if the response is lost.
             reflector.expect_creation(namespace, action.name)
         try:
             self._put_into_cache(
@@ -92,10 +93,11 @@ class ManagementWrites:
             self._require_ours(machine, action, body)
             self._put_into_cache(stream, body)
             annotations = decode_metadata(body.get("metadata")).annotations
-            # The next reconcile replaces an object that is being deleted, or was created from another spec.
-            if is_deleting(body) or changed_spec_fields(
-                present_digests=machine.made_of, annotations=annotations
-            ):
+            is_outdated = is_deleting(body) or changed_spec_fields(
+                present_digests=machine.made_of,  # the digests of the fields in the present spec
+                annotations=annotations,
+            )
+            if is_outdated:  # the next reconcile replaces the object
                 raise Conflict(
                     error.request, status=error.status, reason=error.reason, message=error.message
                 ) from error
@@ -130,40 +132,53 @@ class ManagementWrites:
     async def _patch_capi_object(
         self, machine: MachineView, action: act.AnnotateMachine | act.LabelMachine | act.AdoptOwner
     ) -> None:
-        """Patch the labels, annotations or owner references of one of the machine's Cluster API objects.
+        """Patch the metadata of one of the machine's Cluster API objects, and cache the result."""
+        target = action.target
+        resource = await self._resource(target)
+        if isinstance(action, act.AdoptOwner):
+            if action.undo:
+                await self._remove_owner_reference(machine, action, resource)
+            else:
+                await self._add_owner_reference(machine, action, resource)
+            return
+        meta: dict[str, Any] = {"uid": target.uid}
+        if isinstance(action, act.LabelMachine):
+            meta["labels"] = dict(action.labels)
+        meta["annotations"] = dict(action.annotations)
+        namespace = machine.metadata.namespace
+        body = await self.client.merge_patch(resource, namespace, target.name, {"metadata": meta})
+        self._put_into_cache(role_stream(machine, act.Role.MACHINE), body)
 
-        `AdoptOwner` adds the owner reference to the ScheduledMachine, or corrects its uid after a restore.
-        With `undo`, it removes that reference. The response updates the cache.
+    async def _remove_owner_reference(
+        self, machine: MachineView, action: act.AdoptOwner, resource: Resource
+    ) -> None:
+        """Remove the ScheduledMachine from the owner references of `action.target`, and cache the result."""
+        meta = machine.metadata
+        body = await disown(self.client, resource, meta.namespace, action.target.name, meta.uid)
+        self._put_into_cache(role_stream(machine, action.role), body)
+
+    async def _add_owner_reference(
+        self, machine: MachineView, action: act.AdoptOwner, resource: Resource
+    ) -> None:
+        """Add the ScheduledMachine to the owner references of `action.target`, and cache the result.
+
+        After a restore the reference exists already, and only its uid is corrected.
         """
+        if await self._has_deletion_just_begun(machine):
+            # A deletion of the ScheduledMachine with `--cascade=orphan` may have removed our owner reference.
+            # If we added it again, the garbage collector would delete the object.
+            return
         namespace = machine.metadata.namespace
         target = action.target
-        role = act.Role.MACHINE  # Only `AdoptOwner` may name another object than the Machine.
-        resource = await self._resource(target)
-        meta: dict[str, Any] = {"uid": target.uid}
-        patch = {"metadata": meta}
-        if isinstance(action, act.AnnotateMachine):
-            meta |= {"annotations": dict(action.annotations)}
-        elif isinstance(action, act.LabelMachine):
-            meta |= {"labels": dict(action.labels), "annotations": dict(action.annotations)}
-        elif action.undo:
-            body = await disown(self.client, resource, namespace, target.name, machine.metadata.uid)
-            self._put_into_cache(role_stream(machine, action.role), body)
-            return
-        elif await self._has_deletion_just_begun(machine):
-            # Skip the adoption. A deletion of the ScheduledMachine with `--cascade=orphan` may have removed
-            # our owner reference. If we added it again, the garbage collector would delete the object.
-            return
-        else:  # `AdoptOwner` without `undo`
-            role = action.role
-            # Read live: a merge patch replaces all owner references, and the cache lacks some fields.
-            found = await self.client.get(resource, namespace, target.name)
-            meta |= {
-                "resourceVersion": action.resource_version,
-                "ownerReferences": _owners_with_machine(found, machine, role),
-            }
-        self._put_into_cache(
-            role_stream(machine, role), await self.client.merge_patch(resource, namespace, target.name, patch)
-        )
+        # Read live: a merge patch replaces all owner references, and the cache lacks some fields.
+        found = await self.client.get(resource, namespace, target.name)
+        meta = {
+            "uid": target.uid,
+            "resourceVersion": action.resource_version,
+            "ownerReferences": _owners_with_machine(found, machine, action.role),
+        }
+        body = await self.client.merge_patch(resource, namespace, target.name, {"metadata": meta})
+        self._put_into_cache(role_stream(machine, action.role), body)
 
     async def _unblock(self, machine: MachineView, action: act.UnblockDeletion) -> None:
         """Patch the finalizers or the SSH key of an infrastructure object, so that its deletion can end."""

@@ -50,22 +50,30 @@ class CacheObserver:
 
         Return whether any cache that the machine needs still waits for its first list.
         """
-        key = child_key(machine)
-        meta = machine.metadata
-        way = way_of(machine)
-        if isinstance(child := self.children.get(key), Child):
-            capi = value_of(self._cached(streams.CAPI_MACHINES, meta.namespace, meta.name))
-            present_node, last_node = _nodes(machine, capi, _readable(child), memory)
-            wanted: list[WatchSpec[Any]] = []
-            node = value_of(present_node) or value_of(last_node)
-            if (pods := _pods_stream(machine, node, memory)) is not None:
-                wanted.append(pods)
-            if needs_agent_config(machine, way.recorded_node(machine, child)):
-                wanted.append(streams.AGENT_CONFIGS)
-            child.watches.want(meta.key, wanted)
-            if child.watches.pending_for(meta.key):
+        cluster_key = child_key(machine)
+        machine_key = machine.metadata.key
+        if isinstance(child := self.children.get(cluster_key), Child):
+            child.watches.want(machine_key, self._needed_child_watches(machine, child, memory))
+            if child.watches.pending_for(machine_key):
                 return True
-        return self.children.pending(key) or any(map(self.watches.pending, streams.streams_of(machine)))
+        if self.children.pending(cluster_key):
+            return True
+        return any(map(self.watches.pending, streams.streams_of(machine)))  # in the management cluster
+
+    def _needed_child_watches(
+        self, machine: MachineView, child: Child, memory: Memory
+    ) -> list[WatchSpec[Any]]:
+        """Return the watches of pods and agent ConfigMaps that the machine now needs in its child cluster."""
+        meta = machine.metadata
+        capi_machine = value_of(self._cached(streams.CAPI_MACHINES, meta.namespace, meta.name))
+        present_node, last_node = _nodes(machine, capi_machine, _readable(child), memory)
+        node = value_of(present_node) or value_of(last_node)
+        needed: list[WatchSpec[Any]] = []
+        if (pods_watch := _pods_stream(machine, node, memory)) is not None:
+            needed.append(pods_watch)
+        if needs_agent_config(machine, way_of(machine).recorded_node(machine, child)):
+            needed.append(streams.AGENT_CONFIGS)
+        return needed
 
     def observe(self, machine: MachineView, memory: Memory) -> Observation:
         """Return all parts as they are in the caches."""
@@ -175,7 +183,7 @@ class CacheObserver:
                 self.watches.fault(stream), f"{stream.kind} objects have not been read yet"
             )
         if (denied := self.watches.denied(stream)) is not None:
-            return streams.unreadable(denied, otherwise="")
+            return streams.unreadable(denied, otherwise="")  # `denied` supplies the message
         return reflector
 
     def _provider(self, machine: MachineView, memory: Memory) -> Known[ProviderView]:
@@ -251,9 +259,10 @@ def _pods_stream(
     if way.is_idle(machine, node):
         # The Node is closed, so its watch is not urgent.
         return streams.closed_pods_stream(node.name)
-    # During a reclaim, the Node may be gone in a moment. A `brief` watch lists from the server's cache, and
-    # starts to watch only later.
-    return streams.pods_stream(node.name, brief=is_reclaimed(machine, node) and not memory.stops_work)
+    # During a reclaim, the Node may be gone before a watch is of any use. So ask for a `brief` stream, which
+    # lists the pods from the server's cache and delays the watch.
+    node_may_vanish_soon = is_reclaimed(machine, node) and not memory.stops_work
+    return streams.pods_stream(node.name, brief=node_may_vanish_soon)
 
 
 def _agent_config(
