@@ -69,7 +69,8 @@ def _is_deletion_complete(metadata: Object) -> bool:
 def _object_to_store(target: ApiTarget, old: Object, item: Object) -> Object:
     """Return the object to store when a client replaces `old` by `item`, with its next generation.
 
-    The server's own metadata and the read-only top-level fields keep their old values.
+    The server's own metadata and the read-only top-level fields keep their old values. A write to the
+    status of a custom resource changes only `status`.
     """
     kind = target.kind
     old_metadata = old["metadata"]
@@ -111,8 +112,8 @@ def _check_change(
 ) -> None:
     """Raise Refused if an update changes an immutable field, or makes the object invalid.
 
-    It needs the metadata as the client has sent it, because `new` already has the old values of the immutable
-    fields.
+    `sent_metadata` is the metadata as the client has sent it. `new`, the object to store, cannot show a
+    forbidden change, because its immutable metadata has already been reset to that of `old`.
     """
     causes: list[Cause] = []
     # A status write to a custom kind ignores the rest of the body, so other metadata is no error.

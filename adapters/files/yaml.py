@@ -141,18 +141,24 @@ def _try_json(text: bytes, line: int, file: _File) -> Any:
     estimated_values = sum(map(text.count, b",[{"))
     if estimated_values > _json_budget(text):
         return None
-    with suppress(ValueError, RecursionError):
-        if len(text) > PIECE and not text.isascii():
-            # Parse a large text as Latin-1 first, only to find errors. Decoded from UTF-8, it may need four
-            # times the memory, which would be wasted on an invalid text.
-            _read_json(text.decode("latin-1"))
-        value = _read_json(text.decode())
-        if estimated_values <= MAX_VALUES or not _has_huge_object(value):
-            return value
-        file.has_huge_object = True
-    if file.has_huge_object:
+    try:
+        value = _read_utf8_json(text)
+    except (ValueError, RecursionError):
+        return None
+    if estimated_values > MAX_VALUES and _has_huge_object(value):
+        file.has_huge_object = True  # the rest of the file is not read
         raise Unreadable(line, "", "...", _TOO_MANY)
-    return None
+    return value
+
+
+def _read_utf8_json(text: bytes) -> Any:
+    """Return the value of a JSON text in UTF-8. Raise ValueError or RecursionError if it is refused."""
+    is_large = len(text) > PIECE
+    if is_large and not text.isascii():
+        # Decoded from UTF-8, the text may need four bytes for each character; as Latin-1, only one. So look
+        # for errors in the Latin-1 form first, and spend the memory only on a valid text.
+        _read_json(text.decode("latin-1"))
+    return _read_json(text.decode())
 
 
 def _json_budget(text: bytes) -> int:
@@ -179,11 +185,13 @@ def _has_huge_object(document: dict[str, Any]) -> bool:
         # Items that are no Kubernetes objects count as values of the document itself.
         others = [item for item in items if not _is_listed_object(item)]
         objects = [{**document, "items": others}, *filter(_is_listed_object, items)]
-    for root in objects:
-        values_per_level = (sum(map(len, level)) for level in _levels(root))
-        if any(total > MAX_VALUES for total in accumulate(values_per_level)):
-            return True
-    return False
+    return any(map(_has_too_many_values, objects))
+
+
+def _has_too_many_values(root: dict[str, Any]) -> bool:
+    """Whether a mapping, with all the mappings and lists nested in it, has more than MAX_VALUES entries."""
+    entries_per_level = (sum(map(len, containers)) for containers in _levels(root))
+    return any(running_total > MAX_VALUES for running_total in accumulate(entries_per_level))
 
 
 def _levels(document: Any) -> Iterator[list[Any]]:
@@ -205,9 +213,11 @@ def _read_json(text: str) -> Any:
     value = json.loads(
         text, object_pairs_hook=_mapping_without_duplicates, parse_float=read_float, parse_constant=int
     )
-    if any(islice(_levels(value), MAX_DEPTH, None)):
+    levels_beyond_limit = islice(_levels(value), MAX_DEPTH, None)
+    if any(levels_beyond_limit):
         raise ValueError(TOO_DEEP_REMEDY)
-    if re.search(r"\\u[dD]", text):
+    may_have_escaped_surrogate = re.search(r"\\u[dD]", text)  # surrogates are U+D800 to U+DFFF
+    if may_have_escaped_surrogate:
         json.dumps(value, ensure_ascii=False).encode()  # This raises for half of a surrogate pair.
     return value
 
@@ -261,20 +271,23 @@ class _Document:
         return value, Source(self._line + first.start_mark.line, layout)
 
     def _read_value(self, event: Any, row: int) -> tuple[Any, Layout]:
-        """Read the YAML value that begins with a parser event. Return it, and the lines of its entries.
+        """Read the YAML value that begins with a parser event, and return it with its layout.
 
-        These lines count from `row`. An alias gives a copy of its anchor's value. Until an anchored value is
-        read to its end, `_anchors` has the value's first event in its place. An alias that finds this event
-        is therefore inside its own anchor, and is refused.
+        The layout says how many lines below `row` each entry of a mapping or list is. An alias (`*name`)
+        gives a copy of the value that has the anchor `&name`.
         """
         kind = event.__class__
         anchor = event.anchor
         if kind is AliasEvent:
             if anchor not in self._anchors:
                 raise self._malformed(event, "found undefined alias")
-            return self._copy_alias(self._anchors[anchor], len(self._path), event), ()
-        if anchor is not None and self._anchors.setdefault(anchor, event) is not event:
-            raise self._malformed(event, "found duplicate anchor")
+            return self._copy_alias(self._anchors[anchor], depth=len(self._path), alias=event), ()
+        if anchor is not None:
+            if anchor in self._anchors:
+                raise self._malformed(event, "found duplicate anchor")
+            # The event is a placeholder until the value is complete. By it, `_copy_alias` notices a value
+            # that contains an alias to itself.
+            self._anchors[anchor] = event
         layout: Layout = ()
         if kind is ScalarEvent:
             try:
@@ -330,18 +343,15 @@ class _Document:
             if self._values_left < 0:
                 raise self._too_many(event)
             row = event.start_mark.line
-            # A mapping or list as the key leaves `key` None, which `_key_text` refuses.
-            key = None
-            if event.__class__ in (ScalarEvent, AliasEvent):
-                key, _ = self._read_value(event, row)
+            if event.__class__ not in (ScalarEvent, AliasEvent):  # the key is a mapping or a list
+                raise self._malformed(event, "found a key that is not text")
+            key, _ = self._read_value(event, row)
             if key.__class__ is not str:
                 key = self._key_text(event, key)
             self._path.append(key)
             if key in layout:
                 _, lines_below_parent, _ = layout[key]
-                first_line = self._line + parent_row + lines_below_parent
-                remedy = f"the same key is on line {first_line} already; keep one of the two"
-                raise self._refused(event, getattr(event, "value", key), remedy)
+                raise self._repeated_key(event, key, first_row=parent_row + lines_below_parent)
             value, value_layout = self._read_value(self._next_event(), row)
             self._path.pop()
             if key == "<<" and _is_merge_key(event):
@@ -369,17 +379,19 @@ class _Document:
         """Return a deep copy of the value of an alias, and count it against the file's limits.
 
         The limits keep nested aliases from exhausting the memory. `depth` is the nesting level of the copy.
-        If `value` is still a parser event, the alias is inside its own anchor, and is refused.
+        An alias inside the value to which it refers is refused.
         """
         self._file.values_left -= 1
-        if isinstance(value, (str, dict)):
+        if isinstance(value, (str, dict)):  # count the characters of a text, or of a mapping's keys
             self._file.text_left -= len(value) if isinstance(value, str) else sum(map(len, value))
         if self._file.too_large:
             limit = f"{MAX_VALUES_FROM_ALIASES:,} values and {MAX_TEXT_FROM_ALIASES:,} characters"
             raise self._refused(
                 alias, f"*{alias.anchor}", f"aliases may add {limit} to a file; use fewer, or split the file"
             )
-        if isinstance(value, yaml.Event):
+        # While an anchored value is still being read, its first parser event stands in for it.
+        contains_itself = isinstance(value, yaml.Event)
+        if contains_itself:
             raise self._too_deep(value)
         if not isinstance(value, (dict, list)):
             return value
@@ -388,6 +400,12 @@ class _Document:
         if isinstance(value, list):
             return [self._copy_alias(item, depth + 1, alias) for item in value]
         return {key: self._copy_alias(item, depth + 1, alias) for key, item in value.items()}
+
+    def _repeated_key(self, event: Any, key: str, first_row: int) -> Unreadable:
+        """Return the error for a key that its mapping already has, in row `first_row` of the document."""
+        remedy = f"the same key is on line {self._line + first_row} already; keep one of the two"
+        key_as_written = getattr(event, "value", key)  # the event of an alias has no value
+        return self._refused(event, key_as_written, remedy)
 
     def _too_many(self, event: Any) -> Unreadable:
         """Return the error for an object with too many values, and mark the file so that reading stops."""

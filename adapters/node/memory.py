@@ -3,7 +3,7 @@
 import time
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 import attrs
 
@@ -17,13 +17,23 @@ from fivespot.core.agent.resources import memory
 from fivespot.core.agent.resources.memory import MemoryUsage, RecentUse, Room
 from fivespot.core.agent.resources.own_pods import OwnPods
 from fivespot.core.agent.resources.shortage import Shortage, choose_pods_to_limit, is_tight
-from fivespot.core.agent.resources.weights import Party, Setting, Values, parse_weight
+from fivespot.core.agent.resources.weights import Changes, Party, Setting, Values, parse_weight
 from fivespot.core.errors import FivespotError
 from fivespot.core.protocol.heartbeat import Heartbeat
 
 _ARCSTATS: Final = "spl/kstat/zfs/arcstats"
 _HOST: Final = ""
 """The value that means the whole host, in place of the path of a control group."""
+
+
+class _GroupPlan(NamedTuple):
+    """What to set for one cgroup that has all pods. The limits are in bytes."""
+
+    group_limit: int
+    limit_by_pod_group: dict[str, int]
+    """The limits of the single pods that must free memory for the owner, by the path of their cgroup."""
+    bans_owner_swap: bool
+    """Whether the memory use calls for keeping the owner's programs out of swap."""
 
 
 class MemoryLimits:
@@ -70,7 +80,7 @@ class MemoryLimits:
         self._owner_groups = {group: party for group, party in groups.items() if party is Party.OWNER}
         self._swap_bans = SwapBans(self._groups, state)
         self._rooms: dict[str, Room] = {}
-        """The last reading of each limited group, by its path, and of `_HOST`."""
+        """The last measured size and usage of the host (`_HOST`), and of the pods' limited parent groups."""
         self._exceeded: dict[Setting, int] = {}
         """The written limits that their cgroups still exceed."""
         self.shortage_report = ""
@@ -100,27 +110,10 @@ class MemoryLimits:
         """
         own_pods = read_own_pods(self._own_pods)
         current_limits = self._read_limits(self._shortage_by_group)
-        wanted_limits: dict[Setting, int] = {}
         self._rooms = {}
         self.poll_seconds = float("inf")
-        swaps = kernel_text(f"{self._proc}/swaps")
-        self._zram_stat_paths = [
-            f"{self._block_devices_folder}/{name}/mm_stat" for name in memory.zram_swaps(swaps)
-        ]
-        banned_from_swap: dict[str, Party] = {}
-        for group in self._shortage_by_group:
-            setting = self._limit_setting(group)
-            if setting not in current_limits or not self._needs_limit(group, own_pods):
-                self._shortage_by_group[group] = Shortage()
-                continue
-            limits, bans_owner_swap = self._plan_group(group, own_pods, current_limits[setting])
-            wanted_limits |= limits
-            if self._rooms[_HOST].has_swap:
-                # Apart from the limit of `group` itself, each entry of `limits` is that of a single pod.
-                limited_pods = [limited.group for limited in limits if limited.group != group]
-                banned_from_swap |= dict.fromkeys(limited_pods, Party.PODS)
-                if bans_owner_swap and self._groups.has_process(group):
-                    banned_from_swap |= self._owner_groups
+        self._zram_stat_paths = self._find_zram_stat_paths()
+        wanted_limits, banned_from_swap = self._plan_limits_and_bans(own_pods, current_limits)
         # Report before a limit ends a pod: the controller has to mark that pod before its Job counts it as
         # failed.
         self._report_shortage()
@@ -155,12 +148,41 @@ class MemoryLimits:
             limits = self._apply_limits(wanted)
         return {**bans, **limits}
 
-    def _plan_group(self, group: str, own: OwnPods, current: int | None) -> tuple[dict[Setting, int], bool]:
-        """Return the memory limits for a cgroup of all pods and for single pods, and whether to ban swap.
+    def _find_zram_stat_paths(self) -> list[str]:
+        """Return the path of the file `mm_stat` of each zram device that the host uses as swap."""
+        swaps = kernel_text(f"{self._proc}/swaps")
+        return [f"{self._block_devices_folder}/{name}/mm_stat" for name in memory.zram_swaps(swaps)]
 
-        Single pods get a limit only if they must free memory for the owner; the Node's `own` pods come last.
-        `current` is the group's present limit. The second result says whether to keep the owner's programs
-        out of swap. This also updates the group's shortage, and `poll_seconds`.
+    def _plan_limits_and_bans(
+        self, own_pods: OwnPods, current_limits: Values
+    ) -> tuple[dict[Setting, int], dict[str, Party]]:
+        """Return the memory limits to set, and the cgroups to keep out of swap, for all groups of pods.
+
+        `own_pods` are the Node's own pods, such as those of DaemonSets. `current_limits` has an entry for
+        each group that can be limited.
+        """
+        limits: dict[Setting, int] = {}
+        banned_from_swap: dict[str, Party] = {}
+        for group in self._shortage_by_group:
+            setting = self._limit_setting(group)
+            if setting not in current_limits or not self._needs_limit(group, own_pods):
+                self._shortage_by_group[group] = Shortage()  # a group without a limit has no shortage
+                continue
+            plan = self._plan_group(group, own_pods, current_limits[setting])
+            for pod_group, limit in plan.limit_by_pod_group.items():
+                limits[self._limit_setting(pod_group)] = limit
+            limits[setting] = plan.group_limit
+            if self._rooms[_HOST].has_swap:  # `_plan_group` has just measured the host
+                banned_from_swap |= dict.fromkeys(plan.limit_by_pod_group, Party.PODS)
+                if plan.bans_owner_swap and self._groups.has_process(group):
+                    banned_from_swap |= self._owner_groups
+        return limits, banned_from_swap
+
+    def _plan_group(self, group: str, own_pods: OwnPods, current_limit: int | None) -> _GroupPlan:
+        """Measure the cgroup that has all pods, and plan its memory limit and the limits of single pods.
+
+        A single pod gets a limit only if it must free memory for the owner. The Node's `own_pods` are chosen
+        last. This also updates the group's shortage and recent use, and `poll_seconds`.
         """
         last_shortage = self._shortage_by_group[group]
         freeable_bytes = {}
@@ -176,21 +198,22 @@ class MemoryLimits:
             room, usage = self._measure(group)
         now = time.monotonic()
         limit_by_uid, self._shortage_by_group[group] = choose_pods_to_limit(
-            room, usage, freeable_bytes, own.uids, last_shortage, now
+            room, usage, freeable_bytes, own_pods.uids, last_shortage, now
         )
-        self._recent_use_by_group[group] = self._recent_use_by_group[group].after(usage, now)
+        recent_use = self._recent_use_by_group[group].after(usage, now)
+        self._recent_use_by_group[group] = recent_use
         self.poll_seconds = min(self.poll_seconds, memory.seconds_to_next_reading(room, usage))
-        limits = {self._limit_setting(group_by_uid[uid]): limit for uid, limit in limit_by_uid.items()}
-        limits[self._limit_setting(group)] = memory.pods_limit(
-            room, usage, current, self._recent_use_by_group[group].peak
+        return _GroupPlan(
+            limit_by_pod_group={group_by_uid[uid]: limit for uid, limit in limit_by_uid.items()},
+            group_limit=memory.pods_limit(room, usage, current_limit, recent_use.peak),
+            bans_owner_swap=memory.bans_swap(room, usage),
         )
-        return limits, memory.bans_swap(room, usage)
 
     def _measure(self, group: str) -> tuple[Room, MemoryUsage]:
-        """Measure the memory that a cgroup of pods shares with other programs, and the pods' own usage.
+        """Return the Room in which a cgroup of pods may grow least, and the pods' own memory usage.
 
-        A Room is the size and usage of such shared memory: of the host, or of a parent group with a limit.
-        Return the Room in which the pods may grow least. Keep all Rooms for `is_outdated`.
+        A Room is the size and usage of memory that the pods share with other programs. The host is one Room,
+        and each parent cgroup with a lower limit is another. All Rooms are stored for `is_outdated`.
         """
         usage_before = self._groups.usage(group)
         rooms = {_HOST: self._room(_HOST)}
@@ -201,8 +224,9 @@ class MemoryLimits:
         self._rooms |= rooms
         # Pods may grow or end while the Rooms are read. Take the larger of the usages before and after, so
         # that none of the pods' memory counts as the owner's.
-        pods = max(usage_before, self._groups.usage(group), key=lambda usage: usage.unreclaimable_bytes)
-        return min(rooms.values(), key=lambda room: room.bytes_pods_may_grow(pods)), pods
+        pods_usage = max(usage_before, self._groups.usage(group), key=lambda usage: usage.unreclaimable_bytes)
+        tightest_room = min(rooms.values(), key=lambda room: room.bytes_pods_may_grow(pods_usage))
+        return tightest_room, pods_usage
 
     def _room(self, group: str, size: int = 0) -> Room:
         """Return the size and usage of a cgroup with the memory limit `size`, or of the host for `_HOST`."""
@@ -238,38 +262,51 @@ class MemoryLimits:
         self.shortage_report = words
 
     def _apply_limits(self, wanted: dict[Setting, int]) -> Values:
-        """Write the wanted limits, restore the others, and return those that have changed.
+        """Write the wanted memory limits, restore all other limits, and return the limits that have changed.
 
-        A limit that its cgroup still exceeds is written again, and `poll_seconds` is shortened so that the
-        next try comes soon. Such a repeated write does not count as a change.
+        A limit that its cgroup still exceeds is written again. Such a retry does not count as a change.
         """
-        current = self._read_limits(setting.group for setting in (*wanted, *self._originals.values))
-        planned = memory.limit_changes(current, self._originals.values, wanted)
-        # With cgroup v2, a limit reads as set at once, but the usage may need further writes to fall below
-        # it. `planned.originals` has the settings in which our limit replaces the original one.
-        retries = {
-            exceeded: wanted[exceeded]
-            for exceeded in self._exceeded
-            if exceeded in wanted and exceeded in planned.originals
-        }
+        changed_earlier = self._originals.values
+        current = self._read_limits(setting.group for setting in (*wanted, *changed_earlier))
+        planned = memory.limit_changes(current, changed_earlier, wanted)
         exceeded_before = self._exceeded
-        self._exceeded = {}
-        written = self._originals.apply(
-            attrs.evolve(planned, writes={**retries, **planned.writes}), self._write_limit
-        )
-        if self._exceeded:
-            self.poll_seconds = memory.SHORTEST_PAUSE
+        written = self._write_limits(self._with_retries(planned, wanted))
         return {
             setting: limit
             for setting, limit in written.items()
             if (setting, limit) not in exceeded_before.items()
         }
 
-    def _write_limit(self, setting: Setting, limit: int | None) -> None:
-        """Set a cgroup's memory limit; None lifts it. If the group still exceeds it, note it for a retry."""
-        self._groups.set_limit(setting.group, limit)
-        if limit is not None and self._groups.exceeds(setting.group, limit):
-            self._exceeded[setting] = limit
+    def _with_retries(self, planned: Changes, wanted: dict[Setting, int]) -> Changes:
+        """Return the planned changes, plus another write of each wanted limit that its cgroup still exceeds.
+
+        With cgroup v2, a limit reads as set at once, but the usage may need further writes to fall below it.
+        """
+        # The plan saves an original value only for the settings in which our limit applies.
+        has_our_limit = planned.originals.keys()
+        retries = {
+            setting: wanted[setting]
+            for setting in self._exceeded
+            if setting in wanted and setting in has_our_limit
+        }
+        return attrs.evolve(planned, writes={**retries, **planned.writes})
+
+    def _write_limits(self, planned: Changes) -> Values:
+        """Write the planned memory limits, and return them. A limit of None means no limit.
+
+        Record in `_exceeded` the limits that their cgroups still exceed, and schedule an early retry.
+        """
+        self._exceeded = {}
+
+        def write_and_check(setting: Setting, limit: int | None) -> None:
+            self._groups.set_limit(setting.group, limit)
+            if limit is not None and self._groups.exceeds(setting.group, limit):
+                self._exceeded[setting] = limit
+
+        written = self._originals.apply(planned, write_and_check)
+        if self._exceeded:
+            self.poll_seconds = memory.SHORTEST_PAUSE
+        return written
 
     def _require_memory_controller(self, readable_limits: Values) -> None:
         """Raise FivespotError if a group of pods exists, but lacks the cgroup memory controller.

@@ -90,13 +90,16 @@ class Procfs:
         announced: bool = False,
         earlier: EarlierHit | None = None,
     ) -> Examined | None:
-        """Read a process, and match it against the owner's programs. Return its facts and the result.
+        """Read a process, and return its facts and how it matches the owner's programs; None if it is gone.
 
-        The result is None if the process has ended. `itself` identifies the agent's own processes, which do
-        not count. `announced` says that the kernel has just reported the exec.
+        If the process exits before its arguments are read, the facts and the match may be those of its child.
 
-        `earlier` is the last hit of a process with this pid. If the process has ended before its arguments
-        were read, the facts and the result may be those of a child that it has forked.
+        Args:
+            pid: the process to read.
+            matcher: knows the owner's programs.
+            itself: identifies the agent's own processes, which never match.
+            announced: whether the kernel has just reported that this process has executed a program.
+            earlier: the last match (`Hit`) that was found for this pid.
         """
 
         def examine() -> Examined | None:
@@ -111,12 +114,14 @@ class Procfs:
                 result = matcher.match(facts, itself, announced=announced, earlier=earlier_hit)
                 if not isinstance(result, Undecided):
                     return facts, result  # the program's name rules out most processes
-                facts = self._with_cgroup_and_ancestors(facts, files, with_lineage=itself.needs_lineage)
+                # The name does not decide. Read the costlier facts, and match again.
+                facts = self._with_cgroup_and_ancestors(facts, files, with_pod_ancestors=itself.needs_lineage)
                 result = matcher.match(facts, itself, announced=announced, earlier=earlier_hit)
                 if isinstance(result, Hit) and files.exe() not in {None, facts.exe}:
                     # An exec has changed the executable since `facts` were read, so the hit is stale.
                     return facts, Undecided()
-                if result == Miss(Exclusion.UNREAD):
+                ended_before_arguments_were_read = result == Miss(Exclusion.UNREAD)
+                if ended_before_arguments_were_read:
                     return self._examine_surviving_child(facts, matcher, itself) or (facts, result)
                 return facts, result
 
@@ -138,7 +143,7 @@ class Procfs:
             candidate = self._stat(pid)
             if candidate is None or candidate.exiting or candidate.is_thread:
                 continue
-            if candidate.started < ended.started:
+            if candidate.started < ended.started:  # older than the launcher, so not its child
                 continue
             # A fork keeps the launcher's name and arguments until it executes another program.
             fork = self.examine(pid, matcher, itself) if candidate.comm == ended.comm else None
@@ -147,37 +152,36 @@ class Procfs:
                 if isinstance(result, Hit):
                     return fork
                 if isinstance(result, Miss) and result.excluded:
-                    continue
+                    continue  # this process never counts as the owner's, so it is no orphan to report
             if is_orphan_of(ended, candidate, self._stat(candidate.ppid)):
                 return ended, matcher.match(attrs.evolve(ended, has_orphan=True), itself, announced=True)
         return None
 
     def with_links(self, facts: ProcessFacts, matcher: Matcher) -> ProcessFacts:
-        """Return the facts with those configured program paths that are links to the process's executable.
+        """Return the facts, with `links` set to the configured paths that link to the process's executable.
 
-        The paths are stored in `links`. For example, the pattern /usr/bin/java then matches a process that
-        runs the file to which /usr/bin/java links. If resolving a path hangs, as on a dead mount, the path
-        counts as such a link: a needless reclaim is better than missing the owner's program.
+        For example, the pattern /usr/bin/java then matches a process that runs the file to which
+        /usr/bin/java links. If resolving a path hangs, as on a dead mount, the path counts as such a link:
+        a needless reclaim is better than missing the owner's program.
         """
         links = []
         hangs = facts.read_hangs
         for path in matcher.possible_links(facts):
-            resolve = functools.partial(self._real_path, path)
             try:
-                link_target = call_in_worker(
-                    functools.partial(
-                        read_with_hang_guard,
-                        f"{self.root}: {path!r}",
-                        resolve,
-                        limit=MAX_READS_IF_NEW_PROCESS,
-                    )
-                )
-                if link_target == undeleted(facts.exe or b""):
+                if self._guarded_real_path(path) == undeleted(facts.exe or b""):
                     links.append(path)
             except Hangs:
                 links.append(path)
                 hangs = True
         return attrs.evolve(facts, links=tuple(links), read_hangs=hangs) if links else facts
+
+    def _guarded_real_path(self, path: bytes) -> bytes | None:
+        """Resolve the links in a path in a worker thread. Raise Hangs if that hangs, or too many reads do."""
+        read_name = f"{self.root}: {path!r}"
+        resolve = functools.partial(self._real_path, path)
+        return call_in_worker(
+            lambda: read_with_hang_guard(read_name, resolve, limit=MAX_READS_IF_NEW_PROCESS)
+        )
 
     def _real_path(self, path: bytes) -> bytes | None:
         """Resolve the links in a path as the host sees it, also from a pod; None for a loop of links."""
@@ -230,9 +234,9 @@ class Procfs:
             return None
 
     def fingerprints(self) -> dict[int, object]:
-        """Return a value for each pid that changes when the process executes another program.
+        """Return each process's fingerprint, by pid. It changes when the process executes another program.
 
-        A process whose read is slow is left out.
+        A process is left out if another thread is still reading it.
 
         A single worker thread reads all processes, because switching threads costs more than a read. If that
         worker stalls, a new worker continues with the unread pids.
@@ -252,8 +256,8 @@ class Procfs:
             if has_stalled:
                 job = Job(read)
             count_at_last_wait = len(by_pid)
-        job.result()
-        return by_pid.copy()
+        job.result()  # raises the worker's error, if any
+        return by_pid.copy()  # a stalled worker may still write to `by_pid`
 
     def own_pid(self) -> int:
         """Return the pid of this process in this proc file system; 0 if it has none there."""
@@ -286,35 +290,44 @@ class Procfs:
         return frozenset((pid, stat.started) for pid, stat in stats.items() if stat)
 
     def _with_cgroup_and_ancestors(
-        self, facts: ProcessFacts, files: ProcessFiles, *, with_lineage: bool = True
+        self, facts: ProcessFacts, files: ProcessFiles, *, with_pod_ancestors: bool = True
     ) -> ProcessFacts:
         """Return the facts with the process's cgroup and ancestors added, and `exiting` read again.
 
-        Cgroup and ancestors tell whether the process belongs to a pod or to the agent. They cost more reads
-        than the name. If `with_lineage` is false and the process is in a pod, its ancestors are not read.
+        Cgroup and ancestors tell whether the process belongs to a pod or to the agent. `with_pod_ancestors`
+        says whether to read the ancestors even if the process is in a pod.
+        """
+        cgroup, exiting = self._read_cgroup_and_exiting(files, facts.ppid)
+        needs_ancestors = with_pod_ancestors or not is_pod_cgroup(cgroup or b"")
+        ancestor_pids = self._lineage(facts.ppid) if needs_ancestors else None
+        return attrs.evolve(
+            facts,
+            cgroup=cgroup,
+            ancestor_pids=ancestor_pids,
+            ancestor_cgroups=tuple(map(self._cgroup, ancestor_pids or ())),
+            # If its arguments were read in time, the process does not count as exiting, and can still match.
+            exiting=exiting and not facts.argv,
+        )
+
+    def _read_cgroup_and_exiting(self, files: ProcessFiles, parent_pid: int) -> tuple[bytes | None, bool]:
+        """Return the text of a process's cgroup, and whether the process is exiting or gone.
+
+        The text is None if the process was gone before the read, and empty if the kernel has no cgroups.
         """
         cpuset = files.content("cpuset")
         cgroup = files.content("cgroup")
-        # Read `stat` again: the process may have begun to exit since `facts` were read.
+        # Read `stat` last, to notice an exit that has begun during the reads above.
         stat = files.stat_or_none()
         exiting = stat is None or stat.exiting
         kernel_lacks_cgroups = cgroup is None and stat is not None  # the process exists, but not the file
         if kernel_lacks_cgroups:
-            cgroup = b""
+            return b"", exiting
         if exiting and cgroup and has_v1_hierarchy(cgroup):
             # cgroup v1 shows an exiting process in `/`. Find its pod in `cpuset`, or in its parent's cgroup.
-            others = (cpuset, self._cgroup(facts.ppid))
-            cgroup = next((text for text in others if text and is_pod_cgroup(text)), cgroup)
-        needs_lineage = with_lineage or not is_pod_cgroup(cgroup or b"")
-        lineage = self._lineage(facts.ppid) if needs_lineage else None
-        return attrs.evolve(
-            facts,
-            cgroup=cgroup,
-            ancestor_pids=lineage,
-            ancestor_cgroups=tuple(map(self._cgroup, lineage or ())),
-            # If its arguments were read in time, the process does not count as exiting, and can still match.
-            exiting=exiting and not facts.argv,
-        )
+            for fallback in (cpuset, self._cgroup(parent_pid)):
+                if fallback and is_pod_cgroup(fallback):
+                    return fallback, exiting
+        return cgroup, exiting
 
     def _lineage(self, parent: int) -> tuple[int, ...]:
         """Return the pid `parent`, and the pids of its parent, grandparent and so on."""

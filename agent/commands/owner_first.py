@@ -97,24 +97,49 @@ def command(
         limits = MemoryLimits(groups, state_dir, own_pods)
         sysctls = Sysctls(state_dir, sysctl_root)
         notify_ready()
-        next_round_at = 0.0
-        should_stop = restore  # with --restore, skip the loop
-        while not should_stop:
-            is_round_due = time.monotonic() >= next_round_at
-            if is_round_due or limits.is_outdated():
-                _apply_memory_limits(limits, telemetry)
-            if is_round_due:
-                next_round_at = time.monotonic() + _INTERVAL
-                if _apply_part("weights", weights.enforce, telemetry):
-                    _report_missing_group(state_dir, pods_cgroup, telemetry)
-                _apply_part("sysctls", sysctls.enforce, telemetry)
-            # `limits.pause` is the seconds until the memory use must be checked again.
-            pause_seconds = min(limits.poll_seconds, next_round_at - time.monotonic())
-            should_stop = stop_signals.wait(pause_seconds)
+        if not restore:
+            _enforce_until_stopped(
+                weights,
+                limits,
+                sysctls,
+                stop_signals,
+                telemetry,
+                report_missing_group=lambda: _report_missing_group(state_dir, pods_cgroup, telemetry),
+            )
         restore_sysctls = functools.partial(sysctls.restore, pods_run=weights.pods_run())
         _restore([weights.restore, limits.restore, restore_sysctls], telemetry)
     except OSError as error:
         raise FivespotError(f"{error.filename}: {error.strerror}; run this as root, on the host") from None
+
+
+def _enforce_until_stopped(
+    weights: Weights,
+    limits: MemoryLimits,
+    sysctls: Sysctls,
+    stop_signals: StopSignals,
+    telemetry: Telemetry,
+    *,
+    report_missing_group: Callable[[], None],
+) -> None:
+    """Apply the memory limits, weights and sysctls every `_INTERVAL` seconds, until a stop signal arrives.
+
+    Between two such rounds, apply the memory limits again whenever they are outdated.
+    `report_missing_group` logs if the pods' control group does not exist yet.
+    """
+    next_round_at = 0.0
+    should_stop = False
+    while not should_stop:
+        is_round_due = time.monotonic() >= next_round_at
+        if is_round_due or limits.is_outdated():
+            _apply_memory_limits(limits, telemetry)
+        if is_round_due:
+            next_round_at = time.monotonic() + _INTERVAL
+            weights_applied = _apply_part("weights", weights.enforce, telemetry)
+            if weights_applied:
+                report_missing_group()
+            _apply_part("sysctls", sysctls.enforce, telemetry)
+        seconds_to_next_round = next_round_at - time.monotonic()
+        should_stop = stop_signals.wait(min(limits.poll_seconds, seconds_to_next_round))
 
 
 def _apply_memory_limits(limits: MemoryLimits, telemetry: Telemetry) -> None:

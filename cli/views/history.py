@@ -213,9 +213,10 @@ def _has_unicode() -> bool:
 def as_csv(report: HistoryReport, *, by_month: bool) -> Iterator[str]:
     """Yield the lines of `5spot history -o csv`: a header, and a line for each window of each machine.
 
-    With `by_month`, a line has the month's sums of a machine, or of a value of `--by`. Times are in UTC.
+    With `by_month`, each line has the month's sums instead: for one machine, or with `--by LABEL` for all
+    machines that have the same value of that label. Times are in UTC.
     """
-    # A period with zero hours gives the column names, and the cells of a group without a record.
+    # An empty period supplies the column names. It also stands in for the sums of a group without a record.
     empty = Period(start=report.month, end=report.month)
     if by_month:
         names = [report.label, "hosts"] if report.label else ["machine"]

@@ -40,6 +40,17 @@ def schedule_name(machine: MachineView) -> str:
     return f"{machine.metadata.name}-override"
 
 
+def _overridden_schedule(composite: Mapping[str, Any], manual_name: str) -> ScheduleReference | None:
+    """Return the machine's own schedule from the composite of an override; None if that was edited.
+
+    Its `firstOf` must have two entries: the ManualSpotSchedule `manual_name`, then the machine's schedule.
+    """
+    match decode(composite.get("spec"), CompositeSpec).first_of:
+        case (first, own_schedule) if (first.kind, first.name) == (MANUAL.name, manual_name):
+            return own_schedule
+    return None
+
+
 def plan_undo(machine: MachineView, found: Mapping[Kind, Mapping[str, Any]], unreadable: str = "") -> Undo:
     """Return how to remove an override that the first release has set on a machine.
 
@@ -49,26 +60,28 @@ def plan_undo(machine: MachineView, found: Mapping[Kind, Mapping[str, Any]], unr
 
     Args:
         machine: the ScheduledMachine that may have such an override.
-        found: the schedules with the name of an override, in the order of `KINDS`.
+        found: the existing schedules that are called `<machine>-override`, by kind, in order of deletion.
         unreadable: why a schedule could not be read; empty if all could.
     """
     current = machine.intent.schedule
     name = schedule_name(machine)
     metadata = {kind: decode_metadata(body.get("metadata")) for kind, body in found.items()}
-    ours = {
+    labelled = {
         kind: meta for kind, meta in metadata.items() if meta.labels.get(OVERRIDE_OF) == machine.metadata.name
     }
+    deletions = tuple(labelled.items())
     if current is None or current.name != name:
         # The override's schedules are unused: a command was interrupted, or a user has reset `spec.schedule`.
-        return Undo(deletions=tuple(ours.items()))
-    if COMPOSITE in ours and current.kind == COMPOSITE.name:
-        match decode(found[COMPOSITE].get("spec"), CompositeSpec).first_of:
-            case (first, own_schedule) if (first.kind, first.name) == (MANUAL.name, name):
-                return Undo(schedule=own_schedule, deletions=tuple(ours.items()))
-    if current.kind == COMPOSITE.name and COMPOSITE not in found:
+        return Undo(deletions=deletions)
+    refers_to_composite = current.kind == COMPOSITE.name
+    if refers_to_composite and COMPOSITE in labelled:
+        own_schedule = _overridden_schedule(found[COMPOSITE], manual_name=name)
+        if own_schedule is not None:
+            return Undo(schedule=own_schedule, deletions=deletions)
+    if refers_to_composite and COMPOSITE not in found:
         why = f"cannot be read ({unreadable})" if unreadable else "does not exist"
-    elif any(kind.name == current.kind for kind in ours):
-        why = "was edited"
+    elif any(kind.name == current.kind for kind in labelled):
+        why = "was edited"  # the schedule has the override's label, but no longer its form
     else:
         return Undo()  # `spec.schedule` names a user's schedule, which only has the name of an override
     return Undo(

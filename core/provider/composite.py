@@ -109,11 +109,11 @@ class Composite:
             return self._unresolved_answer(outcome, now)
         causes = ", ".join(messages.answer(member.name, bool(member.active)) for member in outcome.deciding)
         next_transition = Forecast(members, now).find_change_time(self, outcome.active)
-        lasts_until = (
-            Forecast(members, now, only_announced=True).active_until(self, next_transition)
-            if outcome.active
-            else None
-        )
+        lasts_until = None
+        if outcome.active:
+            # A prediction is no promise, so use only the times that the members have announced.
+            announced = Forecast(members, now, only_announced=True)
+            lasts_until = announced.active_until(self, next_transition)
         return LogicAnswer(
             active=outcome.active,
             reason=reasons.MEMBERS_ACTIVE if outcome.active else reasons.MEMBERS_INACTIVE,
@@ -125,20 +125,12 @@ class Composite:
     def predict(self, at: datetime, forecast: Outlook) -> Prediction:
         """Return the answer at another instant, from the answers of the referenced providers at that instant.
 
-        The result's `may_change_at`, its edge, says until when the answer lasts at least; None is for ever.
-        If `forecast` searches the past, the edge says since when. If each deciding provider suffices alone,
-        as in an active `anyOf`, the furthest of their edges counts, else the nearest.
+        The answer is sure to last until the result's `may_change_at`; None means for ever. If `forecast`
+        searches the past, that time is before `at`, and the answer has lasted since then.
         """
         outcome = self._combine([forecast.predict(reference, at) for reference in self.references])
-        # A member that `firstOf` has skipped counts too: it decides as soon as it stops abstaining.
-        edges = [prediction.may_change_at for prediction in (*outcome.deciding, *outcome.skipped)]
-        finite_edges = [edge for edge in edges if edge is not None]
-        lasts_for_ever = not finite_edges or (outcome.each_suffices and None in edges)
-        if lasts_for_ever:
-            return Prediction(active=outcome.active, abstains=outcome.abstains)
-        furthest, nearest = (min, max) if forecast.searches_past else (max, min)
-        edge = furthest(finite_edges) if outcome.each_suffices else nearest(finite_edges)
-        return Prediction(active=outcome.active, may_change_at=edge, abstains=outcome.abstains)
+        may_change_at = _first_possible_change(outcome, searches_past=forecast.searches_past)
+        return Prediction(active=outcome.active, may_change_at=may_change_at, abstains=outcome.abstains)
 
     def deciding_members(self, active: bool | None, members: Members, now: datetime) -> set[str]:  # noqa: FBT001 - a value
         """Return `kind/name` of the referenced providers (members) that decide the composite's answer.
@@ -159,9 +151,9 @@ class Composite:
     def _unresolved_answer(self, outcome: _Outcome[_Member], now: datetime) -> LogicAnswer:
         """Return the result for a composite without an answer. Its message names the unknown members.
 
-        A stale member has a short grace period to publish its answer. If all unknown members are in that
-        period, the result is not `settled`: nothing is published, and the composite is computed again when
-        the first of these periods ends.
+        A member whose status is stale has a short grace period to publish its answer. While all unknown
+        members are in such a period, the result has `settled=False`, so it is not published. The composite
+        is computed again at `wake_at`, when the first period ends.
         """
         if outcome.abstains:
             text = f"every member of {self.operator} abstains"
@@ -170,9 +162,7 @@ class Composite:
         causes = "; ".join(f"{member.name}: {member.verdict.message}" for member in unknown[:_MAX_NAMED])
         if len(unknown) > _MAX_NAMED:
             causes += f"; and {len(unknown) - _MAX_NAMED} more"
-        # Each edit of its spec makes a member stale for a moment.
-        # `member.stale` is the verdict of a member whose status is about an older spec, else None.
-        grace_ends = [stale_until(member.stale or member.verdict, now) for member in unknown]
+        grace_ends = [_stale_grace_end(member, now) for member in unknown]
         running_grace_ends = [end for end in grace_ends if end is not None]
         all_in_grace = len(running_grace_ends) == len(unknown)
         return LogicAnswer(
@@ -182,6 +172,33 @@ class Composite:
             wake_at=min(running_grace_ends) if all_in_grace else None,
             settled=not all_in_grace,
         )
+
+
+def _first_possible_change(outcome: _Outcome[Prediction], *, searches_past: bool) -> datetime | None:
+    """Return the nearest time at which a composite's predicted answer may change; None if it never does.
+
+    With `searches_past`, time runs backwards: the members' times are in the past, and the latest is nearest.
+    """
+    nearest, furthest = (max, min) if searches_past else (min, max)
+    # A member that `firstOf` has skipped counts too: it decides as soon as it stops abstaining.
+    members = (*outcome.deciding, *outcome.skipped)
+    change_times = [member.may_change_at for member in members if member.may_change_at is not None]
+    if not change_times:
+        return None
+    if not outcome.each_suffices:  # a change of any one member may change the answer
+        return nearest(change_times)
+    # Each member alone upholds the answer, as in an active `anyOf`. So all members must change first.
+    has_constant_member = len(change_times) < len(members)
+    return None if has_constant_member else furthest(change_times)
+
+
+def _stale_grace_end(member: _Member, now: datetime) -> datetime | None:
+    """Return until when a stale member may take to publish its answer; None if it is not stale, or too late.
+
+    A member is stale for a moment after each edit of its spec (`member.stale`), and after a transition has
+    become due (`member.verdict`).
+    """
+    return stale_until(member.stale or member.verdict, now)
 
 
 def _read_member(reference: ScheduleReference, members: Members, now: datetime) -> _Member:
@@ -195,12 +212,12 @@ def _read_member(reference: ScheduleReference, members: Members, now: datetime) 
     abstains = False
     stale = None
     if view is not None:
-        # A provider abstains, or gives no answer on purpose, through Ready=False with the reason EXPIRED.
-        # `status.active` cannot show that: a provider that abstains from the beginning never publishes it.
         ready = condition(stored_status(view.status).conditions, reasons.READY)
         if view.stale:
             stale = attrs.evolve(verdict, reason=reasons.PROVIDER_STALE, stale_since=view.stale_since)
         elif ready is not None:
+            # To abstain is to give no answer on purpose. Only the condition Ready shows that, because a
+            # provider that abstains from the beginning never publishes `status.active`.
             abstains = ready.status == "False" and ready.reason == reasons.EXPIRED
     return _Member(
         name=reference.label,
@@ -211,22 +228,22 @@ def _read_member(reference: ScheduleReference, members: Members, now: datetime) 
 
 
 def _unknown_if_overdue(verdict: Verdict, reference: ScheduleReference, now: datetime) -> Verdict:
-    """Return the verdict, or an unknown one if the provider has not yet published a transition that is due.
+    """Return a member's verdict, or an unknown verdict if its announced transition is due but unpublished.
 
-    A third party's provider may only estimate its transitions, so its verdict counts again after
-    `STALE_GRACE`. The verdict of one of our own kinds (`announces_exact_ends`) stays unknown until it
-    publishes.
+    For 5-Spot's own kinds of provider, the verdict stays unknown until the provider publishes. A third party
+    may only estimate its transitions, so its old verdict counts again after `STALE_GRACE`.
     """
     due_at = verdict.next_transition
     if due_at is None or now < due_at:
         return verdict
-    if now < add_clamped(due_at, STALE_GRACE):
-        # Wait for the provider. If one member closes as another opens, and the old answer of either counted,
-        # the composite would flip until both have published.
+    is_in_grace = now < add_clamped(due_at, STALE_GRACE)
+    if is_in_grace:
+        # One member may close just as another opens, and the two do not publish at the same moment. Mixing
+        # an old answer with a new one would flip the composite briefly.
         text = f"{reference.label} is about to publish its transition of {format_instant(due_at)}"
-    elif announces_exact_ends(reference):
-        # A machine notices an overdue answer by a transition time in the past. The composite would publish
-        # this member's old answer without that time, so the answer must not count.
+    elif announces_exact_ends(reference):  # one of 5-Spot's own kinds
+        # The composite does not pass on the missed transition time. If it used the member's old answer, the
+        # machines that follow the composite could not tell that the answer is overdue.
         text = messages.provider_overdue(verdict.message)
     else:
         return verdict

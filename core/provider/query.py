@@ -104,10 +104,11 @@ def add_result(history: QueryHistory | None, result: QueryResult, at: float) -> 
     is_first_failure = failures == 1
     if is_first_failure:
         return attrs.evolve(history, failures=failures)
-    since = history.since if history.result.active is result.active else at
-    # `==` ignores `detail`, the server's own words. Keep the old result if only they have changed.
-    kept = history.result if history.result == result else result
-    return QueryHistory(result=kept, since=since, until=at, failures=failures)
+    is_same_answer = history.result.active is result.active
+    since = history.since if is_same_answer else at
+    # Two results are equal even if the server's error text (`detail`) differs. Keep the old text then.
+    result_to_keep = history.result if history.result == result else result
+    return QueryHistory(result=result_to_keep, since=since, until=at, failures=failures)
 
 
 def no_server_failure(query: Query) -> QueryResult:
@@ -128,6 +129,8 @@ def next_delay(query: Query, history: QueryHistory, jitter: float) -> float:
         back_off = doubling_delay(history.failures, first=1.0, most=longest)
         return back_off * (0.5 + 0.5 * jitter)
     delay = query.interval * (0.9 + 0.2 * jitter)
-    # If `interval` is longer than `hold`, ask again as soon as the result can be published.
-    remaining = query.hold - history.lasted_seconds
-    return min(delay, remaining) if remaining > 0 else delay
+    seconds_until_publishable = query.hold - history.lasted_seconds
+    if seconds_until_publishable <= 0:
+        return delay
+    # Do not wait a whole interval if the result will have lasted for `spec.for` before that.
+    return min(delay, seconds_until_publishable)

@@ -30,6 +30,7 @@ class Timed(StandaloneLogic):
             reason=self.reason_if_open if active else self.reason_if_closed,
             message=f"{word} until {format_instant(changes_at)}" if changes_at else f"always {word}",
             next_transition=changes_at,
+            # `next_transition` is exact, so `lasts_until` is needed only to say that the answer never ends.
             lasts_until=NO_END if changes_at is None else None,
             timezone=self.schedule.timezone,
             wake_at=changes_at,

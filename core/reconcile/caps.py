@@ -321,7 +321,8 @@ def under_way(status: ScheduledMachineStatus, policy: Policy) -> UnderWay | None
     shutdown = status.shutdown
     join = status.provisioning
     if shutdown is not None:
-        if shutdown.started_at is None or shutdown.drain_deadline is None or shutdown.drained_at is not None:
+        is_draining = shutdown.started_at is not None and shutdown.drained_at is None
+        if not is_draining or shutdown.drain_deadline is None:
             return None
         return UnderWay(Stage.DRAINING, shutdown.drain_deadline)
     if join is not None and join.started_at is not None and status.phase == Phase.PENDING.value:

@@ -204,26 +204,41 @@ class Machine:
     def with_pauses(self, pauses: Pauses) -> "Machine":
         """Return the machine, updated with whether its Cluster or its Machine of Cluster API is paused.
 
-        A paused machine neither joins nor leaves, so forecasts must know. `pauses` has the Clusters and
-        Machines that were read; for others, the machine's status is used. A paused Machine has the effect of
-        a paused Cluster, so it also marks `cluster` as paused.
+        A paused machine neither joins nor leaves, so forecasts must know. `pauses` has the pause state of the
+        Clusters and Machines that were read. For an object that was not read, the machine's status is used.
         """
         require_type("pauses", pauses, Pauses, "a Pauses")
-        namespace = self.view.metadata.namespace
-        machine_ref = self.view.status.machine_ref
-        cluster = pauses.clusters.get((namespace, self.view.intent.cluster_name))
-        machine_paused: bool | None = False  # of Cluster API's Machine; None means unknown
-        if machine_ref is not None:
-            machine_paused = pauses.machines.get((namespace, machine_ref.name), self.machine_paused)
-        if cluster is None:  # the Cluster was not read
-            if machine_ref is None or machine_paused is self.machine_paused:
-                return self  # `pauses` has nothing new
-            # The Machine's pause state has changed. If the Machine was paused before, `self.cluster` may be
-            # marked as paused only because of that, so start from a Cluster that is not paused.
-            cluster = ClusterView() if self.machine_paused else self.cluster
-        elif machine_paused is None:
-            # The Machine was not read. A pause in status that the Cluster does not explain is the Machine's.
+        cluster = pauses.clusters.get((self.namespace, self.view.intent.cluster_name))
+        if cluster is None:
+            return self._with_capi_machine_pause(pauses)
+        machine_paused = self._is_capi_machine_paused(pauses)
+        if machine_paused is None:
+            # The Machine was not read. It must be paused if status reports a pause and the Cluster runs.
             machine_paused = self._reports_pause() and not cluster.paused
+        return self._with_pause_state(cluster, machine_paused=machine_paused)
+
+    def _is_capi_machine_paused(self, pauses: Pauses) -> bool | None:
+        """Whether Cluster API's Machine is paused: by `pauses`, else as known before. None means unknown."""
+        machine_ref = self.view.status.machine_ref
+        if machine_ref is None:  # there is no Machine
+            return False
+        return pauses.machines.get((self.namespace, machine_ref.name), self.machine_paused)
+
+    def _with_capi_machine_pause(self, pauses: Pauses) -> "Machine":
+        """Return the machine with the pause state of its Cluster API Machine, if its Cluster was not read."""
+        was_paused = self.machine_paused
+        is_paused = self._is_capi_machine_paused(pauses)
+        if self.view.status.machine_ref is None or is_paused is was_paused:
+            return self  # `pauses` has nothing new
+        # A paused Machine has also marked `self.cluster` as paused. Remove that mark when the pause ends.
+        cluster = ClusterView() if was_paused else self.cluster
+        return self._with_pause_state(cluster, machine_paused=is_paused)
+
+    def _with_pause_state(self, cluster: ClusterView | None, *, machine_paused: bool | None) -> "Machine":
+        """Return a copy with this Cluster, and with this pause state of Cluster API's Machine.
+
+        A paused Machine has the same effect as a paused Cluster, so it marks the Cluster as paused, too.
+        """
         if machine_paused:
             cluster = attrs.evolve(cluster or ClusterView(), paused=True)
         return attrs.evolve(self, cluster=cluster, machine_paused=machine_paused)
@@ -239,6 +254,7 @@ class Machine:
         if self.cluster is None or not self.cluster.paused:
             return ""
         of_cluster = f"spec.paused of Cluster {self.view.intent.cluster_name}"
+        # If the Machine was not read, the pause that `cluster` shows may come from the Machine instead.
         may_be_machine = self.machine_paused is None and self.view.status.machine_ref is not None
         return f"{of_cluster} or {of_machine}" if may_be_machine else of_cluster
 
@@ -418,7 +434,7 @@ class _Reader:
             remedy = "every document needs apiVersion and kind"
             self._refuse(document, InvalidSpec(field, body.get(field), remedy))
             return
-        if kind == "List" and body.get("items") is not None:
+        if kind == "List" and body.get("items") is not None:  # a valid List has been unpacked before
             self._refuse(document, InvalidSpec("items", body["items"], "write a list of objects"))
             return
         group = group_of(api_version)

@@ -92,9 +92,10 @@ class InstallationCheck:
         except ApiError as error:
             if isinstance(error, Forbidden) and await self.is_controller():
                 return Running([ok("Deployments", "not checked: only other accounts may read them")])
+            # The controller's ServiceAccount cannot be read from its Deployment, so assume the default one.
             return Running([could_not_check("Deployments", error)], account=CONTROLLER_ACCOUNT)
         findings = list(replicas(deployments, self.namespace, has_leader=has_leader))
-        if not our_deployments(deployments):
+        if not our_deployments(deployments):  # the controller runs outside the cluster, if at all
             return Running(findings, account=await self._service_account(), outside=True)
         try:
             nodes = list((await self.gateway.list(NODES)).each())

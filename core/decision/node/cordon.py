@@ -35,8 +35,8 @@ def uncordon(context: ReconcileContext, node: NodeView) -> tuple[Uncordon, ...]:
 def lifted_cordon_events(context: ReconcileContext, node: NodeView) -> tuple[Event, ...]:
     """Return a Warning Event if we uncordon a Node that is wanted again after its drain timed out.
 
-    An administrator may have run `kubectl drain` meanwhile. That leaves no trace on a Node that is cordoned
-    already, so lifting our cordon would silently undo the administrator's, too.
+    After the timeout, an administrator may have run `kubectl drain`. That command leaves no trace on a Node
+    that is already cordoned. The Event warns that uncordoning may undo the administrator's cordon, too.
     """
     removal = context.status.shutdown
     drain_timed_out = (

@@ -192,16 +192,13 @@ def _calendar_end_finding(provider: Provider, at: datetime) -> Finding | None:
     After the end of its calendar, a schedule is never active; that is a warning. A market whose list of
     holidays has run out opens on holidays, too; that is a note. Return None if there is nothing to report.
     """
-    field = "spec.holidays"
-    level = Level.NOTE
-    text = None
     if end := calendar_end(provider.body):
-        field = end.field
-        level = Level.WARNING
-        text = end.warning(at)
-    elif provider.kind == CAPITAL_MARKETS.name:
-        text = missing_holidays_advice(provider.body["spec"].get("holidays") or (), at)
-    return _finding(provider, field, None, text, level) if text else None
+        warning = end.warning(at)
+        return _finding(provider, end.field, None, warning, Level.WARNING) if warning else None
+    if provider.kind == CAPITAL_MARKETS.name:
+        advice = missing_holidays_advice(provider.body["spec"].get("holidays") or (), at)
+        return _finding(provider, "spec.holidays", None, advice, Level.NOTE) if advice else None
+    return None
 
 
 def _lint_queries(fleet: Fleet) -> Iterator[Finding]:
@@ -234,7 +231,7 @@ def _lint_programs(fleet: Fleet) -> Iterator[Finding]:
 def _lint_references(fleet: Fleet) -> Iterator[Finding]:
     """Yield a warning for each reference of a machine or a composite to a missing provider.
 
-    Also warn of a machine that refers directly to a manual schedule without an answer after its `until`.
+    Also warn if a machine's own schedule is a ManualSpotSchedule that stops answering at its `until`.
     """
     providers = {provider.key: provider for provider in fleet.providers}
     refused = {problem.object for problem in fleet.problems}
@@ -365,7 +362,11 @@ def _missing_provider_text(key: tuple[str, str, str], providers: Iterable[tuple[
     other_kinds = [its_kind for its_kind, its_namespace in same_name if its_namespace == namespace]
     if other_kinds:
         return f"{text}; there is a {other_kinds[0]} of this name, so correct one of the two kinds"
-    candidates = [its_name for *place, its_name in providers if place == [kind, namespace]]
+    candidates = [
+        its_name
+        for its_kind, its_namespace, its_name in providers
+        if its_kind == kind and its_namespace == namespace
+    ]
     similar_names = difflib.get_close_matches(name, candidates, n=1)
     return f"{text}; did you mean {similar_names[0]}?" if similar_names else text
 

@@ -56,8 +56,9 @@ def lasting_conditions(machine: MachineView) -> tuple[Condition, ...]:
         if reason not in lasting_reasons:
             continue
         # An agent that cannot report matters only while the machine waits for the owner to be away.
-        if condition_type != reasons.AGENT_READY or awaits_absence(machine):
-            conditions.append(Condition(type=condition_type, status="False", reason=reason))
+        if condition_type == reasons.AGENT_READY and not awaits_absence(machine):
+            continue
+        conditions.append(Condition(type=condition_type, status="False", reason=reason))
     return tuple(conditions)
 
 

@@ -105,16 +105,16 @@ def find_context(kubeconfig: str | None, choice: ContextChoice, pod: InCluster |
     """Return the context that kubectl would use. This reads files, but runs no plugin.
 
     Read `kubeconfig`, else $KUBECONFIG, else ~/.kube/config. `choice` has the flags --context and --as.
-    `pod` is the ServiceAccount's access if this process runs in a pod. That access is used if `kubeconfig` is
-    not given, and the files name no cluster.
+    If this process runs in a pod, `pod` has the server and credentials of its ServiceAccount. They are used
+    if `kubeconfig` is not given, and no context with a cluster is chosen.
 
     Raises:
         NoCluster: there is no such context, or it cannot be used. The message names file, field and remedy.
     """
     merged = merge(_kubeconfig_paths(kubeconfig), Files())
     name = choice.context or merged.current
-    # None means that the named context does not exist. That is an error, even in a pod.
-    entry = merged.contexts.get(name) if name else Entry()
+    entry = merged.contexts.get(name) if name else Entry()  # without a name, an empty context
+    # If the named context does not exist, `entry` is None. That is an error even in a pod, raised below.
     if pod is not None and not kubeconfig and entry is not None and not entry.text("cluster"):
         namespace = entry.text("namespace") or pod.namespace
         return pod_context(attrs.evolve(pod, namespace=namespace), choice)

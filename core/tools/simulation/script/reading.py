@@ -93,7 +93,7 @@ class _Reader:
             names = [names]  # an empty list is wrapped, too, so that `_resolve_target` refuses it
         targets = [self._resolve_target(verb, name) for name in names]
         zones = self._zones_of(targets)
-        at = self._read_instant(entry, "at", zones, self._start)
+        at = self._read_instant(entry, "at", zones, since=self._start)
         self._previous_at = at
         if at < self._start:
             raise InvalidSpec(
@@ -103,8 +103,8 @@ class _Reader:
             )
         end = self._read_end(entry, zones, at)
         details = _read_details(verb, entry)
-        timezone = min(zones) if len(zones) == 1 else "UTC"
-        for target in dict.fromkeys(targets):
+        timezone = next(iter(zones)) if len(zones) == 1 else "UTC"
+        for target in dict.fromkeys(targets):  # an object that is named twice counts once
             event = ScriptEvent(index=index, at=at, verb=verb, target=target, timezone=timezone, **details)
             yield event
             if end is not None:
@@ -120,10 +120,10 @@ class _Reader:
     def _read_instant(
         self, entry: Mapping[str, Any], field: str, zones: set[str], since: datetime
     ) -> datetime:
-        """Return the instant of the field `at` or `until` of an entry.
+        """Return the instant of the field `at` or `until` of a script's entry.
 
-        Durations and weekdays count from `since`. A time of day counts from the last `at` that was read.
-        `zones` are the time zones in which to read a time that names no zone.
+        A duration (`2h`) or a weekday (`friday 08:00`) counts from `since`. A bare time of day (`08:00`)
+        counts from the most recently read `at` of the script. A time without a zone is read in `zones`.
         """
         value = entry.get(field)
         if isinstance(value, datetime):
@@ -133,11 +133,12 @@ class _Reader:
         try:
             typed = parse_time(str(value) if isinstance(value, str | int | date) else "")
             is_duration = typed.span is not None
-            if not is_duration:
-                earliest = since if typed.weekday is not None else self._previous_at
-                # `resolve` searches strictly after `since`. Step back, so that two events can share a time.
-                since = add_clamped(earliest, -timedelta.resolution)
-            return typed.resolve(self._start, zones, after=since)
+            if is_duration:
+                return typed.resolve(now=self._start, zones=zones, after=since)
+            earliest = since if typed.weekday is not None else self._previous_at
+            # `resolve` finds only times after `after`. Allow `earliest` itself, so events can share a time.
+            just_before_earliest = add_clamped(earliest, -timedelta.resolution)
+            return typed.resolve(now=self._start, zones=zones, after=just_before_earliest)
         except InvalidSpec as error:
             raise InvalidSpec(field, value, error.remedy) from error
 
@@ -150,7 +151,7 @@ class _Reader:
             if "for" in entry:
                 raise InvalidSpec("for", entry["for"], "write either `for` or `until`")
             field = "until"
-            end = self._read_instant(entry, "until", zones, at)
+            end = self._read_instant(entry, "until", zones, since=at)
         elif "for" in entry:
             field = "for"
             length = entry["for"]
