@@ -42,10 +42,11 @@ def set_timer(at: datetime | None) -> None:
     """
     with system_bus_connection("systemd") as bus:
         try:
-            if _active_state(bus, TIMER):
+            if _exists(bus, TIMER):
                 call(bus, _MANAGER, "StopUnit", "ss", TIMER, "replace")
+            # systemd removes the stopped timer and its service by itself. Only then are their names free.
             _poll_until(
-                lambda: not (_active_state(bus, TIMER) or _active_state(bus, _SERVICE)),
+                lambda: not (_exists(bus, TIMER) or _exists(bus, _SERVICE)),
                 failure="has not removed the old",
             )
             if at is not None:
@@ -93,6 +94,11 @@ def _start(bus: DBusConnection, at: datetime) -> None:
     )
     if _active_state(bus, TIMER) != "active":
         raise BusError(f"systemd cannot start {TIMER}; without a hardware clock, the host cannot wake itself")
+
+
+def _exists(bus: DBusConnection, name: str) -> bool:
+    """Whether systemd has a unit of this name, in any state."""
+    return bool(_active_state(bus, name))
 
 
 def _active_state(bus: DBusConnection, name: str) -> str:

@@ -197,9 +197,9 @@ async def replace_override(
     The first release of 5-Spot overrode a machine by pointing its `spec.schedule` at extra schedules. If the
     machine has such an override, the original `spec.schedule` is restored, and the extra schedules deleted.
 
-    `many` means that the command changes several machines. The machine then keeps an `off` that lasts
-    longer than the new `off`. `stored` is the machine's object as the API server returned it; its
-    `managedFields` show whether another tool will undo the change.
+    `many` means that the command changes several machines, and so never shortens an `off`. `stored` is the
+    machine's object as the API server returned it. Its `managedFields` show whether a tool such as Flux will
+    undo the change.
 
     Raises:
         FivespotError: a request failed, or the override cannot be removed.
@@ -207,46 +207,52 @@ async def replace_override(
     from fivespot.adapters.kube.client.fleet import patch_machine  # noqa: PLC0415 - not for --help
     from fivespot.cli.deprecated import override as deprecated  # noqa: PLC0415
 
-    old = current_override(machine, current_time())
-    if old is not None and many and shortens_off(old, override):
-        override = old
-        note = f"keeps its longer override '{old}'; to shorten it, name only this machine"
-    else:
-        note = _replacement_note(old, override, dry_run=dry_run)
+    override, note = _override_to_write(machine, override, dry_run=dry_run, many=many)
     legacy_undo = await deprecated.find_undo(gateway, machine)
     if legacy_undo.problem:
         if override is None:
             raise FivespotError(f"nothing was changed: {legacy_undo.problem}")
         echo_remarks(warnings=[legacy_undo.problem])
-    patch, is_changed = override_patch(machine, override, legacy_undo.schedule)
-    key = machine.metadata.key
-    change = override_change(override)
+    patch, changes_value = override_patch(machine, override, legacy_undo.schedule)
+    change = override_change(override)  # the field that `patch` writes
     stored = stored or {}
-    # Even with the same value, the field may need our field manager, or Flux would remove the field.
-    is_changed |= needs_ownership(stored, change)
+    # Becoming the field's manager is a change, too: it keeps Flux from removing the field.
+    is_changed = needs_ownership(stored, change) or changes_value
     if dry_run:
         for kind, meta in legacy_undo.deletions:
             click.echo(f"would delete {kind.name}/{meta.name}", err=True)
     else:
         await patch_machine(gateway, machine, stored, change, patch)
         await deprecated.delete_schedules(gateway, legacy_undo)
-    result_text = functools.partial(
-        _result_text, machine, override, legacy_undo.schedule or machine.intent.schedule, dry_run=dry_run
-    )
-    # If another tool will undo an `off`, the warning advises a command whose effect lasts.
-    alternative = ""
+    key = machine.metadata.key
+    schedule = legacy_undo.schedule or machine.intent.schedule
+    lasting_alternative = ""  # a command to advise if another tool will undo an `off`
     if override and not override.active:
-        alternative = lasting_keep_out_advice(stored, "NAME" if many else key)
-    warning = undo_warning(stored, change, alternative)
+        name_in_advice = "NAME" if many else key
+        lasting_alternative = lasting_keep_out_advice(stored, name_in_advice)
+    warning = undo_warning(stored, change, lasting_alternative)
     return MachineResult(
         key,
         "changed" if is_changed else "unchanged",
-        result_text(is_blocked=False),
+        _result_text(machine, override, schedule, dry_run=dry_run, in_outage=False),
         details={"patch": patch},
         note=note,
         warning=warning,
-        text_if_blocked=result_text(is_blocked=True),  # shown if an outage keeps the override from working
+        text_if_blocked=_result_text(machine, override, schedule, dry_run=dry_run, in_outage=True),
     )
+
+
+def _override_to_write(
+    machine: MachineView, requested: Override | None, *, dry_run: bool, many: bool
+) -> tuple[Override | None, str]:
+    """Return the override that the machine gets, and a note on what happens to its present override.
+
+    The machine gets `requested`, unless the command changes `many` machines and would shorten an `off`.
+    """
+    old = current_override(machine, current_time())
+    if old is not None and many and shortens_off(old, requested):
+        return old, f"keeps its longer override '{old}'; to shorten it, name only this machine"
+    return requested, _replacement_note(old, requested, dry_run=dry_run)
 
 
 def _replacement_note(old: Override | None, new: Override | None, *, dry_run: bool) -> str:
@@ -264,25 +270,26 @@ def _result_text(
     schedule: ScheduleReference | None,
     *,
     dry_run: bool,
-    is_blocked: bool,
+    in_outage: bool,
 ) -> str:
     """Return the result message: which override applies now, until when, and whether a rule outranks it.
 
-    `schedule` is the schedule that decides once no override applies. `is_blocked` selects the text for an
-    outage, in which no controller can act on the override.
+    `schedule` is the schedule that decides once no override applies. `in_outage` selects the text for the
+    case that no controller can act on the override.
     """
     decides = (
         f"{schedule.label if schedule is not None else 'its provider'} decides{stronger_rule_text(machine)}"
     )
     if override is None:
         return f"{'would have' if dry_run else 'has'} no override: {decides}"
-    if is_blocked:
+    if in_outage:
         return f"{'would have' if dry_run else 'has'} the override '{override}', but that has no effect now"
     end = format_instant(override.until) if override.until else "the override is removed (--clear)"
-    with_capi, with_plain_node = (
-        ("in the cluster", "open") if override.active else ("out of the cluster", "closed")
-    )
-    place = text_for_way_of_lending(machine, with_capi, with_plain_node)
+    if override.active:
+        place = text_for_way_of_lending(machine, "in the cluster", "open")
+    else:
+        place = text_for_way_of_lending(machine, "out of the cluster", "closed")
     kept = f"{'would be' if dry_run else 'is'} kept {place}"
+    # `owner_first` returns a sentence if the owner can still keep the Node closed.
     owner_caveat = owner_first(machine) if override.active else ""
     return f"{kept} until {end}; then {decides}{owner_caveat}"

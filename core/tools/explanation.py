@@ -19,7 +19,7 @@ from fivespot.core.decision.actions import ChangeNode, Create, Decision, actions
 from fivespot.core.decision.decide import decide
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.node.notice import Notice, leave_notice_of
-from fivespot.core.decision.observation import Observation
+from fivespot.core.decision.observation import MachineView, Observation
 from fivespot.core.decision.owner.messages import awaits_agent
 from fivespot.core.decision.owner.need import postponed_past_keep
 from fivespot.core.decision.phase import Phase
@@ -388,8 +388,8 @@ def _simulation_at(fleet: Fleet, at: datetime, *, stored: bool) -> World:
 def _explain_in_simulation(world: World, key: str, host_killed_by: str, *, stored: bool) -> Explanation:
     """Explain the machine `key` of a simulation, and add what one observation cannot show.
 
-    The simulated Node gets an agent's heartbeat first. `stored` says to trust the machine's stored status.
-    Then, or if the controller may not touch the Node, the stored message replaces the computed one.
+    This changes `world`: it releases the machine's hold if that is over, and gives the Node a heartbeat.
+    `stored` says that the machine's stored status is current, so that its message is shown.
     `host_killed_by` names another machine of the same host whose kill switch is on; else it is empty.
     """
     place = world.places[key]  # the machine's simulated objects (`fake`), and the key of its provider
@@ -398,13 +398,24 @@ def _explain_in_simulation(world: World, key: str, host_killed_by: str, *, store
     obs = attrs.evolve(place.fake.observe(world.provider_seen_by(key)), host_killed_by=host_killed_by)
     explanation = explain_observation(obs, world.now)
     explanation = _with_owner_caveats(attrs.evolve(explanation, rejoins_at=rejoins_at))
-    stored_message = place.fake.machine.status.message
-    if stored_message and (stored or is_left_alone(place.fake.machine)):
-        # The stored message knows more: the controller saw the real pods and Node, which the fleet lacks.
-        explanation = attrs.evolve(explanation, waiting=stored_message)
+    explanation = _with_stored_message(explanation, place.fake.machine, is_status_current=stored)
     if place.provider is None or place.provider not in world.providers:
         return explanation
     return _with_provider_times(explanation, world, place.provider)
+
+
+def _with_stored_message(
+    explanation: Explanation, machine: MachineView, *, is_status_current: bool
+) -> Explanation:
+    """Return the explanation with the message of the machine's status as `waiting`, if that is still valid.
+
+    The controller wrote that message from the real pods and Node, which a simulation lacks. A message that
+    the Node may not be touched, as without its consent, stays valid even in an old status.
+    """
+    message = machine.status.message
+    if message and (is_status_current or is_left_alone(machine)):
+        return attrs.evolve(explanation, waiting=message)
+    return explanation
 
 
 def _with_provider_times(explanation: Explanation, world: World, key: ProviderKey) -> Explanation:
@@ -425,26 +436,30 @@ def _with_provider_times(explanation: Explanation, world: World, key: ProviderKe
 def _with_owner_caveats(explanation: Explanation) -> Explanation:
     """Correct the texts of an explanation that depend on whether the owner is away.
 
-    `explain` does not read the Node, so its agent is simulated. If the stored condition Scheduled waits for
-    the owner, use its message, because only that message shows what the real agent has reported. A wanted
-    machine with `awayFor` that is not lent yet gets the caveat "if the owner is away".
+    `explain` does not read the Node, so it can only simulate the agent's report on the owner.
     """
     scheduled = condition(explanation.stored.conditions, reasons.SCHEDULED)
     waits_for_owner_to_leave = explanation.target.decider is Decider.OWNER and not explanation.kept_until
     if waits_for_owner_to_leave and scheduled and scheduled.reason == reasons.WAITING_FOR_OWNER:
-        why = scheduled.message
-        steps = (
-            attrs.evolve(step, text=why) if step.decider is Decider.OWNER else step
-            for step in explanation.steps
-        )
-        target = attrs.evolve(explanation.target, why=why)
-        return attrs.evolve(explanation, target=target, steps=tuple(steps), waiting=why)
-    if explanation.away_for is not None and explanation.target.up and not is_lent(explanation.stored):
+        # Only this stored message shows what the real agent has reported.
+        return _with_owner_message(explanation, scheduled.message)
+    is_about_to_be_lent = explanation.target.up and not is_lent(explanation.stored)
+    if explanation.away_for is not None and is_about_to_be_lent:
         target = attrs.evolve(explanation.target, why=f"{explanation.target.why}, if the owner is away")
         return attrs.evolve(
             explanation, target=target, waiting=awaits_agent(explanation.node, explanation.away_for.text)
         )
     return explanation
+
+
+def _with_owner_message(explanation: Explanation, message: str) -> Explanation:
+    """Return the explanation with `message` as the text of the owner's rule, the target and `waiting`."""
+    steps = tuple(
+        attrs.evolve(step, text=message) if step.decider is Decider.OWNER else step
+        for step in explanation.steps
+    )
+    target = attrs.evolve(explanation.target, why=message)
+    return attrs.evolve(explanation, target=target, steps=steps, waiting=message)
 
 
 def _end_hold_if_due(world: World, key: str, *, is_status_current: bool) -> datetime | None:
@@ -453,8 +468,7 @@ def _end_hold_if_due(world: World, key: str, *, is_status_current: bool) -> date
     This is only about a hold with `rejoin: NextWindow`, which ends when the next window opens. The result is
     None after the release, without such a hold, and if no next window is known.
 
-    Unless `is_status_current`, the machine's status may be older than `world.now`, so the window may have
-    opened already. `key` is the machine's `namespace/name`.
+    `key` is the machine's `namespace/name`. `is_status_current` says that its status applies at `world.now`.
     """
     place = world.places[key]
     machine = place.fake.machine
@@ -464,10 +478,13 @@ def _end_hold_if_due(world: World, key: str, *, is_status_current: bool) -> date
         return None
     if provider is None or provider not in world.providers:
         return None
-    search_from = world.now if is_status_current else (hold.inactive_since or hold.observed_at or world.now)
+    # With an older status, a window may have opened already. Then search from a time that the hold records.
+    recorded_at = hold.inactive_since or hold.observed_at or world.now
+    search_from = world.now if is_status_current else recorded_at
     opens = next_window(world.providers, provider, search_from)
     if opens is None or opens > world.now:
         return opens
+    # The window has opened. Release the hold in the status, and remove its copy from the annotations.
     annotations = {name: text for name, text in machine.metadata.annotations.items() if name != RECLAIM_HOLD}
     place.fake.machine = attrs.evolve(
         machine,

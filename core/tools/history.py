@@ -113,16 +113,18 @@ def history_of(machine: MachineView, at: datetime | None, outage: Unseen | None 
     now = at.replace(microsecond=0)
     up_to_now = with_stretches(record, stretches_since(record, machine.status.conditions, now, outage))
     last_window = up_to_now.windows[-1] if up_to_now.windows else None
-    # An entry with `unwatched` time is a gap in the record, and no window.
-    reaches_now = (
-        last_window is not None and last_window.end == up_to_now.counted_until and not last_window.unwatched
+    is_last_window_open = (
+        last_window is not None
+        and not last_window.unwatched  # such an entry is no window, but marks a gap in the record
+        and last_window.end == up_to_now.counted_until  # it lasts up to the latest counted instant
+        and state_of(record).is_offered
     )
     return MachineHistory(
         machine=meta.key,
         labels=meta.labels,
         windows=up_to_now.windows,
         months=up_to_now.months,
-        is_open=reaches_now and state_of(record).is_offered,
+        is_open=is_last_window_open,
     )
 
 

@@ -25,19 +25,14 @@ _BY_HAND: Final = (
 def maintain_host_services(host_root: str, kubeconfig: str | None, node_name: str, flags: list[str]) -> None:
     """Install the agent on the host as a systemd service, and repair it once a minute. Never return.
 
-    This is the main loop of the DaemonSet's pod. If the cluster's configuration names no program and no
-    trigger, the service is uninstalled. A service that a person has installed by hand is left alone. `flags`
-    are further options for `install`.
+    This is the main loop of the DaemonSet's pod. A setup is the configuration that the cluster wants on this
+    host. If it names no program and no trigger, the service is uninstalled. A service that a person has
+    installed by hand is left alone. `flags` are further options for `install`.
     """
     telemetry = Telemetry(as_json=not sys.stderr.isatty())
-    # With --while-labelled, the service uninstalls itself when the Node loses the label that selects it for
-    # the DaemonSet. This pod cannot uninstall the service then, because the pod may already have ended.
-    install_arguments = ["install", "--config", _STDIN, "--node-name", node_name, "--while-labelled", *flags]
-    if kubeconfig:
-        install_arguments += ["--kubeconfig", kubeconfig]
-    # Always install once at the start: this pod may have a new version of the agent.
-    applied_setup = None
-    stamps = None
+    applied_setup = None  # so the first setup is always applied: this pod may have a new version of the agent
+    applied_stamps = None
+    # `kubeconfig` is for the installed service. This pod finds its own access to the cluster.
     find_pod_access = functools.partial(find_access, kubeconfig=None)
     for setup in host_setups(find_pod_access, node_name, telemetry):
         by_hand = is_by_hand(service.installed_unit(host_root))
@@ -46,19 +41,37 @@ def maintain_host_services(host_root: str, kubeconfig: str | None, node_name: st
             continue
         needs_service = parse(setup.text).has_program_or_trigger
         if setup == applied_setup:
-            if not needs_service:
-                continue
-            are_files_unchanged = stamps == _stamps(host_root)
-            if are_files_unchanged and service.is_running(host_root, owner_first=setup.owner_first):
+            if not needs_service or _is_intact(host_root, applied_stamps, owner_first=setup.owner_first):
                 continue
             telemetry.log(
                 "warning", "a service of the agent was stopped, changed or removed; installing it again"
             )
-        options = ["--owner-first"] if setup.owner_first else []
-        arguments = [*install_arguments, *options] if needs_service else ["uninstall"]
+        if needs_service:
+            arguments = _install_arguments(kubeconfig, node_name, flags, owner_first=setup.owner_first)
+        else:
+            arguments = ["uninstall"]
         _call_itself(arguments, host_root, setup.text)
         applied_setup = setup
-        stamps = _stamps(host_root)
+        applied_stamps = _stamps(host_root)
+
+
+def _install_arguments(
+    kubeconfig: str | None, node_name: str, flags: list[str], *, owner_first: bool
+) -> list[str]:
+    """Return the arguments of a `5spot-agent install` that reads its `reclaim.toml` from standard input."""
+    # The DaemonSet's pod ends when the Node loses the label that the DaemonSet selects, so the pod cannot
+    # uninstall the service then. With --while-labelled, the service uninstalls itself.
+    arguments = ["install", "--config", _STDIN, "--node-name", node_name, "--while-labelled", *flags]
+    if kubeconfig:
+        arguments += ["--kubeconfig", kubeconfig]
+    if owner_first:
+        arguments.append("--owner-first")
+    return arguments
+
+
+def _is_intact(host_root: str, applied_stamps: list[object] | None, *, owner_first: bool) -> bool:
+    """Whether the agent's services run, and its files are as they were after the last installation."""
+    return applied_stamps == _stamps(host_root) and service.is_running(host_root, owner_first=owner_first)
 
 
 def _stamps(host_root: str) -> list[object]:

@@ -115,35 +115,46 @@ def next_installation(old: Installation | None, given: Given, file: bytes | None
     is kept. Otherwise only the given settings change.
 
     Raises:
-        FivespotError: a generated list would replace a file that somebody else has written.
+        FivespotError: the list of --program or --on-unlock would replace a file that a person has written.
     """
     was_installed_by_pod = old is not None and old.is_installed_by_pod
     if given.is_generated and file and not is_installed_file(file):
-        other_remedy = (
-            "" if was_installed_by_pod else ", or edit it and run `install` without --program and --on-unlock"
-        )
-        raise FivespotError(
-            f"{DEFAULT_PATH} was edited, or not written by --program, so nothing was changed; "
-            f"delete it{other_remedy}"
-        )
-    text = given.text
-    if text is None:
-        # No list is given. Use the file at the default path of --config, or else the host's file.
-        text = file if given.default_text is None else given.default_text
-    is_run_by_pod = _OF_THE_POD in given.options  # only the DaemonSet's pod passes this option
-    takes_over_from_pod = was_installed_by_pod and not is_run_by_pod
-    if old is None or given.text is not None:
-        old = Installation(text=None)  # no earlier setting is kept
-    elif takes_over_from_pod and text == file:
-        # The pod has copied the machine's program list into the file, and will no longer update it.
-        # Without a list of its own, the agent follows the machine's spec.
-        text = None
+        raise _edited_file_error(was_installed_by_pod=was_installed_by_pod)
+    no_settings = Installation(text=None)
+    kept = old if old is not None and given.text is None else no_settings
     return Installation(
-        text=text,
-        owner_first=old.owner_first if given.owner_first is None else given.owner_first,
-        options={**kept_options(old.options, given.options), **given.options},
-        proxy=given.proxy or old.proxy,
+        text=_next_program_list(given, file, was_installed_by_pod=was_installed_by_pod),
+        owner_first=kept.owner_first if given.owner_first is None else given.owner_first,
+        options={**kept_options(kept.options, given.options), **given.options},
+        proxy=given.proxy or kept.proxy,
     )
+
+
+def _edited_file_error(*, was_installed_by_pod: bool) -> FivespotError:
+    """Return the error with which `install` refuses to overwrite a `reclaim.toml` that a person wrote."""
+    other_remedy = (
+        "" if was_installed_by_pod else ", or edit it and run `install` without --program and --on-unlock"
+    )
+    return FivespotError(
+        f"{DEFAULT_PATH} was edited, or not written by --program, so nothing was changed; "
+        f"delete it{other_remedy}"
+    )
+
+
+def _next_program_list(given: Given, host_file: bytes | None, *, was_installed_by_pod: bool) -> bytes | None:
+    """Return the agent's own `reclaim.toml` after `install`; None if it will follow its machine's spec.
+
+    The first of these sources that exists applies: the list in the arguments (`given.text`), the file at the
+    default path of --config (`given.default_text`), and the host's present file.
+    """
+    if given.text is not None:
+        return given.text
+    found_file = host_file if given.default_text is None else given.default_text
+    is_run_by_pod = _OF_THE_POD in given.options  # only the DaemonSet's pod passes this option
+    if was_installed_by_pod and not is_run_by_pod and found_file == host_file:
+        # The file is the pod's copy of the machine's list, and the pod will no longer update it.
+        return None
+    return found_file
 
 
 def kept_options(options: Mapping[str, str], given: Iterable[str]) -> dict[str, str]:
@@ -203,11 +214,12 @@ def _list_losses(old: AgentConfig, new: AgentConfig) -> Iterator[str]:
     lost_programs = _uncovered_entries(old, new, exception=False)
     if lost_programs:
         yield f"the agent no longer looks for {lost_programs}"
-    new_exceptions = _uncovered_entries(new, old, exception=True) if old.has_program_or_trigger else ""
-    if new_exceptions:
+    # An exception names a program to ignore. It weakens nothing if the old configuration looked for nothing.
+    if old.has_program_or_trigger and (new_exceptions := _uncovered_entries(new, old, exception=True)):
         yield f"the agent has new exceptions, which never take the machine back: {new_exceptions}"
     for trigger in old.triggers:
-        is_set_on_node = bool(trigger.annotation)  # by the controller, whatever the configuration says
+        # The controller switches some triggers on by an annotation of the Node. A new file cannot drop those.
+        is_set_on_node = bool(trigger.annotation)
         if trigger not in new.triggers and not is_set_on_node:
             yield f"{trigger.event} no longer takes the machine back; to keep that, add {trigger.option}"
     if old.scope is Scope.ALL and new.scope is not Scope.ALL:

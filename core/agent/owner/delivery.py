@@ -61,12 +61,15 @@ def _was_plain_node_lent(match: Match, node: NodeState, match_age: float) -> boo
     """
     if node.lent_seconds is None or node.lent_seconds < 0:
         return True
-    loan_id_at_match = match.uid
-    # If the Node was open but had no `lent_since` yet, its loan id was just its uid.
-    was_loan_known = loan_id_at_match in {node.loan_id, node.uid}
+    loan_id_at_match = match.uid  # from the agent's last read of the Node before the match
+    # `node.uid` counts too: it is the loan id of an open Node that has no `lent_since` yet.
+    if loan_id_at_match in {node.loan_id, node.uid}:
+        return True
+    # The agent had not seen this loan, so compare the ages of the match and of the loan.
+    if match_age <= _IN_DOUBT:
+        return True  # too close to tell, because the controller's clock may be ahead
     longest_loan_age = node.lent_seconds + _ROUNDING  # the API server rounds its times to seconds
-    # A match of the last `_IN_DOUBT` seconds always counts, because the controller's clock may be ahead.
-    return was_loan_known or match_age <= max(_IN_DOUBT, longest_loan_age)
+    return match_age <= longest_loan_age
 
 
 def _did_node_exist(match: Match, node: NodeState, match_age: float) -> bool:
@@ -89,16 +92,18 @@ def awaits_kubelet(
 ) -> bool:
     """Whether a cause to request the host (`match`) should wait until the kubelet reports the new boot id.
 
-    The agent writes no request to a Node whose ids differ from the host's, as the boot id does after a
-    reboot. The wait lasts at most `_KUBELET_START` seconds, from the match or from `online_since`, whichever
-    is later. `online_since` is the uptime at which the API server became reachable, for the kubelet too.
+    The agent writes no request to a Node whose ids differ from the host's. After a reboot, the Node has the
+    old boot id until the kubelet updates it.
+
+    The wait lasts at most `_KUBELET_START` seconds. It counts from the match, or from `online_since` if that
+    is later: the uptime at which the API server became reachable. Before that, the kubelet could not report.
     """
     if node.is_closed_and_idle:  # a request would end no pods
         return False
     identity_after_report = attrs.evolve(node.identity, boot_id=host.boot_id)
-    # If the ids would differ even with the new boot id, waiting is useless. The name is only for a message.
+    # `name` only appears in the problem's text, which is not used here.
     is_other_host = bool(identity_problem(name="", host=host, node=identity_after_report))
-    if is_other_host:
+    if is_other_host:  # the ids would differ even with the new boot id, so waiting is useless
         return False
     seconds_waited = uptime - max(match.uptime, online_since)
     return seconds_waited < _KUBELET_START

@@ -62,21 +62,33 @@ def ending_lines(processes: Sequence[HostProcess], enabled_service: str) -> list
     service = kubelet_services.pop() if kubelet_services else enabled_service
     if not service:
         return []
-    undo = [
-        "Tell your IT department. When you no longer need the machine, restart it, or type:",
-        f"  sudo systemctl start {service}",
-    ]
-    if not pod_cgroups and any(is_pod_cgroup(process.cgroup) for process in processes):
-        # Pods run, but in no control group that is certainly the kubelet's. So there is no kill command to
-        # offer, and stopping only the kubelet would end no pod.
-        return [] if running_services else [f"{service} is stopped.", *undo]
-    if not pod_cgroups and not running_services:
-        return [f"{service} is stopped, and no pod runs, so the machine is yours.", *undo]
+    if pod_cgroups:
+        return _stop_lines(service, pod_cgroups)
+    # Any pod that runs now is in a cgroup that may be the owner's, so no kill command is offered for it.
+    has_pods = any(is_pod_cgroup(process.cgroup) for process in processes)
+    if not running_services:
+        state = "is stopped." if has_pods else "is stopped, and no pod runs, so the machine is yours."
+        return [f"{service} {state}", *_undo_lines(service)]
+    if has_pods:
+        return []  # stopping only the kubelet would end no pod
+    return _stop_lines(service, pod_cgroups=())
+
+
+def _stop_lines(service: str, pod_cgroups: Sequence[_Group]) -> list[str]:
+    """Return how to stop the kubelet's unit `service`, kill the pods in `pod_cgroups`, and undo that."""
     return [
         "If the other people's work goes on, end it like this. Your own programs and containers stay:",
         f"  sudo systemctl stop {service}",
         *(f"  {_kill_command(group)}" for group in pod_cgroups),
-        *undo,
+        *_undo_lines(service),
+    ]
+
+
+def _undo_lines(service: str) -> list[str]:
+    """Return the lines that tell the owner how to start the kubelet's unit `service` again."""
+    return [
+        "Tell your IT department. When you no longer need the machine, restart it, or type:",
+        f"  sudo systemctl start {service}",
     ]
 
 

@@ -64,26 +64,33 @@ def _deletion_times(
 ) -> tuple[PodEndCause, list[tuple[PodView, datetime]]]:
     """Return why the pods of an absent host are ended, and each running pod with the time of its deletion.
 
-    If the host has announced a suspend or a shutdown, the pods are due at once, apart from a back-off. If the
-    host is only unreachable, each pod is due shortly before its toleration ends. Kubernetes would then delete
-    the pod with a longer grace period, and a kubelet keeps the first grace period that it sees.
+    If the agent of a lent host has announced a suspend or a shutdown, the pods are due at once, apart from a
+    back-off. Otherwise pods are due only if the Node is unreachable.
     """
     spec = context.machine.spec
     if announces_stop(node) and context.loan_goes_on and spec is not None and spec.has_agent:
-        # `stop_times` leaves out jumps of the wall clock. Add them (`clock_set_by`) to get wall-clock times.
-        return PodEndCause.HOST_STOPS, [
-            (pod, add_clamped(at, context.obs.clock_set_by)) for pod, at in stop_times(context)
-        ]
+        clock_jump = context.obs.clock_set_by  # `stop_times` ignores this jump of the wall clock
+        wall_clock_times = [(pod, add_clamped(at, clock_jump)) for pod, at in stop_times(context)]
+        return PodEndCause.HOST_STOPS, wall_clock_times
+    return PodEndCause.HOST_SILENT, _times_if_unreachable(context, node)
+
+
+def _times_if_unreachable(context: ReconcileContext, node: NodeView) -> list[tuple[PodView, datetime]]:
+    """Return the pods to delete from an unreachable Node, each with a time just before its toleration ends.
+
+    When the toleration ends, Kubernetes deletes the pod with a longer grace period than ours. Our deletion
+    must come first, because a kubelet keeps the first grace period that it sees.
+    """
     silent_since = _silent_since(node)
     if silent_since is None:
-        return PodEndCause.HOST_SILENT, []
+        return []
     times = []
     for pod in context.pods:
         if has_to_go(pod) and not pod.deleting:
             tolerated_until = _toleration_end(pod, silent_since)
             if tolerated_until is not None:
                 times.append((pod, add_clamped(tolerated_until, -_HEAD_START)))
-    return PodEndCause.HOST_SILENT, times
+    return times
 
 
 def _toleration_end(pod: PodView, since: datetime) -> datetime | None:

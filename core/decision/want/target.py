@@ -102,8 +102,9 @@ def with_kill_switch_of_host(obs: Observation, now: datetime) -> Observation:
     """Return the observation with the kill switch on, if another machine with the same host has it on.
 
     The kill switch frees the host, whichever machine lends it. `obs.host_killed_by` names that other machine.
-    The field is cleared if this machine's own kill switch is on, or if this machine is already out because it
-    has a hold or is disabled. Status then reports this machine's own reason.
+
+    If this machine has its own reason to be out, `host_killed_by` is cleared instead, so that the status
+    reports that reason: its own kill switch; or, while it is not lent, a hold or `enabled: false`.
     """
     machine = obs.machine
     if not obs.host_killed_by:
@@ -140,6 +141,7 @@ def facts_of(
     status = obs.machine.status
     reference = obs.machine.intent.schedule
     verdict = verdict_of(obs.provider, reference)
+    # When the stored status expects the host to be lent or given back next.
     announced_change = status.next_activation or status.next_cleanup
     schedule_status = spot_schedule(
         verdict,
@@ -150,8 +152,8 @@ def facts_of(
         due=announced_change,
         window=policy.unsteady_window,
     )
-    # If the provider has never answered, a lent host stays lent. The exceptions are a host whose removal has
-    # begun, and a host that only an override has lent.
+    # `stays_lent` replaces the answer of a provider that has never answered: a lent host stays lent, unless
+    # its removal has begun or only an override has lent it.
     stays_lent = lent and status.shutdown is None and not decided_by_override(status)
     schedule = effective_answer(verdict, schedule_status, machine_exists=stays_lent)
     override = override_of(obs.machine.metadata.annotations)

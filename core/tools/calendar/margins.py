@@ -1,6 +1,6 @@
 """Time before and after sessions or events, and the schedule that is open while an exchange is closed."""
 
-from datetime import timedelta
+from datetime import date, timedelta
 from typing import Final
 
 import attrs
@@ -44,7 +44,9 @@ class Margins:
 
 
 def around_sessions(calendar: SessionCalendar, margins: Margins, *, active: bool) -> SessionCalendar:
-    """Return a calendar that is open during the sessions and margins; if not `active`, at all other times.
+    """Return a calendar that is open during an exchange's sessions, each extended by the margins.
+
+    If `active` is false, return the opposite: a calendar that is open at all other times.
 
     Raises:
         InvalidSpec: the resulting calendar would never be open.
@@ -52,15 +54,7 @@ def around_sessions(calendar: SessionCalendar, margins: Margins, *, active: bool
     if active and not margins:
         return calendar
     zone = calendar.zone
-    sessions = dict(calendar.sessions)
-    # The calendar covers the days from `first` to `last`, but the margins of the two adjacent days may reach
-    # into that range. If such a day has no entry, copy the sessions of the nearest same weekday in the range.
-    for day, shift in ((calendar.first - _DAY, -_WEEK), (calendar.last + _DAY, _WEEK)):
-        same_weekday = day - shift
-        assumed_sessions = tuple(
-            (start + shift, end + shift) for start, end in sessions.get(same_weekday, ())
-        )
-        sessions.setdefault(day, assumed_sessions)
+    sessions = _sessions_with_adjacent_days(calendar)
     open_by_day = {}
     for day in days(calendar.first, calendar.last):
         nearby_sessions = (
@@ -77,3 +71,24 @@ def around_sessions(calendar: SessionCalendar, margins: Margins, *, active: bool
         remedy = "the sessions and their margins leave no time; take shorter margins, or another exchange"
         raise InvalidSpec("during", "closed", remedy)
     return attrs.evolve(calendar, sessions=open_by_day)
+
+
+def _sessions_with_adjacent_days(calendar: SessionCalendar) -> dict[date, tuple[Interval, ...]]:
+    """Return the calendar's sessions by day, also for the day before its first and the day after its last.
+
+    The margins of those two days may reach into the calendar. If the sessions of such a day are unknown,
+    assume those of the nearest same weekday in the calendar.
+    """
+    sessions = dict(calendar.sessions)
+
+    def assume_like(day: date, model_day: date) -> None:
+        """Unless `day` has an entry, give it the sessions of `model_day`, moved to `day`."""
+        shift = day - model_day
+        moved = tuple((start + shift, end + shift) for start, end in sessions.get(model_day, ()))
+        sessions.setdefault(day, moved)
+
+    day_before = calendar.first - _DAY
+    day_after = calendar.last + _DAY
+    assume_like(day_before, model_day=day_before + _WEEK)
+    assume_like(day_after, model_day=day_after - _WEEK)
+    return sessions

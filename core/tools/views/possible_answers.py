@@ -1,6 +1,6 @@
 """The answers that providers may give if no simulation can compute them: queries, and third parties."""
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Final, NamedTuple
 
 import attrs
@@ -56,25 +56,32 @@ def scenarios(old: Fleet, new: Fleet) -> Iterator[Scenario]:
     only some of their combinations are yielded.
     """
     unknowns = _unknowns_by_machine(old, new)
-    # Answers on which the same machine depends get different bit positions, so they vary independently.
-    bits = _assign_bits(unknowns.values())
-    if not bits:
-        return
-    bit_count = min(max(bits.values()) + 1, MAX_COMBINED_UNKNOWNS)
-    # Each unknown answer reads its value from its bit of `combination`. Bits beyond the limit wrap around.
-    for combination in reversed(range(2**bit_count)):
-        answers = {
-            unknown: bool((combination >> (bit % MAX_COMBINED_UNKNOWNS)) & 1) for unknown, bit in bits.items()
-        }
+    for answers in _answer_combinations(unknowns.values()):
         # A provider whose spec was edited has a second, separate answer, which applies in the new fleet.
         before = {unknown.key: active for unknown, active in answers.items() if not unknown.edited}
         after = before | {unknown.key: active for unknown, active in answers.items() if unknown.edited}
         yield Scenario(
-            old=_with_assumed_answers(old, before, machines=unknowns),
-            new=_with_assumed_answers(new, after, machines=unknowns),
+            old=_with_assumed_answers(old, before, machine_keys=unknowns.keys()),
+            new=_with_assumed_answers(new, after, machine_keys=unknowns.keys()),
             unknowns=unknowns,
             answers=answers,
         )
+
+
+def _answer_combinations(
+    unknowns_of_machines: Iterable[frozenset[UnknownAnswer]],
+) -> Iterator[dict[UnknownAnswer, bool]]:
+    """Yield assumed values for all unknown answers, until each machine has had all its combinations.
+
+    A binary number counts down from all ones, and each unknown answer takes its value from one of the bits.
+    The number has at most `MAX_COMBINED_UNKNOWNS` bits, so a machine with more answers misses combinations.
+    """
+    bits = _assign_bits(unknowns_of_machines)
+    if not bits:
+        return
+    bit_count = min(max(bits.values()) + 1, MAX_COMBINED_UNKNOWNS)
+    for number in reversed(range(2**bit_count)):
+        yield {unknown: bool((number >> (bit % MAX_COMBINED_UNKNOWNS)) & 1) for unknown, bit in bits.items()}
 
 
 def _unknowns_by_machine(old: Fleet, new: Fleet) -> dict[str, frozenset[UnknownAnswer]]:
@@ -90,21 +97,29 @@ def _unknowns_by_machine(old: Fleet, new: Fleet) -> dict[str, frozenset[UnknownA
         if provider.key in old_specs and old_specs[provider.key] != provider_spec(provider)
     }
     unknowns: dict[str, frozenset[UnknownAnswer]] = {}
-    for fleet, edited_in_fleet in ((old, set[ProviderKey]()), (new, edited)):
-        providers = Providers(fleet.providers)
-        by_provider: dict[ProviderKey, set[UnknownAnswer]] = {}
-        for machine in fleet.machines:
-            key = machine.provider_key
-            if key is None:
-                continue
-            if key not in by_provider:
-                uncomputed = _uncomputed_providers(key, providers)
-                by_provider[key] = {
-                    UnknownAnswer(each, edited=each in edited_in_fleet) for each in uncomputed
-                }
-            if by_provider[key]:
-                unknowns[machine.key] = unknowns.get(machine.key, frozenset()) | by_provider[key]
+    for machine_key, answers in (*_machine_unknowns(old, edited=()), *_machine_unknowns(new, edited=edited)):
+        unknowns[machine_key] = unknowns.get(machine_key, frozenset()) | answers
     return unknowns
+
+
+def _machine_unknowns(
+    fleet: Fleet, edited: Collection[ProviderKey]
+) -> Iterator[tuple[str, set[UnknownAnswer]]]:
+    """Yield the key of each machine that depends on unknown answers, together with those answers.
+
+    The answer of a provider in `edited` is marked as the answer after an edit of the provider's spec.
+    """
+    providers = Providers(fleet.providers)
+    by_provider: dict[ProviderKey, set[UnknownAnswer]] = {}  # a cache: many machines share a provider
+    for machine in fleet.machines:
+        key = machine.provider_key
+        if key is None:
+            continue
+        if key not in by_provider:
+            uncomputed = _uncomputed_providers(key, providers)
+            by_provider[key] = {UnknownAnswer(each, edited=each in edited) for each in uncomputed}
+        if by_provider[key]:
+            yield machine.key, by_provider[key]
 
 
 def _assign_bits(unknowns_of_machines: Iterable[frozenset[UnknownAnswer]]) -> dict[UnknownAnswer, int]:
@@ -145,12 +160,9 @@ def _uncomputed_providers(root: ProviderKey, providers: Providers) -> Iterator[P
 
 
 def _with_assumed_answers(
-    fleet: Fleet, answers: Mapping[ProviderKey, bool], machines: Mapping[str, object]
+    fleet: Fleet, answers: Mapping[ProviderKey, bool], machine_keys: Collection[str]
 ) -> Fleet:
-    """Return the fleet with `answers` in its providers' statuses, reduced to some machines.
-
-    The keys of `machines` say which machines stay; its values are ignored.
-    """
+    """Return the fleet with `answers` in its providers' statuses, and only the machines in `machine_keys`."""
     providers = {each.key: each for each in fleet.providers}
     for key, active in answers.items():
         kind, namespace, name = key
@@ -161,6 +173,6 @@ def _with_assumed_answers(
         if known is not None:
             providers[key] = attrs.evolve(known, body={**known.body, "status": {"active": active}})
     return Fleet(
-        machines=tuple(each for each in fleet.machines if each.key in machines),
+        machines=tuple(each for each in fleet.machines if each.key in machine_keys),
         providers=tuple(providers.values()),
     )

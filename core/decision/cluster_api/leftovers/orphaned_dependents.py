@@ -4,7 +4,7 @@ Delete them only after a live read has shown that the Machine is gone, and the i
 its provider needs the Machine and the bootstrap data to clean up the host.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 
 import attrs
 
@@ -42,8 +42,8 @@ def next_leftover(
     Only objects for which `is_leftover` returns true are considered. With `must_not_delete`, as during a
     pause, nothing is deleted. If an object could not be read, the result only says why, in `unknown`.
     """
-    # The order of deletion is Machine, infrastructure, bootstrap. Before an object is deleted, live reads
-    # must confirm that the missing objects before it are really gone.
+    # The order of deletion is Machine, infrastructure, bootstrap. Collect the objects that seem to be gone,
+    # beginning with the Machine (`context.capi`). A live read must confirm each before a later deletion.
     missing_earlier_parts: dict[Part, object] = {Part.MACHINE: context.capi}
     for role, part, known in (
         (Role.INFRASTRUCTURE, Part.INFRASTRUCTURE, context.infrastructure),
@@ -55,14 +55,26 @@ def next_leftover(
         if view is None:
             missing_earlier_parts[part] = known
         elif is_leftover(role, view):
-            kind_and_name = f"{view.kind} {view.metadata.name}"
             if view.metadata.deleting or must_not_delete:
-                return Remains(what=kind_and_name)
-            # `gone` is true only after a live read; a cache that lacks the object is no proof.
-            parts_to_read = tuple(
-                earlier_part for earlier_part, seen in missing_earlier_parts.items() if not gone(seen)
-            )
-            if parts_to_read:
-                return Remains(what=kind_and_name, parts_to_read=parts_to_read)
-            return Remains(what=kind_and_name, groups=(required(Delete(role=role, target=reference(view))),))
+                return Remains(what=_kind_and_name(view))
+            return _deletion_once_confirmed(role, view, missing_earlier_parts)
     return None
+
+
+def _deletion_once_confirmed(
+    role: Role, leftover: DependentView, missing_earlier_parts: Mapping[Part, object]
+) -> Remains:
+    """Return the deletion of `leftover`, or else the live reads that have to come first.
+
+    `missing_earlier_parts` has the observation of each object that must be gone before `leftover` is deleted.
+    """
+    what = _kind_and_name(leftover)
+    # `gone` is true only after a live read; a cache that lacks the object is no proof.
+    unconfirmed = tuple(part for part, observed in missing_earlier_parts.items() if not gone(observed))
+    if unconfirmed:
+        return Remains(what=what, parts_to_read=unconfirmed)
+    return Remains(what=what, groups=(required(Delete(role=role, target=reference(leftover))),))
+
+
+def _kind_and_name(view: DependentView) -> str:
+    return f"{view.kind} {view.metadata.name}"
