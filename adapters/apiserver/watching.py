@@ -125,9 +125,10 @@ class Stream:
             wake_at = min(deadline, bookmark_at) if self._bookmarks else deadline
             wait_seconds = wake_at - loop.time()
             try:
-                # In Python 3.11, `wait_for` loses a cancellation that comes together with an item.
+                # Avoid `asyncio.wait_for`: in Python 3.11, it loses a cancellation that arrives with an item.
                 async with asyncio.timeout(None if wait_seconds == float("inf") else wait_seconds):
-                    await asyncio.sleep(0)  # a full queue must not keep the time-out from firing
+                    # `get` does not yield while the queue has items. Yield here, to let the time-out fire.
+                    await asyncio.sleep(0)
                     queued = await self._queue.get()
             except TimeoutError:
                 if loop.time() >= deadline:

@@ -36,48 +36,66 @@ def unify_types(calendar: Any, zone: tzinfo) -> None:
 
 
 def _unify_edges(event: Any, home: tzinfo) -> None:
-    """Make DTSTART and DTEND dates in an event that is marked all-day; else give their times a zone.
+    """Normalise DTSTART and DTEND: they become dates if the event is marked all-day; else times get a zone.
 
-    `home` is the zone for values without one. A DURATION beside a DTEND is dropped.
+    `home` is the time zone for times that have no zone. If the event has a DTEND, its DURATION is dropped.
     """
     edges = [event[name] for name in ("DTSTART", "DTEND") if name in event]
     if "DTEND" in event:
         event.pop("DURATION", None)
-    for edge, day_of_edge in zip(edges, (day_meant, end_meant), strict=False):
+    # `day_meant` converts the start to a date, and `end_meant` the end. DTEND may be missing.
+    for edge, to_date in zip(edges, (day_meant, end_meant), strict=False):
         if is_marked_all_day(event):
-            edge.dt = day_of_edge(edge.dt, home)
+            edge.dt = to_date(edge.dt, home)
         elif isinstance(edge.dt, datetime):
-            edge.dt = instant_meant(edge.dt, home, time())
+            edge.dt = instant_meant(edge.dt, home, clock=time())
 
 
 def _unify_series(event: Any, start: date, home: tzinfo) -> None:
     """Give EXDATE, RDATE, RECURRENCE-ID and each rule's UNTIL the type of the series' start.
 
-    The type is a date, or a time with a zone. `home` is the zone for values without one. An UNTIL that is
-    only a date includes its whole day.
+    The type is a date, or a time with a zone. `home` is the time zone to assume if `start` has no zone.
     """
-
-    def like_start(at: date, clock: time | None = None) -> date:
-        if isinstance(start, datetime):
-            return instant_meant(at, start.tzinfo or home, clock or start.time())
-        return day_meant(at, home)
-
-    for name in ("EXDATE", "RDATE", "RECURRENCE-ID"):
-        # An EXDATE that is a date excludes all occurrences of its day. The iCalendar libraries wrongly also
-        # exclude an occurrence at that date's midnight in UTC, so a time is safer. But if occurrences begin
-        # at various times of day, no single time excludes them all, and the date has to stay.
-        keeps_dates = name == "EXDATE" and has_other_times(event)
-        type_to_convert = datetime if keeps_dates else date  # `date` includes its subclass `datetime`
-        for line in property_values(event, name):
-            for value in getattr(line, "dts", [line]):  # EXDATE and RDATE have a list of values, `dts`
-                if isinstance(value.dt, type_to_convert):
-                    value.dt = like_start(value.dt)
+    # For an EXDATE that is a date, the iCalendar libraries wrongly also exclude an occurrence at that date's
+    # midnight in UTC. So convert it to a time, unless one time cannot exclude all occurrences of the day.
+    _unify_property(event, "EXDATE", start, home, keep_dates=has_other_times(event))
+    _unify_property(event, "RDATE", start, home)
+    _unify_property(event, "RECURRENCE-ID", start, home)
     for rule in property_values(event, "RRULE"):
-        for until in rule.pop("UNTIL", []):
+        _unify_until(rule, start, home)
+
+
+def _unify_property(event: Any, name: str, start: date, home: tzinfo, *, keep_dates: bool = False) -> None:
+    """Give each value of the event's property `name` the type of the series' `start`: date or time.
+
+    With `keep_dates`, convert only the values that are times.
+    """
+    type_to_convert = datetime if keep_dates else date  # `date` includes its subclass `datetime`
+    for line in property_values(event, name):
+        for value in getattr(line, "dts", [line]):  # EXDATE and RDATE have a list of values, `dts`
+            if isinstance(value.dt, type_to_convert):
+                value.dt = _like_start(value.dt, start, home)
+
+
+def _unify_until(rule: Any, start: date, home: tzinfo) -> None:
+    """Give an RRULE's UNTIL the type of the series' `start`. A date includes its whole day."""
+    for until in rule.pop("UNTIL", []):
+        if until.year == date.max.year:
             # Programs write the year 9999 for "no end". Drop such an UNTIL: a change of zone could overflow.
-            if until.year < date.max.year:
-                last = like_start(until, clock=time(23, 59, 59))
-                rule["UNTIL"] = [last.astimezone(UTC) if isinstance(last, datetime) else last]
+            continue
+        last = _like_start(until, start, home, time_of_day=time(23, 59, 59))
+        rule["UNTIL"] = [last.astimezone(UTC) if isinstance(last, datetime) else last]
+
+
+def _like_start(value: date, start: date, home: tzinfo, time_of_day: time | None = None) -> date:
+    """Return `value` as a time with a zone if `start` is a time, and otherwise as a date.
+
+    A date that becomes a time gets `time_of_day`, by default the time of day of `start`. `home` is the time
+    zone to assume if `start` has no zone.
+    """
+    if isinstance(start, datetime):
+        return instant_meant(value, start.tzinfo or home, time_of_day or start.time())
+    return day_meant(value, home)
 
 
 def has_other_times(event: Any) -> bool:

@@ -33,14 +33,15 @@ class FileSet:
         """Write the new files beside the old ones, and keep the old ones under a second name.
 
         Raises:
-            OSError: a file cannot be changed. The error has its name.
+            OSError: a file cannot be changed. The error has that file's path.
         """
         for path, new in self._wanted.items():
             try:
                 remove_leftovers(path)
-                if new:
+                if new:  # None means that `commit` deletes the file
+                    content, mode = new
                     _make_folder(path.parent)
-                    stage_file(path, *new)
+                    stage_file(path, content, mode)
                 if path in self._existing:
                     _back_up(path)
             except OSError as error:
@@ -55,14 +56,14 @@ class FileSet:
                 path.unlink(missing_ok=True)
 
     def revert(self) -> None:
-        """Put the old files back, also after a part of `commit`."""
+        """Put the old files back, and delete the added files. This also works if `commit` stopped halfway."""
         for path, new in self._wanted.items():
             if path not in self._existing:
                 path.unlink(missing_ok=True)
                 continue
-            # `commit` moves the staged file into place. If that is still there, the old file is untouched.
-            is_still_old = new is not None and staged_path(path).exists()
-            if not is_still_old:
+            is_planned_deletion = new is None
+            # `commit` replaces the old file by moving the staged file, so the staged file is gone afterwards.
+            if is_planned_deletion or not staged_path(path).exists():
                 backup_path(path).replace(path)
 
     def close(self) -> None:

@@ -61,26 +61,28 @@ class Originals:
     def _parse_row(self, row: object) -> tuple[Setting, int | None]:
         """Return the setting and its original value in one row of the file.
 
-        Raise ValueError if the setting's path could lead out of the control groups. If `_known` limits the
-        settings, also raise it for any other setting, and for a row without a value.
+        Raise ValueError if the setting's path could lead out of the control groups. If this instance accepts
+        only the settings in `_known`, also raise it for any other setting, and for the value None.
         """
-        party, group, name, value = require_type(row, list)
+        party, group, name, value = require_type(row, list)  # `party`: the pods, or the owner
         setting = Setting(Party(party), require_type(group, str), require_type(name, str))
         parts = [*os.fsencode(group).split(b"/"), os.fsencode(name)]
-        if group.startswith("/") or not all(map(_NAME.fullmatch, parts)):
+        stays_in_control_groups = not group.startswith("/") and all(map(_NAME.fullmatch, parts))
+        if not stays_in_control_groups:
             raise ValueError(setting)
         if self._known is not None and (setting not in self._known or value is None):
             raise ValueError(setting)
         return setting, None if value is None else require_type(value, int)
 
     def apply(self, planned: Changes, write: Callable[[Setting, int | None], object]) -> Values:
-        """Write the planned kernel settings with `write`, and return them.
+        """Write each kernel setting of `planned.writes` with `write`, and return `planned.writes`.
 
-        `planned.originals` are the values to restore later. They are stored in the file, so that a later
+        `planned.originals` are the values to restore later. They replace the file's content, so that a later
         process can restore them, too.
 
         Raises:
-            FivespotError: a value is refused. The others are written, and all originals are kept.
+            FivespotError: a write has failed. The other settings are still written, and the file keeps the
+                earlier originals as well as the planned originals.
         """
         # Store the original values first: this process may be killed after any write.
         self._store({**self.values, **planned.originals})

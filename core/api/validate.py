@@ -94,6 +94,7 @@ def _problems_of_fields(
             errors.append(InvalidSpec(json_path(path, name), None, remedy))
     for name, item in value.items():
         check = children.get(name)
+        # A forbidden field is not reported as unknown, because a rule of the schema refuses it.
         if check is None and name not in schema.bounds.forbidden:
             errors.append(InvalidSpec(json_path(path, name), item, advice.for_unknown(name, schema, value)))
         elif check is not None and item is not None:
@@ -109,16 +110,20 @@ def _refused_by(rule: Rule, value: Any, path: str) -> InvalidSpec:
 
 
 def _duplicate_entries(bounds: Bounds, value: Any, path: str) -> Iterator[InvalidSpec]:
-    """Yield a problem for each entry of a list that has the same `map_keys` as an earlier entry."""
+    """Yield a problem for each entry of a list whose key fields equal those of an earlier entry.
+
+    `bounds.map_keys` names the key fields, which identify an entry.
+    """
     if not bounds.map_keys:
         return
     seen = set()
     for index, item in enumerate(value):
-        key = tuple(item.get(name) for name in bounds.map_keys) if isinstance(item, Mapping) else ()
+        if not isinstance(item, Mapping):
+            continue  # the type check refuses this entry
+        key = tuple(item.get(name) for name in bounds.map_keys)
         if not all(isinstance(part, str) for part in key):
-            continue  # the type check refuses it
-        # The key is empty if the entry is no mapping.
-        if key and key in seen:
+            continue  # the check of the entry's fields refuses this key
+        if key in seen:
             names = " and ".join(bounds.map_keys)
             yield InvalidSpec(json_path(path, index), item, f"each {names} may occur once")
         seen.add(key)

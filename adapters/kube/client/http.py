@@ -315,8 +315,9 @@ class Transport:
 async def _time_limit(fence: Fence) -> AsyncIterator[None]:
     """End the block with TimeoutError after REQUEST_TIMEOUT, or earlier if the leadership ends.
 
-    `fence` returns the seconds of leadership that are left, or raises LeadershipLost. It is called again
-    after those seconds, because the Lease may have been renewed. So a write can wait for a slow webhook.
+    `fence` returns the seconds of leadership that are left, or raises LeadershipLost. After those seconds, a
+    timer calls `fence` again, because the Lease may have been renewed. So a slow request, such as a write
+    that waits for a webhook, can use all of REQUEST_TIMEOUT while this process leads.
     """
     loop = asyncio.get_running_loop()
     timer: asyncio.TimerHandle
@@ -328,7 +329,7 @@ async def _time_limit(fence: Fence) -> AsyncIterator[None]:
             timer = loop.call_later(min(REQUEST_TIMEOUT, fence()), check)
         except LeadershipLost:
             if not limit.expired():
-                limit.reschedule(loop.time())
+                limit.reschedule(loop.time())  # makes the time-out below expire now
 
     timer = loop.call_later(min(REQUEST_TIMEOUT, fence()), check)
     try:

@@ -114,7 +114,7 @@ class Watcher:
 
         A scan reads the processes that already run. It advances by only one process, so that it does not
         delay the kernel's events: a program may run for only a millisecond. If the kernel has dropped events,
-        the decision asks for a scan of all processes instead.
+        report the loss to the decision, which then asks for a scan of all processes.
         """
         source = self._detector.source
         try:

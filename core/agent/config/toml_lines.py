@@ -44,7 +44,11 @@ class _LineFinder:
         self._in_table = False
 
     def read(self, kind: str | None, content: str) -> None:
-        """Take the next token. `kind` is the name of its group in `_TOKEN`."""
+        """Process the next token of the TOML text, and record the line if a key or a list's entry begins.
+
+        `content` is the token's text. `kind` is the name of its group in `_TOKEN`: "bare" is an unquoted
+        word, and "mark" is a bracket, a comma or `=`.
+        """
         if kind == "newline" and self._open_brackets == 0:
             self._key = None
             self._in_value = False
@@ -70,13 +74,13 @@ class _LineFinder:
     def _read_mark_in_value(self, mark: str) -> None:
         """Take a punctuation mark after a key's `=`: track the depth of brackets, and count the entries."""
         if mark in "[{":
-            self._record_if_entry()  # a list in the list is an entry
+            self._record_if_entry()  # a nested list or table is an entry of the key's list
             self._open_brackets += 1
         elif mark in "]}":
             self._open_brackets -= 1
-        if self._open_brackets == 0:
+        if self._open_brackets == 0:  # the key's list has ended
             self._entry_index = 0
-        elif mark == "," and self._open_brackets == 1:
+        elif mark == "," and self._open_brackets == 1:  # commas in nested lists do not count
             self._entry_index += 1
 
     def _record_if_entry(self) -> None:

@@ -57,12 +57,13 @@ class NearMisses:
     def __init__(self, config: AgentConfig) -> None:
         """Prepare the real matcher, and looser ones that show why a process does not match.
 
-        Each looser one drops a restriction: case, the exclusion of pods and exceptions, or `exact:`.
+        One looser matcher ignores case. Another also matches processes in pods, and has no `except:` entries.
+        The third treats `exact:` patterns as ordinary patterns, and has no `except:` entries either.
         """
         self._strict = Matcher(config)
         self._ignoring_case = Matcher(attrs.evolve(config, ignore_case=True))
         wanted = tuple(pattern for pattern in config.programs if not pattern.is_exception)
-        self._with_pods_and_exceptions = Matcher(attrs.evolve(config, scope=Scope.ALL, programs=wanted))
+        self._without_pod_or_except_rule = Matcher(attrs.evolve(config, scope=Scope.ALL, programs=wanted))
         inexact = tuple(attrs.evolve(pattern, exact=False) for pattern in wanted)
         self._inexact = Matcher(attrs.evolve(config, programs=inexact))
         names = [
@@ -70,6 +71,7 @@ class NearMisses:
             for pattern in config.patterns
             if not (pattern.in_command_line or pattern.is_exception)
         ]
+        # The kernel cuts a process's name, `comm`, after `COMM_BYTES`.
         self._names_cut_in_comm = [name for name in names if len(name.encode()) > COMM_BYTES]
         self._followed_by_digit = {
             name: re.compile(re.escape(name.encode()) + rb"[0-9]", re.IGNORECASE) for name in names
@@ -84,15 +86,15 @@ class NearMisses:
         result = self._strict.match(facts, itself)
         if result == Miss(Exclusion.POD):
             why = Nearness.POD if facts.in_pod else Nearness.POD_DESCENDANT
-            return self._near_miss_by(self._with_pods_and_exceptions, facts, itself, why)
+            return self._near_miss_by(self._without_pod_or_except_rule, facts, itself, why)
         if result == Miss(Exclusion.SYSTEM_JOB):
-            # Every matcher excludes system jobs, so compare only the names and arguments.
+            # The looser matchers exclude system jobs, too. So find the pattern without any exclusion.
             hit = self._strict.match_without_exclusions(facts)
             return NearMiss(hit.pattern, Nearness.SYSTEM_JOB) if hit else None
         if result == Miss(Exclusion.EXCEPTION):
-            return self._near_miss_by(self._with_pods_and_exceptions, facts, itself, Nearness.EXCEPTION)
-        only_patterns_missed = result == MISS  # not a hit, not undecided, and not excluded
-        if not only_patterns_missed or is_agent(facts, itself):
+            return self._near_miss_by(self._without_pod_or_except_rule, facts, itself, Nearness.EXCEPTION)
+        # `MISS` means that no pattern fits. Other results are a match, no decision, or another exclusion.
+        if result != MISS or is_agent(facts, itself):
             return None
         return (
             self._near_miss_by(self._ignoring_case, facts, itself, Nearness.CASE)

@@ -73,15 +73,16 @@ class Presence:
         """Return the part of a heartbeat that tells the controller whether the owner is away.
 
         `now` is the uptime, and `at` is the same instant by the host's wall clock.
-        The result is empty unless the Node has `awayFor` and `wanted-until`. The owner is reported as away
-        only while the controller asks, so that the cluster does not learn the owner's hours.
+
+        The result is empty unless the Node has `awayFor` and `wanted-until`. Once `wanted-until` has passed,
+        the result always says "not away", so that the cluster does not learn the owner's hours.
         """
         if node is None or node.away_for is None or node.wanted_until is None:
             return EMPTY_HEARTBEAT
         if not node.asks_if_owner_is_away(at):
             return presence_heartbeat(away=False)
         away = self.away_seconds(now) >= needed_absence(node.away_for.seconds)
-        # A login on a text console reports no screen lock either.
+        # Tell the controller if a login cannot report whether its screen is locked. A text console never can.
         lock_unreported = bool(self.signs & {PresenceSign.LOCK_UNREPORTED, PresenceSign.CONSOLE})
         return presence_heartbeat(away=away, lock_unreported=lock_unreported)
 

@@ -28,17 +28,22 @@ def on_stop_announced(state: AgentState, event: StopAnnounced, clocks: Clocks) -
     """
     if state.host_is_stopping:
         return StepResult(state)
-    # Clear the time of the previous alarm. A shutdown gets no new alarm.
-    alarm = SuspendAlarm(at=None, window_end=state.host_stop.alarm.window_end)
-    if event.is_sleep:
-        alarm = alarm_at_suspend(
-            node_with_keep(state, clocks), clocks.now, alarm, on_battery=event.on_battery
-        )
+    alarm = _alarm_for_stop(state, event, clocks)
     state = evolve(
         restart_absence(state), host_stop=evolve(state.host_stop, announced_at=clocks, alarm=alarm)
     )
     log = Log("info", f"the host is about to {'sleep' if event.is_sleep else 'shut down'}")
     return StepResult(with_urgent_sync(state), (log,))
+
+
+def _alarm_for_stop(state: AgentState, event: StopAnnounced, clocks: Clocks) -> SuspendAlarm:
+    """Return the wake-up alarm that replaces the alarm of the previous suspend. A shutdown sets no time."""
+    # Keep `window_end`: it records that the host was already woken again in that window.
+    cleared = SuspendAlarm(at=None, window_end=state.host_stop.alarm.window_end)
+    if not event.is_sleep:
+        return cleared
+    node = node_with_keep(state, clocks)
+    return alarm_at_suspend(node, clocks.now, before=cleared, on_battery=event.on_battery)
 
 
 def on_stop_ended(state: AgentState, _event: StopEnded, _clocks: Clocks) -> StepResult:
@@ -77,8 +82,8 @@ def on_lock_answered(state: AgentState, event: DelayLockAnswered, clocks: Clocks
 def plan(state: AgentState, clocks: Clocks) -> StepResult:
     """Take or release logind's delay lock, which makes a suspend or a shutdown (a stop) wait for the agent.
 
-    Before a stop is announced, the agent holds the lock whenever a stop would have to wait. Afterwards, it
-    releases the lock when it is ready, or when the delay is over.
+    Until logind announces a stop, the agent holds the lock while it would have to end pods or to set the
+    wake-up timer. After the announcement, it has `stop_delay` seconds for that work, and releases the lock.
     """
     stop = state.host_stop
     if stop.in_flight or state.settings.once:
@@ -88,14 +93,14 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
         if wants_lock == stop.has_lock:
             return StepResult(state)
         return _set_delay_lock(state, held=wants_lock)
-    # The clock `awake` does not count the time of a suspend.
+    # `awake_seconds` does not count the time of a suspend.
     seconds_left = stop.announced_at.awake_seconds + state.settings.stop_delay - clocks.awake_seconds
     if stop.has_lock:
         return _release_lock_when_ready(state, clocks, seconds_left)
-    # The host still runs long after the delay, so logind's signal that the stop has ended was lost.
     seconds_overdue = -seconds_left
-    has_missed_end_of_stop = seconds_overdue > _STOP_TIMEOUT
-    if has_missed_end_of_stop:
+    if seconds_overdue > _STOP_TIMEOUT:
+        # The host still runs long after the delay. So it has woken, or the stop was cancelled, and the agent
+        # has missed logind's signal about that.
         return on_stop_ended(state, StopEnded(), clocks)
     return StepResult(state)
 
@@ -107,8 +112,8 @@ def _release_lock_when_ready(state: AgentState, clocks: Clocks, seconds_left: fl
     if seconds_left > 0 and (may_have_pods or is_setting_timer):
         if state.sync.call_in_flight is None:
             return StepResult(state)
-        # The sync with the API server schedules no tick while its call is in flight. If that call hangs,
-        # only this tick releases the lock in time.
+        # Normally the sync with the API server schedules the tick that runs this rule again. But it does
+        # not during a call, and the call may hang. So schedule a tick for the end of the delay here.
         return StepResult(state, (ScheduleTick(clocks.uptime + seconds_left),))
     release = _set_delay_lock(state, held=False)
     if may_have_pods:

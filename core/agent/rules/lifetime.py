@@ -27,8 +27,8 @@ _SEARCH_INTERVAL: Final = 5.0
 def plan(state: AgentState, clocks: Clocks) -> StepResult:
     """Exit if a read of the host has hung for too long, so that the agent is started again.
 
-    A hanging agent misses the owner's programs. Before it exits, the agent delivers the waiting requests for
-    the host. It also gives the read some seconds to resume, in case the whole process was only paused.
+    While a read of the host's files or processes hangs, the agent misses the owner's programs. The agent
+    notices a hang early, and exits only after `_HANG_TIMEOUT`. `--dry-run` and `--once` disable this.
     """
     lifetime = state.lifetime
     noticed_at = lifetime.hang_seen_at
@@ -39,8 +39,10 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
     if noticed_at is None:
         return StepResult(evolve(state, lifetime=evolve(lifetime, hang_seen_at=clocks.awake_seconds)))
     has_timed_out = stalled_for(state, clocks) > _HANG_TIMEOUT
+    # If the whole process was only paused, as in a virtual machine, the read goes on soon after the pause.
     may_still_resume = clocks.awake_seconds - noticed_at < _RESUME_TIMEOUT
-    if not has_timed_out or may_still_resume or state.requests.waiting_matches:
+    has_undelivered_request = bool(state.requests.waiting_matches)  # the owner's request for the host
+    if not has_timed_out or may_still_resume or has_undelivered_request:
         return StepResult(state)
     text = f"a read has hung for {_HANG_TIMEOUT} seconds, so the agent ends; check the host's network mounts"
     return _exit(state, Log("error", text), is_removed=False)
@@ -87,7 +89,10 @@ def _search_kubernetes_if_due(state: AgentState, clocks: Clocks) -> StepResult:
 
 
 def on_kubernetes_searched(state: AgentState, event: KubernetesSearched, clocks: Clocks) -> StepResult:
-    """Exit if the host has left its cluster and the search found no kubelet or pod; else search later."""
+    """Exit if the host has left its cluster and the search found no kubelet or pod; else search later.
+
+    `event.pid` is the kubelet or pod process that the search has found, if any. The agent logs it once.
+    """
     state = evolve(
         state, lifetime=evolve(state.lifetime, next_kubernetes_search_at=clocks.uptime + _SEARCH_INTERVAL)
     )
@@ -96,7 +101,7 @@ def on_kubernetes_searched(state: AgentState, event: KubernetesSearched, clocks:
         return StepResult(state)
     if not event.pid:
         log = Log("info", f"{why}, and no kubelet or pod runs; the agent ends")
-        return _exit(state, log, is_removed=True)
+        return _exit(state, log, is_removed=True)  # the agent's systemd unit then uninstalls the agent
     if event.pid == state.lifetime.awaited_pid:
         return StepResult(state)  # already logged
     text = f"{why}; the agent stays until the kubelet and all pods have ended"

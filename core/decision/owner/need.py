@@ -59,47 +59,64 @@ def postponed_past_keep(kept_until: datetime | None, at: datetime | None) -> dat
 def loan_after_keep(
     kept_until: datetime | None, at: datetime | None, *, is_active: bool, changes_at: datetime | None
 ) -> datetime | None:
-    """Return when a loan that is announced for `at` can begin, postponed to the end of the owner's keep.
+    """Return when the next loan begins: at `at`, or at the end of the owner's keep if that is later.
 
-    With a keep, return None unless the schedule is known to be active at the resulting time. A provider
-    announces only its next change, so nothing is known after `changes_at`.
+    Return None if the beginning is unknown. That is also the case if there is a keep, and the schedule is not
+    known to be active at the beginning. A provider announces no answer beyond its next change, `changes_at`.
 
     Args:
-        kept_until: the end of `request --until`.
-        at: when the rule that now keeps the machine out ends.
-        is_active: the answer of the schedule, or of an override that replaces it.
-        changes_at: when that answer changes next.
+        kept_until: the end of the owner's keep; None without a keep.
+        at: when the loan would begin without a keep; None if that is unknown.
+        is_active: whether the schedule, or an override that replaces it, is active now.
+        changes_at: when `is_active` changes next; None if no change is announced.
     """
-    at = postponed_past_keep(kept_until, at)
-    if at is None or kept_until is None:
-        return at
+    begins_at = postponed_past_keep(kept_until, at)
+    if begins_at is None or kept_until is None:
+        return begins_at
     if is_active:
-        is_still_active = changes_at is None or at < changes_at
-        return at if is_still_active else None
-    # An inactive schedule is known to be active only at the moment of its next change.
-    begins_as_schedule_opens = at == changes_at
-    return at if begins_as_schedule_opens else None
+        is_still_active = changes_at is None or begins_at < changes_at
+        return begins_at if is_still_active else None
+    # The schedule becomes active at `changes_at`, but may be inactive again at any later time.
+    begins_as_schedule_opens = begins_at == changes_at
+    return begins_at if begins_as_schedule_opens else None
 
 
 def need_of(machine: MachineView, host: HostReport, requested: Request | None, now: datetime) -> OwnerNeed:
     """Return all causes for which the owner has the host. `requested` is a request that starts a reclaim."""
-    record = machine.status.reclaim
-    intent = machine.intent
-    reclaim = keeping = presence = None
-    if requested is not None:
-        reclaim = OwnerCause(messages.requested(requested.reason), ends_of_hold(machine, requested.reason))
-    elif record is not None and in_progress(record):
-        reclaim = OwnerCause(reclaim_in_progress(record.reason), ends_of_hold(machine, record.reason))
-    elif record is not None and held(record) and not is_hold_over(machine, now):
-        reclaim = OwnerCause(reclaim_held(record.reason), ends_of_hold(machine, record.reason))
+    reclaim_cause = _reclaim_cause(machine, requested, now)
+    keep_cause = None
     if (until := host.kept_until) is not None:
-        keeping = OwnerCause(messages.kept(intent.node_name, until), Ends(at=until))
-    if intent.away_for is not None and (keeping or host.waiting):
-        # `host.waiting` says why `awayFor` keeps the Node closed now. During a keep, the controller does not
-        # ask the agent whether the owner is away, so say only that the Node will open when the owner is away.
-        text = messages.opens_when_away(intent.away_for.text) if keeping else host.waiting
-        presence = OwnerCause(text, Ends(after_owner_away_for=intent.away_for))
-    return OwnerNeed(reclaim, keeping, presence, host)
+        keep_cause = OwnerCause(messages.kept(machine.intent.node_name, until), Ends(at=until))
+    return OwnerNeed(reclaim_cause, keep_cause, _presence_cause(machine, host), host)
+
+
+def _reclaim_cause(machine: MachineView, requested: Request | None, now: datetime) -> OwnerCause | None:
+    """Return the cause for a new request, else for a reclaim in progress, else for a hold; else None."""
+    if requested is not None:
+        return OwnerCause(messages.requested(requested.reason), ends_of_hold(machine, requested.reason))
+    record = machine.status.reclaim
+    if record is None:
+        return None
+    if in_progress(record):
+        return OwnerCause(reclaim_in_progress(record.reason), ends_of_hold(machine, record.reason))
+    if held(record) and not is_hold_over(machine, now):
+        return OwnerCause(reclaim_held(record.reason), ends_of_hold(machine, record.reason))
+    return None
+
+
+def _presence_cause(machine: MachineView, host: HostReport) -> OwnerCause | None:
+    """Return the cause that the owner is not known to be away; None if the machine does not wait for that."""
+    away_for = machine.intent.away_for
+    if away_for is None:
+        return None
+    if host.kept_until is not None:
+        # During a keep, the controller does not ask whether the owner is away. So only state the rule.
+        message = messages.opens_when_away(away_for.text)
+    else:
+        message = host.waiting  # why `awayFor` keeps the Node closed now; empty if it does not
+        if not message:
+            return None
+    return OwnerCause(message, Ends(after_owner_away_for=away_for))
 
 
 def stored_need(machine: MachineView, now: datetime) -> OwnerNeed:

@@ -48,20 +48,21 @@ def has_hold_copy(machine: MachineView) -> bool:
 def _copy_on(machine: MachineView) -> _Copy | None:
     """Return the hold in the machine's annotation; None without one, or if it is for another machine.
 
-    An annotation that cannot be parsed counts as this machine's.
+    An annotation that names no machine, or cannot be parsed, counts as this machine's.
     """
     meta = machine.metadata
     if (text := meta.annotations.get(RECLAIM_HOLD)) is None:
         return None
     copy = _parse_copy(text)
-    if copy.machine in (None, meta.key):
+    if copy.machine is None or copy.machine == meta.key:  # `key` is "namespace/name"
         return copy
     if machine.spec is None:
         return copy  # without a valid spec, the hosts cannot be compared, so keep the hold
     # The copy names another machine, but may be ours after a move to another namespace. So compare the hosts;
     # if the copy has no host, compare the machines' names.
-    is_same_host = copy.host == machine.host if copy.host else str(copy.machine).endswith(f"/{meta.name}")
-    return copy if is_same_host else None
+    if copy.host:
+        return copy if copy.host == machine.host else None
+    return copy if str(copy.machine).endswith(f"/{meta.name}") else None
 
 
 def _parse_copy(text: str) -> _Copy:
@@ -79,20 +80,25 @@ def restored_hold(context: ReconcileContext) -> Reclaim | None:
     """
     if reclaims.held(context.status.reclaim) or reclaims.in_progress(context.status.reclaim):
         return None
-    on_machine = _copy_on(context.machine)
-    text = context.hold_copy_on_node
-    on_node = _parse_copy(text) if text is not None else None
-    if on_node is not None:
-        # Keep the Node's reason only if, by the present spec, it decides how the hold ends: when the owner is
-        # away, or when the owner's keep expires. Any other reason is replaced by a general text.
-        reason = ends_of_hold(context.machine, on_node.reason).reason_for_host
-        on_node = attrs.evolve(on_node, reason=reason or messages.HELD_BY_NODE)
-    for copy in (on_machine, on_node):
+    for copy in (_copy_on(context.machine), _copy_on_node(context)):
         if copy is None:
             continue
         if hold := _hold_from(context, copy):
             return hold
     return None
+
+
+def _copy_on_node(context: ReconcileContext) -> _Copy | None:
+    """Return the hold in the annotation of the machine's Node; None without that annotation.
+
+    The copy keeps its reason only if the reason decides how the hold ends: when the owner is away, or when
+    the owner's keep expires. A general text replaces any other reason.
+    """
+    if (text := context.hold_copy_on_node) is None:
+        return None
+    copy = _parse_copy(text)
+    deciding_reason = ends_of_hold(context.machine, copy.reason).reason_for_host
+    return attrs.evolve(copy, reason=deciding_reason or messages.HELD_BY_NODE)
 
 
 def copy_for_host(context: ReconcileContext, record: Reclaim | None) -> str | None:
@@ -120,12 +126,14 @@ def _hold_from(context: ReconcileContext, copy: _Copy) -> Reclaim | None:
     if copy.observed_at and stored and any(past.observed_at == copy.observed_at for past in stored.history):
         # The history in status has this hold, so it is over. Only its annotation is not removed yet.
         return None
+    # A damaged annotation gives a copy without a time or a reason.
     since = copy.observed_at or machine.metadata.created_at or context.now
     reason = one_line(copy.reason or messages.HOLD_UNREADABLE, REASON_LENGTH)
-    begun = attrs.evolve(stored or Reclaim(), observed_at=since, reason=reason)
-    record = reclaims.hold(begun, now=since, rejoin_after=None, repeats=copy.repeats or 0)
-    with_hold = attrs.evolve(machine, status=attrs.evolve(context.status, reclaim=record))
-    return None if is_hold_over(with_hold, context.now) else record
+    reclaim = attrs.evolve(stored or Reclaim(), observed_at=since, reason=reason)
+    # Record the hold as if it had begun at the time of the reclaim.
+    hold = reclaims.hold(reclaim, now=since, rejoin_after=None, repeats=copy.repeats or 0)
+    machine_with_hold = attrs.evolve(machine, status=attrs.evolve(context.status, reclaim=hold))
+    return None if is_hold_over(machine_with_hold, context.now) else hold
 
 
 def has_outdated_copy(context: ReconcileContext) -> bool:

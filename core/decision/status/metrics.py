@@ -87,11 +87,11 @@ def reclaim_times(decision: Decision, now: datetime) -> ReclaimTimes | None:
         return None
     if record is None or not in_progress(record) or record.observed_at is None:
         return None
-    # A plan deletes the Node together with the Machine only if the Node has no pods. So that deletion also
-    # shows that the drain has finished.
+    # A plan deletes the Node together with the Machine only if the Node has no pods left.
     deletes_node = any(isinstance(each, DeleteNode) for each in actions)
     drained = record.pods_deleted_at is not None or returns_node or deletes_node
-    # `received_at`, when the API server stored the request, is set only if the controller noticed it late.
+    # `observed_at` is when the controller saw the request. If it saw the request late, `received_at` has the
+    # earlier time at which the API server stored the request.
     since = record.received_at or record.observed_at
     return ReclaimTimes(
         latency=now - since,

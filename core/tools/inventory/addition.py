@@ -47,41 +47,26 @@ def output_of_new_objects(wanted: Output, nodes: Sequence[NodeView], existing: E
     tool would delete what the output lacks.
 
     Raises:
-        FivespotError: nothing is left, or a new provider would give other machines a schedule.
+        FivespotError: nothing is left, or a stored object would begin to follow a new provider.
     """
     stored = {key_of(each): each for each in existing.here}
     machines, left_out = _machines_to_add(wanted, nodes, existing, stored)
     providers, differing_providers = _providers_to_add(wanted, stored)
+    if not machines:
+        # No printed machine would use a new provider, so print only the providers that the cluster has.
+        providers = [each for each in providers if key_of(each) in stored]
     notes = _left_out_warnings(differing_providers, left_out)
     if machines:
         notes += [_follows_stored_warning(stored[key]) for key in differing_providers]
-    else:
-        # No printed machine would use a new provider, so print only those that the cluster has.
-        providers = [each for each in providers if key_of(each) in stored]
-    unprinted = set(map(key_of, wanted.providers)) - set(map(key_of, providers))
-    if unused := unprinted.difference(differing_providers):
-        names = ", ".join(map(" ".join, sorted(unused)))
-        notes.append(warning(f"not printed, because no printed object names them: {names}"))
-    _refuse_dangling_references(providers, machines, stored)
-    # A namesake is a stored schedule of another kind that has the name of the machines' schedule.
-    namesake_notes = namesake_warnings(wanted.machines, existing.here)
-    unchanged = {each["metadata"]["name"] for each in machines if key_of(each) in stored}
+    notes += _unused_provider_warnings(wanted.providers, providers, differing_providers)
     is_anything_left_out = bool(notes)
     if is_anything_left_out:
         notes.append(_INCOMPLETE)
-    if unchanged:
-        notes.append(
-            "the cluster has these machines exactly so already: "
-            f"{join_first_names(unchanged, MAX_NAMES_PER_NOTE)}"
-        )
-    may_list_other_namespaces = existing.elsewhere is not None
-    # The consent label names the namespace that may lend a Node. Without it, another namespace might.
-    if not may_list_other_namespaces and any(CONSENT_LABEL not in node.labels for node in nodes):
-        notes.append(
-            warning(
-                "it is unknown whether another namespace lends these hosts: you may not list its machines"
-            )
-        )
+    _refuse_dangling_references(providers, machines, stored)
+    # A namesake is a stored schedule of another kind that has the name of the machines' schedule.
+    namesake_notes = namesake_warnings(wanted.machines, existing.here)
+    notes += _unchanged_machine_notes(machines, stored)
+    notes += _unlisted_namespace_warnings(nodes, existing)
     if not machines and not providers:
         raise FivespotError("\n".join(["nothing to add, so nothing was printed", *notes]))
     return Output(
@@ -90,6 +75,41 @@ def output_of_new_objects(wanted: Output, nodes: Sequence[NodeView], existing: E
         follows_stored=wanted.follows_stored or bool(differing_providers),
         notes=[*wanted.notes, *namesake_notes, *notes],
     )
+
+
+def _unused_provider_warnings(
+    wanted: Sequence[Manifest], printed: Sequence[Manifest], differing: Mapping[Key, str]
+) -> list[str]:
+    """Return a warning about the wanted providers that no printed object refers to, if there are any.
+
+    The providers in `differing` conflict with stored providers, and have their own warnings.
+    """
+    unprinted = set(map(key_of, wanted)) - set(map(key_of, printed))
+    unused = unprinted.difference(differing)
+    if not unused:
+        return []
+    names = ", ".join(f"{kind} {name}" for kind, name in sorted(unused))
+    return [warning(f"not printed, because no printed object names them: {names}")]
+
+
+def _unchanged_machine_notes(printed: Sequence[Manifest], stored: Mapping[Key, Manifest]) -> list[str]:
+    """Return a note that names the printed machines that the cluster has already, if there are any."""
+    unchanged = {machine["metadata"]["name"] for machine in printed if key_of(machine) in stored}
+    if not unchanged:
+        return []
+    names = join_first_names(unchanged, MAX_NAMES_PER_NOTE)
+    return [f"the cluster has these machines exactly so already: {names}"]
+
+
+def _unlisted_namespace_warnings(nodes: Sequence[NodeView], existing: Existing) -> list[str]:
+    """Return a warning if a namespace that the user may not list could already lend one of the Nodes."""
+    may_list_other_namespaces = existing.elsewhere is not None
+    # A Node's consent label names the namespace that may lend the Node.
+    if may_list_other_namespaces or all(CONSENT_LABEL in node.labels for node in nodes):
+        return []
+    return [
+        warning("it is unknown whether another namespace lends these hosts: you may not list its machines")
+    ]
 
 
 def _left_out_warnings(provider_reasons: Mapping[Key, str], machine_reasons: Mapping[str, str]) -> list[str]:
@@ -209,22 +229,21 @@ def _why_not_applicable(manifest: Manifest, stored: Manifest) -> str:
 def _why_node_is_taken(
     machine: Manifest, node: NodeView, machines_of_node: Sequence[Manifest], *, all_known: bool
 ) -> str:
-    """Return why `init` must not add this machine, because another one has its Node; else "".
+    """Return why `init` must not add `machine`, if another machine has or may have its Node; else "".
 
-    `all_known` is false if the user may not list other namespaces; a Node that consents to another namespace
-    then counts as taken.
+    `machines_of_node` are the stored machines that refer to a Node of this name. `all_known` is false if the
+    user may not list other namespaces. Then the Node also counts as taken if its consent label allows another
+    namespace to lend it.
     """
     namespace = machine["metadata"]["namespace"]
     consent = node.labels.get(CONSENT_LABEL)
     for other in machines_of_node:
-        meta = other["metadata"]
-        # A machine with another kubeconfig may mean a Node of the same name in another cluster. It means
-        # this Node only if the Node's annotation says that `other` has claimed it.
+        # A different kubeconfig may lead to a different cluster, which has its own Node of this name.
         is_same_cluster = _kubeconfig_secret(other) == _kubeconfig_secret(machine)
-        is_same_node = is_same_cluster or node.annotations.get(CLAIMED_BY_ANNOTATION) == name_of(other)
+        has_claimed_node = node.annotations.get(CLAIMED_BY_ANNOTATION) == name_of(other)
         # If the Node consents to our namespace, a machine of another namespace cannot lend it.
-        can_ignore_other = consent == namespace and meta["namespace"] != namespace
-        if is_same_node and not can_ignore_other:
+        lacks_consent = consent == namespace and other["metadata"]["namespace"] != namespace
+        if (is_same_cluster or has_claimed_node) and not lacks_consent:
             return f"Node {node.name} has {label_of(other)} already; to change it: {edit_command(other)}"
     if not all_known and consent not in (None, namespace):
         return (

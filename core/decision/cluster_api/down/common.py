@@ -51,35 +51,37 @@ def annotate_to_skip_drain(context: CapiContext, capi: CapiMachineView) -> Group
 def unmount_wait_deadline(context: CapiContext, capi: CapiMachineView) -> datetime | None:
     """Return until when Cluster API should wait for the kubelet to report its unmounts; None for no wait.
 
-    Without that report, Kubernetes leaves the volumes attached for six minutes. A finished drain has already
-    waited for the volumes.
+    Without that report, Kubernetes leaves the volumes attached for six minutes. The wait is
+    limited to `unmount_wait`, because the owner needs the host.
     """
     node = value_of(context.node)
     shutdown = context.status.shutdown
     if node is None or not node.reachable or not node.volumes_attached:
         return None
     if shutdown and shutdown.drained_at:
-        return None
-    since = capi.metadata.deleting_since or context.now
-    until = add_clamped(since, context.policy.unmount_wait)
-    # `since` is by the API server's clock, and may be in our future. If it is ahead by `unmount_wait` or
-    # more, do not wait either (hence `abs`): the owner needs the host.
-    return until if abs(context.now - since) < context.policy.unmount_wait else None
+        return None  # the drain has already waited for the volumes
+    deleted_at = capi.metadata.deleting_since or context.now
+    limit = context.policy.unmount_wait
+    deadline = add_clamped(deleted_at, limit)
+    is_over = context.now - deleted_at >= limit
+    # The API server's clock sets `deleted_at`. If that clock is far ahead, the wait would last too long.
+    is_server_clock_far_ahead = deleted_at - context.now >= limit
+    return None if is_over or is_server_clock_far_ahead else deadline
 
 
 def with_unmounts_limited(context: CapiContext, plan: Plan) -> Plan:
     """Extend a plan, so that Cluster API waits for a deleted Machine's volumes only until their deadline.
 
-    Before that time, the plan only requeues the machine. Afterwards, it annotates the Machine to end the
-    wait. This limit also applies if the machine is wanted again.
+    Before the deadline, add a requeue at the deadline. Afterwards, add an annotation to the Machine that ends
+    the wait. The deadline applies even if the ScheduledMachine should be lent again by now.
     """
     capi = value_of(context.capi)
     if capi is None or not capi.metadata.deleting or context.paused_by is not None:
         return plan
     skip_volume_wait = annotate(capi, EXCLUDE_VOLUME_DETACH)  # None if the Machine has this annotation
-    # The value `FIELD_MANAGER` marks an annotation as ours. We limit only a deletion that we have prepared.
-    we_skip_drain = capi.metadata.annotations.get(EXCLUDE_NODE_DRAINING) == FIELD_MANAGER
-    if skip_volume_wait is None or not we_skip_drain or isinstance(context.node, Absent):
+    # Before we delete a Machine, we give it this annotation with the value `FIELD_MANAGER`.
+    is_our_deletion = capi.metadata.annotations.get(EXCLUDE_NODE_DRAINING) == FIELD_MANAGER
+    if skip_volume_wait is None or not is_our_deletion or isinstance(context.node, Absent):
         return plan
     if (until := unmount_wait_deadline(context, capi)) is not None:
         return attrs.evolve(plan, requeue_times=(*plan.requeue_times, until))
@@ -106,8 +108,8 @@ def delete_machine(
     delete = required(Delete(role=Role.MACHINE, target=reference(capi)))
     text = messages.deleting_machine(capi.metadata.name, why)
     if shutdown.drained_at:
-        # The drain has already waited for the volumes, so Cluster API skips that wait, too.
-        # `annotate_to_skip_drain` reads the stored status, and would miss a drain that has ended just now.
+        # The drain has waited for the volumes, so Cluster API skips both its drain and its wait for volumes.
+        # `annotate_to_skip_drain` decides this by the stored status, which may not have `drained_at` yet.
         annotating = annotate(capi, *REMOVAL_ANNOTATIONS)
     else:
         annotating = annotate_to_skip_drain(context, capi)
@@ -136,18 +138,10 @@ def wait_until_gone(context: CapiContext, shutdown: Shutdown) -> Plan:
     """
     capi = value_of(context.capi)
     if capi is not None:
-        # After a pause has ended, Cluster API goes on with the Machine only when a patch requeues it.
-        unpausing = best_effort(*unpause(context, capi))
-        plan = _waiting_for(context, shutdown, f"Machine {capi.metadata.name}", unpausing)
-        until = unmount_wait_deadline(context, capi)
-        skips_volume_wait = EXCLUDE_VOLUME_DETACH in capi.metadata.annotations
-        if until is None or skips_volume_wait:
-            return plan
-        return attrs.evolve(
-            plan, message=f"{plan.message}; {messages.UNMOUNTING}", requeue_times=(*plan.requeue_times, until)
-        )
+        return _wait_for_machine(context, shutdown, capi)
     # During a pause, only an urgent removal deletes objects.
     must_not_delete = context.paused_by is not None and shutdown.manner is Manner.GRACEFUL
+    # The Machine is gone, so each remaining object is a leftover.
     leftover = next_leftover(context, is_leftover=lambda _role, _view: True, must_not_delete=must_not_delete)
     if leftover is None:
         return finish_removal(context)
@@ -156,6 +150,23 @@ def wait_until_gone(context: CapiContext, shutdown: Shutdown) -> Plan:
     if leftover.parts_to_read:
         return read_live_first(*leftover.parts_to_read)
     return _waiting_for(context, shutdown, leftover.what, *leftover.groups)
+
+
+def _wait_for_machine(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView) -> Plan:
+    """Return the plan that waits until Cluster API has finished deleting the Machine `capi`.
+
+    While Cluster API waits for volumes to unmount, the plan says so, and requeues at the end of that wait.
+    """
+    # After a pause has ended, Cluster API resumes the deletion only when the Machine is patched.
+    unpausing = best_effort(*unpause(context, capi))
+    plan = _waiting_for(context, shutdown, f"Machine {capi.metadata.name}", unpausing)
+    until = unmount_wait_deadline(context, capi)
+    skips_volume_wait = EXCLUDE_VOLUME_DETACH in capi.metadata.annotations
+    if until is None or skips_volume_wait:
+        return plan
+    return attrs.evolve(
+        plan, message=f"{plan.message}; {messages.UNMOUNTING}", requeue_times=(*plan.requeue_times, until)
+    )
 
 
 def _waiting_for(context: CapiContext, shutdown: Shutdown, what: str, *groups: Group) -> Plan:
@@ -171,9 +182,8 @@ def with_removal_timeout(
 ) -> Plan:
     """Add the time-out of a removal to a plan that waits.
 
-    After `deadline` plus `cleanup_grace`, the plan reports the time-out. If the ScheduledMachine is being
-    deleted and is not paused, the plan then also removes our finalizer if the policy allows that. If the
-    finalizer has to stay, the plan tells the user how to remove it.
+    The removal times out at `deadline` plus `cleanup_grace`. If our finalizer then blocks the deletion of the
+    ScheduledMachine, the plan removes the finalizer, or tells the user how to remove it.
 
     Args:
         context: the context of the reconcile.
@@ -184,25 +194,40 @@ def with_removal_timeout(
     """
     times_out_at = None if deadline is None else add_clamped(deadline, context.policy.cleanup_grace)
     is_late = times_out_at is not None and context.now_without_clock_jumps >= times_out_at
-    kind_is_unserved = unknown is not None and not unknown.served
-    # If there is a time-out, it replaces the check for a stalled wait. So both branches clear
-    # `remedy_if_stalled`, and its advice is shown only after the time-out, as `remedy`.
     if is_late:
-        remedy = f". {plan.remedy_if_stalled}" if plan.remedy_if_stalled else ""
-        plan = attrs.evolve(
-            plan, reason=reasons.FINALIZER_CLEANUP_TIMED_OUT, remedy=remedy, remedy_if_stalled=""
-        )
+        plan = _with_timeout_reported(plan)
     elif times_out_at is not None:
-        # Requeue at the time-out. `clock_set_by` converts it to the wall clock.
-        plan = attrs.evolve(
-            plan,
-            requeue_times=(*plan.requeue_times, add_clamped(times_out_at, context.obs.clock_set_by)),
-            remedy_if_stalled="",
-        )
-    finalizer_removal = drop_finalizer(context)
-    if finalizer_removal is None or context.paused_by is not None or not (is_late or kind_is_unserved):
+        plan = _with_requeue_at_timeout(context, plan, times_out_at)
+    return _with_blocking_finalizer_handled(context, plan, unknown, is_late=is_late)
+
+
+def _with_timeout_reported(plan: Plan) -> Plan:
+    """Return the plan so that it reports the time-out, and shows its advice for a stalled wait."""
+    remedy = f". {plan.remedy_if_stalled}" if plan.remedy_if_stalled else ""
+    return attrs.evolve(plan, reason=reasons.FINALIZER_CLEANUP_TIMED_OUT, remedy=remedy, remedy_if_stalled="")
+
+
+def _with_requeue_at_timeout(context: CapiContext, plan: Plan, times_out_at: datetime) -> Plan:
+    """Return the plan with a requeue at the time-out. Until then, it gives no advice for a stalled wait."""
+    # `times_out_at` ignores jumps of the wall clock, and `clock_set_by` is how far that clock has jumped.
+    wall_clock_time = add_clamped(times_out_at, context.obs.clock_set_by)
+    return attrs.evolve(plan, requeue_times=(*plan.requeue_times, wall_clock_time), remedy_if_stalled="")
+
+
+def _with_blocking_finalizer_handled(
+    context: CapiContext, plan: Plan, unknown: Unknown | None, *, is_late: bool
+) -> Plan:
+    """If a stuck removal blocks the ScheduledMachine's deletion, remove our finalizer, or advise the user.
+
+    A removal is stuck if it has timed out (`is_late`), or if the cluster does not serve an object's kind.
+    `unknown` says why an object could not be read, if the plan waits for that. During a pause, do nothing.
+    """
+    finalizer_removal = drop_finalizer(context)  # None unless the ScheduledMachine is being deleted
+    kind_is_unserved = unknown is not None and not unknown.served
+    is_stuck = is_late or kind_is_unserved
+    if finalizer_removal is None or context.paused_by is not None or not is_stuck:
         return plan
-    # Without our finalizer, Kubernetes garbage-collects the remaining objects. A passing read error must not
+    # Without our finalizer, Kubernetes garbage-collects the remaining objects. A brief read error must not
     # cause that, so the finalizer stays while an object of a served kind cannot be read.
     may_be_readable_soon = unknown is not None and unknown.served
     if is_late and context.policy.force_finalizer_on_timeout and not may_be_readable_soon:

@@ -92,13 +92,13 @@ def _request_reclaim(fake: FakeCluster, event: ScriptEvent) -> str:
 
 
 def edited_hosts(machine: MachineView, events: Iterable[ScriptEvent]) -> Iterator[str]:
-    """Yield the host of a machine before and after each edit of an embedded object, or of `spec.node`.
+    """Yield the machine's host before and after each scripted edit that may change the host.
 
-    The simulation must not group the machines of these hosts with others: a scripted edit may make two
-    machines share a host.
+    After such an edit, two machines may share a host. So the simulation runs the machines of the yielded
+    hosts one by one, instead of letting one machine represent a group of alike machines.
     """
     for event in events:
-        # The embedded objects are `bootstrapSpec` and `infrastructureSpec`.
+        # `event.spec` has the edited fields. The suffix selects `bootstrapSpec` and `infrastructureSpec`.
         may_change_host = any(field.endswith("Spec") or field == "node" for field in map(str, event.spec))
         if may_change_host:
             yield machine.host
@@ -124,13 +124,19 @@ def _edited_machine(machine: MachineView, event: ScriptEvent) -> MachineView:
     if problems := problems_of_update(kind, new, old):
         raise problems[0]
     metadata = attrs.evolve(meta, generation=meta.generation + 1)
-    view = read_machine(new, kind=kind)
-    # A machine that represents a group of alike machines has placeholders in `host` and `node_name`, while
-    # `view` has the values from the spec. Keep both placeholders, but take a host that the edit has changed.
-    intent = attrs.evolve(view.intent, node_name=machine.intent.node_name)
-    is_host_unchanged = spec is not None and view.host == host_of(spec)
-    host = machine.host if is_host_unchanged else view.host
-    return attrs.evolve(view, metadata=metadata, intent=intent, status=machine.status, host=host)
+    edited = _with_placeholders_of(machine, read_machine(new, kind=kind))
+    return attrs.evolve(edited, metadata=metadata, status=machine.status)
+
+
+def _with_placeholders_of(before: MachineView, edited: MachineView) -> MachineView:
+    """Return `edited` with the Node name and the host of `before`, the same machine before an edit.
+
+    The simulation runs one machine for each group of alike machines. That machine has placeholders as its
+    Node name and host, which reading the edited spec has lost. If the edit names a new host, that host stays.
+    """
+    intent = attrs.evolve(edited.intent, node_name=before.intent.node_name)
+    is_host_unchanged = before.spec is not None and edited.host == host_of(before.spec)
+    return attrs.evolve(edited, intent=intent, host=before.host if is_host_unchanged else edited.host)
 
 
 def _groups_allowing(spec: ScheduledMachineSpec | None) -> AllowedGroups:
