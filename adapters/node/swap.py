@@ -38,28 +38,34 @@ class SwapBans:
     def enforce(self, banned: Mapping[str, Party]) -> Values:
         """Keep the `banned` cgroups out of swap, undo our other bans, and return the written values.
 
-        `banned` maps each cgroup to its party: the owner or a pod. Under memory pressure, the kernel then
-        drops page cache instead of swapping the programs in these cgroups. If `banned` is unchanged, nothing
-        is done until the next search for new child groups is due, or a reload of systemd has lifted a ban.
+        `banned` maps each cgroup to its party: the owner or a pod. If `banned` is unchanged, nothing is done
+        until the next search for new child groups is due, or a reload of systemd has lifted a ban.
 
         Raises:
             FivespotError: a value is refused.
         """
-        # A ban is the value 0. `_sampled_ban_settings` are a few of the bans, which show whether systemd has
-        # lifted them.
-        is_lifted = any(parse_weight(self._read(sample)) != 0 for sample in self._sampled_ban_settings)
+        is_lifted = self._is_ban_lifted()
         if banned == self._last_applied and not is_lifted and time.monotonic() < self._next_search_at:
             return {}
         self._last_applied = None  # so that the next call retries if this one fails
-        wanted = self._ban_settings(banned)
-        texts = {setting: self._read(setting) for setting in (*self._originals.values, *wanted)}
-        current = {setting: parse_weight(text) for setting, text in texts.items() if text}
-        written = self._originals.apply(swap_changes(current, self._originals.values, wanted), self._write)
-        self._sampled_ban_settings = ban_samples(self._originals.values)
+        written = self._write_bans(banned)
+        self._sampled_ban_settings = ban_samples(self._originals.values)  # for `_is_ban_lifted`
         self._last_applied = banned
         # After restoring lifted bans, search again at the next call: systemd may still be lifting others.
         self._next_search_at = 0.0 if is_lifted and written else time.monotonic() + _SEARCH_INTERVAL_SECONDS
         return written
+
+    def _is_ban_lifted(self) -> bool:
+        """Whether a swap setting that we have set to 0 has another value now. Only a sample is read."""
+        return any(parse_weight(self._read(sample)) != 0 for sample in self._sampled_ban_settings)
+
+    def _write_bans(self, banned: Mapping[str, Party]) -> Values:
+        """Forbid swap for the `banned` cgroups, undo our other bans, and return the written values."""
+        wanted = self._ban_settings(banned)
+        originals = self._originals.values  # the former value of each setting that we have changed
+        texts = {setting: self._read(setting) for setting in (*originals, *wanted)}
+        current = {setting: parse_weight(text) for setting, text in texts.items() if text}
+        return self._originals.apply(swap_changes(current, originals, wanted), self._write)
 
     def _ban_settings(self, banned: Mapping[str, Party]) -> dict[Setting, int]:
         """Return the swap settings to write for the `banned` cgroups, each with the value 0: no swap."""

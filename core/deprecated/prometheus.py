@@ -64,10 +64,10 @@ class DeprecatedServerFields:
         return ", ".join(flags)
 
     def refusal(self, server: str = "") -> str:
-        """Return why the query is not sent to the operator's `server`, with the remedy; else empty.
+        """Return why the provider refuses this schedule, with the remedy; empty if it runs the query.
 
-        `server` is the provider's `--prometheus-url`. A schedule of the first release may name its own server
-        or credentials, but the provider calls no other server and reads no Secret.
+        The provider queries only `server`, its `--prometheus-url`, and reads no Secret. So it refuses a
+        schedule of the first release that names another server, or its own credentials.
         """
         are_set = (self.tls not in (None, PrometheusTls()), self.bearer_token_secret_ref is not None)
         credential_fields = " and ".join(

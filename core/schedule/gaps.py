@@ -81,30 +81,39 @@ def _gaps(line: Line, local: int, end: int) -> Iterator[tuple[int, int]]:
 def _gap_advice(spec: ScheduleSpec, closes: int, opens: int) -> tuple[str, str, str]:
     """Return field, value and advice for the gap between the local times `closes` and `opens`.
 
-    The field is the one that ends a window at `closes`, or else the one that starts the next window. It is
-    empty if neither is found.
+    The field is the path in `spec` to edit: the end of the window before the gap, or else the start of the
+    window after it. The field is empty if neither is found.
     """
     effect = f"from {format_clock(closes)} the schedule is {gap_effect_text(opens - closes)}"
     day = closes // DAY_SECONDS
     windows = [*_windows_on(spec, day), *_windows_on(spec, day - 1), *_windows_on(spec, day + 1)]
-    closes_at_midnight = closes % DAY_SECONDS == 0
-    # First try to advise a later end of the window before the gap: at `opens`, but by midnight at the latest.
-    new_end = min(opens, (day + 1) * DAY_SECONDS)
     for window in windows:
-        # A window cannot last more than a day: a later `end` would mean a time on the day of its start. The
-        # `close` of an override has no such limit.
-        can_end_later = new_end - window.start <= DAY_SECONDS or window.end_field.endswith("close")
-        if window.end == closes and not closes_at_midnight and can_end_later:
-            new_clock = format_clock(new_end) if new_end % DAY_SECONDS else "24:00"
-            advice = f'{effect}; an end is not included, so write "{new_clock}"'
-            if new_end != opens:
-                advice += ', and start the next window at "00:00"'
-            return window.end_field, format_clock(closes), advice
-    # Otherwise advise an earlier start of the window after the gap.
+        if window.end == closes and (remedy := _later_end_remedy(window, opens)):
+            return window.end_field, format_clock(closes), f"{effect}; {remedy}"
+    # No window can end later, so advise an earlier start of the window after the gap.
     for window in windows:
         if window.start == opens:
             return window.start_field, format_clock(opens), f'{effect}; write "{format_clock(closes)}"'
     return "", format_clock(closes), f"{effect}; let the two windows touch"
+
+
+def _later_end_remedy(window: _LocalWindow, gap_end: int) -> str:
+    """Return the advice to extend `window` over the gap that follows it; empty if it cannot end later.
+
+    The advised end is the local time `gap_end`, but midnight at the latest.
+    """
+    if window.end % DAY_SECONDS == 0:
+        return ""  # the window ends at midnight already
+    next_midnight = (window.end // DAY_SECONDS + 1) * DAY_SECONDS
+    new_end = min(gap_end, next_midnight)
+    # A window's `start` and `end` cannot describe more than 24 hours. An override's `close` has no limit.
+    if new_end - window.start > DAY_SECONDS and not window.end_field.endswith("close"):
+        return ""
+    new_clock = "24:00" if new_end == next_midnight else format_clock(new_end)
+    remedy = f'an end is not included, so write "{new_clock}"'
+    if new_end != gap_end:
+        remedy += ', and start the next window at "00:00"'
+    return remedy
 
 
 def _windows_on(spec: ScheduleSpec, day: int) -> Iterator[_LocalWindow]:

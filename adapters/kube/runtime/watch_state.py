@@ -114,12 +114,13 @@ class Watching(Generic[V]):
         self._stamps: dict[Key, _Stamp] = {}
         # Keys whose cached value is our own write, which the watch has not delivered yet.
         self._keys_ahead_of_watch: set[Key] = set()
-        # Names of objects that the server has reported as deleted. A lost entry costs a live read.
+        # Keys of objects that the server has reported as deleted. `is_gone` saves a live read for these keys.
         self._gone: set[Key] = set()
-        # Deleted objects whose deletion the watch has not delivered yet. A uid is never used again.
+        # The last stamp of each deleted object whose DELETED event the watch has not delivered yet.
         self._undelivered_deletions: dict[Key, _Stamp] = {}
-        # The last version that the watch has reached. It stays when `version` expires.
+        # Like `version`, but not dropped when the server calls that version too old.
         self._reached_version = ""
+        # Our writes and deletions that the watch had not delivered when the current list was requested.
         self._undelivered_before_list = _Undelivered(writes={}, deletions={})
 
     def went_back(self, current: str) -> bool:
@@ -144,9 +145,8 @@ class Watching(Generic[V]):
     def apply_list(self, items: Iterable[Object], version: str) -> list[CacheChange[V]]:
         """Replace the cache by the items of a list at `version`, and return the difference.
 
-        Our own writes and deletions stay in effect if they are newer than the list. The list overrules them,
-        whatever their versions, if they happened before it was requested, or if versions went back after a
-        restore of etcd. If `items` raises, nothing changes.
+        The list may lack our latest writes and deletions. Those changes stay in effect, unless
+        `_overruled_by_list` returns them. If `items` raises, nothing changes.
         """
         overruled = self._overruled_by_list(version)
         valid_deletions = {
@@ -154,26 +154,13 @@ class Watching(Generic[V]):
             for key, stamp in self._undelivered_deletions.items()
             if overruled.deletions.get(key) != stamp
         }
-        # Keep each deletion that the watch has yet to deliver: its object is newer than the list, or (in the
-        # loop below) the list still has the object.
-        still_undelivered = {
-            key: stamp for key, stamp in valid_deletions.items() if older(version, stamp.version)
+        objects, stamps, listed_but_deleted = self._read_list(items, valid_deletions)
+        # The next watch starts at the list's version, so it will deliver each deletion that came later.
+        deletions_after_list = {
+            key: stamp
+            for key, stamp in valid_deletions.items()
+            if key in listed_but_deleted or older(version, stamp.version)
         }
-        objects: dict[Key, V] = {}
-        stamps: dict[Key, _Stamp] = {}
-        for item in items:
-            key = key_of(item)
-            if key is None:
-                continue
-            stamp = _with_content_hash(_stamp_of(item), item)
-            if key in valid_deletions and self._is_known_deleted(key, stamp):
-                still_undelivered[key] = self._undelivered_deletions[key]
-                continue
-            stamps[key] = stamp
-            is_unchanged = key in self.objects and self._stamps[key] == stamp
-            # `_read` gets None as the previous value, so that it reuses no part of it:
-            # after a restore of etcd, the same generation may have another content.
-            objects[key] = self.objects[key] if is_unchanged else self._read(item, None)
         keys_of_newer_writes = self._keys_ahead_of_list(version, overruled)
         for key in keys_of_newer_writes:
             objects[key] = self.objects[key]
@@ -182,12 +169,40 @@ class Watching(Generic[V]):
         self._reached_version = version
         self.served = True
         self._keys_ahead_of_watch = keys_of_newer_writes
-        self._undelivered_deletions = still_undelivered
+        self._undelivered_deletions = deletions_after_list
         self._undelivered_before_list = _Undelivered(writes={}, deletions={})
         return self._replace_cache(objects, stamps)
 
+    def _read_list(
+        self, items: Iterable[Object], deletions: dict[Key, _Stamp]
+    ) -> tuple[dict[Key, V], dict[Key, _Stamp], set[Key]]:
+        """Return the values and the stamps to cache for a list's items, and the keys of the skipped items.
+
+        An item is skipped if it is an object whose deletion is in `deletions`. The cache is not changed.
+        """
+        objects: dict[Key, V] = {}
+        stamps: dict[Key, _Stamp] = {}
+        skipped_keys: set[Key] = set()
+        for item in items:
+            key = key_of(item)
+            if key is None:
+                continue
+            stamp = _with_content_hash(_stamp_of(item), item)
+            if key in deletions and self._is_known_deleted(key, stamp):
+                skipped_keys.add(key)
+                continue
+            stamps[key] = stamp
+            is_unchanged = key in self.objects and self._stamps[key] == stamp
+            # `_read` gets None as the previous value, so that it reuses no part of that value:
+            # after a restore of etcd, the same generation may have another content.
+            objects[key] = self.objects[key] if is_unchanged else self._read(item, None)
+        return objects, stamps, skipped_keys
+
     def _overruled_by_list(self, version: str) -> _Undelivered:
-        """Return the writes and deletions that a list at `version` overrules, whatever their versions."""
+        """Return our writes and deletions that a list at `version` overrules, even if they look newer.
+
+        Normally these are the changes made before the list was requested, because the list includes them.
+        """
         if self.went_back(version):
             # After a restore of etcd, the list overrules every cached object and every deletion.
             return _Undelivered(writes=self._stamps, deletions=self._undelivered_deletions)
@@ -280,18 +295,18 @@ class Watching(Generic[V]):
         return not older(self._reached_version, version, unknown=True)
 
     def remove_gone(self, key: Key, uid: str | None) -> CacheChange[V] | None:
-        """Remove an object that the server reported gone. Return None if that name and uid are not cached.
+        """Remove an object that the server reported gone, and return the change; None if it is not cached.
 
-        The caller knows this from a 404 or its own deletion, before the watch does. The deletion is
-        remembered, so that a late watch event cannot bring the object back.
+        The caller knows of the deletion before the watch does, from a 404 or from its own request. `uid` is
+        that of the deleted object; None matches any object with this key.
         """
         stamp = self._stamps.get(key)
         if stamp is not None and uid is not None and uid != stamp.uid:
-            return None
-        self._note_gone(key)
+            return None  # the cache has another object of the same name
+        self._note_gone(key)  # for `is_gone`, which also answers for objects that were never cached
         if stamp is None:
             return None
-        self._undelivered_deletions[key] = stamp
+        self._undelivered_deletions[key] = stamp  # so that a late watch event cannot bring the object back
         return self._drop(key)
 
     def drop_expired_version(self) -> None:
@@ -337,27 +352,23 @@ class Watching(Generic[V]):
         return self._put(key, stamp, item)
 
     def _apply_deleted(self, key: Key, item: Object) -> CacheChange[V] | None:
-        """Apply a DELETED event, unless it is stale or the object is not cached.
-
-        An event is stale if `remove_gone` has removed the object already, or if our own write in the cache
-        is newer. `_keys_ahead_of_watch` has the keys of such writes.
-        """
+        """Remove the object of a DELETED event from the cache; return None if the cache does not change."""
         stamp = _stamp_of(item)
         cached_stamp = self._stamps.get(key)
         if self._is_known_deleted(key, stamp):
+            # `remove_gone` has already removed this object, or a later object of the same name.
             if self._undelivered_deletions[key].uid == stamp.uid:
                 del self._undelivered_deletions[key]  # the watch has now delivered this deletion
             return None
-        if cached_stamp is None or (
-            key in self._keys_ahead_of_watch and older(stamp.version, cached_stamp.version)
-        ):
+        if cached_stamp is None:
             return None
-        # If the watch has a label selector (`_has_label_selector`), DELETED may only mean that the object
-        # lost a label.
-        is_surely_deleted = not self._has_label_selector or (item.get("metadata") or {}).get(
+        if key in self._keys_ahead_of_watch and older(stamp.version, cached_stamp.version):
+            return None  # the event is older than our own write in the cache
+        # A watch with a label selector also sends DELETED for an object that has only lost its label.
+        may_still_exist = self._has_label_selector and not (item.get("metadata") or {}).get(
             "deletionTimestamp"
         )
-        if is_surely_deleted:
+        if not may_still_exist:
             self._note_gone(key)
         return self._drop(key)
 

@@ -51,26 +51,32 @@ def command_line(
     return CommandLine(b"" if mentions_only else line, by_path)
 
 
+def _whole_arguments_pattern(text: bytes) -> re.Pattern[bytes]:
+    """Return a pattern that finds `text` as whole arguments. `java` is also found in `/usr/bin/java`."""
+    start = _START_OF_ARGUMENT if text.startswith(b"/") else _START_OF_NAME
+    return re.compile(start + re.escape(text) + _END_OF_ARGUMENT)
+
+
+def _program_path_pattern(text: bytes) -> re.Pattern[bytes]:
+    """Return a pattern that finds `text` in a program's path, but not from the middle of a file name."""
+    start = b"" if text.startswith(b"/") else _START_OF_NAME
+    ends_in_folder_or_arguments = text.endswith(b"/") or b" " in text
+    # A program's name must end at the end of a word: /usr/bin/vi is not /usr/bin/vim.
+    end = b"" if ends_in_folder_or_arguments else _END_OF_WORD
+    return re.compile(start + re.escape(text) + end)
+
+
 class TextSearch:
     """One text, prepared to search many command lines. If it is `exact`, it matches only whole arguments."""
 
     def __init__(self, text: bytes, *, exact: bool) -> None:
         """Prepare the search for one text of the program list in many command lines.
 
-        With `exact`, the text must match whole arguments, but `java` also matches `/usr/bin/java`. Without
-        `exact`, the text may occur anywhere in the line as it was started. The boundaries `before` and
-        `after` then apply only to the search in the program's paths (`_starts_in_path`).
+        With `exact`, the text must match whole arguments, but `java` also matches `/usr/bin/java`.
         """
         self._text = text
-        if exact:
-            before = _START_OF_ARGUMENT if text.startswith(b"/") else _START_OF_NAME
-            after = _END_OF_ARGUMENT
-        else:
-            before = b"" if text.startswith(b"/") else _START_OF_NAME
-            # A text that ends in a program's name must end at a word's end: /usr/bin/vi is not /usr/bin/vim.
-            after = b"" if text.endswith(b"/") or b" " in text else _END_OF_WORD
         self._exact = exact
-        self._with_boundaries = re.compile(before + re.escape(text) + after)
+        self._with_boundaries = _whole_arguments_pattern(text) if exact else _program_path_pattern(text)
         self._may_name_program = b"/" in text or b" " in text
 
     def finds(self, line: CommandLine) -> bool:

@@ -289,23 +289,30 @@ def lent_line(loan: Loan) -> str:
 
 def keep_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
     """Yield the line about the owner's `request --until`; nothing if there is none."""
-    until = loan.undelivered_keep_end  # the end of a keep that the agent has yet to write to the Node
-    # If a deleted Node has had this keep, the cluster knows the keep. It counts as undelivered only because
-    # the agent will write it to the next Node, too.
-    awaits_new_node = loan.keep_was_delivered and loan.node is None
-    if until is not None and not awaits_new_node:
-        # An end that is not in the future cancels a keep.
-        wish = f"to keep it until {_format_time(until, zone)}" if until > loan.now else "to keep it no longer"
+    undelivered_end = loan.undelivered_keep_end  # the agent has yet to write this time to the Node
+    if undelivered_end is None:
+        if loan.node is not None and loan.is_kept and loan.node.kept_until is not None:
+            yield _kept_line(loan.node.kept_until, zone)
+    elif loan.keep_was_delivered and loan.node is None:
+        # The cluster learned of the keep from a Node that was deleted since. The keep counts as undelivered
+        # only because the agent will write it to the next Node, too.
+        yield _kept_line(undelivered_end, zone)
+    else:
+        cancels_keep = undelivered_end <= loan.now
+        wish = (
+            "to keep it no longer"
+            if cancels_keep
+            else f"to keep it until {_format_time(undelivered_end, zone)}"
+        )
         yield (
             f"Your request {wish} has not reached the cluster. "
             f"{_REFUSED if loan.keep_was_refused else _TRYING}"
         )
-        return
-    if until is None and loan.node is not None and loan.is_kept:
-        until = loan.node.kept_until
-    if until is not None:
-        shown = _format_time(until, zone)
-        yield f"You keep it until {shown}. To take that back: 5spot-agent request --cancel"
+
+
+def _kept_line(until: datetime, zone: tzinfo | None) -> str:
+    """Return the line on a keep that the cluster knows."""
+    return f"You keep it until {_format_time(until, zone)}. To take that back: 5spot-agent request --cancel"
 
 
 def request_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
@@ -339,8 +346,7 @@ def request_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
 def hold_and_presence_lines(loan: Loan) -> list[str]:
     """Return the lines on why the host is not lent, apart from a keep: a hold, and the owner's presence.
 
-    The presence counts only with `awayFor`. Its line names a sign that the owner is there, or says for how
-    much longer the owner has to stay away.
+    The line with the main reason comes first. The owner's presence counts only with `awayFor`.
     """
     node = loan.node
     if node is None or loan.problem or loan.is_unmanaged:
@@ -355,22 +361,22 @@ def hold_and_presence_lines(loan: Loan) -> list[str]:
     cluster_waits = f"The cluster waits until you have been away for {node.away_for.text}"
     first_sign = next((sign for sign in PresenceSign if sign in loan.presence_signs), None)
     waiting_line = f"{cluster_waits}: {first_sign.value}." if first_sign else f"{cluster_waits}."
-    # The first line of the result is the main reason. The owner's presence comes first only if the
-    # controller asks about it, and the owner's absence could end the wait. Absence ends neither a keep, nor
-    # the hold after a request that the owner or an operator has made by hand.
-    outlasts_absence = (
-        loan.is_kept or loan.undelivered_keep_end is not None or loan.hold is RequestCause.BY_HAND
-    )
-    if outlasts_absence or not node.asks_if_owner_is_away(loan.now):
-        return [*hold_lines, waiting_line]
+    if _stays_out_despite_absence(loan) or not node.asks_if_owner_is_away(loan.now):
+        return [*hold_lines, waiting_line]  # the owner's presence is not the main reason
     if first_sign is not None:
         return [waiting_line, *hold_lines]
+    # Nothing shows that the owner is there, so say how much of `awayFor` is left.
     seconds_left = needed_absence(node.away_for.seconds) - loan.owner_away_seconds
     if seconds_left > 0:
         minutes_left = math.ceil(seconds_left / 60)
         return [f"{cluster_waits}: that is in {count_with_noun(minutes_left, 'minute')}.", *hold_lines]
     away_line = f"You have been away for {node.away_for.text}, so the cluster may lend it at any moment."
     return [away_line, *hold_lines]
+
+
+def _stays_out_despite_absence(loan: Loan) -> bool:
+    """Whether the host stays out even if the owner is away: for a keep, or after a request made by hand."""
+    return loan.is_kept or loan.undelivered_keep_end is not None or loan.hold is RequestCause.BY_HAND
 
 
 def _hold_line(loan: Loan) -> str:

@@ -99,11 +99,13 @@ def _may_write(state: AgentState, node: NodeState, clocks: Clocks) -> bool:
     if has_unwritten_keep:
         return False
     if node.closed:
-        # Ignore `waiting_matches` here: a job such as a build may start listed programs all the time, and
-        # the heartbeat's report on the owner already accounts for these programs.
+        # Here, a request that is not written yet does not stop the heartbeat. A build on the host may start
+        # listed programs all the time, and the heartbeat already reports them as the owner's presence.
         return node.asks_if_owner_is_away(clocks.now)
-    # `request_would_end_pods` is False if the Node already has a request for the host.
-    return state.request_would_end_pods and not state.requests.waiting_matches
+    # An open Node gets no heartbeat once the owner has requested the host.
+    node_has_request = not state.request_would_end_pods
+    has_unwritten_request = bool(state.requests.waiting_matches)
+    return not (node_has_request or has_unwritten_request)
 
 
 def _heartbeat_announcing_stop(state: AgentState, node: NodeState) -> Heartbeat | None:

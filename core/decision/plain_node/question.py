@@ -66,26 +66,27 @@ def _is_heartbeat_outdated(
 ) -> bool:
     """Whether the patch for `step` has to remove the Node's heartbeat.
 
-    The heartbeat has the agent's reply to the ask whether the owner is away. An old reply must not count for
-    a new ask. `will_ask` says whether the Node has `wanted-until` after the patch, and `away_for` is its
-    `away-for` then.
+    The heartbeat has the agent's reply to the question whether the owner is away. That reply is outdated
+    when the ask begins, ends or changes. `will_ask` says whether the Node has `wanted-until` after the patch.
+    `away_for` is the Node's `away-for` after the patch.
     """
     beat = keys.HEARTBEAT.value_on(node) or EMPTY_HEARTBEAT
     if will_ask:
         ask_begins = not is_asked(node, context.now)
-        ask_changes = ask_begins or away_for != node.annotations.get(names.AWAY_FOR_ANNOTATION)
+        is_reply_outdated = ask_begins or away_for != node.annotations.get(names.AWAY_FOR_ANNOTATION)
     else:
-        # The ask ends, if the Node still has a reply or `wanted-until`.
-        ask_changes = bool(beat.confirms(AWAY_FOR)) or names.WANTED_UNTIL_ANNOTATION in node.annotations
+        has_reply = bool(beat.confirms(AWAY_FOR))
+        ask_ends = names.WANTED_UNTIL_ANNOTATION in node.annotations
+        is_reply_outdated = has_reply or ask_ends
     if step is NodeStep.RETURN:
-        # The loan ends. With `awayFor`, a reply from this loan must not begin the next one.
-        return ask_changes or away_for is not None
+        # The loan ends. On a machine with `awayFor`, the next loan has to wait for a new reply.
+        return is_reply_outdated or away_for is not None
     if not context.loan_goes_on:
-        return ask_changes
-    # A lent Node keeps its heartbeat, except while it drains because the owner needs the host. An old reply
-    # "away" could then cancel that drain.
+        return is_reply_outdated
+    # A lent Node needs its heartbeat. Remove it only if an outdated "away" could cancel a drain that runs
+    # because the owner needs the host.
     may_cancel_drain = beat.is_away and context.target.decider is Decider.OWNER
-    return ask_changes and may_cancel_drain
+    return is_reply_outdated and may_cancel_drain
 
 
 def _wanted_until_value(context: ReconcileContext, node: NodeView) -> str | None:
@@ -98,9 +99,9 @@ def _wanted_until_value(context: ReconcileContext, node: NodeView) -> str | None
     hold = context.facts.owner_need.reclaim
     if context.machine.intent.away_for is None or facts.owner_need.keep_cause or not offer_of(facts).up:
         return None
-    # Some holds end when the owner has been away for long enough. Those need the report, too.
-    hold_outlasts_absence = hold is not None and hold.ending_events.after_owner_away_for is None
-    if hold_outlasts_absence or _has_answer_expired(facts, context.verdict):
+    if hold is not None and hold.ending_events.after_owner_away_for is None:
+        return None  # the owner's absence would not end this hold
+    if _has_answer_expired(facts, context.verdict):
         return None
     if (end := _end_of_offer(facts, context.verdict)) is not None and context.now < end:
         return format_instant(end)

@@ -40,25 +40,25 @@ def request_on(node: NodeView | None) -> Request | None:
 
 
 def is_stale(request: Request, machine: MachineView, capi: CapiMachineView | None) -> bool:
-    """Whether a request is left from the previous Machine, so that the controller clears it and goes on.
+    """Whether a request was meant for the previous CAPI Machine, so that it must not start a reclaim.
 
-    A stale request is on the previous Machine's Node, and is older than the present Machine, `capi`. If
-    `capi` is None, status supplies the Machine's creation time and uid. No request is stale once status
-    records a Node. A request without a valid time is never stale: workstation clocks are often wrong.
+    Such a request is on the previous Machine's Node, and is older than the present Machine, `capi`. If `capi`
+    is None, status supplies the present Machine's creation time and uid.
     """
     status = machine.status
     if status.node_ref is not None:
-        return False
+        return False  # the present Machine has its own Node, so the request is on that Node
     created = capi.metadata.created_at if capi is not None else status.last_scheduled_time
-    requested_at = request.at
-    if created is None or requested_at is None or requested_at >= created:
+    if created is None or request.at is None:
+        return False  # if the order is unknown, obey the request
+    if request.at >= created:
         return False
     record = status.reclaim
     recorded_uid = status.machine_ref.uid if status.machine_ref is not None else None
     machine_uid = capi.metadata.uid if capi is not None else recorded_uid
     if record is not None and record.stale_cleared_for == machine_uid:
-        # A stale request was already cleared for this Machine, and `record` has its time. Only that same
-        # request is stale: a request with another time was written afterwards, and counts.
+        # Status has already recorded one stale request for the present Machine. Any other request was written
+        # after that, even if a wrong clock on the host makes it look old.
         return record.requested_at == request.requested_at
     return _had_earlier_machine(status, request.node_uid)
 
@@ -148,15 +148,16 @@ def begin_reclaim(
 def hold(stored: Reclaim, now: datetime, rejoin_after: timedelta | None, repeats: int = 0) -> Reclaim:
     """Return `status.reclaim` after the machine has left: the state Held, and one more entry in the history.
 
-    `stored` is the reclaim that has just finished. `rejoin_after` is the length of the hold, None for no end,
-    and `repeats` is how often that length is doubled. If this reclaim began soon after the previous hold
-    ended, the argument `repeats` is ignored: the new hold is doubled once more than the previous hold.
+    `stored` is the reclaim that has just finished. `rejoin_after` is the basic length of a hold; None for no
+    end. `repeats` is how often to double that length, unless the history shows a repeated reclaim.
     """
     if stored.history:
-        last = stored.history[-1]
-        ended = _hold_end(last, rejoin_after)
-        if ended is not None and (stored.observed_at or now) - ended < _REPEATED_WITHIN:
-            repeats = (last.repeats or 0) + 1
+        previous = stored.history[-1]
+        previous_hold_end = _hold_end(previous, rejoin_after)
+        began_at = stored.observed_at or now
+        if previous_hold_end is not None and began_at - previous_hold_end < _REPEATED_WITHIN:
+            # The owner has reclaimed the host again soon, so back off: double the previous hold's length.
+            repeats = (previous.repeats or 0) + 1
     record = ReclaimRecord(
         observed_at=stored.observed_at,
         held_at=now,

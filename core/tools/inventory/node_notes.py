@@ -54,9 +54,9 @@ def drain_notes(
 ) -> list[str]:
     """Return notes on the pods that the first drain will evict from the open Nodes.
 
-    `pods` has the pods of some of the open Nodes, by Node name; a value is None if they could not be read.
-    The other open Nodes are only counted. `at_once` says that an open Node is drained even within its hours:
-    its machine waits for the owner to be away, which no agent has reported yet.
+    `pods` has the pods by Node name, but only for some of the open Nodes; None where the list has failed.
+    `at_once` says that the first drain comes even within the schedule's hours. That is so if the machines
+    are lent only while the owner is away, because no agent has reported an absence yet.
     """
     if not nodes:
         return []
@@ -70,7 +70,8 @@ def drain_notes(
             empty_nodes.append(node)
     if empty_nodes:
         notes.append(f"no pod is to be evicted now from {join_first_names(empty_nodes, 20)}")
-    if unread_count := sum(not is_closed(node) for node in nodes) - len(pods):
+    open_count = sum(not is_closed(node) for node in nodes)
+    if unread_count := open_count - len(pods):  # the open Nodes whose pods were not listed
         notes.append(
             warning(
                 f"5-Spot will evict any pods of {count_with_noun(unread_count, 'more Node')}; "
@@ -105,9 +106,8 @@ def consent_notes(
 ) -> list[str]:
     """Return notes on what the Nodes need before they can be lent from `namespace`.
 
-    A Node consents by a label whose value is the namespace. The last note is the command that sets this
-    label, unless all Nodes have it. `with_machine` names the Nodes that have a machine already; such a Node
-    gets no note if it has consented.
+    A Node consents by a label whose value is the namespace. `with_machine` names the Nodes that have a
+    machine already; such a Node gets no note if it has consented.
     """
     nodes = [
         node for node in nodes if node.name not in with_machine or node.labels.get(CONSENT_LABEL) != namespace
@@ -121,6 +121,15 @@ def consent_notes(
         consenting = attrs.evolve(node, labels={**node.labels, CONSENT_LABEL: namespace})
         if refused := refusal(Metadata(name=machine_name(node.name), namespace=namespace), consenting):
             notes.append(warning(refused.message))
+    return notes + _consent_label_notes(nodes, namespace)
+
+
+def _consent_label_notes(nodes: Sequence[NodeView], namespace: str) -> list[str]:
+    """Warn of the Nodes whose consent label is set already, to `namespace` or to another namespace.
+
+    The last note is the command that sets the label to `namespace`, unless all Nodes have that value.
+    """
+    notes = []
     consents = {node.name: node.labels.get(CONSENT_LABEL) for node in nodes}
     if given := [name for name, consent in consents.items() if consent == namespace]:
         notes.append(

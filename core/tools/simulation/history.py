@@ -224,13 +224,11 @@ class History:
         settled: bool,
         next_answer_at: datetime | None,
     ) -> FakeCluster | None:
-        """Record a provider's new answer, and reuse the machine's earlier reaction to it if possible.
+        """Begin an episode, the phase changes from a provider's new answer until its next answer.
 
-        An episode is all phase changes from one answer to the next. Once the machine has reacted twice in the
-        same way to this change of answer, that episode is copied instead of simulated. That is safe, because
-        the provider has announced the change: the reaction then does not depend on earlier answers.
-
-        Return the in-memory cluster at the end of the copied episode, or None if it has to be simulated.
+        To save time, the episode is copied from the cache if this change of answer, such as from inactive to
+        active, has caused the same episode twice in a row. Return the in-memory cluster at the end of the
+        copied episode, or None if the caller has to simulate the episode.
 
         Args:
             now: the instant of the answer.
@@ -245,8 +243,12 @@ class History:
         self.last_answer_change = (previous_answer, active)
         self._steps = []
         self._copied_reaction = None
+        # A copy is safe only for a settled machine whose provider announces its changes. Only then is the
+        # reaction independent of earlier answers.
+        if not settled or next_answer_at is None:
+            return None
         reaction = self._reactions.get(self.last_answer_change)
-        if reaction is None or not reaction.repeated or not settled or next_answer_at is None:
+        if reaction is None or not reaction.repeated:
             return None
         if reaction.episode:
             time_until_last_change, _ = reaction.episode[-1]
@@ -257,27 +259,31 @@ class History:
         return reaction.fake
 
     def _end_episode(self, fake: FakeCluster, *, settled: bool) -> None:
-        """Store the phase changes since the provider's last answer (an episode), and cache them for reuse.
+        """Store the phase changes since the provider's last answer as one episode, and update the cache.
 
-        A reaction is an episode together with `fake`, the in-memory cluster at its end. `_reactions` caches
-        the last reaction to each change of answer, such as from inactive to active. Once a reaction has
-        occurred twice in a row, `begin_episode` may copy it instead of simulating it.
-
-        `settled` says that only the next answer can change the machine. The reaction of an unsettled machine
-        is unfinished, so the cache then drops its entry for this change of answer.
+        `fake` is the in-memory cluster now. `settled` says that only the next answer can change the machine.
         """
-        episode = tuple(self._steps)
-        reaction = self._copied_reaction or self._reactions.get(self.last_answer_change)
-        if reaction is not None and reaction.episode == episode:
-            episode = reaction.episode  # equal episodes are stored once
+        episode = self._deduplicated(tuple(self._steps))
         self._episodes.append((self.episode_began_at, episode))
         if self._copied_reaction is not None:
             return  # this episode came from the cache
-        if not settled:
+        if settled:
+            self._cache_reaction(episode, fake)
+        else:
+            # The new answer has interrupted this episode, so `begin_episode` must not copy it later.
             self._reactions.pop(self.last_answer_change, None)
-        elif reaction is not None and reaction.episode is episode:  # the same reaction as last time
-            reaction.fake = fake
-            reaction.repeated = True
+
+    def _deduplicated(self, episode: Episode) -> Episode:
+        """Return the cached episode if it equals `episode`, to save memory; otherwise `episode` itself."""
+        cached = self._copied_reaction or self._reactions.get(self.last_answer_change)
+        return cached.episode if cached is not None and cached.episode == episode else episode
+
+    def _cache_reaction(self, episode: Episode, fake: FakeCluster) -> None:
+        """Cache the phase changes that the last change of answer has caused, and the cluster after them."""
+        previous = self._reactions.get(self.last_answer_change)
+        if previous is not None and previous.episode == episode:
+            previous.fake = fake
+            previous.repeated = True  # from now on, `begin_episode` may copy this episode
         else:
             self._reactions[self.last_answer_change] = _CachedReaction(episode, fake)
 

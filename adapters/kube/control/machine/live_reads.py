@@ -42,8 +42,8 @@ class LiveReads:
         A decision asks for this when the cache, which may be stale, is not proof enough.
         """
         if part is Part.NODE:
-            # A live read would have to find the Node by its provider id, which the API server cannot do.
-            # So return the cached result, and mark an absence as live.
+            # The API server cannot find a Node by its provider id, so the cached result has to do.
+            # `live=True` tells the decision to accept the absence, instead of asking for this read again.
             return Absent(live=True) if isinstance(obs.node, Absent) else obs.node
         if part in (Part.PODS, Part.VOLUMES, Part.LAST_NODE):
             return await self._in_child(obs, part)
@@ -68,7 +68,8 @@ class LiveReads:
             return read_pooled_host((await client.list(pool, meta.namespace)).each(), meta.name)
         if part is Part.CLUSTER:
             return await _get(client, self._watches, CLUSTERS, meta.namespace, machine.intent.cluster_name)
-        if (stream := role_stream(machine, Role[part.name])) is None:
+        role = Role[part.name]  # the Machine, the bootstrap object or the infrastructure object
+        if (stream := role_stream(machine, role)) is None:
             # Neither the status nor a readable spec names an object of this role, so none was created.
             return Absent(live=True)
         return await _get(client, self._watches, stream, meta.namespace, meta.name)
@@ -102,16 +103,7 @@ class LiveReads:
         if (node := value_of(obs.node) or value_of(obs.last_node)) is None:
             return Absent()
         if part is Part.PODS:
-            stream = pods_stream(node.name)
-            async with asyncio.timeout(URGENT_TIMEOUT):
-                listed = await client.list(resources.PODS, field_selector=stream.fields)
-            # A reclaim ends when this list has only pods that may stay, such as those of DaemonSets. But a
-            # pod may name a DaemonSet that does not exist, so wait for the lookups of the DaemonSets. The
-            # wait delays no deletion: the requests that delete the other pods have been sent by now.
-            await child.daemon_sets.wait_for_checks(obs.machine.metadata.key, seconds=0.5)
-            return child.daemon_sets.with_daemon_flag_verified(
-                all_of([stream.read(item, None) for item in listed.each()])  # None: no previous view
-            )
+            return await _list_pods(client, child, node.name, machine_key=obs.machine.metadata.key)
         volume_names = attached_to(node, (await client.list(resources.VOLUME_ATTACHMENTS)).each())
         volumes = {
             name: await unless_gone(client.get(resources.PERSISTENT_VOLUMES, None, name))
@@ -119,6 +111,21 @@ class LiveReads:
         }
         pods = value_of(obs.pods)
         return Present(blocking_volumes(node, pods or (), volumes))
+
+
+async def _list_pods(client: Operations, child: Child, node_name: str, *, machine_key: str) -> Known[Any]:
+    """List the pods of a Node, and check that the DaemonSets which they name as their controllers exist.
+
+    The pods of a DaemonSet may stay after a reclaim, so a pod must not pass for one by naming a DaemonSet
+    that does not exist. Raise TimeoutError if the list takes more than `URGENT_TIMEOUT` seconds.
+    """
+    stream = pods_stream(node_name)
+    async with asyncio.timeout(URGENT_TIMEOUT):
+        listed = await client.list(resources.PODS, field_selector=stream.fields)
+    # This wait does not slow down a reclaim: the requests that delete the other pods have been sent by now.
+    await child.daemon_sets.wait_for_checks(machine_key, seconds=0.5)
+    pods = all_of([stream.read(item, None) for item in listed.each()])  # None: no previous view
+    return child.daemon_sets.with_daemon_flag_verified(pods)
 
 
 async def _get(

@@ -71,28 +71,18 @@ class KubePerformer:
     async def _perform_action(self, machine: MachineView, action: act.Action, outcome: Outcome) -> None:
         """Send one action to its cluster. Turn each failure except a Conflict into StepFailed.
 
-        For an urgent machine, wait only `URGENT_TIMEOUT` seconds for the child cluster; the write then goes
-        on in the background. Ended pods and blocked evictions are added to `outcome`.
+        Ended pods and blocked evictions are added to `outcome`.
         """
         child = None  # the connection to the child cluster, if the action goes there
         try:
             if isinstance(action, act.ManagementAction):
                 client = self._gateway.operations(urgent=self._urgent)
                 await ManagementWrites(client, self._watches, self._machines).perform(machine, action)
-            elif isinstance(child := self._children.get(child_key(machine)), Unknown):
-                raise StepFailed(action, child.reason, child.why)
-            elif (send := self._sender_unless_delayed(machine, action, child)) is not None:
-                if isinstance(action, act.SetLabels):
-                    await self._set_labels(machine, action, send, outcome)
-                elif self._is_urgent(machine):
-                    # A machine also counts as urgent during the clean-up after a reclaim. No person waits
-                    # then, but the clean-up must not hang on a child cluster that does not answer.
-                    async with asyncio.timeout(URGENT_TIMEOUT):
-                        write_outcome = await self._children.writes.perform(child_key(machine), action, send)
-                    outcome.evicted |= write_outcome.evicted
-                    outcome.blocked += write_outcome.blocked
-                else:
-                    await send(action, outcome)
+            else:
+                child = self._children.get(child_key(machine))
+                if isinstance(child, Unknown):
+                    raise StepFailed(action, child.reason, child.why)
+                await self._write_to_child(machine, action, child, outcome)
         except Conflict:
             raise
         except TimeoutError as error:
@@ -103,6 +93,28 @@ class KubePerformer:
             retry_after = error.retry_after if isinstance(error, ApiError) else None
             message = f"{error}{child.remedy(error) if isinstance(child, Child) else ''}"
             raise StepFailed(action, reason or type(error).__name__, message, retry_after) from error
+
+    async def _write_to_child(
+        self, machine: MachineView, action: act.Action, child: Child, outcome: Outcome
+    ) -> None:
+        """Send an action to the child cluster. Add ended pods and blocked evictions to `outcome`.
+
+        For an urgent machine, raise TimeoutError after `URGENT_TIMEOUT` seconds. The write then goes on in
+        the background.
+        """
+        send = self._sender_unless_delayed(machine, action, child)
+        if send is None:
+            return  # the write is not due yet; a timer requeues the machine
+        if isinstance(action, act.SetLabels):
+            await self._set_labels(machine, action, send, outcome)
+        elif self._is_urgent(machine):
+            # The timeout also keeps the clean-up after a reclaim from hanging on an unreachable cluster.
+            async with asyncio.timeout(URGENT_TIMEOUT):
+                write_outcome = await self._children.writes.perform(child_key(machine), action, send)
+            outcome.evicted |= write_outcome.evicted
+            outcome.blocked += write_outcome.blocked
+        else:
+            await send(action, outcome)
 
     def _sender_unless_delayed(self, machine: MachineView, action: act.Action, child: Child) -> Send | None:
         """Return the function that sends an action to the child cluster; None if the action has to wait.

@@ -33,23 +33,17 @@ def keep_machine(
     """Return the plan that keeps a running Machine up to date.
 
     It updates the Machine's labels and annotations, clears a reclaim request that was meant for the previous
-    Machine, and records the Node. `state`, `reason` and `message` go into status; the state None keeps the
-    phase. `wakes` are times to requeue.
+    Machine, and records `node`, the Node with the Machine's provider id. `state`, `reason` and `message` go
+    into status; the state None keeps the phase. `wakes` are times to requeue.
     """
     ready = node is not None and node.ready
-    # `node` is the Node that a provider id links to the Machine. `context.joined_node` may also be a Node
-    # without a provider id. If the Machine has failed, such a Node is stray: a failed installation has
-    # registered it. `stray_nodes.py` cordons it, so the plan sets `closes_node`.
-    node_is_stray = (
-        context.joined_node is not None
-        and not context.joined_node.provider_id
-        and bool(failure_of(context, capi))
-    )
+    node_is_stray = _has_stray_node(context, capi)
     if context.paused_by is not None:
         message = f"{message}; {paused(context.paused_by)}"
     reclaim_status, events = stale_request(context, capi.metadata.uid)
     if _is_unrecorded(context, capi):
         events = (*events, Event(reasons.ORPHAN_ADOPTED, messages.adopted(capi.metadata.name)))
+    # Unlike `node`, `joined_node` may also be a Node that has no provider id yet.
     stale_request_removal = (
         clear_stale(context, context.joined_node, capi.metadata.uid)
         if context.joined_node is not None
@@ -68,9 +62,18 @@ def keep_machine(
         last_node=last_node(context, node),
         node_ref=node_reference(context, node),
         machine_ready=ConditionState(str(ready), reasons.MACHINE_READY if ready else reason, message),
-        closes_node=node_is_stray,
+        closes_node=node_is_stray,  # a stray Node has to stay cordoned
         requeue_times=wakes,
     )
+
+
+def _has_stray_node(context: CapiContext, capi: CapiMachineView) -> bool:
+    """Whether the Machine has failed, but its installation has left a Node without a provider id.
+
+    `stray_nodes.py` cordons such a Node.
+    """
+    node = context.joined_node
+    return node is not None and not node.provider_id and bool(failure_of(context, capi))
 
 
 def had_node(context: CapiContext, capi: CapiMachineView) -> bool:
