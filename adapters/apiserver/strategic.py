@@ -12,7 +12,10 @@ _DELETED: Final = "$deleteFromPrimitiveList/"
 
 
 def strategically_merged(document: Any, patch: Any, merging: Mapping[Path, Merging], at: Path = ()) -> Any:
-    """Apply a patch: null removes a key. Merge mappings, and lists as `merging` says; replace others.
+    """Return `document` with a strategic merge patch of Kubernetes applied.
+
+    Mappings are merged, and null removes a key. Lists are merged as `merging` says. Other values are
+    replaced. A key that begins with `$` is a directive: an instruction to the server, and no field.
 
     `merging` has the merge keys of each list by its path, and `at` is the path of `document` in the object.
 
@@ -26,8 +29,8 @@ def strategically_merged(document: Any, patch: Any, merging: Mapping[Path, Mergi
     result = dict(document) if isinstance(document, Mapping) else {}
     for key, value in patch.items():
         if key.startswith(_ORDER):
-            continue
-        if key.startswith(_DELETED):
+            continue  # this server ignores the requested order of a list's items
+        if key.startswith(_DELETED):  # the key names a list, and `value` has the items to remove from it
             name = key.removeprefix(_DELETED)
             result[name] = [item for item in result.get(name) or [] if item not in value]
         elif key.startswith("$"):

@@ -42,41 +42,60 @@ def not_yaml(error: yaml.MarkedYAMLError, text: bytes, line: int) -> Unreadable:
     `text` is the document, which begins on `line` of the file. The remedy is guessed from PyYAML's message
     and from the text at the fault.
     """
-    context = error.context or ""
-    problem = error.problem or ""
-    context_row = error.context_mark.line if error.context_mark is not None else 0
-    unclosed_quote = "quoted scalar" in context and "end of stream" in problem
-    fault_row = error.problem_mark.line if error.problem_mark is not None else context_row
-    # PyYAML notices an unclosed quote, or a key without its colon, on a later line. Report where it begins.
-    if unclosed_quote or "simple key" in context:
-        fault_row = context_row
-    excerpt_row, excerpt = _excerpt_up_to(text, fault_row)
+    rows_before_excerpt, excerpt = _excerpt_up_to(text, _fault_row(error))
+    excerpt_line = line + rows_before_excerpt
     # PyYAML reports a missing bracket at the very end of the text. Strip empty lines, to show one with text.
-    up_to_fault = excerpt.rstrip()
-    row_in_excerpt = up_to_fault.count("\n")
-    faulty_text = up_to_fault.rpartition("\n")[2].strip(" ")
+    excerpt = excerpt.rstrip()
+    fault_line = excerpt_line + excerpt.count("\n")
+    faulty_text = excerpt.rpartition("\n")[2].strip(" ")
     if "{{" in faulty_text:
         remedy = "this is a template; render it first, for example with helm template"
     elif faulty_text.startswith("\t"):
         remedy = "indent with spaces; YAML does not allow tabs there"
-    elif space := re.search("(?m)(?:^ *-?|:)\xa0", up_to_fault):  # in the indentation, or after - or :
-        row_in_excerpt = up_to_fault.count("\n", 0, space.start())
+    elif space := re.search("(?m)(?:^ *-?|:)\xa0", excerpt):  # in the indentation, or after - or :
+        fault_line = excerpt_line + excerpt.count("\n", 0, space.start())
         faulty_text = space[0]
         remedy = "replace this no-break space with a plain space"
-    elif unclosed_quote:
-        remedy = "close the quote that opens here"
-    elif "nesting depth" in problem:
-        remedy = TOO_DEEP_REMEDY
-    elif "flow node" in context:  # "flow" is YAML's word for the style with [ ] and { }
-        remedy = "add the missing value, and close the bracket"
-    elif "flow" in context:
-        remedy = f"close the bracket of line {line + context_row}, or add the missing comma or colon"
-    elif "document start" in problem:
-        remedy = "write --- on a line between two documents, and no directives (%)"
     else:
-        fault = f"{context} {problem}".strip()
-        remedy = f"this is not YAML: {fault}; check the indentation, or quote the text"
-    return Unreadable(line + excerpt_row + row_in_excerpt, "", faulty_text, remedy)
+        remedy = _remedy_from_message(error, document_line=line)
+    return Unreadable(fault_line, field="", value=faulty_text, remedy=remedy)
+
+
+def _fault_row(error: yaml.MarkedYAMLError) -> int:
+    """Return the line of the document that has the fault, counted from 0."""
+    lacks_colon = "simple key" in (error.context or "")
+    # PyYAML notices an unclosed quote, or a key without its colon, on a later line. Report where it begins.
+    if _is_unclosed_quote(error) or lacks_colon or error.problem_mark is None:
+        return _construct_row(error)
+    return error.problem_mark.line
+
+
+def _construct_row(error: yaml.MarkedYAMLError) -> int:
+    """Return the line, counted from 0, where the faulty quote, key or bracket begins; 0 if unknown."""
+    return error.context_mark.line if error.context_mark is not None else 0
+
+
+def _is_unclosed_quote(error: yaml.MarkedYAMLError) -> bool:
+    return "quoted scalar" in (error.context or "") and "end of stream" in (error.problem or "")
+
+
+def _remedy_from_message(error: yaml.MarkedYAMLError, document_line: int) -> str:
+    """Return the remedy for PyYAML's message. The document begins on `document_line` of the file."""
+    context = error.context or ""
+    problem = error.problem or ""
+    if _is_unclosed_quote(error):
+        return "close the quote that opens here"
+    if "nesting depth" in problem:
+        return TOO_DEEP_REMEDY
+    if "flow node" in context:  # "flow" is YAML's word for the style with [ ] and { }
+        return "add the missing value, and close the bracket"
+    if "flow" in context:
+        bracket_line = document_line + _construct_row(error)
+        return f"close the bracket of line {bracket_line}, or add the missing comma or colon"
+    if "document start" in problem:
+        return "write --- on a line between two documents, and no directives (%)"
+    fault = f"{context} {problem}".strip()
+    return f"this is not YAML: {fault}; check the indentation, or quote the text"
 
 
 def _excerpt_up_to(text: bytes, row: int) -> tuple[int, str]:

@@ -28,15 +28,15 @@ async def release(gateway: Gateway, resource: Resource, machine: Object, warn: C
     namespace = meta["namespace"]
     name = meta["name"]
     try:
-        # Orphan before the deletion, so that no Machine is lost if this command is interrupted.
+        # Orphan before the deletion, so that the CAPI Machine survives even if this command is interrupted.
         for problem in await _orphan_dependents(gateway, machine):
             warn(problem)
         terminating = await gateway.delete(
             resource, namespace, name, meta["uid"], propagation=propagation(machine)
         )
-        # Orphan again: the controller may have adopted the Machine again before the deletion.
+        # The controller may have restored the owner reference just before the deletion, so orphan again.
         await _orphan_dependents(gateway, machine)
-        if terminating is not None:
+        if terminating is not None:  # a finalizer still keeps the ScheduledMachine
             await despite_conflicts(gateway, resource, terminating, drop_finalizer)
     except NotFound as error:
         # A machine that is gone needs nothing more. A missing CRD is an error.

@@ -101,26 +101,26 @@ class Weights:
         return self._apply(parties=frozenset())
 
     def _apply(self, parties: frozenset[Party]) -> Values:
-        """Set the weights of `parties`, restore those of the others, and return the written values.
+        """Set the weights of `parties`, and return the written values. A party is the pods or the owner.
 
-        A party is the pods or the owner. A flag file tells the agent whether the pods have the low weight.
-        Nothing is done, not even to that file, if the last call wrote no weight and had the same inputs.
+        The cgroups of any other party get their original weights back. Afterwards, update the flag file that
+        tells the agent whether the pods have the low weight.
         """
         files = self._read_files()
         slices = self._slices()
         inputs = (files, slices, parties)
-        # If the same inputs needed no write last time, skip systemctl: it costs ten times as much as reading
-        # all files.
         if inputs == self._inputs_without_changes:
+            # The last call had the same inputs and wrote no weight. Skip the rest, even the flag file:
+            # `_read_properties` runs systemctl, which costs ten times as much as reading all files.
             return {}
-        planned = changes({**files, **self._read_properties(slices)}, self._originals.values, parties)
+        current_weights = {**files, **self._read_properties(slices)}
+        planned = changes(current_weights, self._originals.values, parties)
         self._inputs_without_changes = None if planned.writes else inputs
         try:
             return self._originals.apply(planned, self._write)
         finally:
-            set_flag_file(
-                self._state / _IN_FORCE_FLAG_FILE, on=bool(parties) and pods_yield(self._read_files())
-            )
+            pods_have_low_weight = bool(parties) and pods_yield(self._read_files())
+            set_flag_file(self._state / _IN_FORCE_FLAG_FILE, on=pods_have_low_weight)
 
     def _folder(self, controller: str, group: str) -> Path:
         """Return the folder of a cgroup. Only cgroup v1 has a tree for each controller, such as `cpu`."""

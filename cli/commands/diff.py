@@ -11,7 +11,7 @@ import attrs
 import click
 
 from fivespot.adapters.streams import drop_output
-from fivespot.cli.compared_fleets import from_cluster, from_files, selected
+from fivespot.cli.compared_fleets import FleetChange, from_cluster, from_files, selected
 from fivespot.cli.fleets import defer_skip_notes, path_arguments, reader_warnings
 from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
 from fivespot.cli.options.election import lease_options
@@ -27,6 +27,7 @@ from fivespot.cli.views.words import warn_unchecked
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import LEADER_LEASE
+from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.selection import Selection
 from fivespot.core.tools.views.difference import Difference, compare, shared_host_warnings
 from fivespot.core.tools.views.first_drain import with_first_drains
@@ -104,7 +105,7 @@ def command(
             if old_paths:
                 change = from_files(old_paths[0], new_path, selection, allowed)
             else:
-                from fivespot.adapters.kube.client.apply_preview import ApplyFlags  # noqa: PLC0415 - not for two paths
+                from fivespot.adapters.kube.client.apply_preview import ApplyFlags  # noqa: PLC0415 - only a cluster needs it
 
                 lease = (lease_namespace, lease_name)
                 flags = ApplyFlags(
@@ -115,21 +116,10 @@ def command(
                 )
             old, new = selected(change.old, change.new, selection)
             begin, until = time_range(start, end, new if new.machines else old, display_tz)
+            difference = compare(old, new, begin, until, display_tz)
             # Add the drains that new machines cause on their Nodes. The simulation cannot show them.
-            difference = with_first_drains(
-                compare(old, new, begin, until, display_tz), old, new, change.nodes
-            )
-        outage_warnings = (f"{each.subject}: {each.message}" for each in change.obstacles.outages.findings)
-        all_machines = (*change.unselected_machines.machines, *change.new.machines)
-        host_warnings = shared_host_warnings(all_machines, {each.key for each in new.machines})
-        # Markdown and JSON end up in pull requests, without standard error. So the report itself must have
-        # the warnings from reading the files.
-        file_warnings = reader_warnings() if output != "text" else ()
-        difference = attrs.evolve(
-            difference,
-            warnings=(*file_warnings, *outage_warnings, *host_warnings, *difference.warnings),
-            guesses=change.guess_warnings,
-        )
+            difference = with_first_drains(difference, old, new, change.nodes)
+        difference = _with_warnings(difference, change, selected_new=new, output=output)
         warn_unchecked(change.obstacles.unchecked)  # the checks for pauses and outages that could not be made
         if kinds := sorted({*change.old.skipped, *change.new.skipped}):
             echo_remarks([f"edits of these kinds are not listed: {', '.join(kinds)}"])
@@ -140,6 +130,27 @@ def command(
             drop_output()
     if difference.differs:
         raise click.exceptions.Exit(_DIFFERS)
+
+
+def _with_warnings(
+    difference: Difference, change: FleetChange, selected_new: Fleet, output: str
+) -> Difference:
+    """Return the report with the warnings about files, outages, shared hosts and guesses added.
+
+    `selected_new` has the selected machines as they are after the change. `output` is the report's format.
+    """
+    outage_warnings = (f"{each.subject}: {each.message}" for each in change.obstacles.outages.findings)
+    # A selected machine may share its host with a machine outside the selection.
+    all_machines = (*change.unselected_machines.machines, *change.new.machines)
+    host_warnings = shared_host_warnings(all_machines, {each.key for each in selected_new.machines})
+    # Markdown and JSON end up in pull requests, without standard error. So the report itself must have the
+    # warnings from reading the files.
+    file_warnings = reader_warnings() if output != "text" else ()
+    return attrs.evolve(
+        difference,
+        warnings=(*file_warnings, *outage_warnings, *host_warnings, *difference.warnings),
+        guesses=change.guess_warnings,
+    )
 
 
 @contextlib.contextmanager

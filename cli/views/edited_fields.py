@@ -2,7 +2,7 @@
 
 import json
 import re
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from os.path import commonprefix
 from typing import Final, NamedTuple
 
@@ -31,6 +31,10 @@ class _Row(NamedTuple):
     name: str
     field: str
     text: str
+
+
+_EditsByField = Mapping[tuple[str, str], list[list[_Row]]]
+"""The edits by object kind and field. An edit has a row for each object that has it."""
 
 
 def loss_lines(difference: Difference, quoted: Quote) -> list[str]:
@@ -69,21 +73,35 @@ def _lines_that_fit(rows: Iterable[_Row], limits_per_field: Sequence[int], quote
     The report of `5spot diff` must fit into a comment on GitHub. A row is one edit or lost protection of one
     object; equal rows of several objects share a line. `quoted` escapes a user's text.
     """
-    equal_rows = grouped(rows, lambda row: (row.kind, row.field, row.text)).values()
-    # The entries of a list count as one field: `windows[0]` and `windows[1]` both become `windows[]`.
-    edits_by_field = grouped(equal_rows, lambda same: (same[0].kind, _INDEX.sub("[]", same[0].field)))
+    edits_by_field = _edits_by_field(rows)
     for limit in limits_per_field:
-        lines = list[str]()
-        omitted_fields = len(edits_by_field)
-        for (_, field), groups in edits_by_field.items():
-            longer = [*lines, *_lines_of_field(field, groups, limit, quoted)]
-            if sum(map(len, longer)) > _MAX_CHARACTERS:
-                break
-            lines = longer
-            omitted_fields = omitted_fields - 1
+        lines, omitted_fields = _lines_until_full(edits_by_field, limit, quoted)
         if not omitted_fields:
             return lines
     return [*lines, f"and {count_with_noun(omitted_fields, 'more field')}; see -o json"]
+
+
+def _edits_by_field(rows: Iterable[_Row]) -> _EditsByField:
+    """Group equal rows of several objects into one edit, and the edits by object kind and field."""
+    edits = grouped(rows, lambda row: (row.kind, row.field, row.text)).values()
+    # The entries of a list count as one field: `windows[0]` and `windows[1]` both become `windows[]`.
+    return grouped(edits, lambda edit: (edit[0].kind, _INDEX.sub("[]", edit[0].field)))
+
+
+def _lines_until_full(edits_by_field: _EditsByField, limit: int, quoted: Quote) -> tuple[list[str], int]:
+    """Return the lines of the first fields that fit into `_MAX_CHARACTERS`, and how many fields are omitted.
+
+    Each field shows at most `limit` edits. `quoted` escapes a user's text.
+    """
+    lines: list[str] = []
+    omitted_fields = len(edits_by_field)
+    for (_, field), edits in edits_by_field.items():
+        longer = [*lines, *_lines_of_field(field, edits, limit, quoted)]
+        if sum(map(len, longer)) > _MAX_CHARACTERS:
+            break
+        lines = longer
+        omitted_fields -= 1
+    return lines, omitted_fields
 
 
 def _lines_of_field(field: str, groups: list[list[_Row]], limit: int, quoted: Quote) -> Iterator[str]:
@@ -95,7 +113,8 @@ def _lines_of_field(field: str, groups: list[list[_Row]], limit: int, quoted: Qu
     def line(rows: list[_Row], text: str) -> str:
         """Return the report's line for the objects of `rows`: their kind and names, then the edit `text`."""
         names = one_line(f"{rows[0].kind} {name_ranges({row.name for row in rows}, limit=6)}")
-        # Escape unprintable characters. `one_line` would collapse whitespace, and so hide an edit of it.
+        # Escape unprintable characters as JSON does, without its quotes. `one_line` is not used for the
+        # edit, because it would hide a change of whitespace.
         text = "".join(char if char.isprintable() else json.dumps(char)[1:-1] for char in text)
         return f"{rows[0].title}{quoted(names)}: {quoted(text)}"
 

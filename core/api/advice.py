@@ -13,12 +13,12 @@ from fivespot.core.api.schema import Schema, Type
 def for_type(schema: Schema, value: Any, problem: str) -> str:
     """Return the advice in the error message about a manifest's value that has the wrong type.
 
-    `problem` is the general advice, such as "write a text: quote it". If the schema says more, such as a
-    range or a list of choices, the advice includes those limits. Otherwise the user's correction could be
-    refused again.
+    `problem` is the general advice, such as "write a text: quote it". If the schema has limits, such as a
+    range or a list of choices, the advice names them, so that the corrected value is not refused again.
     """
-    schema_advice = _how_to_write(schema)
+    schema_advice = _how_to_write(schema)  # empty if the schema has nothing to add
     if schema.type is Type.STRING:
+        # Quotes are enough to turn a number or a boolean into a text, but not a list, a mapping or null.
         if isinstance(value, list | Mapping) or value is None:
             return f"{schema_advice or 'write a text'}, as one text in quotes"
         return f"{schema_advice}, and quote it" if schema_advice else problem
@@ -26,9 +26,8 @@ def for_type(schema: Schema, value: Any, problem: str) -> str:
         mentions_whole_number = "whole number" in schema_advice
         ending = ", without quotes" if mentions_whole_number else ", as a whole number without quotes"
         return schema_advice + ending
-    is_mapping_in_place_of_single_value = isinstance(value, Mapping) and schema.type is not Type.ARRAY
-    if is_mapping_in_place_of_single_value:
-        return problem
+    if isinstance(value, Mapping) and schema.type is not Type.ARRAY:
+        return problem  # the user wrote a mapping in place of a single value, so limits would not help
     return schema_advice or problem
 
 

@@ -33,11 +33,16 @@ def hold_after_reclaim(context: ReconcileContext) -> tuple[Reclaim | None, tuple
             record = attrs.evolve(record, hold_until=until)
         return record, ()
     if not reclaims.in_progress(record):
-        return record, ()
-    # The reclaim has just finished. Its pods can still run only if the host has missed its reset, which
-    # uninstalls the kubelet. The condition HostReset exists only to warn of that.
-    may_have_missed_reset = condition(context.status.conditions, reasons.HOST_RESET) is not None
-    if not may_have_missed_reset:
+        return record, ()  # the record has only the history of past reclaims
+    return _begin_hold(context, record)
+
+
+def _begin_hold(context: ReconcileContext, record: Reclaim) -> tuple[Reclaim, tuple[Event, ...]]:
+    """Return the hold that follows the finished reclaim `record`, and the Event that announces the hold."""
+    # The condition HostReset warns that the host's kubelet may not have been uninstalled. Without that
+    # warning, no pod can still run, so clear `running_pods`.
+    kubelet_may_remain = condition(context.status.conditions, reasons.HOST_RESET) is not None
+    if not kubelet_may_remain:
         record = attrs.evolve(record, running_pods=None)
     rejoin_after = context.machine.intent.rejoin_after
     duration = timedelta(seconds=rejoin_after.seconds) if rejoin_after else None
@@ -48,7 +53,8 @@ def hold_after_reclaim(context: ReconcileContext) -> tuple[Reclaim | None, tuple
 def _hold_message(context: ReconcileContext, record: Reclaim) -> str:
     """Return the message about the hold `record`: its reason, and what ends it or how to release it."""
     meta = context.machine.metadata
-    # The command identifies the hold by its time in the stored status, so that it releases no later hold.
+    # `record` may not be written to the status yet. The release command names the time of the stored hold,
+    # so that the command cannot release a later hold.
     stored = context.status.reclaim
     observed_at = stored.observed_at if stored else None
     release_command = reclaims.kubectl_release(meta.namespace, meta.name, observed_at)

@@ -26,8 +26,8 @@ def dates_still_open(spec: ScheduleSpec, line: Line, today: int | None) -> Itera
     """Yield field, value and `lint`'s advice for closed dates on which the schedule is still active.
 
     A holiday closes only the windows of its own date, so a night window of the day before still reaches into
-    the holiday. `line` has the active local times of `spec`. At most two results come: the first such date
-    in `spec.holidays`, and the first in `spec.overrides`.
+    the holiday. `line` has the active local times of `spec`. Only the first such date in `spec.holidays` and
+    the first in `spec.overrides` are yielded. The advice counts the further ones.
 
     Dates before `today`, in days since 1970, do not count.
     """
@@ -94,25 +94,27 @@ def _advice_if_open(spec: ScheduleSpec, line: Line, day: int, start: int, end: i
     """Return `lint`'s advice if a window of the day before or after reaches into a closed time; else None.
 
     The time from `start` to `end`, in seconds after midnight, is meant to be closed on `day`, in days since
-    1970. `line` has the local times at which the schedule is active.
+    1970. `line` has the local times at which the schedule is open.
     """
-    start = day * DAY_SECONDS + start
-    end = day * DAY_SECONDS + end
     if start >= end:
         return None
-    edge = line.after(start)  # when the schedule next opens or closes
     midnight = day * DAY_SECONDS
-    is_open_at_start = line.state(start)
+    next_change = line.after(midnight + start)  # when the schedule next opens or closes; None for never
+    is_open_at_start = line.state(midnight + start)
     is_open_from_day_before = is_open_at_start and line.state(midnight - 1) and line.state(midnight)
     if is_open_from_day_before:
-        until = f" until {format_clock(edge)}" if edge is not None and edge < midnight + DAY_SECONDS else ""
+        until = ""
+        if next_change is not None and next_change < midnight + DAY_SECONDS:
+            until = f" until {format_clock(next_change)}"
         return (
             f"the window of the day before goes on past midnight, so {format_day(day)} is still open{until}; "
             f'to end it at midnight, give {format_day(day - 1)} an override with close: "24:00", {_OTHER_WAY}'
         )
-    changes_before_end = edge is not None and edge < end
-    # An exchange's schedule gets no such advice: its next session is meant to begin on a holiday's evening.
-    if isinstance(spec, TimeBasedSpec) and (is_open_at_start or changes_before_end):
+    # The day before is not the cause. So a window that is open in the closed time belongs to the next day.
+    is_open_in_closed_time = is_open_at_start or (next_change is not None and next_change < midnight + end)
+    # An exchange's next session is meant to begin on a holiday's evening, so that needs no advice.
+    is_exchange = not isinstance(spec, TimeBasedSpec)
+    if is_open_in_closed_time and not is_exchange:
         return (
             f"the window of the next day begins before midnight, so {format_day(day)} is open then; "
             f'to begin it at midnight, give {format_day(day + 1)} an override with open: "00:00", '

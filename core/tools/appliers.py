@@ -63,22 +63,29 @@ def tools_that_would_undo(machine: Mapping[str, Any], change: FieldChange) -> di
     These are the tools whose last manifest had another value for the field. The result maps each tool to that
     value. `machine` is the stored object, with its `managedFields`.
     """
-    values = {manager: written["value"] for manager, written in _last_written_values(machine, change).items()}
-    if (value := value_at(last_applied(machine), *change.path)) is not None:
-        # A client-side apply leaves its manifest in an annotation. Both kubectl and Argo CD apply that way.
-        by_argo = any(entry.get("manager") == _ARGO_CD for entry in edits(mapping_field(machine, "metadata")))
-        values.setdefault(_ARGO_CD if by_argo else "kubectl", value)
+    values = _manifest_values_by_manager(machine, change)
     if _is_skipped_by_flux(machine):
         values.pop(_FLUX, None)
     if _HELM_RELEASE not in _appliers(machine):
-        # If Flux's helm-controller wrote without server-side apply, its value may be only the field's
-        # default, and not from the chart. `_may_be_drift` covers that case.
+        # Without server-side apply, Flux's helm-controller also owns the defaults that its chart does not
+        # set. So its value does not prove that it would undo the change.
         values.pop(_HELM_RELEASE, None)
     return {
         _TOOLS.get(manager, f"the field manager {manager}"): value
         for manager, value in values.items()
         if value != change.value
     }
+
+
+def _manifest_values_by_manager(machine: Mapping[str, Any], change: FieldChange) -> dict[str, Any]:
+    """Return the value that each field manager has last written to the field, also by a client-side apply."""
+    values = {manager: written["value"] for manager, written in _last_written_values(machine, change).items()}
+    client_side_value = value_at(last_applied(machine), *change.path)
+    if client_side_value is not None:
+        # Both kubectl and Argo CD apply client-side, and the last-applied annotation does not name the tool.
+        by_argo = any(entry.get("manager") == _ARGO_CD for entry in edits(mapping_field(machine, "metadata")))
+        values.setdefault(_ARGO_CD if by_argo else "kubectl", client_side_value)
+    return values
 
 
 def undo_warning(machine: Mapping[str, Any], change: FieldChange, meanwhile: str = "") -> str:
@@ -117,23 +124,25 @@ def _possible_undo_warning(machine: Mapping[str, Any], change: FieldChange) -> s
 
 
 def replaced_values_annotation(machine: Mapping[str, Any], change: FieldChange) -> dict[str, str | None]:
-    """Return the annotation that records the applied values which the change replaces.
+    """Return the patch of the annotation in which we record the manifest values that our commands replace.
 
-    Our patch removes the field from the `managedFields` of tools such as Flux. Without this record, the next
-    command could not warn that their manifests set the field. The result is empty if the annotation is up to
-    date; its value is None if the annotation is to be removed.
+    When `change` overwrites a field, `managedFields` no longer shows that a tool such as Flux has set it. The
+    annotation keeps that tool's value, so that the next command can still warn of the tool's manifest.
+
+    The patch is empty if the annotation is up to date. It removes the annotation if no record is left.
     """
-    old_evidence = _evidence_by_field(machine)
-    if value_at(machine, *change.path) != change.value:
-        values = _last_written_values(machine, change)
+    old_records = _evidence_by_field(machine)
+    overwrites_field = value_at(machine, *change.path) != change.value
+    if overwrites_field:
+        records_of_field = _last_written_values(machine, change)
     else:
-        # A patch with the same value takes the field from no manager, so keep only the earlier records.
-        values = _replaced_values(machine, change)
-    updated = {**old_evidence, change.field: values}
-    new_evidence = {field: by_manager for field, by_manager in updated.items() if by_manager}
-    if new_evidence == old_evidence:
+        # The field keeps its managers, so only the records of earlier commands are needed.
+        records_of_field = _replaced_values(machine, change)
+    updated = {**old_records, change.field: records_of_field}
+    new_records = {field: by_manager for field, by_manager in updated.items() if by_manager}
+    if new_records == old_records:
         return {}
-    return {REPLACED_VALUES: json.dumps(new_evidence) if new_evidence else None}
+    return {REPLACED_VALUES: json.dumps(new_records) if new_records else None}
 
 
 def applied_by_flux(machine: Mapping[str, Any]) -> bool:
@@ -225,8 +234,8 @@ def _last_written_values(machine: Mapping[str, Any], change: FieldChange) -> dic
 def _replaced_values(machine: Mapping[str, Any], change: FieldChange) -> dict[str, Mapping[str, Any]]:
     """Return the values that earlier commands have replaced in the field, by field manager.
 
-    Our patch takes the field from its managers, so we record their values in an annotation. A record is
-    dropped once its manager has applied again: that manifest may have changed.
+    The values come from the annotation `REPLACED_VALUES`. Each record has a manager's `value`, and the `time`
+    of its apply. If the manager has applied again since, its manifest may have changed: skip that record.
     """
     records = mapping_field(_evidence_by_field(machine), change.field)
     current: dict[str, Mapping[str, Any]] = {}

@@ -61,18 +61,23 @@ async def read_pauses(gateway: Gateway, machines: Iterable[Machine]) -> tuple[Pa
     pauses = Pauses()
     warning_by_kind = {}
     lent = [each for each in capi_views if is_lent(each.status)]
-    # List all Clusters, but only the CAPI Machines with our label.
-    for kind, selector, affected in (("Cluster", None, capi_views), ("Machine", MACHINE_LABEL, lent)):
+    # Any machine depends on its Cluster, but only a lent machine depends on a CAPI Machine.
+    for kind, affected in (("Cluster", capi_views), ("Machine", lent)):
         for namespace in sorted({each.metadata.namespace for each in affected}):
             try:
-                # Without Cluster API, nothing is paused.
-                with contextlib.suppress(KindNotServed, NotFound):
-                    resource = await gateway.resolve(CAPI_GROUP, kind, V1BETA2)
-                    for body in (await gateway.list(resource, namespace, selector)).each():
-                        pauses.add(kind, body)
+                await _add_pauses(pauses, gateway, kind, namespace)
             except ApiError as error:
                 warning_by_kind[kind] = not_checked(f"pause of {kind}s", error)
     return pauses, list(warning_by_kind.values())
+
+
+async def _add_pauses(pauses: Pauses, gateway: Gateway, kind: str, namespace: str) -> None:
+    """Add a namespace's paused objects of `kind` to `pauses`: all Clusters, or our own CAPI Machines."""
+    selector = MACHINE_LABEL if kind == "Machine" else None
+    with contextlib.suppress(KindNotServed, NotFound):  # without Cluster API, nothing is paused
+        resource = await gateway.resolve(CAPI_GROUP, kind, V1BETA2)
+        for body in (await gateway.list(resource, namespace, selector)).each():
+            pauses.add(kind, body)
 
 
 async def read_nodes(

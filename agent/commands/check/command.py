@@ -55,9 +55,11 @@ def command(options: Options) -> None:
         config = _load_config(options, node)
     except FivespotError as error:
         config = error
-    # The test of the configuration reports its problem. The others go on with the defaults.
+    # If the configuration cannot be loaded, its own test reports the error. The other tests use the defaults.
     usable_config = config if isinstance(config, AgentConfig) else AgentConfig()
-    matches: dict[int, str] = {}  # the test `processes` fills it: the matching pattern of each process id
+    # Each test is a generator that starts only in `_run_test`. The test `processes` then fills `matches` with
+    # the matching pattern of each process id, which `_host_warnings` needs afterwards.
+    matches: dict[int, str] = {}
     tests = (
         ("configuration", _test_configuration(options, config)),
         ("processes", _test_processes(options, usable_config, node, matches)),

@@ -24,20 +24,21 @@ def hidden_file_problem(kubeconfigs: Sequence[str], text: bytes | None) -> str:
     return ""
 
 
-def _needed_files(kubeconfigs: Sequence[str], text: bytes | None) -> Iterator[tuple[str, str, str]]:
+def _needed_files(kubeconfigs: Sequence[str], new_list: bytes | None) -> Iterator[tuple[str, str, str]]:
     """Yield each file that the service needs: its path, its description, and the remedy if it is hidden.
 
-    `text` is what `install` will write to the program list CONFIG_PATH; None if it writes no list.
+    `new_list` is what `install` will write to the program list CONFIG_PATH; None if it writes no list.
     """
     for path in kubeconfigs:
         remedy = f"copy it to a folder such as {CONFIG_PATH.parent}, and name the copy"
         yield path, f"the kubeconfig {path}", f"{remedy} with --kubeconfig"
         for field, named in _named_files(path):
             yield named, f"{named}, the {field} of {path}", f"{remedy} in the kubeconfig"
-    if text is not None:
-        # CONFIG_PATH may be a link into a hidden folder. If its content is unchanged, the link stays, and has
-        # to be checked. Otherwise `install` replaces the link by a file, so only its folder is checked.
-        list_path = CONFIG_PATH if read_file(CONFIG_PATH) == text else CONFIG_PATH.parent
+    if new_list is not None:
+        # CONFIG_PATH may be a link into a hidden folder. To change the list, `install` replaces the link by a
+        # file, so then only the folder of CONFIG_PATH can be hidden.
+        stays_unchanged = read_file(CONFIG_PATH) == new_list
+        list_path = CONFIG_PATH if stays_unchanged else CONFIG_PATH.parent
         yield str(list_path), f"the list {CONFIG_PATH}", "replace the link by a copy"
 
 

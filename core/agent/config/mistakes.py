@@ -122,13 +122,18 @@ def _separates_programs(before: str, word: str, after: str, *, has_option: bool)
     `word` is the conjunction, such as `and` or `&`. `before` and `after` are the entry's text on its two
     sides. `has_option` says whether the entry has a command-line option.
     """
-    # As in `/opt/Tom & Jerry/run`.
+    # A path has begun before the word and goes on after it, as in `/opt/Tom & Jerry/run`. A slash between
+    # blanks, as in `/bin/a / bin/b`, does not count as part of a path.
     is_inside_path = word != "/" and re.search(r"[/\\]", before) and _REST_OF_PATH.match(after)
     if is_inside_path:
         return False
-    # As in `tar -f - home`, `sh -c make && run` and `find / -name`.
-    looks_like_argument = word == "-" or " -c " in before or not after[:1].isalpha()
-    if has_option and before and looks_like_argument:
+    looks_like_argument = (
+        word == "-"  # as in `tar -f - home`
+        or " -c " in before  # as in `sh -c make && run`
+        or not after[:1].isalpha()  # as in `find / -name`
+    )
+    is_bullet = not before  # the word begins the entry
+    if has_option and looks_like_argument and not is_bullet:
         return False
     is_title = before[:1].isupper() and after[:1].isupper()  # as in `Mount & Blade`
     is_file = before.startswith("/") and after[:1].isalnum()  # as in `/games/Half-Life - Source.exe`
@@ -192,7 +197,7 @@ def _first_typo(pattern: Pattern) -> _Typo | None:
         return _Typo("the node agent does not expand ~ or variables", [_VARIABLE.split(text)[-1]])
     if _WILDCARD.search(text):
         longest_literal = max(_WILDCARD.split(text), key=len).rstrip("-_.")
-        # Of `[Jj]ava` or `*.exe`, only the end of a name is left. Do not suggest that: it matches nothing.
+        # Without its wildcard, `[Jj]ava` or `*.exe` is only the end of a name, which matches no program.
         corrections = [] if _END_OF_NAME.search(text) else [longest_literal]
         return _Typo("the node agent knows no wildcards or regular expressions", corrections)
     unquoted = " ".join(_QUOTE.sub("", text).split())
@@ -208,12 +213,12 @@ def _unknown_prefix(pattern: Pattern) -> _Typo | None:
     if match is None:
         return None
     prefix = match.group()
-    if prefix in ("!", "not:"):
+    if prefix in ("!", "not:"):  # the author means an exception
         known_prefix = EXCEPT
     else:
         similar = difflib.get_close_matches(prefix.lower(), _PREFIXES, n=1, cutoff=0.5)
         known_prefix = similar[0] if similar else ""
     if not known_prefix and pattern.in_command_line:
-        return None  # servers have titles such as `postgres: writer`
+        return None  # no mistake: a server may set its command line to a title such as `postgres: writer`
     why = f"{prefix} is none of the prefixes {' '.join(_PREFIXES)}"
     return _Typo(why, [known_prefix + pattern.text.removeprefix(prefix)])

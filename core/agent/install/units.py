@@ -143,9 +143,9 @@ def agent_unit(
             label is gone. If the path is empty, the service stays and waits for the next join.
         flags: further arguments of `run`.
         proxy: whether the service reads `PROXY_FILE`.
-        follows: whether the agent has no list of its own, and follows its machine's spec.
+        follows: whether the agent has no program list of its own, and uses that of its machine's spec.
     """
-    options = [FLAG] if follows else []
+    options = [FLAG] if follows else []  # with `FLAG`, `run` takes the program list from the Node
     if leaves_with:
         options += ["--while-labelled", "--while-exists", _argument(leaves_with)]
     options += [_argument(flag) for flag in flags]

@@ -85,8 +85,8 @@ def subscription(number: int, *, listen: bool) -> bytes:
 
     `number` identifies the message: the kernel answers with an `Ack` that has `number` plus 1.
 
-    The message subscribes to all kinds of events, although the agent uses only a few kinds.
-    With only exec events, the agent would wake up later, and miss short-lived programs.
+    The message sets no filter for the kinds of events, although the agent uses only a few kinds. The other
+    events wake the agent earlier. With only exec events, it would miss short-lived programs.
     """
     action = _UINT32.pack(_LISTEN if listen else _IGNORE)
     length = _NETLINK.size + _CONNECTOR.size + len(action)

@@ -200,7 +200,7 @@ def _program_after_options(name: bytes, grammar: Grammar, argv: tuple[bytes, ...
         if ends_options:
             return _program_at(argv, index + 1)
         if argument == b"-" and name != _ENV:
-            return _CODE  # standard input
+            return _CODE  # the code comes from standard input; but for `env`, a lone `-` is an option
         is_option = argument.startswith(b"-") or (grammar is _SHELL and argument.startswith(b"+"))
         if is_option:
             program_or_next_index = _parse_option(grammar, argv, index)
@@ -251,11 +251,13 @@ def _parse_joined_letters(grammar: Grammar, argv: tuple[bytes, ...], index: int)
             return _CODE
         if option in grammar.program_name_options:
             return _program_named_by_option(argv, index, attached_value)
-        if option in grammar.options_with_value:
-            if not grammar.next_only:
-                # The value is the rest of this argument (`-Werror`), or else the next argument (`-W error`).
-                return next_index if attached_value else next_index + 1
-            next_index += 1  # a shell takes the value from the next argument, and reads further letters
+        takes_value = option in grammar.options_with_value
+        if takes_value and grammar.next_only:
+            # A shell takes the value from the next argument, and goes on with the letters: `-oe pipefail`.
+            next_index += 1
+        elif takes_value:
+            # The value is the rest of this argument (`-Werror`), or else the next argument (`-W error`).
+            return next_index if attached_value else next_index + 1
         if option in grammar.attached:
             break  # this option takes only the remaining letters as its value, as in `perl -i.bak`
     return next_index

@@ -18,27 +18,32 @@ from fivespot.core.protocol import keys
 def awake_upkeep(context: ReconcileContext) -> tuple[tuple[SetLabels, ...], tuple[datetime, ...]]:
     """Return the action that sets, renews or removes the label `awake-until`, and when to renew it next.
 
-    With `spec.reclaim.keepAwake`, the agent keeps the host from sleeping until that time. The time runs out
-    if no controller renews it. At the end of a loan nothing is returned: the patch that ends the loan
-    removes the label.
+    With `spec.reclaim.keepAwake`, the agent keeps the host from sleeping until the time in the label. During
+    a pause or with an invalid spec, the label stays as it is. At the end of a loan, another patch removes it.
     """
     node = context.joined_node
     spec = context.machine.spec
-    now = context.now
     if node is None or spec is None or not context.loan_goes_on or context.paused_by is not None:
         return (), ()
     if context.target.manner is Manner.NOW:
-        return (), ()  # an urgent removal must not wait for a write of this label
+        return (), ()  # the host is needed back at once, and a write of this label would delay that
     if spec.reclaim is None or not spec.reclaim.keep_awake:
-        removal = _set_awake_until(node, None) if AWAKE_UNTIL_ANNOTATION in node.labels else ()
-        return removal, ()
-    present = keys.AWAKE_UNTIL.value_on(node)
-    wanted = lease_end(present, now, context.policy)
-    if wanted != present:
-        return _set_awake_until(node, str(to_unix_seconds(wanted))), ()
+        has_label = AWAKE_UNTIL_ANNOTATION in node.labels  # despite its name, this key is a label
+        return (_set_awake_until(node, value=None) if has_label else ()), ()
+    return _renew_awake_until(context, node)
+
+
+def _renew_awake_until(
+    context: ReconcileContext, node: NodeView
+) -> tuple[tuple[SetLabels, ...], tuple[datetime, ...]]:
+    """Return the action that sets `awake-until` if a write is due; otherwise the time of the next renewal."""
+    current_end = keys.AWAKE_UNTIL.value_on(node)
+    wanted_end = lease_end(current_end, context.now, context.policy)
+    if wanted_end != current_end:
+        return _set_awake_until(node, str(to_unix_seconds(wanted_end))), ()
     # `renew_marks` is false in a simulation, where the label never expires.
-    renewals = (renewal_due_at(wanted),) if context.policy.renew_marks else ()
-    return (), renewals
+    requeue_times = (renewal_due_at(wanted_end),) if context.policy.renew_marks else ()
+    return (), requeue_times
 
 
 def _set_awake_until(node: NodeView, value: str | None) -> tuple[SetLabels, ...]:

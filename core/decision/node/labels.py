@@ -60,10 +60,10 @@ def _hours_to_promise(
     if notice is None:
         return None, ()
     hours, requeue_times = _hours_left(notice, context.now) if context.policy.label_hours else (None, ())
-    promises_most_hours = node.labels.get(HOURS_LEFT_LABEL) == str(_MOST_HOURS)
-    if hours is None and promises_most_hours and _has_just_become_stale(context):
-        # Each edit of a provider makes its answer stale for a moment. Keep the label meanwhile: to remove it
-        # and set it again would cost two writes for each Node.
+    is_label_at_maximum = node.labels.get(HOURS_LEFT_LABEL) == str(_MOST_HOURS)
+    if hours is None and is_label_at_maximum and _has_just_become_stale(context):
+        # Each edit of a provider makes its answer stale for a moment, so that the hours are unknown. Keep the
+        # label meanwhile: to remove it and set it again would cost two writes for each Node.
         return _MOST_HOURS, requeue_times
     return hours, requeue_times
 
@@ -112,7 +112,9 @@ def withdraw_labels(node: NodeView) -> tuple[SetLabels, ...]:
 def _hours_left(notice: Notice, now: datetime) -> tuple[int | None, tuple[datetime, ...]]:
     """Return the whole hours that the Node is known to stay, and when that number next decreases.
 
-    The hours are None if no such time is known. The tuple is empty if the number will not decrease.
+    `notice.stays_until` is the time until which the Node is known to stay, and `notice.leaves_at` is the
+    announced end of its loan. The hours are None if neither is set. The tuple is empty if the hours will
+    not decrease.
     """
     until = notice.stays_until or notice.leaves_at
     if until is None:
@@ -120,11 +122,13 @@ def _hours_left(notice: Notice, now: datetime) -> tuple[int | None, tuple[dateti
     hours = _whole_hours(until - now)
     has_announced_end = notice.leaves_at is not None
     if not has_announced_end:
-        # A label that stays at this limit needs no hourly write.
+        # Cap the hours: while more time is left, the label is constant, and needs no hourly write.
         hours = min(hours, _MOST_HOURS)
     if hours == 0 or until >= NO_END:
         return hours, ()
-    decreases_at = add_clamped(until, -_HOURS_LEFT_MARGIN - hours * _HOUR)
+    # `_whole_hours` subtracts a margin, so the number decreases earlier by that margin.
+    time_left_at_decrease = hours * _HOUR + _HOURS_LEFT_MARGIN
+    decreases_at = add_clamped(until, -time_left_at_decrease)
     return hours, (decreases_at,)
 
 

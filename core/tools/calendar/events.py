@@ -85,12 +85,12 @@ class EventCalendar:
 
 
 def spec_of_events(calendar: EventCalendar, *, alone: bool = True) -> dict[str, Any]:
-    """Return the spec of a TimeBasedSpotSchedule that depends on the events alone.
+    """Return the spec of a TimeBasedSpotSchedule that opens and closes by the calendar's events.
 
     Args:
         calendar: the events.
-        alone: False if the caller copies only the overrides into another schedule. That schedule may have
-            overnight windows. So if a morning is closed, the day before gets an override that ends at 24:00.
+        alone: True if the spec is used as a whole. False if the caller copies only its overrides into
+            another schedule, which has its own windows.
 
     Raises:
         InvalidSpec: no override can express the events of a day. The error names the day and its events.
@@ -98,29 +98,43 @@ def spec_of_events(calendar: EventCalendar, *, alone: bool = True) -> dict[str, 
     # A Shape lists the open windows of a day. `usual` is that of a day without events.
     usual: Shape = () if calendar.is_open_during_events else (_ALL_DAY,)
     by_day = _events_by_day(calendar)
-    changes: dict[date, dict[str, Any]] = {}
+    override_by_day: dict[date, dict[str, Any]] = {}
     for day, events in sorted(by_day.items()):
         shape = _open_windows(day, events, calendar)
         if shape == usual:
             continue
-        entry = override_for_windows(shape, usual)
-        # An override with `windows` would replace the other schedule's windows, instead of shortening them.
-        if not alone and not calendar.is_open_during_events and entry.get("windows"):
-            remedy = (
-                "an override closes a day's morning, its evening or all of it; make it one of these, "
-                "write the day's windows by hand, or take a schedule of the events alone (--name)"
-            )
-            raise InvalidSpec(day.isoformat(), _describe_events(events, calendar.zone), remedy)
+        override = override_for_windows(shape, usual)
         name = _override_name(events)
-        changes[day] = {"name": name, **entry} if name else entry
-        is_morning_open = any(start == 0 and end >= _MORNING for start, end in shape)
-        if not alone and not is_morning_open:
-            _end_at_midnight(changes.setdefault(day - timedelta(days=1), {"name": "until midnight"}))
+        override_by_day[day] = {"name": name, **override} if name else override
+        if not alone:
+            _require_copyable(override, day, events, calendar)
+            is_morning_open = any(start == 0 and end >= _MORNING for start, end in shape)
+            if not is_morning_open:
+                # The other schedule may have an overnight window that would reach into this morning.
+                day_before = day - timedelta(days=1)
+                _end_at_midnight(override_by_day.setdefault(day_before, {"name": "until midnight"}))
     windows = [{"days": ["mon-sun"], **window(hours)} for hours in usual]
-    entries = overrides(sorted(changes.items()))
+    entries = overrides(sorted(override_by_day.items()))
     spec = {"timezone": str(calendar.zone), "windows": windows, "overrides": entries}
     _require_exact(spec, calendar, by_day)
     return spec
+
+
+def _require_copyable(
+    override: Mapping[str, Any], day: date, events: list[CalendarEvent], calendar: EventCalendar
+) -> None:
+    """Raise InvalidSpec if the override for a day's `events` cannot be copied into another schedule.
+
+    Events that close a schedule may only shorten its windows. An override that lists windows would replace
+    them instead.
+    """
+    events_close_schedule = not calendar.is_open_during_events
+    if events_close_schedule and override.get("windows"):
+        remedy = (
+            "an override closes a day's morning, its evening or all of it; make it one of these, "
+            "write the day's windows by hand, or take a schedule of the events alone (--name)"
+        )
+        raise InvalidSpec(day.isoformat(), _describe_events(events, calendar.zone), remedy)
 
 
 def _require_exact(

@@ -120,8 +120,9 @@ def session_minutes(day: date, interval: Interval, zone: ZoneInfo) -> Hours:
         """Return a local time in minutes after the midnight of its own date."""
         # In some zones the clock skips midnight, so the day begins at 01:00. That counts as minute 0.
         day_start, _ = interval_of_days(edge.date(), edge.date(), zone)
-        return 0 if edge == day_start else minute_of(day, edge, text_for_errors)
+        return 0 if edge == day_start else minute_of(day, edge, shown=text_for_errors)
 
+    # Count from the midnight of `day`: an edge on the day before gets -24 hours, on the day after +24 hours.
     start, end = ((edge.date() - day).days * DAY_MINUTES + minute(edge) for edge in local)
     # A window that begins on the day before must end on `day`. Any other window may last 24 hours.
     begins_day_before = start < 0

@@ -88,13 +88,17 @@ def _flag_list_with_reservation(kind: str, entries: list[Any], sizes: Mapping[st
         else:
             continue
         return [*entries[:index], changed, *entries[index + 1 :]]
-    # The list has no such flag yet, so append it.
+    return _flag_list_with_new_flag(kind, entries, sizes)
+
+
+def _flag_list_with_new_flag(kind: str, entries: list[Any], sizes: Mapping[str, str]) -> list[Any] | None:
+    """Append `--system-reserved` in the syntax of the bootstrap `kind`. Return None if that is not safe."""
     value = _reserved_value(present="", sizes=sizes)
     if kind == "KubeadmConfig":
         return [*entries, {"name": _FLAG, "value": value}]
     if kind != "K0sWorkerConfig":
         return [*entries, f"{_FLAG}={value}"]
-    # k0smotron merges repeated `--kubelet-extra-args=VALUE`. It does not merge a flag whose value is in the
-    # next list entry, so adding ours would not be safe then.
+    # k0s gets the kubelet's flags inside `--kubelet-extra-args`. k0smotron merges several entries of the form
+    # `--kubelet-extra-args=VALUE`. If an existing VALUE is a list entry of its own, ours would not be merged.
     has_flag_with_separate_value = _K0S_FLAG in entries
     return None if has_flag_with_separate_value else [*entries, f"{_K0S_FLAG}=--{_FLAG}={value}"]

@@ -117,15 +117,17 @@ def of_run(fleet: Fleet, run: Run) -> Overview:
 def _reported_causes(fleet: Fleet) -> Iterator[tuple[str, tuple[str | None, ...]]]:
     """Yield the key of each machine that is paused or not at rest, with the cause that its status reports.
 
-    A machine is at rest if it is simply lent, or simply not lent. A cause is the phase, the reason, what
-    pauses the machine, and a text. Machines with equal causes may share a row of the timeline.
+    At rest means simply lent, or simply not lent. The cause is `(phase, reason, paused_by, message)`.
+    Machines with equal causes may share a row of the timeline.
     """
-    waiting = (
+    paused_or_not_at_rest = (
         each
         for each in fleet.machines
         if each.paused_by or activity_of(each.view.status.phase, each.view.status.decided_by) not in _AT_REST
     )
-    groups = grouped(waiting, lambda it: (it.view.status.phase, reason_of(it.view.status), it.paused_by))
+    groups = grouped(
+        paused_or_not_at_rest, lambda it: (it.view.status.phase, reason_of(it.view.status), it.paused_by)
+    )
     for (phase, reason, paused_by), machines in groups.items():
         messages = [
             summarized_message(each.view, reason, each.view.status.message or "") for each in machines

@@ -215,7 +215,10 @@ class Children:
         was_silent = False
         while True:
             entry.news.clear()
-            await self._connect_from_secret(key, entry)
+            if key == OWN_CLUSTER:
+                await self._connect_to_own_cluster(entry)
+            else:
+                await self._connect_from_secret(key, entry)
             self._drop_if_unneeded(key, entry)
             if entry.child is not None:
                 is_silent = entry.child.lasting_watch_error is not None
@@ -227,20 +230,22 @@ class Children:
             pause = URGENT_BACKOFF.first if was_silent else _SILENCE_CHECK_SECONDS
             await wait_for_event_or_time(entry.news, self._clock, self._clock.monotonic() + pause)
 
-    async def _connect_from_secret(self, key: ChildKey, entry: _Entry) -> None:
-        """Connect with the kubeconfig that the Secret has now. On failure, `get` returns the reason.
-
-        Raise nothing: no code awaits this task, so an exception would end it unnoticed.
-
-        The controller's own cluster needs no Secret: it gets a second client with the controller's account.
-        """
-        if key == OWN_CLUSTER:
-            if entry.child is None:
-                # A client limits its requests in flight. With only one client, slow deletions of pods would
-                # delay status writes and other reclaims.
-                gateway = self._gateway.second_client(slow_after=URGENT_TIMEOUT)
-                await self._swap(key, entry, self._start_child(key, entry, gateway), text="")
+    async def _connect_to_own_cluster(self, entry: _Entry) -> None:
+        """Connect to the controller's own cluster with the controller's account, unless already connected."""
+        if entry.child is not None:
             return
+        # A client limits its requests in flight. With only one client, slow deletions of pods would delay
+        # status writes and other reclaims.
+        gateway = self._gateway.second_client(slow_after=URGENT_TIMEOUT)
+        child = self._start_child(OWN_CLUSTER, entry, gateway)
+        await self._swap(OWN_CLUSTER, entry, child, text="")  # this cluster needs no kubeconfig
+
+    async def _connect_from_secret(self, key: ChildKey, entry: _Entry) -> None:
+        """Connect to a child cluster with the kubeconfig in its Secret, if that kubeconfig is new.
+
+        A failure is recorded in `entry`, and not raised: an exception would end the background task that
+        maintains the connection.
+        """
         try:
             text = self._secrets.text(key)
         except FivespotError as error:
@@ -272,7 +277,7 @@ class Children:
             await self._swap(key, entry, self._start_child(key, entry, gateway), text)
 
     def _record_bad_kubeconfig(self, key: ChildKey, entry: _Entry, text: str | None, cause: Unknown) -> None:
-        """Record why the Secret gives no usable kubeconfig, and requeue the machines if that is news.
+        """Record why the Secret gives no usable kubeconfig, and requeue the machines after a new failure.
 
         `text` is the rejected kubeconfig, which is not tried again; None if the Secret is unreadable. An
         existing connection is kept for now, so that machines can give their hosts back.
@@ -280,16 +285,15 @@ class Children:
         remedy = f"; run: {PRINT_ROLES}" if cause.reason == reasons.PERMISSION_DENIED else ""
         why = Unknown(cause.reason, f"Secret {key.namespace}/{key.secret}: {cause.why}{remedy}")
         entry.text = text
-        has_just_lost_kubeconfig = entry.child is not None and entry.kept_until is None
-        if has_just_lost_kubeconfig:
+        is_connected = entry.child is not None
+        is_close_scheduled = entry.kept_until is not None
+        if is_connected and not is_close_scheduled:
             entry.kept_until = self._clock.monotonic() + _LINGER_SECONDS
         elif why == entry.why:
-            return
+            return  # the machines have already been requeued for this failure
         self._metrics.count_child_kubeconfig_use(why.reason)
         entry.why = why
-        # Without a connection, the cluster is now known to be unreachable, and `pending` returns False.
-        # A kept connection may still be reading its Nodes, so it can stay pending.
-        entry.known_unreachable = entry.child is None
+        entry.known_unreachable = not is_connected  # a kept connection may still work
         self._on_state(key, frozenset(entry.users))
 
     def _drop_if_unneeded(self, key: ChildKey, entry: _Entry) -> None:
@@ -306,7 +310,7 @@ class Children:
             self._close_in_background(entry.child.retire(lambda: self.writes.finished(key)))
             entry.child = None
             entry.kept_until = None
-            entry.known_unreachable = True  # the cluster is known to be unreachable
+            entry.known_unreachable = True
             self._on_state(key, frozenset(entry.users))
 
     async def _swap(self, key: ChildKey, entry: _Entry, child: Child, text: str) -> None:
@@ -331,8 +335,8 @@ class Children:
             )
         entry.child = child
         entry.text = text
-        entry.known_unreachable = False  # the cluster no longer counts as unreachable
-        entry.kept_until = None  # the kubeconfig is not lost, so no close is due
+        entry.known_unreachable = False
+        entry.kept_until = None  # cancel the close that a missing or rejected kubeconfig has scheduled
         if previous is not None:
             self._close_in_background(previous.retire(lambda: self.writes.finished(key)))
         self._on_state(key, frozenset(entry.users))

@@ -116,12 +116,13 @@ class Electing:
         # Whether this candidate has ever been the leader.
         self.led = False
         self.leads_until = _LONG_AGO
-        # The latest version seen. It stays when the Lease is deleted, since a candidate may create it again.
+        # The latest resource version of the Lease so far, by which stale copies are ignored. It is kept when
+        # the Lease is deleted, since a candidate may create the Lease again.
         self._newest_version = ""
         # `_newest_version` when the last request was sent. A response with an older version reveals a restore
         # of etcd.
         self._newest_version_at_request = ""
-        # If False, the next step is a read.
+        # False while `record` is unread or known to be stale. The next step is then a read.
         self._record_may_be_current = False
         # From when this candidate may acquire or renew the Lease, by the monotonic clock.
         self._free_at = _LONG_AGO
