@@ -96,7 +96,10 @@ class TypedTime:
         return self._resolve(now, after=now, zones=())
 
     def _resolve(self, now: datetime, after: datetime, zones: Collection[str]) -> datetime:
-        """Return the UTC instant that the typed time means. Relative times count from `after`.
+        """Return the UTC instant that the typed time means.
+
+        The words `now` and `tomorrow` count from `now`. A duration counts from `after`, and a weekday or a
+        time of day without a date means its next occurrence after `after`.
 
         A text without its own zone is read in each of the schedules' `zones`. Raise InvalidSpec if these
         readings give different instants. If `zones` is empty, the operating system's zone is used.
@@ -126,6 +129,7 @@ class TypedTime:
         A `place` of None is the operating system's zone.
         """
         day = self._date_in_zone(place, now, after)
+        # The time under the UTC offsets before and after a clock change. They are equal at any other time.
         first, second = self._instants_by_fold(day, place)
         if first == second:
             return first

@@ -112,18 +112,19 @@ class ProcessFiles:
             return []
 
     def _memory_read_limit(self) -> int:
-        """Return a limit: this process's memory is read only while fewer reads than that are in flight.
+        """Return the number of reads in flight at which the agent stops reading this process's memory.
 
-        Each read that hangs occupies one of a limited number of threads. So the limit is lowest for a process
-        in uninterruptible sleep, and higher for an old process: a process that already ran when the reads in
-        flight reached MAX_READS_IF_OLD_PROCESS. The last threads stay free for the owner's new programs.
+        Each read that hangs occupies a worker thread, and the last workers must stay free for the owner's
+        new programs. So old and blocked processes have lower limits. Each check for such a process is costly,
+        so it runs only once its limit is reached.
         """
-        waiting_reads = count_reads_in_flight()
-        if waiting_reads < MAX_READS_IF_OLD_PROCESS:
-            _OLD_PIDS.pop(self.root, None)  # list the old processes anew when that number is next reached
-        elif self.pid in self._old_pids():
-            return MAX_READS_IF_OLD_PROCESS
-        if waiting_reads >= MAX_READS_IF_BLOCKED and self._is_blocked():
+        reads_in_flight = count_reads_in_flight()
+        if reads_in_flight >= MAX_READS_IF_OLD_PROCESS:
+            if self.pid in self._old_pids():  # the process already ran when this limit was reached
+                return MAX_READS_IF_OLD_PROCESS
+        else:
+            _OLD_PIDS.pop(self.root, None)  # clear the cache of `_old_pids`
+        if reads_in_flight >= MAX_READS_IF_BLOCKED and self._is_blocked():
             return MAX_READS_IF_BLOCKED
         return MAX_READS_IF_NEW_PROCESS
 

@@ -150,17 +150,13 @@ def command(
         stop_delay=stop_delay,
     )
     server = open_socket(socket, telemetry) if is_service else None
-    # This file keeps pending causes for a request across a restart of the agent, on the same boot and Node.
-    waiting_file = WaitingFile(
-        socket.with_suffix(".waiting"), scope=f"{host_identity().boot_id} {options.client().name}"
-    )
+    files = _state_files(options, list_copy, socket, telemetry, has_socket=server is not None)
     surroundings = Surroundings(
         new_client=options.client,
         procfs=options.procfs,
         choice=options.detector_choice,
         processor_times=functools.partial(processor_times, options.load_cgroups),
-        # Only the agent that has the socket uses `waiting_file`, so that two agents never share that file.
-        files=StateFiles(list_copy, None if server is None else waiting_file, telemetry),
+        files=files,
         owner_first_dir=owner_first_dir,
         own_pods=socket.with_name(OWN_PODS_NAME),
         telemetry=telemetry,
@@ -205,6 +201,20 @@ def _file_to_watch(while_exists: str | None, telemetry: Telemetry) -> str:
         telemetry.log("warning", text)
         return ""
     return while_exists or ""
+
+
+def _state_files(
+    options: Options, list_copy: Path, socket: Path, telemetry: Telemetry, *, has_socket: bool
+) -> StateFiles:
+    """Return the files that outlast a restart of the agent. `list_copy` is the file of --list-copy.
+
+    The waiting file keeps the causes for a request that the agent has not yet written on its Node. Only the
+    agent that has opened `socket` uses that file, so that two agents never share it.
+    """
+    waiting_path = socket.with_suffix(".waiting")
+    boot_and_node = f"{host_identity().boot_id} {options.client().name}"
+    waiting_file = WaitingFile(waiting_path, scope=boot_and_node)  # void after a reboot, or for another Node
+    return StateFiles(list_copy, waiting_file if has_socket else None, telemetry)
 
 
 def _copy_from_cluster(options: Options, telemetry: Telemetry) -> None:

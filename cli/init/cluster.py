@@ -104,14 +104,12 @@ def read_cluster(
     is_named = _is_cluster_named()
     # `is_plain`: the machines lend plain Nodes, without Cluster API.
     is_required = (is_named or options.pattern.is_plain) and not options.overwrite
+    # If the command can do without the cluster, it waits only briefly for the first response.
     timeout_seconds = None if is_required else _RESPONSE_TIMEOUT
     reading = ClusterReading()
 
     async def connect_and_read() -> None:
-        """Fill `reading` with the stored machines and schedules, and for plain Nodes with the Nodes and pods.
-
-        If the command can do without the cluster, it waits only briefly for the first response.
-        """
+        """Fill `reading` with the machines and schedules; for plain Nodes also with Nodes and pods."""
         # No time limit if standard input is a terminal: a person may be logging in through an exec plugin.
         connect_timeout = None if os.isatty(0) else timeout_seconds
         async with await asyncio.wait_for(cluster.connect(), connect_timeout) as gateway:

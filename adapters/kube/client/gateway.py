@@ -84,8 +84,10 @@ class Gateway(Operations):
     ) -> None:
         """Set up the connection to one API server, and four ways to send requests through it.
 
-        The gateway itself sends ordinary requests. `reserved` has its own slots, for urgent work. `aside` and
-        `unfenced` have no limit on requests in flight. Only `unfenced` may write without leadership.
+        * The gateway itself sends ordinary requests. They wait at `gate` during urgent work.
+        * `reserved` sends urgent requests, with its own slots.
+        * `aside` sends the optional writes of urgent work. It needs no slot, so it cannot delay `reserved`.
+        * `unfenced` needs no slot either, and may write even if this process is not the leader.
 
         Args:
             credentials: the account's credentials, which may be renewed.
@@ -124,9 +126,8 @@ class Gateway(Operations):
             fence=self._fence,
             **shared,
         )
-        # Discovery uses the resolver of `reserved`, because urgent work may wait for the response.
+        # The resolver looks up the resource of a kind. Urgent work may need that, so use `reserved` for it.
         super().__init__(ordinary, self.reserved.resolver)
-        # `aside` sends the optional writes of urgent work. If such a write hangs, it takes no reserved slot.
         aside = Transport(self._send, slots=None, fence=self._fence, **shared)
         self.aside = Operations(aside, self.resolver)
         self.unfenced = Operations(Transport(self._send, slots=None, **shared), self.resolver)
@@ -329,13 +330,14 @@ class _Connection:
         self.allow_local = allow_local
         context = credentials.context
         self.base = context.server.rstrip("/")  # the server's own URL may have a path, too
-        # With a proxy, this process connects only to the proxy. The operator chose it, so it may be local.
+        # Without a proxy, `_create_socket` checks the server's address. With a proxy, the sockets go to the
+        # proxy, which may be local. So `NameCheck` then resolves the server's name, and checks that address.
         self._refuses_local = not allow_local and context.proxy is None
         name_checks = [NameCheck()] if context.proxy and not allow_local else []
         self._sockets: weakref.WeakSet[socket.socket] = weakref.WeakSet()
         socks = context.proxy if context.proxy and is_socks(context.proxy) else None
         self.http_proxy = None if socks else context.proxy
-        # No limit: each watch keeps a connection, and `Transport` limits the requests.
+        # A `limit` of 0 allows any number of connections, because each watch occupies a connection.
         pool: dict[str, Any] = {"limit": 0, "keepalive_timeout": _KEEP_ALIVE}
         connector: aiohttp.BaseConnector
         if socks:
@@ -349,7 +351,7 @@ class _Connection:
             middlewares=(*name_checks, _Authorized(context.scheme, credentials.token)),
         )
         self._requests_in_flight = 0
-        self._retired = False
+        self._retired = False  # set by `close_when_idle`: close after the last request in flight
 
     @contextlib.asynccontextmanager
     async def use(self) -> AsyncIterator[aiohttp.ClientSession]:

@@ -96,13 +96,14 @@ class Examination:
         now = sandbox_now or self.installation.clock.now()
         machines, read_problems = await self._read_machines()
         in_service = [machine for machine in machines if not is_switched_off(machine)]
-        own_kinds = await self._check_own_kinds(in_service)
+        crd_findings = await self._check_own_kinds(in_service)
+        # The Nodes of these machines are in the controller's own cluster, not in a child cluster.
         in_own_cluster = [machine for machine in machines if machine.intent.in_own_cluster]
         # How 5-Spot is installed and runs, with the check results for that.
         running = (
             Running([_SANDBOX]) if in_sandbox else await self.installation.check_how_it_runs(in_own_cluster)
         )
-        yield Section(title="management cluster", findings=(reached, *own_kinds, *running.findings))
+        yield Section(title="management cluster", findings=(reached, *crd_findings, *running.findings))
 
         findings = [*read_problems, *checks.specs(machines)]
         if not findings:
@@ -243,17 +244,21 @@ class Examination:
             in_service = (each for each in machines if not is_switched_off(each))
             findings += checks.check_clusters(in_service, await self._read_all(CLUSTERS))
         except KindNotServed as error:
-            # Without Cluster API, the controller can only lend plain Nodes. So Cluster API is needed if a
-            # machine uses it, or if the controller lacks the permissions for plain Nodes.
-            results = await check_permissions(self.gateway, PLAIN_NODE_RIGHTS, "permissions", account)
-            needed = bool(machines) or any(each.level is CheckLevel.FAILED for each in results)
+            needed = await self._is_cluster_api_needed(machines, account)
             findings.append(checks.cluster_api_missing(str(error), needed=needed))
         except FivespotError as error:
             findings.append(could_not_check("Cluster API", error))
-        embedded: set[Resource] = set()
+        embedded: set[Resource] = set()  # `_check_embedded_kind` adds each kind that the cluster serves
         for (api_version, kind), count in sorted(_count_embedded_kinds(machines).items()):
             findings.append(await self._check_embedded_kind(api_version, kind, count, embedded))
         return findings, embedded
+
+    async def _is_cluster_api_needed(
+        self, capi_machines: list[MachineView], account: tuple[str, str] | None
+    ) -> bool:
+        """Whether machines use Cluster API, or the controller's `account` cannot lend plain Nodes either."""
+        results = await check_permissions(self.gateway, PLAIN_NODE_RIGHTS, "permissions", account)
+        return bool(capi_machines) or any(each.level is CheckLevel.FAILED for each in results)
 
     async def _check_embedded_kind(
         self, api_version: str, kind: str, machine_count: int, embedded: set[Resource]
@@ -301,6 +306,7 @@ class Examination:
             *KUBECONFIG_SECRET_RIGHTS,
         )
         only_plain_nodes = bool(machines) and all(machine.intent.node_name for machine in machines)
+        # Where a right has a wildcard, check only the `kinds` and `secrets` that are in use.
         wanted = list(narrow_wildcard_rights(rights, kinds, secrets))
         if only_plain_nodes:
             wanted = [right for right in wanted if right.group != CAPI_GROUP]

@@ -132,19 +132,29 @@ def pods_limit(room: Room, pods: MemoryUsage, current: int | None, peak: int = 0
     """Return the memory limit for the control group of all pods; `current` if it would change only a little.
 
     This limit is a last resort, for pods that grow too fast for the agent to react between two readings.
-    `peak` is the pods' highest use in the last seconds.
+    `room` is the memory that the pods share with the owner, and `pods` their present use. `peak` is their
+    highest use in the last seconds. `current` is the limit that is set now; None for no limit.
     """
-    # Stay above the pods' use: if they reach this limit, the kernel ends the pods of DaemonSets first.
-    highest_use = max(pods.unreclaimable_bytes + pods.active, peak)  # as the kubelet counts it
-    headroom = max(room.min_borrower_bytes, _FOR_KUBELET)
-    lowest = highest_use + headroom
-    wanted = max(pods.unreclaimable_bytes + room.bytes_pods_may_grow(pods) + room.margin, lowest)
-    if current is not None and _is_marked(current):
-        # `current` is a limit that we have set, so it was rounded down by up to `_GRID`.
-        is_high_enough = current >= lowest - _GRID
-        if is_high_enough and abs(current - wanted) <= room.reserve // 8:
+    lowest = _lowest_pods_limit(room, pods, peak)
+    allowed_use = pods.unreclaimable_bytes + room.bytes_pods_may_grow(pods)
+    wanted = max(allowed_use + room.margin, lowest)  # the margin gives the agent time to react first
+    if current is not None and _is_marked(current):  # we have set `current`, not the kubelet
+        is_high_enough = current >= lowest - _GRID  # `limit_below` has rounded it down by up to `_GRID`
+        is_close_enough = abs(current - wanted) <= room.reserve // 8  # a small change is not worth a write
+        if is_high_enough and is_close_enough:
             return current
     return limit_below(wanted)
+
+
+def _lowest_pods_limit(room: Room, pods: MemoryUsage, peak: int) -> int:
+    """Return the lowest safe limit for all pods: their present use or their recent `peak`, plus headroom.
+
+    If the pods reach their limit, the kernel ends the pods of DaemonSets first. If they come close to the
+    limit, the kubelet evicts pods.
+    """
+    use_as_kubelet_counts = pods.unreclaimable_bytes + pods.active
+    headroom = max(room.min_borrower_bytes, _FOR_KUBELET)
+    return max(use_as_kubelet_counts, peak) + headroom
 
 
 def seconds_to_next_reading(room: Room, pods: MemoryUsage) -> float:
@@ -219,23 +229,23 @@ def _lower_or_restore(
 ) -> Changes:
     """Return the changes that lower settings to their `wanted` values, and restore the other settings.
 
-    `originals` has the values from before this program's writes. None means no limit. A current value that
-    fails `is_ours` was written by another program, and becomes the new original. No value is set above its
-    original.
+    `current` has the present values, and `originals` the values from before our writes. A value of None is
+    no limit. `is_ours` recognizes a value that we have written. No setting is raised above its original.
     """
     writes: dict[Setting, int | None] = {}
-    new_originals: dict[Setting, int | None] = {}
+    to_restore_later: dict[Setting, int | None] = {}
     for setting, value in current.items():
         has_our_value = setting in originals and value is not None and is_ours(value)
+        # A value that another program has written becomes the new original.
         original = originals[setting] if has_our_value else value
-        new_value = wanted.get(setting)
-        if new_value is not None and (original is None or new_value < original):
-            new_originals[setting] = original
-        else:
-            new_value = original
+        wanted_value = wanted.get(setting)
+        is_lowered = wanted_value is not None and (original is None or wanted_value < original)
+        if is_lowered:
+            to_restore_later[setting] = original
+        new_value = wanted_value if is_lowered else original
         if new_value != value:
             writes[setting] = new_value
-    return Changes(writes, new_originals)
+    return Changes(writes=writes, originals=to_restore_later)
 
 
 def limit_below(size: int) -> int:
@@ -261,30 +271,46 @@ def host_room(meminfo: str, arcstats: str = "", zram: Iterable[str] = ()) -> Roo
     The arguments are the texts of /proc/meminfo, of ZFS's `arcstats`, and of the `mm_stat` of each zram swap
     device. Caches that the kernel can drop do not count in `unreclaimable_bytes`.
     """
-
-    def size(name: str) -> int:
-        return labelled_number(meminfo, f"{name}:") * 1024
-
-    total = size("MemTotal")
-    swap = size("SwapTotal")
-    # zswap and zram compress swapped pages into a pool in memory.
-    pool = size("Zswap")  # the memory that the pool takes
-    in_pool = size("Zswapped")  # the size of its pages before compression
-    for mm_stat in zram:
-        in_pool += labelled_number(mm_stat, label="", column=0)  # orig_data_size
-        pool += labelled_number(mm_stat, label="", column=2)  # mem_used_total, with the allocator's overhead
-    # `used` includes two caches that the kernel can free slowly: the GPU's free pages, and the cache of ZFS
-    # above its minimum size `c_min`. They are subtracted as `slow_cache`.
-    used = max(total - size("MemAvailable"), 0)
-    zfs_cache = max(
-        labelled_number(arcstats, "size ", column=1) - labelled_number(arcstats, "c_min ", column=1), 0
-    )
-    slow_cache = min(zfs_cache + size("GPUReclaim"), used)
-    swapped = max(swap - size("SwapFree") - size("SwapCached"), 0)
+    total = _meminfo_bytes(meminfo, "MemTotal")
+    used = max(total - _meminfo_bytes(meminfo, "MemAvailable"), 0)
+    # `used` includes two caches that the kernel can free, though slowly: ZFS's, and the GPU's free pages.
+    slow_cache = min(_freeable_zfs_cache(arcstats) + _meminfo_bytes(meminfo, "GPUReclaim"), used)
+    swap_size = _meminfo_bytes(meminfo, "SwapTotal")
+    swap_used = swap_size - _meminfo_bytes(meminfo, "SwapFree")
+    only_in_swap = max(swap_used - _meminfo_bytes(meminfo, "SwapCached"), 0)
+    compressed, uncompressed = _swap_pool_bytes(meminfo, zram)
     usage = MemoryUsage(
-        unreclaimable_bytes=used - slow_cache, swapped=swapped, compressed_pool_bytes=pool, in_pool=in_pool
+        unreclaimable_bytes=used - slow_cache,
+        swapped=only_in_swap,
+        compressed_pool_bytes=compressed,
+        in_pool=uncompressed,
     )
-    return Room(size=total, usage=usage, has_swap=swap > 0, slow_cache=slow_cache)
+    return Room(size=total, usage=usage, has_swap=swap_size > 0, slow_cache=slow_cache)
+
+
+def _meminfo_bytes(meminfo: str, name: str) -> int:
+    """Return a field of /proc/meminfo in bytes; 0 if it is missing. The file counts in KiB."""
+    return labelled_number(meminfo, f"{name}:") * 1024
+
+
+def _freeable_zfs_cache(arcstats: str) -> int:
+    """Return the bytes by which the cache of ZFS exceeds its minimum size. A line is `name type value`."""
+    size = labelled_number(arcstats, "size ", column=1)
+    minimum = labelled_number(arcstats, "c_min ", column=1)
+    return max(size - minimum, 0)
+
+
+def _swap_pool_bytes(meminfo: str, mm_stats: Iterable[str]) -> tuple[int, int]:
+    """Return the size of the swapped pages that zswap and zram keep in memory: compressed, and uncompressed.
+
+    `mm_stats` has the text of each zram device's `mm_stat`, which is one line of numbers without labels.
+    """
+    compressed = _meminfo_bytes(meminfo, "Zswap")
+    uncompressed = _meminfo_bytes(meminfo, "Zswapped")
+    for mm_stat in mm_stats:
+        uncompressed += labelled_number(mm_stat, label="", column=0)  # orig_data_size
+        compressed += labelled_number(mm_stat, label="", column=2)  # mem_used_total, with all overhead
+    return compressed, uncompressed
 
 
 def zram_swaps(swaps: str) -> list[str]:
@@ -298,26 +324,30 @@ def zram_swaps(swaps: str) -> list[str]:
 def group_usage(used: int, stat: str, in_swap: int = 0) -> MemoryUsage:
     """Return how much memory a control group holds, apart from the caches that the kernel can drop.
 
-    `used` is its charged bytes, `stat` the text of its memory.stat, and `in_swap` v2's memory.swap.current.
+    `used` is the group's whole use in bytes, and `stat` the text of its memory.stat. `in_swap` is its
+    memory.swap.current, which only cgroup v2 has.
     """
-    # In cgroup v1, only the keys with this prefix include the subgroups.
+    # In cgroup v1, only the keys with this prefix include the subgroups. In v2, all keys do.
     prefix = "total_" if "\ntotal_" in stat else ""
 
     def size(name: str) -> int:
         return labelled_number(stat, f"{prefix}{name} ")
 
-    # The kernel can drop these caches, but the kubelet counts them as used. Keys that only cgroup v2 has are
-    # read without the prefix.
-    active = size("active_file") + labelled_number(stat, "slab_reclaimable ")
+    def v2_size(name: str) -> int:
+        return labelled_number(stat, f"{name} ")  # 0 in cgroup v1, which lacks the key
+
+    active_cache = size("active_file") + v2_size("slab_reclaimable")
+    inactive_cache = size("inactive_file")
+    swapped_in_v1 = size("swap")
+    swapped_in_v2 = max(in_swap - size("swapcached"), 0)  # without the pages that are also still in memory
     return MemoryUsage(
-        unreclaimable_bytes=max(used - active - size("inactive_file"), 0),
-        # cgroup v1 has the key `swap`. In v2, subtract the swapped pages that are also still in memory.
-        swapped=size("swap") or max(in_swap - size("swapcached"), 0),
-        active=active,
+        unreclaimable_bytes=max(used - active_cache - inactive_cache, 0),
+        swapped=swapped_in_v1 or swapped_in_v2,
+        active=active_cache,  # the kernel can drop this cache, but the kubelet counts it as used
         shared=size("shmem"),
-        # cgroup v2 charges a group for its share of zswap. No group is charged for zram.
-        compressed_pool_bytes=labelled_number(stat, "zswap "),
-        in_pool=labelled_number(stat, "zswapped "),
+        # The pool of compressed swap has only zswap's pages here: the kernel charges no group for zram.
+        compressed_pool_bytes=v2_size("zswap"),
+        in_pool=v2_size("zswapped"),  # the size of those pages before compression
     )
 
 

@@ -32,9 +32,7 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
         return StepResult(state)
     if timer is None and not _node_wants_timer(state):
         return StepResult(state)
-    # A host that is about to suspend may have chosen an extra alarm.
-    suspend_alarm = state.host_stop.alarm.at if state.host_is_stopping else None
-    alarm = next_alarm(node_with_keep(state, clocks), clocks.now, suspend_alarm)
+    alarm = _wanted_alarm(state, clocks)  # None removes the timer
     if timer is None:
         # Send the first `SetTimer` even without an alarm: it removes a timer that an earlier agent has left.
         timer = WakeTimer(at=alarm)
@@ -43,6 +41,14 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
         if timer.in_flight or (_is_same_alarm(alarm, timer.at) and not is_retry_due):
             return StepResult(state)
     return StepResult(evolve(state, wake_timer=evolve(timer, at=alarm, in_flight=True)), (SetTimer(alarm),))
+
+
+def _wanted_alarm(state: AgentState, clocks: Clocks) -> datetime | None:
+    """Return when the wake-up timer has to wake the host next; None if the host needs no timer."""
+    # A host that is about to suspend may get an extra alarm, so that it does not sleep too long.
+    suspend_alarm = state.host_stop.alarm.at if state.host_is_stopping else None
+    node = node_with_keep(state, clocks)  # as if the owner's latest keep were already written on the Node
+    return next_alarm(node, clocks.now, added=suspend_alarm)
 
 
 def on_timer_answered(state: AgentState, event: TimerAnswered, clocks: Clocks) -> StepResult:

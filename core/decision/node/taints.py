@@ -48,6 +48,8 @@ def plan_taints(
     * Same key and effect, but another value that is not ours: keep it, and report a conflict.
     * Ours, unchanged and no longer wanted: remove it.
     """
+    # These three map a taint's identity (key and effect) to its value. The loop removes entries from
+    # `ours_after` and `missing`.
     ours_before = {(taint.key, taint.effect): taint.value or None for taint in applied}
     ours_after = {(taint.key, taint.effect.value): taint.value or None for taint in wanted}
     missing = ours_after.copy()
@@ -57,18 +59,16 @@ def plan_taints(
         identity = (taint.key, taint.effect)
         value = taint.value or None
         is_ours = identity in ours_before and ours_before[identity] == value
-        if not is_ours:
-            kept.append(taint)
-            if identity in ours_after:
-                # We want this taint too, but another party has set it. Neither add it nor record it as ours.
-                wanted_value = ours_after.pop(identity)
-                if wanted_value != value:
-                    conflicts.append(taint)
-                missing.pop(identity, None)
-        elif identity in ours_after and ours_after[identity] == value:
-            kept.append(taint)
-            missing.pop(identity, None)
-        # Any other taint of ours is dropped. If its new value is wanted, `missing` adds that.
+        is_as_wanted = identity in ours_after and ours_after[identity] == value
+        if is_ours and not is_as_wanted:
+            continue  # Remove the taint. If it is wanted with a new value, it stays in `missing`.
+        kept.append(taint)
+        missing.pop(identity, None)
+        is_wanted_but_foreign = identity in ours_after and not is_ours
+        if is_wanted_but_foreign:
+            del ours_after[identity]
+            if not is_as_wanted:
+                conflicts.append(taint)
     added = [FoundTaint(key=key, effect=effect, value=value) for (key, effect), value in missing.items()]
     return TaintPlan(
         taints=(*kept, *added),

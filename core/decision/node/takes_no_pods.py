@@ -33,7 +33,7 @@ def with_node_that_takes_no_pods(context: ReconcileContext, plan: Plan) -> tuple
     if (node := value_of(context.node)) is None:
         return plan, None
     pressure, wake_at = _pressure_on(context, node)
-    # `plan.disturbed` is the condition NodeUndisturbed, if an earlier step has already found a disturbance.
+    # Each of these three is a value for NodeUndisturbed, or None. `plan.disturbed` is from an earlier step.
     disturbed = pressure or plan.disturbed or _foreign_cordon(plan, node)
     if disturbed is not plan.disturbed:
         plan = attrs.evolve(plan, disturbed=disturbed)

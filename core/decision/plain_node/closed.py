@@ -1,5 +1,7 @@
 """Plan for a Node that stays closed. A taint keeps out no pod that tolerates it, or that names the Node."""
 
+from datetime import datetime
+
 import attrs
 
 from fivespot.core.decision.node.agent_features import is_asked
@@ -16,20 +18,18 @@ from fivespot.core.decision.records import last_node, reclaim_record
 def keep_closed(context: PlainContext, node: NodeView, state: Existence, reason: str, message: str) -> Plan:
     """Return the plan for a Node that stays closed: it ends and reports the pods that must not run there.
 
-    If our taint was removed or has not kept pods out, the plan sets the taint again and adds a cordon. While
-    the machine is paused, the plan does that, and ends pods, only if the pods must end at once. `state`,
-    `reason` and `message` go into status.
+    If our taint was removed or has not kept pods out, the plan sets the taint again and adds a cordon.
+    `state`, `reason` and `message` go into status.
     """
     urgent = pods.must_end_now(context, node)
     unwanted = pods.unwanted_pods(context)
-    may_act = urgent or context.paused_by is None
+    may_act = urgent or context.paused_by is None  # a pause stops taints and evictions, unless urgent
     taint_has_failed = context.taint_was_removed or any(not pod.deleting for pod in unwanted)
     plan = keep(context, node, state, reason, message, close=taint_has_failed and may_act)
     pod_endings, requeue_times = pods.next_pod_endings(context, node, urgent=urgent) if may_act else ((), ())
-    # While the controller asks whether the owner is away, it must renew the annotation `wake-at` in time.
-    if is_asked(node, context.now) and (renewal := wake_annotation_renewal_at(context, node)) is not None:
+    if (renewal := _wake_at_renewal_while_asked(context, node)) is not None:
         requeue_times = [*requeue_times, renewal]
-    pods_condition = pods.condition_of(context, node)
+    pods_condition = pods.condition_of(context, node)  # NodeUndisturbed, which names the remaining pods
     return attrs.evolve(
         plan,
         groups=groups_of(*plan.groups, best_effort(*pod_endings)),
@@ -38,6 +38,14 @@ def keep_closed(context: PlainContext, node: NodeView, state: Existence, reason:
         remedy_if_stalled=pods_condition.message if unwanted and pods_condition is not None else "",
         requeue_times=(*plan.requeue_times, *requeue_times),
     )
+
+
+def _wake_at_renewal_while_asked(context: PlainContext, node: NodeView) -> datetime | None:
+    """Return when to renew the annotation `wake-at`, which tells the agent when to wake its sleeping host.
+
+    Return None if no renewal is needed, or if the controller is not asking whether the owner is away.
+    """
+    return wake_annotation_renewal_at(context, node) if is_asked(node, context.now) else None
 
 
 def keep(

@@ -71,77 +71,90 @@ def _earliest_within_loan(context: ReconcileContext, *times: datetime | None) ->
     """Return the earliest of `times` that lies within the loan that status records; None if none does.
 
     `times` say when the causes of a removal arose. A cause from before this loan must not make the host
-    overdue. If the wall clock has jumped during the removal, that jump (`clock_set_by`) is subtracted from
-    the result.
+    overdue.
     """
     status = context.status
     scheduled = condition(context.status.conditions, reasons.SCHEDULED)
     if not context.is_loan_in_status or scheduled is None:
         return None
+    # The loan has begun no earlier than any of these times.
     starts = (context.machine.metadata.created_at, status.last_scheduled_time, scheduled.last_transition_time)
     loan_start = max(filter(None, starts), default=context.now).replace(microsecond=0)
     earliest = min([at for at in times if at is not None and loan_start <= at <= context.now], default=None)
-    return earliest - context.obs.clock_set_by if earliest is not None else None
+    if earliest is None:
+        return None
+    clock_jump = context.obs.clock_set_by  # how far the wall clock has jumped during the removal
+    return earliest - clock_jump  # the deadlines of a removal ignore that jump
 
 
 def _schedule_and_override_ended_at(context: ReconcileContext) -> datetime | None:
-    """Return since when neither the provider nor an override wants the machine.
+    """Return the later of two times: when the provider turned inactive, and when an override `on` ends.
 
-    Return None if one of them still does, or if the time is unknown. After an outage, the deadline for the
-    host's return counts from this time.
+    Return None if the provider is still active, or if a time is unknown. Also return None if status already
+    shows an inactive provider and there is no such override.
     """
-    status = context.status
-    override = context.facts.override
-    if context.schedule.active or status.spot_schedule is None:
+    stored = context.status.spot_schedule
+    if context.schedule.active or stored is None:
         return None
-    was_already_inactive = status.spot_schedule.active is False
-    # When the provider and the override each stopped wanting the machine; None for an unknown time.
-    ends = [] if was_already_inactive else [_provider_closed_at(context)]
-    if isinstance(override, Override) and override.active:
-        status_has_end = override.until is not None and override.until == status.next_transition
-        ends.append(override.until)
-        if decided_by_override(status) and not status_has_end:
-            # Status does not know this `until`, so a user may have just set it to a time in the past. The
-            # override then ended only at that edit.
-            ends.append(context.machine.edited_at)
-    elif decided_by_override(status):
-        # The override that decided is gone or no longer `on`. A removed annotation leaves no timestamp.
-        return None
+    provider_ends = [] if stored.active is False else [_provider_closed_at(context)]
+    ends = provider_ends + _override_ends(context)
     if None in ends:
         return None
     return max(filter(None, ends), default=None)
 
 
-def _provider_closed_at(context: ReconcileContext) -> datetime | None:
-    """Return when the provider turned inactive after the active answer in status; None if unknown.
+def _override_ends(context: ReconcileContext) -> list[datetime | None]:
+    """Return the times until which an override may lend the machine. The latest of these times counts.
 
-    After an outage, the deadline for the host's return counts from then. A time that may lie before the real
-    change is not used: it would make the host overdue too early.
+    None in the list is an unknown time. The list is empty if no override lends, or has lent, the machine.
     """
-    verdict = context.verdict
-    stored = context.status.spot_schedule
+    status = context.status
+    override = context.facts.override
+    if not (isinstance(override, Override) and override.active):
+        # If an override has lent the machine, a user has removed or changed it, at an unknown time.
+        return [None] if decided_by_override(status) else []
+    is_until_in_status = override.until is not None and override.until == status.next_transition
+    if decided_by_override(status) and not is_until_in_status:
+        # A user may have just set `until` to a time in the past. The override then ended only at that edit.
+        return [override.until, context.machine.edited_at]
+    return [override.until]
+
+
+def _provider_closed_at(context: ReconcileContext) -> datetime | None:
+    """Return when the provider's window closed, given that status still shows it open; None if unknown.
+
+    The deadline for the host's return counts from the result, so the result must not be too early.
+    """
+    verdict = context.verdict  # the provider's present answer
+    stored = context.status.spot_schedule  # its earlier answer
     reference = context.machine.intent.schedule
-    announced_end = context.status.next_cleanup
     if verdict.active is not False or stored is None or reference is None:
         return None
+    announced_end = context.status.next_cleanup
     closed_at = verdict.last_transition or announced_end
     is_same_provider = stored.held_from == reference.label
     if closed_at is None or not is_same_provider:
         return None
     opened_at = (stored.last_transition_time or closed_at).replace(microsecond=0)
-    if closed_at < opened_at:
+    if closed_at < opened_at:  # `closed_at` belongs to an earlier window
         return None
-    is_our_provider = announces_exact_ends(reference)
-    provider_was_edited = stored.generation != verdict.generation
-    if provider_was_edited:
-        # After an edit, `last_transition` is safe for 5-Spot's own providers: it is the time at which they
-        # wrote their status. Another provider may compute it from the new spec, and so name a time before
-        # the edit. Such a time is used only if it is not before the announced end.
-        is_not_early = announced_end is not None and closed_at >= announced_end
-        return verdict.last_transition if is_our_provider or is_not_early else None
-    # If one of 5-Spot's own providers was down, it publishes the change late. So the announced end counts if
-    # it is earlier. A composite schedule is the exception: an edit of a member may have moved the end.
-    ends_as_announced = is_our_provider and reference.kind != COMPOSITE.name
+    if stored.generation != verdict.generation:
+        return _edited_provider_closed_at(context)
+    # A composite schedule need not end as announced: a user may have edited one of its members.
+    ends_as_announced = announces_exact_ends(reference) and reference.kind != COMPOSITE.name
     if ends_as_announced and announced_end is not None and announced_end >= opened_at:
-        return min(closed_at, announced_end)
+        return min(closed_at, announced_end)  # `closed_at` is too late if the provider was down
     return closed_at
+
+
+def _edited_provider_closed_at(context: ReconcileContext) -> datetime | None:
+    """Return when a provider with an edited spec says that it turned inactive; None if that is doubtful."""
+    reported_at = context.verdict.last_transition
+    is_our_provider = announces_exact_ends(context.machine.intent.schedule)
+    if is_our_provider:
+        return reported_at  # 5-Spot's providers report when they wrote their status, which is after the edit
+    # Another provider may compute the time from its new spec, and so report a time before the edit.
+    # The time is safe only if the window would have closed by then under the old spec, too.
+    old_end = context.status.next_cleanup
+    is_safe = reported_at is not None and old_end is not None and reported_at >= old_end
+    return reported_at if is_safe else None

@@ -12,25 +12,32 @@ _DATE_LINE: Final = (time(10), time(12))
 def day_meant(at: date, home: tzinfo) -> date:
     """Return the day of an all-day series that an UNTIL, an EXDATE or a RECURRENCE-ID names.
 
-    The value should be a date. But Exchange writes the day's first instant in UTC, and Google its last
-    second. The author's time zone is unknown, and may not be `home`, the schedule's zone. So this assumes the
-    zone in which the time is a midnight. If there is no such zone, or two, it returns the day in `home`.
+    `at` is that value. It should be a date, but Exchange writes the day's first instant in UTC, and Google
+    the day's last second. If such a time does not reveal the day, use its day in `home`, the schedule's zone.
     """
     if not isinstance(at, datetime):
         return at
     if at.tzname() != "UTC":
         return at.date()
+    return _day_bounded_by(at) or at.astimezone(home).date()
+
+
+def _day_bounded_by(at: datetime) -> date | None:
+    """Return the day that begins or ends at the UTC time `at`, in a time zone that is not known.
+
+    For example, 23:00 UTC on 1 March is the start of 2 March in UTC+1. Return None if `at` is the start or
+    end of a day in no zone, or in two zones.
+    """
     ends_day = _ends_day(at)
-    # The author's midnight at the start of the day, or with `ends_day` at its end, expressed in UTC.
-    midnight = at.replace(second=0) + (_MINUTE if ends_day else timedelta())
+    midnight = at.replace(second=0) + (_MINUTE if ends_day else timedelta())  # 23:59 becomes 24:00
     fits_no_zone = midnight.minute % 15 != 0  # zones differ by quarters of an hour
     # Zones on both sides of the date line, such as UTC-10 and UTC+14, have midnight at the same instant.
     fits_two_zones = _DATE_LINE[0] <= midnight.time() <= _DATE_LINE[1]
     if fits_no_zone or fits_two_zones:
-        return at.astimezone(home).date()
-    # The author's noon of the day that is meant has the same date in UTC.
-    to_noon = timedelta(hours=-12 if ends_day else 12)
-    return (midnight + to_noon).date()
+        return None
+    # Every other zone is within 12 hours of UTC, so at its noon, UTC has the same date.
+    noon = midnight + timedelta(hours=-12 if ends_day else 12)
+    return noon.date()
 
 
 def end_meant(at: date, home: tzinfo) -> date:

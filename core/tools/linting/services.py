@@ -16,8 +16,8 @@ def service_advice(entry: str) -> str:
     """Return a note if an entry of `killIfCommands` also matches common system services; else ""."""
     pattern = read_entry(entry)
     text = pattern.text.lower() if pattern.ignore_case else pattern.text
-    for names, services in _SERVICES.items():
-        if not pattern.is_exception and re.fullmatch(names, text):
+    for name_regex, services in _SERVICES.items():
+        if not pattern.is_exception and re.fullmatch(name_regex, text):
             return (
                 f"this also matches {services} which run all day on many hosts, and such a host is always "
                 "taken back; name the owner's script or program, and try it with "

@@ -66,38 +66,45 @@ def plan_down(context: CapiContext) -> Plan:
 def plan_replacement(context: CapiContext, kept: Plan) -> Plan:
     """Return the plan for the next step of removing a wanted Machine gracefully, in order to replace it.
 
-    The replacement has its own drain: a stored removal with another cause is ignored.
+    `kept` is the plan that has asked for the replacement. Its `message` becomes the reason for the removal,
+    and its `provisioning`, which counts the attempts, stays in status.
+    """
+    as_unwanted = _as_unwanted(context, why=kept.message)
+    shutdown = attrs.evolve(current_removal(as_unwanted), cause=REPLACEMENT)
+    plan = _plan_to_store_removal(as_unwanted, shutdown) or _drain(as_unwanted, shutdown)
+    # The ScheduledMachine is still wanted, so it counts as joining while its old Machine is removed.
+    return attrs.evolve(plan, state=Existence.JOINING, provisioning=kept.provisioning)
 
-    `kept` is the plan for the wanted machine, which has asked for the replacement. The result takes the
-    reason for the removal (`message`) and the count of attempts (`provisioning`) from that plan.
+
+def _as_unwanted(context: CapiContext, *, why: str) -> CapiContext:
+    """Return the context as if the machine were not wanted, so that a replacement can reuse a removal's code.
+
+    A stored removal with another cause is dropped, because the replacement has its own drain.
     """
     stored = context.status.shutdown
     stored_replacement = stored if stored is not None and stored.cause == REPLACEMENT else None
-    # The steps of a removal expect an unwanted machine, so they get a context that describes one.
-    as_unwanted = attrs.evolve(
+    # Unlike `node`, `joined_node` may be a Node that is not linked to the Machine yet, but has pods to drain.
+    node_to_drain = Present(context.joined_node) if context.joined_node is not None else context.node
+    return attrs.evolve(
         context,
         status=attrs.evolve(context.status, shutdown=stored_replacement),
-        target=attrs.evolve(context.target, up=False, why=kept.message),
-        # Unlike `node`, `joined_node` may be a Node that is not linked to the Machine yet, but has pods.
-        node=Present(context.joined_node) if context.joined_node is not None else context.node,
+        target=attrs.evolve(context.target, up=False, why=why),
+        node=node_to_drain,
     )
-    shutdown = attrs.evolve(current_removal(as_unwanted), cause=REPLACEMENT)
-    plan = _plan_to_store_removal(as_unwanted, shutdown) or _drain(as_unwanted, shutdown)
-    # The machine is still wanted, so it counts as joining while its old Machine is removed.
-    return attrs.evolve(plan, state=Existence.JOINING, provisioning=kept.provisioning)
 
 
 def _wait_if_unreadable(context: CapiContext) -> Plan | None:
     """Return a plan that waits if none of the machine's objects was found, and some could not be read.
 
-    The caller has ruled out that all objects are absent. Phase and references stay as stored.
-    Return None if the removal can go on: it has begun, an object was found, or the removal is urgent and
-    status has the uid of the unreadable Machine.
+    The objects are the Machine, and its bootstrap and infrastructure objects. The caller has ruled out that
+    all are absent. The plan keeps the stored phase and references. Return None if the removal can go on.
     """
-    if context.status.shutdown is not None or any(isinstance(part, Present) for _, part in context.parts):
+    removal_has_begun = context.status.shutdown is not None
+    if removal_has_begun or any(isinstance(part, Present) for _, part in context.parts):
         return None
-    if isinstance(context.capi, Unknown) and is_lent(context.status) and context.target.manner is Manner.NOW:
-        return None  # the uid in status is enough to delete the Machine
+    is_urgent = context.target.manner is Manner.NOW
+    if is_urgent and isinstance(context.capi, Unknown) and is_lent(context.status):
+        return None  # the status of a lent machine has the Machine's uid, which is enough to delete it
     unknown = context.first_unreadable_part or Unknown(reasons.MACHINE_MISSING)
     plan = Plan(
         state=None,  # keep the stored phase
@@ -121,18 +128,20 @@ def _plan_to_store_reclaim(context: CapiContext, shutdown: Shutdown) -> Plan | N
     """Return the plan that stores a new reclaim request in status; None without such a request."""
     if context.facts.requested is None:
         return None
-    # Use the same message as the later reconciles of this reclaim.
-    # If the message changed, they would have to write status again before they delete the pods.
+    # Later reconciles of this reclaim use the same text, so they need no status write before they end pods.
     why = reclaim_in_progress(context.facts.requested.reason)
     shutdown = _with_pod_count(context, shutdown)
     # Without pods to stop, the next step is to delete the Machine, so prepare that deletion now.
     preparation = None if shutdown.remaining_pods else _prepare_deletion(context)
-    reason = ""  # `leaving` sets the reason of an urgent removal
-    message = shared.leaving(why)
-    plan = leaving(context, shutdown, reason, message, preparation, events=_adoption_events(context))
-    plan = _with_reclaim_record(context, plan)
-    # If the reclaim decides the target, `why` is also the message of the condition Scheduled.
-    return attrs.evolve(plan, scheduled=why) if context.target.decider is Decider.RECLAIM else plan
+    no_reason = ""  # a reclaim is an urgent removal, for which `leaving` chooses the reason itself
+    message = shared.leaving(why)  # "leaving the cluster: ..."
+    removal_step = leaving(
+        context, shutdown, no_reason, message, preparation, events=_adoption_events(context)
+    )
+    plan = _with_reclaim_record(context, removal_step)
+    if context.target.decider is Decider.RECLAIM:  # the reclaim, and no other rule, sets the target
+        return attrs.evolve(plan, scheduled=why)  # the message of the condition Scheduled
+    return plan
 
 
 def _prepare_deletion(context: CapiContext) -> Group | None:
@@ -189,9 +198,8 @@ def _drain(context: CapiContext, shutdown: Shutdown) -> Plan:
 def _with_reclaim_record(context: CapiContext, plan: Plan) -> Plan:
     """Extend a plan, so that it stores a new reclaim request in `status.reclaim`, and emits its Events.
 
-    The record also lists the pods that a reclaim cannot stop, unless the fallback for a slow reconcile
-    (`stop_work`) has deleted pods already. The plan is unchanged if there is no request or no Node, or if the
-    plan first needs a live read.
+    The record also lists the pods that a reclaim cannot stop. The plan is unchanged if there is no request
+    or no Node, or if the plan first needs a live read.
     """
     request = context.facts.requested
     node = value_of(context.node)
@@ -199,7 +207,9 @@ def _with_reclaim_record(context: CapiContext, plan: Plan) -> Plan:
         return plan
     record = new_reclaim(context, request, node)
     pods = value_of(context.obs.pods)
-    if context.obs.pods_stopped_at is None:
+    # If a reconcile is slow, the controller deletes the pods without waiting for a plan (`stop_work`).
+    pods_were_deleted_early = context.obs.pods_stopped_at is not None
+    if not pods_were_deleted_early:
         record = attrs.evolve(record, running_pods=unstoppable_pods(pods or ()) or None)
     return attrs.evolve(plan, reclaim=record, events=plan.events + reclaim_events(context, record))
 

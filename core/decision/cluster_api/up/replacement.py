@@ -116,12 +116,18 @@ def _may_have_joined(context: CapiContext, capi: CapiMachineView) -> bool:
     if not capi.provider_id and not capi.node_name and (stalled or failure_of(context, capi)):
         # This Machine is stuck before its host was set up. Any Node is left over from an earlier Machine.
         return False
-    # `context.obs.node` is the Node as it was read; `context.node` is the Node that belongs to this Machine.
-    # `context.node` is Unknown if a Node was read, but a provider id to match it by is missing. It is also
-    # Unknown if the read failed; then a Node may exist once the Machine has a provider id.
-    node_was_read = isinstance(context.obs.node, Present)
-    node_may_exist = node_was_read or bool(capi.provider_id)
-    return had_node(context, capi) or (isinstance(context.node, Unknown) and node_may_exist)
+    return had_node(context, capi) or _may_have_unidentified_node(context, capi)
+
+
+def _may_have_unidentified_node(context: CapiContext, capi: CapiMachineView) -> bool:
+    """Whether the Machine may have a Node that the controller cannot identify now.
+
+    There are two cases. The controller has read a Node, but lacks a provider id to match that Node with the
+    Machine. Or the read has failed, and the Machine's provider id shows that its host was set up.
+    """
+    machines_node_is_unknown = isinstance(context.node, Unknown)
+    some_node_was_read = isinstance(context.obs.node, Present)
+    return machines_node_is_unknown and (some_node_was_read or bool(capi.provider_id))
 
 
 def _keep_and_report(
@@ -149,15 +155,25 @@ def _replace(context: CapiContext, capi: CapiMachineView, plan: Plan, *, at_once
     plan = attrs.evolve(plan, provisioning=stored)
     if not at_once and context.now < stored.not_before:
         return attrs.evolve(plan, requeue_times=(stored.not_before,))
+    return _with_machine_removal(context, capi, plan)
+
+
+def _with_machine_removal(context: CapiContext, capi: CapiMachineView, plan: Plan) -> Plan:
+    """Extend a plan, so that it removes a Machine whose replacement is due.
+
+    A Machine without a Node is deleted now. A Machine with a Node is drained first.
+    """
     if isinstance(context.obs.host_users, Unknown):
-        # It is unknown whether another machine uses this host, which the deletion would reset. So wait.
+        # Wait: the deletion resets the host, and it is unknown whether another machine uses that host.
         return attrs.evolve(plan, remedy_if_stalled=RUN_DOCTOR)
-    # Without a Node there is nothing to drain, so delete the Machine now. `gone` needs a live read. For an
-    # unhealthy Machine, absence from the cache is enough: if the Node does exist, Cluster API drains it.
-    if gone(context.node) or (capi.unhealthy and isinstance(context.node, Absent)):
+    live_read_found_no_node = gone(context.node)
+    # For an unhealthy Machine, trust the cache too: if the Node does exist, Cluster API drains it.
+    is_unhealthy_without_node = capi.unhealthy and isinstance(context.node, Absent)
+    if live_read_found_no_node or is_unhealthy_without_node:
         deletion = required(Delete(role=Role.MACHINE, target=reference(capi)))
         return attrs.evolve(plan, groups=(*plan.groups, deletion))
-    return attrs.evolve(plan, replace=True)  # `plan_replacement` drains the Node, and deletes the Machine
+    # `replace` hands the Machine to `plan_replacement`, which drains the Node and then deletes the Machine.
+    return attrs.evolve(plan, replace=True)
 
 
 def _record_replacement(
