@@ -92,6 +92,11 @@ def _decoded_for_path(target: ApiTarget, body: Object) -> Object:
 
 
 def _with_type_meta(target: ApiTarget, body: Object) -> Object:
+    """Return the body with `apiVersion` and `kind`. Refuse it if they do not fit the request's path.
+
+    A custom resource must have both fields, and only its `apiVersion` is compared here. For a built-in kind,
+    a missing field is taken from the path.
+    """
     kind = target.kind
     if kind.custom:
         for field in ("kind", "apiVersion"):

@@ -167,11 +167,12 @@ def _allocate_in(group: Path) -> None:
     child_pid = os.fork()
     if child_pid != 0:
         _pid, wait_status = os.waitpid(child_pid, 0)
-        if wait_status != 0:
-            # A signal, as from a timer below, has ended the child. Sleep, so that the pod that the kernel has
-            # killed gets the processor and can free its memory.
+        was_ended_by_signal = wait_status != 0  # usually the signal of one of the child's timers
+        if was_ended_by_signal:
+            # Sleep, so that the pod that the kernel has killed gets the processor and can free its memory.
             time.sleep(_CPU_TURN_SECONDS)
         return
+    # Only the child gets here.
     try:
         # Two timers end this child. SIGPROF limits its processor time: the allocation spins until the killed
         # pod has freed memory, and that pod needs the core for it. SIGALRM limits its real time: if the
@@ -182,6 +183,6 @@ def _allocate_in(group: Path) -> None:
         signal.alarm(2)
         with contextlib.suppress(OSError, MemoryError):
             (group / "tasks").write_text("0")  # moves this process into the group
-            _ = b"\1" * _OOM_PROBE_BYTES
+            _ = b"\1" * _OOM_PROBE_BYTES  # the allocation
     finally:
         os._exit(0)

@@ -58,17 +58,14 @@ class Sysctls:
         `is_stopping`, the service is about to end, so no originals stay stored for a later restore.
         """
         current = self._read_current()
-        originals = self._originals.values
         # A kubelet sets all three sysctls. If only some match, the owner has set them, as for Redis.
         has_kubelet_values = current == OF_KUBELET
-        if not has_kubelet_values:
-            if not originals:
-                # No restore is pending, so these are the owner's values.
-                self._values_before_kubelet = current
-        elif current != self._last_reading and self._are_writable():
-            # A kubelet has just set its values. The original of each sysctl is the stored one, else the value
-            # that was read before the kubelet's change, else the value after a boot.
-            originals = {**self._boot_values(), **self._values_before_kubelet, **originals}
+        originals = self._originals.values  # empty unless a restore is pending
+        if not has_kubelet_values and not originals:
+            self._values_before_kubelet = current
+        kubelet_has_just_written = has_kubelet_values and current != self._last_reading
+        if kubelet_has_just_written and self._are_writable():
+            originals = self._best_known_originals(stored=originals)
         self._last_reading = current
         if not originals:
             return {}
@@ -78,6 +75,13 @@ class Sysctls:
         written = self._originals.apply(planned, lambda key, value: self._files[key].write_text(str(value)))
         self._last_reading = {**current, **written}
         return written
+
+    def _best_known_originals(self, *, stored: Values) -> Values:
+        """Return the value to restore for each sysctl that a kubelet has changed.
+
+        Prefer the `stored` original, then the value that was read before the change, then the boot value.
+        """
+        return {**self._boot_values(), **self._values_before_kubelet, **stored}
 
     def _read_current(self) -> dict[Setting, int]:
         texts = {setting: kernel_text(file) for setting, file in self._files.items()}
@@ -97,7 +101,8 @@ class Sysctls:
     def _boot_values(self) -> Values:
         """Return the values after a boot, from the kernel's build options and command line, and sysctl.d."""
         root = self._root
-        files = {file.name: file for name in _FOLDERS for file in (root / name).glob("sysctl.d/*.conf")}
+        # A file in a later folder replaces the file with the same name in an earlier folder.
+        files = {file.name: file for folder in _FOLDERS for file in (root / folder).glob("sysctl.d/*.conf")}
         ordered = [files[name] for name in sorted(files)]
         if "99-sysctl.conf" not in files:
             # Usually 99-sysctl.conf is a link to /etc/sysctl.conf. Without that link, add the file here.

@@ -57,20 +57,18 @@ class Cluster:
         is served in v1beta1, in v1beta2, and in every version that a document names. This installs the CRDs,
         and makes the server refuse invalid objects of 5-Spot.
         """
-        versions: dict[tuple[str, str], set[str]] = {}
-        groups = {*allowed.bootstrap, *allowed.infrastructure}
-        for api_version, kind in _kinds_used(documents):
-            group, _, version = api_version.rpartition("/")
-            if group in groups:
-                versions.setdefault((group, kind), {*_OLDER_API_VERSIONS}).add(version)
+        versions = _versions_to_serve(documents, allowed)
         self.server.install(kinds.crd(kind) for kind in kinds.kinds(allowed))
         self.server.world.validate = partial(_admission_causes, allowed)
-        # Objects are stored in the version `CONTRACT`, v1beta2. `older` has the other served versions.
+        # The bootstrap and infrastructure kinds are stored in the version `CONTRACT`, v1beta2.
         self.server.install(
             crd(group, CONTRACT, kind, _plural(kind), older=tuple(sorted(used_versions - {CONTRACT})))
             for (group, kind), used_versions in versions.items()
         )
-        self.server.install(crd(*kind, older=_OLDER_API_VERSIONS) for kind in CLUSTER_API)
+        self.server.install(
+            crd(group, version, kind, plural, older=_OLDER_API_VERSIONS)
+            for group, version, kind, plural in CLUSTER_API
+        )
 
     def apply(self, documents: Iterable[Mapping[str, Any]]) -> list[Mapping[str, Any]]:
         """Create objects as `kubectl apply` does. Return those whose kind the server does not serve.
@@ -160,6 +158,22 @@ def _admission_causes(allowed: AllowedGroups, item: Object) -> list[Cause]:
         )
         for problem in problems_of_document({**item, "metadata": metadata}, allowed)
     ]
+
+
+def _versions_to_serve(
+    documents: Iterable[Mapping[str, Any]], allowed: AllowedGroups
+) -> dict[tuple[str, str], set[str]]:
+    """Return the API versions of each bootstrap and infrastructure kind in `documents`, by group and kind.
+
+    Each kind gets v1beta1, and every version that a document names.
+    """
+    versions: dict[tuple[str, str], set[str]] = {}
+    groups = {*allowed.bootstrap, *allowed.infrastructure}
+    for api_version, kind in _kinds_used(documents):
+        group, _, version = api_version.rpartition("/")
+        if group in groups:
+            versions.setdefault((group, kind), {*_OLDER_API_VERSIONS}).add(version)
+    return versions
 
 
 def _kinds_used(documents: Iterable[Mapping[str, Any]]) -> Iterable[tuple[str, str]]:

@@ -38,24 +38,15 @@ def compare_manifest(path: str, ics: Path | None) -> None:
     """
     fleet = load_fleet([path])
     require_valid_fleet(fleet, [path], "compared")
+    # An origin is a generated schedule, with the calendar that its annotations name as its source.
     origins = [origin for provider in fleet.providers if (origin := origin_of(provider))]
     if not origins:
         remedy = "--check needs schedules that this command printed"
         raise click.ClickException(
             f"no schedule in {path} has the annotation {CALENDAR_ANNOTATION}; {remedy}"
         )
-    file_name = ics.name if ics is not None else None
     fold_lines(sys.stdout)
-    # `origin.file` is None for an exchange, so without `ics` this chooses the schedules of exchanges.
-    chosen = [origin for origin in origins if origin.file == file_name]
-    other_sources = ", ".join(sorted({origin.calendar for origin in origins if origin.file != file_name}))
-    if not chosen and ics is None:
-        raise click.UsageError(
-            f"the schedules in {path} were made from {other_sources}; name that file with --ics"
-        )
-    if not chosen:
-        message = f"no schedule in {path} was made from {file_name}; they were made from {other_sources}"
-        raise click.ClickException(message)
+    chosen, other_sources = _choose_schedules(origins, path, ics)
     for origin in chosen:
         _warn_of_calendar_end(origin)
     differing = [origin for origin in chosen if _report_differences(origin, ics)]
@@ -68,6 +59,27 @@ def compare_manifest(path: str, ics: Path | None) -> None:
         )
     if differing:
         raise click.exceptions.Exit(1)
+
+
+def _choose_schedules(
+    origins: list[CalendarOrigin], path: str, ics: Path | None
+) -> tuple[list[CalendarOrigin], str]:
+    """Return the schedules to compare, and the names of the calendars of all other schedules, as one text.
+
+    Choose the schedules that were made from the file `ics`; without `ics`, those made from an exchange's
+    calendar. If there is no such schedule, raise an error that names the manifest `path`.
+    """
+    file_name = ics.name if ics is not None else None  # `origin.file` is also None for an exchange
+    chosen = [origin for origin in origins if origin.file == file_name]
+    other_sources = ", ".join(sorted({origin.calendar for origin in origins if origin.file != file_name}))
+    if chosen:
+        return chosen, other_sources
+    if ics is None:
+        raise click.UsageError(
+            f"the schedules in {path} were made from {other_sources}; name that file with --ics"
+        )
+    message = f"no schedule in {path} was made from {file_name}; they were made from {other_sources}"
+    raise click.ClickException(message)
 
 
 def _warn_of_calendar_end(origin: CalendarOrigin) -> None:

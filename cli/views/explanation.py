@@ -79,21 +79,31 @@ def _state_facts(explained: Explanation, instant: Callable[[datetime], str]) -> 
     else:
         yield "phase", f"{explained.phase.value}, according to its status"
     yield "node", explained.node
-    if explained.node_report != explained.waiting:  # else the line `controller` would repeat it
+    controller_message = explained.waiting  # what the controller does or waits for
+    if explained.node_report != controller_message:  # else the line `controller` would repeat it
         yield "", explained.node_report
+    yield from _provider_facts(explained, instant)
+    rule_end = explained.decides_until  # when the rule that sets the target now ends or changes
+    yield "next", _next_change(explained, instant(rule_end) if rule_end else None)
+    if explained.kept_until and explained.kept_until != rule_end:
+        yield "owner", f"keeps the Node closed until {instant(explained.kept_until)}"
+    if controller_message != explained.target.why:  # the first line of the output has `why` already
+        yield "controller", controller_message or "has nothing to do"
+
+
+def _provider_facts(explained: Explanation, instant: Callable[[datetime], str]) -> Iterator[tuple[str, str]]:
+    """Yield label and text of the lines on the provider: its answer, why and since when, and the held answer.
+
+    `instant` formats a time. An empty label continues the line above.
+    """
     yield "provider", _provider_text(explained)
-    tree = explained.tree  # the provider and its members; `as_lines` prints a tree with members in full
+    tree = explained.tree  # the provider, and the providers that it combines, which are its members
+    # A provider with members gets its own block in the output, which has the reason.
     if tree and explained.verdict.resolved and not tree.members:
         yield "", tree.why
     if explained.since is not None:
         yield "", f"since {instant(explained.since)}"
     yield "last answer", _last_answer(explained)
-    rule_end = explained.decides_until  # when the rule that sets the target now ends or changes
-    yield "next", _next_change(explained, instant(rule_end) if rule_end else None)
-    if explained.kept_until and explained.kept_until != rule_end:
-        yield "owner", f"keeps the Node closed until {instant(explained.kept_until)}"
-    if explained.waiting != explained.target.why:  # the first line of the output has `why` already
-        yield "controller", explained.waiting or "has nothing to do"
 
 
 def _agent_lines(explained: Explanation) -> Iterator[str]:
@@ -158,10 +168,11 @@ def _next_change(explained: Explanation, rule_end: str | None) -> str:
         case Decider.CLUSTER_DELETING:
             return "nothing: its Cluster is being deleted"
         case Decider.OWNER:
+            if rule_end:
+                return f"the owner's request ends {rule_end}"
             away = "when the node agent reports that the owner is away"
             agent_has_problem = bool(explained.agent_report)
-            away += "" if agent_has_problem else "; that needs no command"
-            return f"the owner's request ends {rule_end}" if rule_end else away
+            return away if agent_has_problem else f"{away}; that needs no command"
         case Decider.OVERRIDE:
             removed = f"when the annotation {OVERRIDE} is removed"
             return f"{provider} decides again {rule_end}" if rule_end else removed
@@ -208,6 +219,8 @@ def _notice_facts(notice: Notice | None, instant: Callable[[datetime], str]) -> 
     """
     if notice is None:
         return
+    # `stays_until` is the time until which the machine is known to stay; NO_END if it stays for ever.
+    # The Node's label hours-left counts down to that time.
     if notice.leaves_at is not None:
         yield "notice", f"the Node is labelled to leave at {instant(notice.leaves_at)}"
     elif notice.stays_until is not None:
@@ -244,6 +257,17 @@ def _removal_facts(
         yield "", f"protected: {protected}"
 
 
+def _reclaim_state_text(explained: Explanation, stored_state: ReclaimState) -> str:
+    """Return the state of the machine's reclaim at the explained instant, in words."""
+    still_applies = any(step.decides for step in explained.steps if step.decider is Decider.RECLAIM)
+    if not still_applies:
+        return "has ended"  # the stored hold ends before the instant that --at asks about
+    if stored_state is ReclaimState.IN_PROGRESS:
+        return "in progress"
+    is_plain_node = bool(explained.node)  # else the host is lent through Cluster API
+    return "kept closed" if is_plain_node else "kept out of the cluster"
+
+
 def _reclaim_facts(explained: Explanation, instant: Callable[[datetime], str]) -> Iterator[tuple[str, str]]:
     """Yield label and text of the lines of `5spot explain` on the reclaim in the machine's status, if any.
 
@@ -251,14 +275,10 @@ def _reclaim_facts(explained: Explanation, instant: Callable[[datetime], str]) -
     empty label continues the line above.
     """
     reclaim = explained.stored.reclaim
-    is_plain_node = bool(explained.node)
-    hold_text = "kept closed" if is_plain_node else "kept out of the cluster"
     if reclaim is None or reclaim.state is None:
         return
-    state = "in progress" if reclaim.state is ReclaimState.IN_PROGRESS else hold_text
-    # The stored hold may end before the instant that --at asks about.
-    applies = any(step.decides for step in explained.steps if step.decider is Decider.RECLAIM)
-    yield "reclaim", f"{state if applies else 'has ended'}: {reclaim.reason or 'no reason given'}"
+    state = _reclaim_state_text(explained, reclaim.state)
+    yield "reclaim", f"{state}: {reclaim.reason or 'no reason given'}"
     if reclaim.observed_at is not None:
         yield "", f"noticed {instant(reclaim.observed_at)}"
     if reclaim.running_pods:

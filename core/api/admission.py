@@ -48,13 +48,14 @@ def problems_of_document(
 def problems_of_update(kind: Kind, new: Mapping[str, Any], old: Mapping[str, Any]) -> tuple[InvalidSpec, ...]:
     """Return the changes of spec that a cluster would refuse for the stored object `old`.
 
-    A transition rule compares the manifest `new` with `old`, so a check of one file cannot apply it.
+    `new` is the manifest. Only transition rules are checked: those that compare `new` with `old`, such as the
+    rule that a field cannot change. `problems_of_document` checks the other rules.
     """
     return tuple(
         InvalidSpec(
             rule.field,
-            new["spec"].get(rule.field.removeprefix("spec.")),
-            rule.remedy.removeprefix(f"{rule.field}: "),
+            new["spec"].get(rule.field.removeprefix("spec.")),  # the refused value
+            rule.remedy.removeprefix(f"{rule.field}: "),  # InvalidSpec names the field itself
         )
         for rule in kind.schema.bounds.rules
         if rule.transition and not rule.holds(new, old)

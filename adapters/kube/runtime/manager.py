@@ -126,19 +126,13 @@ async def lead(
             (controllers_task, election_task, stop_signal), return_when=asyncio.FIRST_COMPLETED
         )
         stop_requested = stop_signal.done() and not controllers_task.done()
+        # A standby has no reconciles to finish, so its controllers are cancelled at once.
         if stop_requested and (elector is None or elector.leads()):
             for controller in controllers:
                 controller.stop()
-            await asyncio.wait(
-                (controllers_task, election_task), timeout=finish_timeout, return_when=asyncio.FIRST_COMPLETED
-            )
-            if not controllers_task.done():
-                _LOG.warning(
-                    "cancelled reconciles that did not finish in time; the Lease was not released, "
-                    "and a standby takes over when it expires"
-                )
+            await _wait_for_reconciles(controllers_task, election_task, finish_timeout)
     finally:
-        controllers_finished = controllers_task.done()
+        controllers_finished = controllers_task.done()  # by themselves, before the cancellation below
         await cancel_and_wait(controllers_task, election_task, stop_signal)
     if not election_task.cancelled():
         election_task.result()  # raises the error that has ended the election
@@ -148,21 +142,42 @@ async def lead(
             await elector.release()
 
 
-def _add_process_metrics(process: Process, component: str, elector: Elector | None) -> None:
-    """Add the metrics that every controller process has: version, tzdata and leadership."""
+async def _wait_for_reconciles(
+    controllers_task: asyncio.Task[None], election_task: asyncio.Task[object], seconds: float
+) -> None:
+    """Wait up to `seconds` for the stopped controllers to finish; less if the election ends first.
 
-    def leads(*labels: str) -> list[Sample]:
+    If they have not finished, log a warning. The caller then cancels their reconciles.
+    """
+    await asyncio.wait(
+        (controllers_task, election_task), timeout=seconds, return_when=asyncio.FIRST_COMPLETED
+    )
+    if not controllers_task.done():
+        _LOG.warning(
+            "cancelled reconciles that did not finish in time; the Lease was not released, "
+            "and a standby takes over when it expires"
+        )
+
+
+def _add_process_metrics(process: Process, component: str, elector: Elector | None) -> None:
+    """Add the metric that says whether this process leads `component`. Without an `elector`, it always leads.
+
+    A process may run two components. Only its main component adds the metrics of the whole process: version,
+    tzdata and `is_leader`.
+    """
+
+    def leader_samples(*labels: str) -> list[Sample]:
         return [Sample(labels, elector is None or elector.leads())]
 
     text = "1 if this process leads its component."
     metrics = process.metrics
     metrics.add_to_shared_gauge(
-        component, State("component_leader", text, ("component",), lambda: leads(component))
+        component, State("component_leader", text, ("component",), lambda: leader_samples(component))
     )
     if process.is_main:
         metrics.info("controller", "This process.", {"version": VERSION, "instance_id": process.identity})
         metrics.info("tzdata", "The time zone data in use.", {"version": tzdata_version()})
-        metrics.add_gauges(State("is_leader", "1 if this process leads.", (), leads))
+        metrics.add_gauges(State("is_leader", "1 if this process leads.", (), leader_samples))
 
 
 def _create_elector(process: Process, election: Election, default_name: str) -> Elector:

@@ -125,8 +125,8 @@ class Matcher:
         """Return whether a process is one of the owner's listed programs: a Hit, a Miss, or Undecided.
 
         A Miss names the exclusion, if one applies. Undecided means that the caller has to read the process
-        again. That is the result if a pattern matches, but `facts` lacks what the exclusions need: `cgroup`,
-        and also `lineage` if the agent has no cgroup of its own. An exec in progress may cause it, too.
+        again, for one of two reasons. The process is in the middle of an exec. Or a pattern matches, but
+        `facts` lacks the cgroup or the ancestors that tell whether the process is the owner's.
 
         Args:
             facts: the process.
@@ -138,23 +138,25 @@ class Matcher:
         excluded = excluded_by_nature(facts, announced=announced)
         if excluded is not None:
             return Miss(excluded)
-        # After the kernel has reported the exec, `comm` already names the new program.
-        in_exec = facts.in_exec and not announced
-        if facts.is_of_windows:
+        # During an exec, `comm` may still name the previous program, unless the kernel has reported the exec.
+        comm_is_old = facts.in_exec and not announced
+        if facts.is_of_windows:  # a program under Wine: these patterns ignore case
             wanted, exceptions = self._windows_wanted, self._windows_exceptions
         else:
             wanted, exceptions = self._wanted, self._exceptions
-        hit = _first_hit(wanted, facts, comm_is_old=in_exec) or earlier
+        hit = _first_hit(wanted, facts, comm_is_old=comm_is_old) or earlier
         if hit is None:
-            return UNDECIDED if in_exec else MISS
+            return UNDECIDED if comm_is_old else MISS
         return self._apply_exclusions(hit, facts, itself, exceptions)
 
     def _apply_exclusions(
         self, hit: Hit, facts: ProcessFacts, itself: AgentIdentity, exceptions: Sequence["_Group"]
     ) -> MatchResult:
         """Return the hit with its executable, unless the process is not the owner's, or is an exception."""
-        if facts.cgroup is None or (facts.ancestor_pids is None and itself.needs_lineage):
-            return UNDECIDED
+        # The ancestors may be needed to tell whether the process is a child of the agent, `itself`.
+        lacks_ancestors = facts.ancestor_pids is None and itself.needs_lineage
+        if facts.cgroup is None or lacks_ancestors:
+            return UNDECIDED  # the caller has to read the missing facts
         if is_agent(facts, itself):
             return Miss(Exclusion.AGENT)
         if self.config.scope is Scope.HOST and belongs_to_pod(facts):
@@ -250,6 +252,7 @@ class _Group:
             return Hit(pattern, Field.EXE)
         if pattern := self._pattern_for_name(comm):
             return Hit(pattern, Field.COMM)
+        # The kernel cuts `comm` to COMM_BYTES, so compare only the beginning of a longer name.
         for long_name in self._names_cut_in_comm:
             if long_name[:COMM_BYTES] == comm and self._may_have_full_name(facts, long_name):
                 return Hit(self._patterns_by_name[long_name], Field.COMM)
@@ -321,9 +324,10 @@ def _apply_exceptions(exceptions: Sequence[_Group], facts: ProcessFacts) -> Miss
         return UNDECIDED  # an exception may be in the arguments
     if _first_hit(exceptions, facts, comm_is_old=False):
         return Miss(Exclusion.EXCEPTION)
-    # Without its arguments, an exception cannot be ruled out. A program that has ended and left no child
-    # running does not need the host anyway.
-    if facts.is_dead and not facts.argv and not facts.has_orphan:
+    ended_unread = facts.is_dead and not facts.argv
+    has_running_child = facts.has_orphan
+    if ended_unread and not has_running_child:
+        # The lost arguments may have matched an exception, and nothing runs that would need the host.
         return Miss(Exclusion.UNREAD)
     return None
 
@@ -400,22 +404,23 @@ def _exe_from_argv(argv: tuple[bytes, ...]) -> bytes:
 
 
 def mentions_only(facts: ProcessFacts, exe: bytes) -> bool:
-    """Whether the arguments name other programs, as for `sudo`, `less`, `kubectl`, `sh -c`, `busybox vi`.
+    """Whether the process only mentions the programs in its arguments, and is none of them itself.
 
-    A pattern is then not searched in these arguments: `less /opt/app/run` does not run that program.
+    Examples are `sudo`, `less`, `kubectl`, `sh -c` and `busybox vi`. No pattern is searched in such
+    arguments: `less /opt/app/run` does not run that program. `exe` is the path of the executable.
     """
     name = basename(exe)
-    kind = interpreter(name)
-    if kind not in INTERPRETERS:
+    plain_name = interpreter(name)  # `python` for `python3.11`
+    if plain_name not in INTERPRETERS:
         # `only_mentions` looks the program up in the list of launchers, viewers, editors and the like.
         return only_mentions(name, facts.comm)
-    program = started_program(kind, facts.argv)
-    if is_shell(kind):
+    program = started_program(plain_name, facts.argv)
+    if is_shell(plain_name):
         return program.from_code  # True for `sh -c CODE`, False for `sh SCRIPT`
-    if only_mentions(kind, facts.comm):
-        return True
-    if kind == b"busybox" and program.operand is not None:
-        return _applet_mentions(program.operand, program.argv)
+    if only_mentions(plain_name, facts.comm):
+        return True  # the interpreter or its script, which `comm` may name, is in that list
+    if plain_name == b"busybox" and program.operand is not None:
+        return _applet_mentions(program.operand, program.argv)  # the applet of `busybox vi` is `vi`
     return False
 
 

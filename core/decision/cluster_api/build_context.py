@@ -23,6 +23,7 @@ from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.want import target as targets
 from fivespot.core.names import CAPI_PAUSED_ANNOTATION
+from fivespot.core.protocol.request import Request
 
 
 def context_of(obs: Observation, now: datetime, policy: Policy) -> CapiContext:
@@ -36,6 +37,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> CapiContext:
     meta = machine.metadata
     status = machine.status
     foreign = ownership.foreign_roles(obs)
+    # `live=True` says that the absence needs no live read to confirm it.
     capi = Absent(live=True) if Role.MACHINE in foreign else obs.capi_machine
     bootstrap = Absent(live=True) if Role.BOOTSTRAP in foreign else obs.bootstrap
     infrastructure = Absent(live=True) if Role.INFRASTRUCTURE in foreign else obs.infrastructure
@@ -47,13 +49,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> CapiContext:
     linked_node = node_of_our_machine(obs, meta, capi)
     joined = joined_node(obs, meta, linked_node, capi_view, paused=paused_by is not None)
     request = reclaims.request_on(value_of(joined))
-    accepted_request = None
-    stale_request = None
-    if request is not None and reclaims.accepts_request(machine):
-        if reclaims.is_stale(request, machine, capi_view):
-            stale_request = request
-        else:
-            accepted_request = request
+    accepted_request, stale_request = _accepted_and_stale(request, machine, capi_view)
     has_unrecorded_loan = _has_unrecorded_objects(
         status, capi_view, value_of(bootstrap), value_of(infrastructure)
     )
@@ -63,6 +59,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> CapiContext:
         obs, now, policy, accepted_request, begun=has_unrecorded_loan, lent=capi_may_exist
     )
     target = targets.target_of(facts)
+    # If the API server does not serve a kind, its object is Unknown, which would block a removal.
     bootstrap = _absent_if_unserved(bootstrap, recorded=status.bootstrap_ref, capi=capi, wanted=target.up)
     infrastructure = _absent_if_unserved(
         infrastructure, recorded=status.infrastructure_ref, capi=capi, wanted=target.up
@@ -94,6 +91,21 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> CapiContext:
         check_at=next_dry_run_at(obs, spec_check, now),
         adoptions=ownership.adoptions(meta, capi, infrastructure, bootstrap),
     )
+
+
+def _accepted_and_stale(
+    request: Request | None, machine: MachineView, capi: CapiMachineView | None
+) -> tuple[Request | None, Request | None]:
+    """Return `(request, None)` if the reclaim request counts, and `(None, request)` if it is stale.
+
+    A stale request was meant for the previous Machine. Both are None if there is no request, or if the
+    machine accepts no request now.
+    """
+    if request is None or not reclaims.accepts_request(machine):
+        return None, None
+    if reclaims.is_stale(request, machine, capi):
+        return None, request
+    return request, None
 
 
 def _absent_if_unserved(
@@ -130,13 +142,13 @@ def _paused_by(machine: MachineView, capi: CapiMachineView | None, cluster: Clus
 def _has_unrecorded_objects(
     status: ScheduledMachineStatus, capi: CapiMachineView | None, *dependents: DependentView | None
 ) -> bool:
-    """Whether objects of the machine were created that status does not record yet, and no removal began.
+    """Whether the schedule has started a loan whose objects exist, but are not recorded in status yet.
 
-    `dependents` are the bootstrap and the infrastructure object. The caller concludes from True that the
-    provider's answer was active. So `may_lack_record` rules out objects that an override has caused.
+    `dependents` are the bootstrap and the infrastructure object. An object that is being deleted does not
+    count.
     """
     if not may_lack_record(status):
-        return False
+        return False  # status records a loan or a removal, or an override decided instead of the schedule
     if capi is not None:
         return not capi.metadata.deleting
     # There is no Machine. So a dependent with an owner reference to a Machine is left from an earlier loan,

@@ -22,10 +22,9 @@ from fivespot.core.decision.observation import (
 def node_lookup_keys(machine: MachineView, capi: CapiMachineView | None, former_provider_id: str) -> set[str]:
     """Return the keys by which to look up the past, present and future Nodes of a machine.
 
-    These are Node names, provider ids, and the machine's own name in the forms of `names_of`.
-
-    A change of a Node with one of these keys requeues the machine. `former_provider_id` is that of its last
-    CAPI Machine.
+    The keys are Node names, provider ids, and the names by which a Node's annotations can name the machine.
+    A change of a Node with one of these keys requeues the machine. `former_provider_id` is the provider id of
+    the machine's last CAPI Machine.
     """
     status = machine.status
     lookup_keys = {*names_of(machine.metadata), status.provider_id or "", former_provider_id}
@@ -66,13 +65,21 @@ def find_node(machine: MachineView, capi: CapiMachineView | None, nodes: Nodes) 
         return Present(max(matches, key=lambda node: (node.ready, node.name == capi.node_name)))
     if capi.node_name:
         return nodes.named(capi.node_name)
-    naming_machine = nodes.matching(*names_of(machine.metadata))
-    # A new Node may lack its provider id: k0smotron sets that only after the Node has joined.
-    if without_provider_id := [node for node in naming_machine if not node.provider_id]:
+    return _node_naming_machine(machine, capi, nodes)
+
+
+def _node_naming_machine(machine: MachineView, capi: CapiMachineView, nodes: Nodes) -> Known[NodeView]:
+    """Return a Node whose annotations name the machine, while its CAPI Machine records no Node yet."""
+    candidates = nodes.matching(*names_of(machine.metadata))
+    # Prefer a new Node, which may lack its provider id: k0smotron sets that only after the Node has joined.
+    if without_provider_id := [node for node in candidates if not node.provider_id]:
         return Present(without_provider_id[0])
-    if naming_machine and not capi.provider_id:
-        return Present(max(naming_machine, key=lambda node: node.ready))
-    return Absent(live=not capi.provider_id)
+    if capi.provider_id:
+        # The caller has found no Node with this provider id, so each candidate has a different id.
+        return Absent(live=False)
+    if candidates:
+        return Present(max(candidates, key=lambda node: node.ready))
+    return Absent(live=True)  # there is no name or provider id that a live read could look up
 
 
 def find_last_node(
@@ -80,19 +87,19 @@ def find_last_node(
 ) -> Known[NodeView]:
     """Return the Node that an earlier Machine may have left behind, for `Observation.last_node`.
 
-    Prefer a Node that names this machine or has its former provider id. Otherwise use the Node name in
-    status. The result is Unknown if status places the last Node in another Cluster than the spec names now.
-    Else it is Absent while the CAPI Machine, `capi`, exists.
+    Prefer a Node whose annotations name this machine, or that has `former_provider_id`, the provider id of
+    the earlier Machine. Otherwise use the Node name in status. `Absent(live=True)` needs no live read.
     """
     last = machine.status.last_node
-    remembered = last_node_name(machine)
+    name_in_status = last_node_name(machine)
     if last is not None and last.cluster != machine.intent.cluster_name:
+        # The spec names another Cluster now, and `nodes` has only the Nodes of that Cluster.
         return Unknown(reasons.CHILD_CLUSTER_UNREACHABLE, f"Node {last.name} was in Cluster {last.cluster}")
     if capi is not None:
-        return Absent(live=True)
+        return Absent(live=True)  # look for a leftover Node only while there is no CAPI Machine
     if matches := nodes.matching(*names_of(machine.metadata), former_provider_id):
-        return Present(max(matches, key=lambda node: node.name == remembered))
-    return nodes.named(remembered) if remembered else Absent(live=True)
+        return Present(max(matches, key=lambda node: node.name == name_in_status))
+    return nodes.named(name_in_status) if name_in_status else Absent(live=True)
 
 
 def recorded_node(machine: MachineView, nodes: Nodes) -> NodeView | None:
@@ -119,15 +126,26 @@ def node_of_our_machine(obs: Observation, machine: Metadata, capi: Known[CapiMac
         return Absent(live=True)
     node = obs.node.value
     if isinstance(capi, Unknown):
-        if machine_named_by(node) in names_of(machine) and not _may_be_users_node(obs, node):
+        names_our_machine = machine_named_by(node) in names_of(machine)
+        if names_our_machine and not _may_be_users_node(obs, node):
             return obs.node
         return Unknown(
             reasons.NO_NODE_YET, f"Node {node.name} may be another machine's: its Machine could not be read"
         )
-    our_provider_id = capi.value.provider_id
+    return _node_if_same_provider_id(obs.node, capi.value)
+
+
+def _node_if_same_provider_id(observed: "Present[NodeView]", capi: CapiMachineView) -> Known[NodeView]:
+    """Return the observed Node if it has the provider id of our CAPI Machine; Absent if it has another id.
+
+    While either id is missing, the result is Unknown. The exception is a Node with an id beside a Machine
+    that refers to no Node at all: that gives Absent, and needs no live read.
+    """
+    node = observed.value
+    our_provider_id = capi.provider_id
     if not node.provider_id:
         return Unknown(reasons.NO_NODE_YET, f"Node {node.name} has no provider id yet")
-    if not our_provider_id and not capi.value.node_name:
+    if not our_provider_id and not capi.node_name:
         # The Node is left from an earlier Machine, or Cluster API has not linked it to our Machine yet.
         return Absent(live=True)
     if not our_provider_id:
@@ -136,7 +154,7 @@ def node_of_our_machine(obs: Observation, machine: Metadata, capi: Known[CapiMac
             f"Node {node.name} may be another machine's: the Machine has no provider id yet",
         )
     # With another provider id, it is another machine's Node, which has this name by chance.
-    return obs.node if node.provider_id == our_provider_id else Absent()
+    return observed if node.provider_id == our_provider_id else Absent()
 
 
 def _may_be_users_node(obs: Observation, node: NodeView) -> bool:
@@ -149,23 +167,30 @@ def _may_be_users_node(obs: Observation, node: NodeView) -> bool:
 
 
 def joined_node(
-    obs: Observation, machine: Metadata, node: Known[NodeView], capi: CapiMachineView | None, *, paused: bool
+    obs: Observation,
+    machine: Metadata,
+    linked_node: Known[NodeView],
+    capi: CapiMachineView | None,
+    *,
+    paused: bool,
 ) -> Known[NodeView]:
-    """Return the machine's Node, even if no provider id links it to our Machine yet.
+    """Return the machine's Node, even if no provider id links it to our CAPI Machine, `capi`, yet.
 
-    `node` is Present only with that link (`node_of_our_machine`), and is the default result. But a Node that
-    still waits for the link may already have pods and a reclaim request. So return the observed Node instead
-    if it names this machine, and either has no provider id yet, or Cluster API is `paused` before it has made
-    the link.
+    A Node without that link may already have pods and a reclaim request. `linked_node` is the result of the
+    stricter lookup, which requires the link. `paused` says that Cluster API is paused for this machine.
     """
     observed = value_of(obs.node)
+    # If our Machine is unreadable and status records another Node, `observed` may be of a user's Machine.
     if observed is None or _may_be_users_node(obs, observed):
-        return node
-    if paused and capi is not None and not capi.provider_id and observed in obs.unclaimed_nodes:
-        # Cluster API records no provider id during a pause, and the owner must not wait until it ends.
+        return linked_node
+    # Cluster API records no provider id during a pause, and the owner must not wait until the pause ends.
+    pause_delays_link = paused and capi is not None and not capi.provider_id
+    if pause_delays_link and observed in obs.unclaimed_nodes:
         return obs.node
-    awaits_provider_id = isinstance(node, Unknown) and not observed.provider_id
-    return obs.node if awaits_provider_id and machine_named_by(observed) in names_of(machine) else node
+    awaits_provider_id = isinstance(linked_node, Unknown) and not observed.provider_id
+    if awaits_provider_id and machine_named_by(observed) in names_of(machine):
+        return obs.node
+    return linked_node
 
 
 def needs_pods(machine: MachineView, node: NodeView) -> bool:

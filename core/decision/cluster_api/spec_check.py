@@ -59,12 +59,12 @@ def _has_passed_short_check(obs: Observation) -> bool:
 
 
 def sole_create_to_dry_run(obs: Observation) -> Create | None:
-    """Return the create of the infrastructure object if only that object needs a dry run; else None.
+    """Return the action that creates the infrastructure object, if a dry run of it alone is enough.
 
-    None means the full check: a dry run of the bootstrap object, the infrastructure object and the Machine.
-    The short check saves two of these requests. It is enough for a new machine without objects or failures,
-    because the real creates follow at once and check the other two objects. Once a short check has passed,
-    the next dry run is a full check.
+    Such a short check is enough for a new machine without objects or failed actions: the real creates follow
+    at once, and check the bootstrap object and the Machine. A spec gets no short check after one has passed.
+
+    None means that all three objects need a dry run.
     """
     machine = obs.machine
     parts = (obs.bootstrap, obs.infrastructure, obs.capi_machine)
@@ -162,25 +162,37 @@ def current_check(obs: Observation, capi: CapiMachineView | None) -> SpecCheck |
     """Return the new `status.specCheck`: the result of the spec's dry run.
 
     Its `reason` is None until there is a result. An edit of the spec resets the result, and a dry run in the
-    observation replaces it. A spec from a release without dry runs is marked `lenient`: its unknown fields
-    block nothing. Return None if nothing is stored, and no dry run is possible.
+    observation replaces it. Return None if nothing is stored, and no dry run is possible.
     """
     machine = obs.machine
-    check = machine.status.spec_check
-    if check is None:
-        if obs.spec_check is None:
-            return None  # the caller makes no dry runs
-        # This release writes `specCheck` with its first status, so a status without it is from an older
-        # release.
-        predates_dry_runs = _has_reconciled_this_spec(machine)
-        if predates_dry_runs and machine.spec is None:
-            return None  # an invalid spec has no digest yet
-        check = SpecCheck(digest=machine.digest, lenient=predates_dry_runs or None)
-    elif machine.spec is None:
-        return check  # an invalid spec gets no dry run, so the stored result stays
-    elif check.digest != machine.digest:
-        check = SpecCheck(digest=machine.digest)
+    stored = machine.status.spec_check
+    if stored is None:
+        first_check = _first_check(obs)
+        return _with_new_result(obs, capi, first_check) if first_check is not None else None
+    if machine.spec is None:
+        return stored  # an invalid spec gets no dry run, so the stored result stays
+    was_edited = stored.digest != machine.digest
+    check = SpecCheck(digest=machine.digest) if was_edited else stored
     return _with_new_result(obs, capi, check)
+
+
+def _first_check(obs: Observation) -> SpecCheck | None:
+    """Return a `specCheck` without a result, for a status that lacks this field; None to leave it unset.
+
+    A spec that a release without dry runs has reconciled is marked `lenient`: its unknown fields do not block
+    the creation of objects.
+    """
+    machine = obs.machine
+    caller_makes_dry_runs = obs.spec_check is not None
+    if not caller_makes_dry_runs:
+        return None
+    # This release writes `specCheck` with its first status. So a status without it is from an older release.
+    predates_dry_runs = _has_reconciled_this_spec(machine)
+    if not predates_dry_runs:
+        return SpecCheck(digest=machine.digest)
+    if machine.spec is None:
+        return None  # an invalid spec has no digest yet
+    return SpecCheck(digest=machine.digest, lenient=True)
 
 
 def _has_reconciled_this_spec(machine: MachineView) -> bool:
@@ -192,40 +204,48 @@ def _has_reconciled_this_spec(machine: MachineView) -> bool:
 def _with_new_result(obs: Observation, capi: CapiMachineView | None, check: SpecCheck) -> SpecCheck:
     """Return `check` updated by a dry run in the observation, or by a Machine that was just created.
 
-    A short check is a dry run of the infrastructure object alone, and has no `reason`. A full check covers
-    all objects of the machine, and always has a `reason`.
+    The dry run counts only if it was a full check, which covers all objects, of the same spec as `check`.
     """
-    machine = obs.machine
-    result = value_of(obs.spec_check)
-    passed_only_short_check = result == passed_short_check(machine) and check.reason is None
-    if result is not None and result.digest == check.digest and result.reason is not None:
-        check = attrs.evolve(result, lenient=check.lenient)  # take over a full check of the same spec
-    # A Machine exists that status does not record yet, and its annotations match the present spec.
-    was_just_created = (
-        capi is not None
-        and not is_lent(machine.status)
-        and not changed_spec_fields(machine.made_of, capi.metadata.annotations)
-    )
-    if was_just_created and (passed_only_short_check or check.reason == reasons.DRY_RUN_REFUSED):
+    dry_run = value_of(obs.spec_check)
+    if dry_run is not None and dry_run.digest == check.digest and _has_full_result(dry_run):
+        check = attrs.evolve(dry_run, lenient=check.lenient)
+    passed_only_short_check = dry_run == passed_short_check(obs.machine) and not _has_full_result(check)
+    was_refused = check.reason == reasons.DRY_RUN_REFUSED
+    if _was_just_created(obs.machine, capi) and (passed_only_short_check or was_refused):
         # The API server has accepted the real objects, which proves more than the earlier dry run.
         return SpecCheck(digest=check.digest, lenient=check.lenient, reason=reasons.DRY_RUN_PASSED)
     return check
 
 
-def is_unstored_result(result: SpecCheck, machine: MachineView) -> bool:
-    """Whether the result of a dry run is about the present spec, and status does not have it yet.
+def _has_full_result(check: SpecCheck) -> bool:
+    """Whether `check` has the result of a dry run of all objects. Only such a result has a `reason`."""
+    return check.reason is not None
 
-    The controller keeps a result in memory only for as long as this is true.
+
+def _was_just_created(machine: MachineView, capi: CapiMachineView | None) -> bool:
+    """Whether the CAPI Machine exists and was made from the present spec, but status records no loan yet."""
+    return (
+        capi is not None
+        and not is_lent(machine.status)
+        and not changed_spec_fields(machine.made_of, capi.metadata.annotations)
+    )
+
+
+def is_unstored_result(result: SpecCheck, machine: MachineView) -> bool:
+    """Whether the controller must keep a dry run's `result` in memory, because status does not have it yet.
+
+    A result is not kept if its spec is neither the present spec nor the spec of the stored check.
     """
     stored = machine.status.spec_check
     if stored is None or stored.digest != result.digest:
-        return result.digest == machine.digest
-    is_short_check = result.reason is None
-    if is_short_check:
-        return stored.reason is None  # status stores no short check; it counts until a full result is stored
-    is_stored = (stored.reason, stored.checked_at) == (result.reason, result.checked_at)
-    # A stored pass is final for this spec.
-    return not is_stored and stored.reason != reasons.DRY_RUN_PASSED
+        return result.digest == machine.digest  # whether the result is about the present spec
+    if not _has_full_result(result):
+        # `result` is from a dry run of the infrastructure object alone, which status never stores.
+        # Keep it until status has the result for all objects.
+        return not _has_full_result(stored)
+    if stored.reason == reasons.DRY_RUN_PASSED:
+        return False  # a stored pass is final for this spec
+    return (stored.reason, stored.checked_at) != (result.reason, result.checked_at)
 
 
 def blocks_creation(check: SpecCheck | None) -> bool:
@@ -239,28 +259,37 @@ def blocks_creation(check: SpecCheck | None) -> bool:
 def next_dry_run_at(obs: Observation, check: SpecCheck | None, now: datetime) -> datetime | None:
     """Return when the spec needs a dry run; None if it needs none, or cannot have one now.
 
-    An unchecked spec needs one at once. A dry run that has not passed is repeated with a back-off.
+    `check` is the new `status.specCheck`. An unchecked spec needs a dry run at once. A dry run that has not
+    passed is repeated with a back-off.
     """
     machine = obs.machine
-    if check is None or obs.spec_check is None or machine.spec is None or machine.metadata.deleting:
+    caller_makes_dry_runs = obs.spec_check is not None
+    if check is None or not caller_makes_dry_runs or machine.spec is None or machine.metadata.deleting:
         return None
-    is_unchecked = check.reason is None
-    if is_unchecked:
-        # A dry run of an existing Machine may exceed a quota, which counts the Machine twice. That error is
-        # ignored only once status records the Machine, so wait until then.
+    if not _has_full_result(check):
+        # A quota counts an existing Machine a second time in a dry run, and may refuse it. `result_of`
+        # ignores that false error only if status records the Machine. So wait for the first status.
         status_lacks_machine = isinstance(obs.capi_machine, Present) and machine.status.phase is None
         return None if status_lacks_machine else now
     if check.checked_at is None:
         return None  # the dry run has passed: only a failure records its time
-    accepted = condition(machine.status.conditions, reasons.SPEC_ACCEPTED)
+    return _retry_at(machine, failed_at=check.checked_at, now=now)
+
+
+def _retry_at(machine: MachineView, *, failed_at: datetime, now: datetime) -> datetime:
+    """Return when to repeat a dry run that failed at `failed_at`.
+
+    Repeat it now if the condition ReferencesValid has become True since then, as when a missing CRD was
+    installed. Otherwise back off, counting from the last transition of the condition SpecAccepted.
+    """
     references = condition(machine.status.conditions, reasons.REFERENCES_VALID)
-    valid_since = (
-        references.last_transition_time if references is not None and references.status == "True" else None
-    )
-    if valid_since is not None and check.checked_at < valid_since <= now:
-        return now  # ReferencesValid became True after the dry run, as when a missing CRD is installed
+    if references is not None and references.status == "True":
+        valid_since = references.last_transition_time
+        if valid_since is not None and failed_at < valid_since <= now:
+            return now
+    accepted = condition(machine.status.conditions, reasons.SPEC_ACCEPTED)
     failing_since = accepted.last_transition_time if accepted is not None else None
-    return recheck_at(failing_since or check.checked_at, check.checked_at)
+    return recheck_at(failing_since or failed_at, failed_at)
 
 
 def spec_condition(check: SpecCheck | None) -> ConditionState | None:

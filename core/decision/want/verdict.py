@@ -254,13 +254,10 @@ def _steady_status(
 
     `changes` has the times of the recent unannounced changes.
     """
-    was_steady = stored.ignored_answer is None
-    says_the_same = (stored.active, stored.message, stored.held_from) == (
-        verdict.active,
-        verdict.message,
-        provider_name,
-    )
-    if stored.resolved and was_steady and says_the_same:
+    was_steady = stored.ignored_answer is None  # status has an ignored answer only during flapping
+    says_the_same = stored.active == verdict.active and stored.message == verdict.message
+    is_same_provider = stored.held_from == provider_name  # `held_from` is the source of the stored answer
+    if stored.resolved and was_steady and says_the_same and is_same_provider:
         return stored
     has_flipped = stored.active is not verdict.active
     return SpotScheduleStatus(
@@ -272,7 +269,8 @@ def _steady_status(
         last_transition_time=now if has_flipped else stored.last_transition_time,
         # When flapping has just ended, the count of changes starts again.
         changed_at=changes if was_steady and changes else None,
-        # The next change of the answer compares this generation, to detect an edit of the provider.
+        # Keep the provider's generation as of its last change of answer. If the generation differs at the
+        # next change, the provider was edited, and that change does not count as flapping.
         generation=verdict.generation if has_flipped else stored.generation,
     )
 
@@ -336,7 +334,7 @@ def _is_unsteady(
     if was_unsteady:
         # If the clock was set back, the last change may be far in the future. `abs` ends the flapping then.
         return abs(now - changes[-1]) < window
-    has_just_changed = changes != stored.changed_at
+    has_just_changed = changes != stored.changed_at  # `changes` has a time that status does not have yet
     return (
         has_just_changed
         and len(changes) == _UNSTEADY_CHANGE_COUNT
@@ -356,12 +354,13 @@ def _unsteady_status(
     `changes` has the times of the recent changes. The provider's real answer is kept in `ignoredAnswer`.
     """
     active = stored.active and verdict.active
+    has_flipped = active is not stored.active
     minutes = round(window.total_seconds() / 60)
     return attrs.evolve(
         stored,
         resolved=True,
         active=active,
-        last_transition_time=stored.last_transition_time if active is stored.active else changes[-1],
+        last_transition_time=changes[-1] if has_flipped else stored.last_transition_time,
         reason=reasons.PROVIDER_UNSTEADY,
         message=messages.provider_unsteady(provider_name, minutes),
         ignored_answer=verdict.active,
@@ -400,19 +399,21 @@ def effective_answer(
     """Return the answer that counts: the provider's present answer, else the held answer.
 
     `schedule_status` is the new `status.spotSchedule`, which has the held answer. Without any answer, the
-    result is active if the machine exists. A fleet that is restored from a backup has no status, and perhaps
-    no provider yet: its machines must keep running.
+    result is `machine_exists`, so that a lent host stays lent. That protects a fleet that is restored from a
+    backup: it has no status, and perhaps no provider yet.
     """
-    if verdict.active is not None and schedule_status.active is verdict.active:
-        return Effective(active=verdict.active, decider=Decider.PROVIDER, text=verdict.message)
     if verdict.active is not None:
-        # The answers differ because the provider flaps, so its present answer is ignored.
+        if schedule_status.active is verdict.active:
+            return Effective(active=verdict.active, decider=Decider.PROVIDER, text=verdict.message)
+        # Status keeps another answer only while the provider flaps. The present answer is then ignored.
         return Effective(
             active=bool(schedule_status.active), decider=Decider.HELD, text=schedule_status.message or ""
         )
     text = schedule_status.message or verdict.message
     if schedule_status.active is not None:
-        # `schedule_status` stays resolved while the answer is stale for less than `STALE_GRACE`.
-        decider = Decider.PROVIDER if schedule_status.resolved else Decider.HELD
+        # Each edit of a provider makes its answer stale for a moment. Status stays resolved during that
+        # moment, and the stored answer still counts as the provider's present answer.
+        is_briefly_stale = schedule_status.resolved
+        decider = Decider.PROVIDER if is_briefly_stale else Decider.HELD
         return Effective(active=schedule_status.active, decider=decider, text=text)
     return Effective(active=machine_exists, decider=Decider.NEVER_RESOLVED, text=text)

@@ -68,24 +68,22 @@ def replacement_notes(
         if pattern_value is None:
             continue
         value_by_line = {row.line: column.read(row.cells[name]) for row in rows if name in row.cells}
-        if isinstance(pattern_value, list):
-            # Warn only if the cell's list lacks an entry of the pattern's list.
-            lines = [
-                line
-                for line, value in value_by_line.items()
-                if value and not set(pattern_value) <= set(value)
-            ]
-            pattern_value = "; ".join(pattern_value)
-        else:
-            lines = [line for line, value in value_by_line.items() if value != pattern_value]
+        lines = [line for line, value in value_by_line.items() if _replaces(value, pattern_value)]
+        shown = "; ".join(pattern_value) if isinstance(pattern_value, list) else pattern_value
         if lines:
-            notes.append(
-                warning(
-                    f"the column {name} replaces {short_repr_for_message(pattern_value)} of {option} in "
-                    f"{_line_ranges(lines)}"
-                )
-            )
+            replaced = f"{short_repr_for_message(shown)} of {option}"
+            notes.append(warning(f"the column {name} replaces {replaced} in {_line_ranges(lines)}"))
     return notes
+
+
+def _replaces(cell_value: Any, pattern_value: object) -> bool:
+    """Whether a cell's value differs from the value in the machine that is copied for each row.
+
+    A list in a cell counts only if it is not empty, and lacks an entry of the list `pattern_value`.
+    """
+    if isinstance(pattern_value, list):
+        return bool(cell_value) and not set(pattern_value) <= set(cell_value)
+    return bool(cell_value != pattern_value)
 
 
 def _line_ranges(numbers: Sequence[int]) -> str:
@@ -140,34 +138,55 @@ def _renamed_cases(rows: Sequence[SheetRow]) -> Iterator[tuple[str, str]]:
 def _label_cases(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iterator[tuple[str, str]]:
     """Yield topic and example of a note for each label of a sheet that may not be what its author expects.
 
-    That is a renamed key or value, an empty cell, a placeholder such as `TBD`, a value that the column
-    `labels` replaces, or two values that differ only in case. A selector with `-l` could miss these machines.
+    These are renamed keys, empty cells, and doubtful values. `-l` in the topics is the option that selects
+    machines by label.
     """
     for name in label_columns:
         if label_key(name) != name:
             yield "label keys renamed", f"{short_repr_for_message(name)} to {label_key(name)}"
-    first_spellings: dict[tuple[str, str], str] = {}
+    first_spellings: dict[tuple[str, str], str] = {}  # shared by all rows; `_spelling_cases` fills it
     for row in rows:
         pairs = label_cells(row, label_columns)
-        # A key occurs twice if both its own column and the column `labels` set it. The last text wins.
-        final_texts = {key: text for key, text in pairs if is_label(text)}
         for key in map(label_key, label_columns):
             if key not in dict(pairs):
                 yield f"no label {key}, so -l misses these machines; empty cells", f"line {row.line}"
+        # A key occurs twice if both its own column and the column `labels` set it. The last text wins.
+        final_texts = {key: text for key, text in pairs if is_label(text)}
         for key, text in pairs:
-            example = f"{short_repr_for_message(text)} in line {row.line}"
-            value = as_label(text)
-            if not is_label(text):  # a placeholder such as `#N/A`
-                yield f"placeholders that set no label {key}", example
-            elif final_texts[key] != text:
-                yield warning(f"the column labels replaces {key}"), example
-            elif is_placeholder(text):  # a placeholder of letters only, such as `TBD`, does set the label
-                yield f"label {key} looks like a placeholder", example
+            if topic := _doubt_about_label(key, text, final_text=final_texts.get(key)):
+                yield topic, f"{short_repr_for_message(text)} in line {row.line}"
             else:
-                if value != text:
-                    yield f"label {key} renamed", f"{short_repr_for_message(text)} to {value}"
-                if (first_spelling := first_spellings.setdefault((key, value.lower()), value)) != value:
-                    yield f"values of {key} that -l tells apart", f"{first_spelling} and {value}"
+                yield from _spelling_cases(key, text, first_spellings)
+
+
+def _doubt_about_label(key: str, text: str, *, final_text: str | None) -> str | None:
+    """Return the topic of a note if a cell's `text` is a placeholder or is replaced; else None.
+
+    `final_text` is the text from which the row's label `key` is made in the end.
+    """
+    if not is_label(text):  # a placeholder such as `#N/A`
+        return f"placeholders that set no label {key}"
+    if final_text != text:
+        return warning(f"the column labels replaces {key}")
+    if is_placeholder(text):  # a placeholder of letters only, such as `TBD`, does set the label
+        return f"label {key} looks like a placeholder"
+    return None
+
+
+def _spelling_cases(
+    key: str, text: str, first_spellings: dict[tuple[str, str], str]
+) -> Iterator[tuple[str, str]]:
+    """Yield topic and example of a note if a label value is renamed, or differs from another only in case.
+
+    `first_spellings` maps a key and a value in lower case to the first spelling of that value, such as
+    `("site", "london")` to `London`. This function adds the value if it is new.
+    """
+    value = as_label(text)
+    if value != text:
+        yield f"label {key} renamed", f"{short_repr_for_message(text)} to {value}"
+    first_spelling = first_spellings.setdefault((key, value.lower()), value)
+    if first_spelling != value:
+        yield f"values of {key} that -l tells apart", f"{first_spelling} and {value}"
 
 
 def _doubtful_cases(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iterator[tuple[str, str]]:

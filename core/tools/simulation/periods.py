@@ -40,11 +40,11 @@ def periods(providers: Providers, key: ProviderKey, at: datetime) -> Iterator[An
     if logic is None or prediction is None or prediction.active is None:
         return
     active = prediction.active
-    # With `searches_past`, `find_change_time` returns when the answer became `active`; without it, when this
-    # answer ends. If the start is unknown, the first period begins at `at`.
-    start = Forecast(members, at, searches_past=True).find_change_time(logic, active) or at
+    last_change = Forecast(members, at, searches_past=True).find_change_time(logic, active)
+    start = last_change or at  # an unknown start counts as `at`
     for _ in range(_MAX_PERIODS):
-        end = Forecast(members, max(start, at)).find_change_time(logic, active)
+        search_from = max(start, at)  # only the first period can start before `at`
+        end = Forecast(members, search_from).find_change_time(logic, active)
         yield AnswerPeriod(active=active, start=start, end=end)
         if end is None:
             return

@@ -79,7 +79,7 @@ class Elector:
         self._last_holder = ""
         self._last_error_text = ""
         self._predecessor_renewed_at: datetime | None = None
-        self._has_claimed = False
+        self._has_tried_write = False
         self._reflector: Reflector[Object] = Reflector(
             gateway,
             LEASES,
@@ -204,14 +204,16 @@ class Elector:
         Lease cannot be created because its namespace does not exist.
         """
         self._remember_predecessor()
-        self._has_claimed = True
+        self._has_tried_write = True
         try:
             async with asyncio.timeout(self._request_timeout()):
                 answer = await self._create_or_update(write)
         except (Conflict, AlreadyExists):
             self._electing.require_read()
         except NotFound as error:
-            is_creation = not write.record.version
+            # NotFound has three causes: the server serves no Leases, the namespace of a new Lease is missing,
+            # or the Lease was deleted before this update.
+            is_creation = not write.record.version  # only a stored Lease has a resourceVersion
             if error.kind_not_served:
                 self._log_failure(error)
             elif is_creation:
@@ -236,7 +238,7 @@ class Elector:
         if record is None:
             return
         # The Lease may show an earlier write of this process, even if the response to that write was lost.
-        is_own_write = self._has_claimed and record.holder == self._electing.identity
+        is_own_write = self._has_tried_write and record.holder == self._electing.identity
         if not is_own_write:
             self._predecessor_renewed_at = record.renewed
 
