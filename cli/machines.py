@@ -183,9 +183,9 @@ async def change_each(
 def _adjusted_for_outages(result: MachineResult, machine: MachineView, outages: Outages) -> MachineResult:
     """Return a command's result for one machine, corrected for the outages that affect the machine.
 
-    If no controller can act on the change, the usual message (`text`) would promise too much, so
-    `text_if_blocked` replaces it. The causes go into the JSON details. A Node that the controller cannot act
-    on adds a warning.
+    An outage keeps a change from taking effect, as when no controller runs. Its causes are added to the JSON
+    details. If it blocks the change, `text_if_blocked` replaces the usual `text`, which would promise too
+    much. If the controller cannot act on the machine's Node, the result also gets a warning.
     """
     if causes := outages.causes(machine):
         result = attrs.evolve(result, details={**result.details, "outages": causes})
@@ -195,7 +195,7 @@ def _adjusted_for_outages(result: MachineResult, machine: MachineView, outages: 
     # Do not quote the same cause twice.
     if outage is None or outage.why in result.text:
         return result
-    # Each warning is a sentence without its subject, the machine. Either warning may be empty.
+    # A warning is printed after the machine's name, so two warnings read "<name> <first>. It also <second>".
     warnings = filter(None, (outage.warning, result.warning))
     return attrs.evolve(result, warning=". It also ".join(warnings))
 

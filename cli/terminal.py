@@ -82,8 +82,9 @@ def echo_warning(text: str) -> None:
         """Colour the prefix with which the already wrapped warning begins."""
         return click.style(WARNING, fg="yellow", bold=True) + folded[len(WARNING) :]
 
-    # The width is 0 for a pipe. The style `str` leaves the text as it is.
-    with styled(sys.stderr, coloured if has_colour and terminal_width(sys.stderr) else str):
+    uses_colour = has_colour and terminal_width(sys.stderr)  # the width of a pipe is 0
+    # `styled` applies a function to the text that is written. The function `str` changes nothing.
+    with styled(sys.stderr, coloured if uses_colour else str):
         click.echo(text, err=True)
 
 
@@ -120,7 +121,8 @@ def console(*, stderr: bool = False, **options: Any) -> "Console":
         def render(self, renderable: Any, options: Any = None) -> Iterable[Segment]:
             """Render as rich does, but drop control characters, which the terminal would execute."""
             for part in super().render(renderable, options):
-                # rich has counted them as zero cells, so a visible form would break its columns.
+                # A `control` part is rich's own terminal command, and stays. In other parts, the characters
+                # are dropped and not escaped: rich has laid out its columns as if they had no width.
                 yield part if part.control else Segment(without_controls(part.text), part.style)
 
         def on_broken_pipe(self) -> None:

@@ -132,8 +132,8 @@ async def patch_machine(
         identity = {"metadata": {"namespace": meta.namespace, "name": meta.name, "uid": meta.uid}}
         await gateway.own_fields(MACHINES, merged(change.patch, identity), change.manager)
     if evidence := replaced_values_annotation(stored, change):
-        # Record the values that tools such as Flux had set for the field, so that the next command can still
-        # warn that their manifests set it.
+        # The patch may overwrite a value that a tool such as Flux has set. Keep that value in an annotation,
+        # so that a later command can still warn that the tool's manifest sets the field.
         annotations = mapping_field(mapping_field(patch, "metadata"), "annotations")
         patch = {**patch, "metadata": {"annotations": {**annotations, **evidence}}}
     return read_machine(
@@ -231,7 +231,7 @@ def _provider(resource: Resource, body: Object) -> Provider:
         api_version=resource.api_version,
         namespace=meta.get("namespace", ""),
         name=meta["name"],
-        # For a provider without `status`, `explain` computes an answer from the spec. The cluster's machines
-        # have not got that answer, so the default is an empty status, which means no answer.
+        # An empty status means that the provider has not answered, which is what the controller sees.
+        # Without the key, `5spot explain` would compute an answer from the spec, as it does for a file.
         body={"status": {}, **body},
     )

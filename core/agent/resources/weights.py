@@ -67,8 +67,9 @@ class Changes:
 def changes(current: Values, originals: Values, parties: frozenset[Party]) -> Changes:
     """Return the writes that give the owner precedence over pods, and the original weights to restore later.
 
-    `current` has the present weights, and `originals` has the weights from before our earlier writes. The
-    control groups of `parties` (pods, owner) get our weights. Other groups get their `originals` back.
+    `current` has the present cgroup weights, and `originals` has the weights from before our earlier writes.
+    A party is the pods or the owner. The cgroups of the given `parties` get our weights, and the cgroups of
+    any other party get their `originals` back.
 
     If another program has changed a weight, that program's value is restored later. A weight that favours the
     owner at least as much as ours is left alone.

@@ -95,8 +95,9 @@ def expects_request(state: AgentState) -> bool:
 def due_request(state: AgentState, clocks: Clocks) -> Match | None:
     """Return the cause for which the present sync requests the host; None if the Node needs no request.
 
-    The cause (a Match) is the first waiting one that arose while the host was lent. If no such cause waits,
-    but the host is lent during the owner's keep, the keep is the cause.
+    A sync reads the Node, and then writes to it. A cause (a Match), such as a program that the owner has
+    started, counts only if it arose while the host was lent. The first such cause is used. Without any, the
+    owner's keep is the cause if the host is lent in spite of that keep.
     """
     node = state.node
     if node is None or node.has_reclaim_request:
@@ -123,8 +124,7 @@ def _with_match(state: AgentState, reason: str, clocks: Clocks, executable: str 
     """Return the state with a new cause to request the host (a match), and an urgent sync to deliver it.
 
     The match is added even if the Node was idle at its last read: a loan may have begun since.
-    Of the undelivered matches, only the first and the latest are stored. `5spot-agent status` shows the new
-    match, unless an earlier request is still pending.
+    Of the matches that wait to be written to the Node, only the first and the latest are stored.
     """
     requests = state.requests
     match = Match(
@@ -136,6 +136,7 @@ def _with_match(state: AgentState, reason: str, clocks: Clocks, executable: str 
     )
     node = state.known_node.node
     has_pending_request = bool(requests.waiting_matches) or (node is not None and node.has_reclaim_request)
+    # `5spot-agent status` shows one match. It keeps the earlier match while that request is pending.
     shown = requests.match_for_status
     if shown is None or not has_pending_request:
         shown = match

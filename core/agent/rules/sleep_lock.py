@@ -51,13 +51,12 @@ def wanted_sleep(state: AgentState, clocks: Clocks) -> Sleep:
     seconds_since_renewal = clocks.uptime - state.sleep_lock.lease_seen_at
     if wanted is Sleep.BLOCKED and seconds_since_renewal >= LEASE.total_seconds():
         return Sleep.EXPIRED
-    # If the owner runs `request` while the host waits for a loan, allow sleep. `node` cannot show such a
-    # request, because the agent writes none on a closed Node.
-    by_hand_at = state.requests.by_hand_at
-    if wanted is Sleep.AWAITS_LOAN and by_hand_at is not None:
-        waiting_since = loan_alarms(node)[0]  # the host waits from its first wake-up for the loan
-        if waiting_since <= by_hand_at <= clocks.now:
-            return Sleep.ALLOWED
+    # The agent writes no request on a closed Node, so `wanted` ignores a request made before the loan.
+    manual_request_at = state.requests.by_hand_at
+    if wanted is Sleep.AWAITS_LOAN and manual_request_at is not None:
+        first_wake_up_for_loan = loan_alarms(node)[0]
+        if first_wake_up_for_loan <= manual_request_at <= clocks.now:
+            return Sleep.ALLOWED  # the owner has requested the host while it stayed awake for the loan
     return wanted
 
 
@@ -71,6 +70,7 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
     if lock.call_in_flight is not None or state.settings.once:
         return StepResult(state)
     if not _is_in_use(state):
+        # Forget the last check. When checks resume, a sleep is then not detected against that old time.
         if lock.checked_at is not None:
             state = evolve(state, sleep_lock=evolve(lock, checked_at=None))
         return StepResult(state)
@@ -97,32 +97,43 @@ def on_node_read(state: AgentState, event: NodeRead, clocks: Clocks) -> StepResu
 
 
 def on_power_read(state: AgentState, event: PowerRead, clocks: Clocks) -> StepResult:
-    """Take or release the sleep lock, and suspend the host if the lock has prevented a needed suspend.
+    """Finish a check, now that lid and battery were read: update the sleep lock, and make up for a suspend.
 
-    A desktop does not repeat a suspend that logind has refused, so the agent owes that suspend.
+    A desktop does not repeat a suspend that our lock has made logind refuse. So the agent owes that suspend.
     """
     wanted = wanted_sleep(state, clocks)
     old_lock = state.sleep_lock
     lid = lid_after(old_lock.lid, event.lid, on_battery=event.on_battery)
-    needed = sleep.needed_sleep(lid, on_battery=event.on_battery)
-    # The agent can have prevented a suspend only if the desktop had a cause for it: the host runs on battery,
-    # or the lid was open at the last check. A lid that was closed all along has caused no suspend.
-    has_prevented = old_lock.kept_awake and (event.on_battery or old_lock.lid is Lid.OPEN)
+    cause_to_sleep = sleep.needed_sleep(lid, on_battery=event.on_battery)  # the lid, the battery, or None
     owed_since = sleep.suspend_owed_since(
-        old_lock.suspend_owed_since, needed, clocks.now, kept_awake=has_prevented
+        old_lock.suspend_owed_since,
+        cause_to_sleep,
+        clocks.now,
+        kept_awake=_may_have_prevented_suspend(old_lock, event),
     )
 
     new_lock = evolve(
         _with_idle_blocking(old_lock, event, clocks), call_in_flight=None, wanted=wanted, lid=lid
     )
+    # A lock must be taken again if logind has lost it, or if it has to start or stop blocking `idle`.
     is_lock_current = event.lock_is_held and new_lock.blocks_idle == old_lock.blocks_idle
     state = evolve(state, sleep_lock=new_lock)
-    state, actions = _take_or_release_lock(state, needed, is_lock_current=is_lock_current)
+    state, actions = _take_or_release_lock(state, cause_to_sleep, is_lock_current=is_lock_current)
 
     if owed_since is None:
         return _forget_owed_suspend(state).with_earlier_actions(*actions)
     state = evolve(state, sleep_lock=evolve(state.sleep_lock, suspend_owed_since=owed_since))
     return _suspend_if_due(state, evolve(event, lid=lid), clocks).with_earlier_actions(*actions)
+
+
+def _may_have_prevented_suspend(lock: SleepLock, power: PowerRead) -> bool:
+    """Whether 5-Spot has kept the host awake while the desktop may have tried to suspend it.
+
+    A desktop tries that on battery, or when the lid closes. A lid that was closed all along causes no
+    suspend, so the lid counts only if it was open at the last check.
+    """
+    was_lid_open = lock.lid is Lid.OPEN
+    return lock.kept_awake and (power.on_battery or was_lid_open)
 
 
 def _take_or_release_lock(state: AgentState, needed: Sleep | None, *, is_lock_current: bool) -> StepResult:
@@ -197,9 +208,9 @@ def _is_in_use(state: AgentState) -> bool:
 
 
 def _start_check(state: AgentState, wanted: Sleep, clocks: Clocks) -> StepResult:
-    """Begin a check: release the sleep lock unless the state `wanted` has a lock, and read lid and battery.
+    """Begin a check: release the sleep lock if it is no longer wanted, and start to read lid and battery.
 
-    The read is skipped if its result cannot change anything. `on_power_read` continues with that result.
+    `on_power_read` finishes the check with the result. The read is skipped if it cannot change anything.
     """
     state, actions = _record_check(state, wanted, clocks)
     lock = state.sleep_lock
@@ -209,6 +220,7 @@ def _start_check(state: AgentState, wanted: Sleep, clocks: Clocks) -> StepResult
     owes_suspend = lock.suspend_owed_since is not None
     # A docked lid is read even without a lock, to notice when the laptop leaves its dock.
     if is_lock_wanted or lock.kept_awake or owes_suspend or lock.lid is Lid.DOCKED:
+        # The login sessions show whether the agent has to suspend the host, and whether KDE Plasma runs.
         with_sessions = owes_suspend or clocks.uptime >= lock.sessions_due_at
         return _start_call(state, ReadPower(with_sessions)).with_earlier_actions(*actions)
     return StepResult(state, actions)
@@ -217,22 +229,26 @@ def _start_check(state: AgentState, wanted: Sleep, clocks: Clocks) -> StepResult
 def _record_check(state: AgentState, wanted: Sleep, clocks: Clocks) -> StepResult:
     """Record the time of a check, and whether 5-Spot's lock or wake-up timer has kept the host awake.
 
-    Only a host that 5-Spot has kept awake can be owed a suspend. If the host has slept since the last check,
-    the agent no longer owes the earlier suspend.
+    The agent makes up for a missed suspend only on a host that 5-Spot has kept awake. If the host has slept
+    since the last check, no earlier suspend is left to make up for.
     """
     last_check = state.sleep_lock.checked_at
     holds_lock = state.sleep_lock.state in REASON_BY_LOCKED_STATE
     has_slept = last_check is not None and clocks.has_slept_since(last_check)
     lid = state.sleep_lock.lid
+    # Forget an open lid unless our lock has kept the host awake since the last check. Otherwise a lid that is
+    # found closed next would count as a suspend that the lock has prevented.
     if lid is Lid.OPEN and (has_slept or not holds_lock):
-        lid = None  # unknown: it may have been closed while the agent did not watch it
+        lid = None
     actions: tuple[Action, ...] = ()
-    kept_awake = holds_lock
     if last_check is not None and has_slept:
         state, actions = _forget_owed_suspend(state)
         # After a sleep, the host is awake because of 5-Spot only if the wake-up timer has woken it.
-        extra_alarm = state.host_stop.alarm.at
-        kept_awake = was_woken(node_with_keep(state, clocks), last_check.now, clocks.now, extra_alarm)
+        alarm_set_at_suspend = state.host_stop.alarm.at
+        node = node_with_keep(state, clocks)
+        kept_awake = was_woken(node, last_check.now, clocks.now, alarm_set_at_suspend)
+    else:
+        kept_awake = holds_lock
     due_at = clocks.uptime + _CHECK_INTERVAL
     lock = evolve(
         state.sleep_lock, wanted=wanted, checked_at=clocks, due_at=due_at, kept_awake=kept_awake, lid=lid
@@ -266,10 +282,13 @@ def _enter_lock_state(state: AgentState, new: Sleep) -> StepResult:
     old = state.sleep_lock.state
     if new is old:
         return StepResult(state)
-    release = (ReleaseLock(),) if old in REASON_BY_LOCKED_STATE and new not in REASON_BY_LOCKED_STATE else ()
+    had_lock = old in REASON_BY_LOCKED_STATE
+    needs_lock = new in REASON_BY_LOCKED_STATE
+    release = (ReleaseLock(),) if had_lock and not needs_lock else ()
+    clear_problem = SetProblem(_PART, "")
     log = Log("info", f"{_PART}: {new.name.lower().replace('_', ' ')}")
     return StepResult(
-        evolve(state, sleep_lock=evolve(state.sleep_lock, state=new)), (*release, SetProblem(_PART, ""), log)
+        evolve(state, sleep_lock=evolve(state.sleep_lock, state=new)), (*release, clear_problem, log)
     )
 
 

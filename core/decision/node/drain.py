@@ -87,22 +87,25 @@ def drain_of(
 ) -> Drain:
     """Return the state of a Node's drain, and the next evictions.
 
-    `deadline` is the end of the drain. A longer grace period of a pod is shortened to end by then, because it
-    cannot be shortened after the pod began to terminate. None shortens nothing.
-
-    `known_blocked` is the stored `blocked_by`. A pod stays listed until it terminates, because 5-Spot's
-    controller forgets the refused evictions (`blocked`) when it restarts. `returning` has the pod controllers
-    that replace evicted pods on this Node; their pods are evicted at growing intervals.
+    Args:
+        node: the Node that is drained.
+        pods: the pods on the Node.
+        blocked: the evictions that a PodDisruptionBudget has refused. A restart of 5-Spot forgets them.
+        deadline: the end of the drain, or None. An eviction shortens the pod's grace period to end by then,
+            because that is no longer possible once the pod terminates.
+        now: the present time.
+        known_blocked: the `blocked_by` that status has stored, and that outlasts a restart.
+        returning: the workloads, such as ReplicaSets, that replace evicted pods on this Node. Their pods are
+            evicted after a growing back-off.
     """
     leaving = [pod for pod in pods if not pod.skips_drain and (has_to_go(pod) or _is_ending(pod))]
-    # On a Node whose kubelet stopped reporting, nothing ends a terminating pod.
+    # Do not wait for a terminating pod on an unreachable Node: no kubelet would confirm its end.
     remaining = tuple([pod for pod in leaving if node.reachable or not pod.deleting])
     grace_limit = _grace_limit_seconds(node, deadline, now)
-    owners = {controller_of(pod) for pod in remaining} if returning else set()
-    still_returning = tuple([entry for entry in returning if entry.owner in owners])
-    # Here, an owner is a pod's controller, and `next_eviction_at` is the time of its pods' next eviction.
-    owners_in_back_off = {entry.owner for entry in still_returning if now < entry.next_eviction_at}
-    due_pods = [pod for pod in leaving if not pod.deleting and controller_of(pod) not in owners_in_back_off]
+    remaining_workloads = {controller_of(pod) for pod in remaining} if returning else set()
+    still_returning = tuple([entry for entry in returning if entry.owner in remaining_workloads])
+    in_back_off = {entry.owner for entry in still_returning if now < entry.next_eviction_at}
+    due_pods = [pod for pod in leaving if not pod.deleting and controller_of(pod) not in in_back_off]
     return Drain(
         remaining_pods=remaining,
         due=frozenset([pod.uid for pod in due_pods]),
@@ -138,7 +141,7 @@ def _blocked_by_entries(
     entries = []
     for pod in remaining:
         if pod.deleting or pod.may_complete:
-            continue
+            continue  # the drain does not evict a pod that terminates, or that may run to completion
         if pod.uid in budget_by_uid:
             entries.append(f"{pod.key}: {budget_by_uid[pod.uid]}")
         elif pod.key in stored_by_pod:
@@ -246,12 +249,12 @@ class DrainHistory:
         of that owner counts as a return, and prolongs the owner's back-off. Without the back-off, a pod that
         tolerates the cordon would be evicted in a tight loop.
         """
-        newly_evicted_owners = {self.owners.get(uid, "") for uid in evicted} - {""}
+        newly_evicted_owners = {self.owners[uid] for uid in evicted if self.owners.get(uid)}
         evicted_owners = self.evicted_owners | newly_evicted_owners
         owners_of_new_pods = {pod.uid: controller_of(pod) for pod in pods if pod.uid not in self.owners}
-        returned_owners = evicted_owners.intersection(owners_of_new_pods.values())
         if not owners_of_new_pods and evicted_owners == self.evicted_owners:
             return self
+        returned_owners = evicted_owners.intersection(owners_of_new_pods.values())
         returning = {entry.owner: entry for entry in self.returning}
         for owner in returned_owners:
             returning[owner] = _count_return(owner, returning.get(owner), now)
@@ -259,8 +262,9 @@ class DrainHistory:
             owners={**self.owners, **owners_of_new_pods},
             evicted_owners=evicted_owners,
             returning=tuple(returning.values()),
+            # Whether any pod so far has had a PersistentVolumeClaim.
             volumes=self.volumes or any(pod.claims for pod in pods),
-            # A pod is `placed` if its creator has set its `nodeName`, which bypasses the scheduler.
+            # Whether any pod to drain has bypassed the scheduler, because its creator has set its `nodeName`.
             placed=self.placed or any(pod.placed and has_to_go(pod) and not pod.skips_drain for pod in pods),
         )
 

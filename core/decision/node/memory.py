@@ -30,8 +30,9 @@ def memory_deletions(context: ReconcileContext) -> list[DeletePod]:
     A named pod that the kernel has already killed is deleted, too: it still needs the condition
     DisruptionTarget and the Event.
 
-    While the agent names pods or reports a shortage, unfinished pods whose DaemonSet does not exist are also
-    deleted. The agent cannot read DaemonSets, so it takes such a pod for a DaemonSet's, and spares it.
+    The agent spares each pod whose owner reference names a DaemonSet, and cannot check that the DaemonSet
+    exists. So while the agent names pods or reports a shortage, this also deletes the unfinished pods whose
+    DaemonSet does not exist.
     """
     node = context.joined_node
     if (

@@ -131,11 +131,11 @@ def agent_outdated(node: str) -> str:
 def agent_ignores(node: str, feature: AgentFeature) -> str:
     """Warn that the agent's heartbeat does not mention a feature that the spec asks for.
 
-    Either the agent is too old, or it reads a local configuration file that lacks the trigger.
+    The agent may be too old. For a trigger that the agent reads from its configuration, there is a second
+    possible cause: the host has its own configuration file ("a list of its own") that lacks the trigger.
     """
     too_old = f"too old for {feature.path} and needs an upgrade"
-    # The local file can be the cause only for a trigger that is set in the configuration. A trigger with an
-    # `annotation` is not: the agent reads it from the Node.
+    # A trigger with an `annotation` reaches the agent through the Node, and not through its configuration.
     if not isinstance(feature, Trigger) or feature.annotation:
         return f"the node agent on Node {node} is {too_old}"
     return (

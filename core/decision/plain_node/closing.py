@@ -42,14 +42,7 @@ def plan_closing(context: PlainContext, node: NodeView) -> Plan:
     if context.is_due_back_now:
         return _stop_pods_at_once(context, shutdown, node)
     if shutdown.started_at is None or context.paused_by is not None:
-        # The removal waits for a slot to drain, or for the end of a pause.
-        plan = wait_to_begin_removal(context, shutdown)
-        # Meanwhile, claim the Node: annotate it as lent by this machine. But a Node without `lent-since` was
-        # found open, and a claim would falsely say that 5-Spot has lent it. Such a Node is claimed only
-        # later, together with the taint that closes it.
-        may_claim = context.paused_by is None and LENT_SINCE in node.annotations
-        claim = steps.claim(context, node) if may_claim else ()
-        return attrs.evolve(plan, groups=groups_of(best_effort(*claim), *plan.groups))
+        return _wait_before_closing(context, shutdown, node)
     closing_patch = steps.close(context, node)  # empty if the Node needs no change
     if context.status.shutdown is None or (
         closing_patch and not has_closed_node(context.status.shutdown, node)
@@ -64,6 +57,19 @@ def plan_closing(context: PlainContext, node: NodeView) -> Plan:
     # drain as if the Node were cordoned, and repeat the patch without depending on its success.
     plan = _drain(context, shutdown, attrs.evolve(node, unschedulable=True))
     return attrs.evolve(plan, groups=(best_effort(*closing_patch), *plan.groups))
+
+
+def _wait_before_closing(context: PlainContext, shutdown: Shutdown, node: NodeView) -> Plan:
+    """Return the plan for a removal that waits for a slot to drain, or for the end of a pause.
+
+    Except during a pause, the plan also claims the Node: it annotates the Node as lent by this machine.
+    """
+    plan = wait_to_begin_removal(context, shutdown)
+    # A Node without `lent-since` was found open, and a claim would falsely say that 5-Spot has lent it.
+    # Such a Node is claimed only later, together with the taint that closes it.
+    may_claim = context.paused_by is None and LENT_SINCE in node.annotations
+    claim = steps.claim(context, node) if may_claim else ()
+    return attrs.evolve(plan, groups=groups_of(best_effort(*claim), *plan.groups))
 
 
 def has_closed_node(shutdown: Shutdown, node: NodeView) -> bool:
@@ -177,9 +183,9 @@ def _stop_pods_at_once(context: PlainContext, shutdown: Shutdown, node: NodeView
     new_request = context.facts.requested
     pods = context.obs.pods
     text = context.target.why
-    # `record` becomes `status.reclaim`.
+    # `record` becomes `status.reclaim`. It is None if no reclaim is recorded, as under the kill switch alone.
     record = new_reclaim(context, new_request, node) if new_request is not None else reclaim_record(context)
-    kubelet_wait_ends: datetime | None = None
+    kubelet_wait_ends: datetime | None = None  # None: the plan does not wait for the kubelet
     if record is not None and reclaims.in_progress(record):
         # Record the progress of the reclaim, and find out how long to wait for the kubelet.
         step = stop_step(context, shutdown, record)
@@ -196,7 +202,7 @@ def _stop_pods_at_once(context: PlainContext, shutdown: Shutdown, node: NodeView
     if all_stopped and context.obs.pods_cached:
         return read_live_first(Part.PODS)  # only a live list proves that no pod runs
     actions = steps.give_back(context, node, record) if all_stopped else stop_actions
-    # A pod that its controller keeps replacing is deleted only after a back-off, so requeue at these times.
+    # A pod that its controller keeps replacing is deleted only after a back-off. Requeue when that ends.
     deletion_times = [at for _pod, at in stop_times(context)]
     plan = leaving(
         context,

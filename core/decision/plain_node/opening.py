@@ -39,8 +39,8 @@ def begin_loan(context: PlainContext, node: NodeView) -> Plan:
         status.last_node != plan.last_node or status.reclaim != plan.reclaim or status.shutdown is not None
     )
     events = (cordon_lifted(context, node),) if steps.has_our_cordon(node) else ()
-    # A reclaim request on the Node may demand that pods end at once. The patch that begins the loan removes
-    # that request, so end those pods before the patch.
+    # A closed Node can have pods, and a reclaim request that demands their end at once. The patch that begins
+    # the loan (`steps.lend`) removes that request, so the pods are deleted first.
     pod_endings = (
         pods.next_pod_endings(context, node, urgent=True).actions if pods.must_end_now(context, node) else ()
     )

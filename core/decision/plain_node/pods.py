@@ -73,21 +73,27 @@ def pod_annotations(context: PlainContext, node: NodeView) -> Mapping[str, str |
     """Return the annotations to patch on a closed Node: `has-pods`, and the removal of a needless request.
 
     `has-pods` tells the agent whether borrowers' pods are left, and whether a request would end them sooner.
-    Nothing changes while the pods are not listed.
+    The value None removes an annotation. Nothing changes until the controller has listed the pods.
     """
     if not isinstance(context.obs.pods, Present):
         return {}
     has_pods = _has_pods_value(context, node)
-    if has_pods is ClosedPods.STOPPABLE:
-        # Once the Node says STOPPABLE, a request of any age ends the pods. So remove a stale request now.
-        removes_request = not _request_applies(context, node)
-    else:
-        # If the Node still says STOPPABLE, any request was for pods that no request can end sooner now.
-        removes_request = _invites_requests(node)
     return {
         HAS_PODS_ANNOTATION: has_pods.value if has_pods else None,
-        **(REQUEST_REMOVAL_PATCH if removes_request else {}),
+        **(REQUEST_REMOVAL_PATCH if _must_remove_request(context, node, has_pods) else {}),
     }
+
+
+def _must_remove_request(context: PlainContext, node: NodeView, new_has_pods: ClosedPods | None) -> bool:
+    """Whether the patch that sets the annotation `has-pods` must also remove any reclaim request.
+
+    The value STOPPABLE invites the agent to request the host, and lets a request of any age end the pods.
+    """
+    if new_has_pods is ClosedPods.STOPPABLE:
+        # A request from before the pods arrived does not apply to them, but would apply after this patch.
+        return not _request_applies(context, node)
+    # If the Node has invited requests until now, this patch ends the invitation: a request has no use left.
+    return _invites_requests(node)
 
 
 def _invites_requests(node: NodeView) -> bool:
@@ -101,20 +107,30 @@ def _has_pods_value(context: PlainContext, node: NodeView) -> ClosedPods | None:
     It is STOPPABLE if a reclaim request would end a pod sooner, STAYING if a pod remains that no request
     ends, and ENDING if the pods are being ended already.
     """
-    # Under a hold or the kill switch (`is_due_back_now`), the pods end at once even without a request.
-    if not context.is_due_back_now and any(not pod.deleting for pod in unwanted_pods(context)):
-        return ClosedPods.STOPPABLE if context.machine.intent.reclaim_enabled else ClosedPods.STAYING
+    ends_pods_without_request = context.is_due_back_now  # under a hold or the kill switch
+    if not ends_pods_without_request and any(not pod.deleting for pod in unwanted_pods(context)):
+        accepts_requests = context.machine.intent.reclaim_enabled
+        return ClosedPods.STOPPABLE if accepts_requests else ClosedPods.STAYING
     pods = _pods_to_go(context)
     if any(_is_spared(context, pod) for pod in pods):
         return ClosedPods.STAYING
-    # If a workload keeps replacing its evicted pods, `has-pods` stays until the next eviction is due.
-    # Otherwise each new pod would cost two patches: one to set the annotation, and one to remove it.
-    # `times` counts how often the pods came back, and `next_eviction_at` is the time of their next eviction.
-    expects_return = any(
-        entry.times > 1 and context.now_without_clock_jumps < entry.next_eviction_at
-        for entry in context.obs.returning
+    if pods:
+        return ClosedPods.ENDING
+    # No pod is left. If another is expected, keep the annotation: that saves two patches for each new pod.
+    if _expects_replacement_pod(context) and HAS_PODS_ANNOTATION in node.annotations:
+        return ClosedPods.ENDING
+    return None
+
+
+def _expects_replacement_pod(context: PlainContext) -> bool:
+    """Whether a workload, such as a ReplicaSet, is likely to replace an evicted pod on this Node again.
+
+    That is assumed if it has done so more than once, and the back-off before its next eviction still runs.
+    """
+    return any(
+        workload.times > 1 and context.now_without_clock_jumps < workload.next_eviction_at
+        for workload in context.obs.returning
     )
-    return ClosedPods.ENDING if pods or (expects_return and HAS_PODS_ANNOTATION in node.annotations) else None
 
 
 def grace_period_cuts(context: PlainContext, node: NodeView) -> list[DeletePod]:
@@ -168,7 +184,8 @@ def next_pod_endings(context: PlainContext, node: NodeView, *, urgent: bool) -> 
 def must_keep_finalizer(context: PlainContext, node: NodeView) -> bool:
     """Whether a deleted machine must keep its finalizer, because the controller still has pods to end.
 
-    Once the machine is gone, the controller no longer evicts these pods, or shortens their grace periods.
+    Once the machine is gone, the controller neither evicts these pods nor shortens their grace periods. It
+    waits for a terminating pod only if that pod has a long grace period, and only until the pod's deadline.
     """
     if grace_period_cuts(context, node):
         return True
@@ -209,7 +226,8 @@ def condition_of(context: PlainContext, node: NodeView) -> ConditionState | None
         return ConditionState("False", reasons.PODS_ON_CLOSED_NODE, messages.pods_completing(node.name, pods))
     if text := _arrivals_message(context, node, pods):
         return ConditionState("False", reasons.PODS_ON_CLOSED_NODE, text)
-    # All pods are terminating now. A `forced` pod was deleted with a grace period of at most a second.
+    # All pods are terminating: a pod that is not would have been reported as an arrival above.
+    # A `forced` pod was deleted with a grace period of at most a second.
     if in_grace := [pod for pod in pods if not pod.forced]:
         message = messages.pods_in_grace(node.name, in_grace)
         return ConditionState("False", reasons.PODS_ON_CLOSED_NODE, message)
@@ -219,23 +237,24 @@ def condition_of(context: PlainContext, node: NodeView) -> ConditionState | None
 def _arrivals_message(context: PlainContext, node: NodeView, pods: list[PodView]) -> str:
     """Return a message about the pods that arrived in spite of our taint; empty without any.
 
-    A terminating pod among `pods` may be left from the last loan. So it counts as an arrival only if its
-    controller keeps replacing it, or if status already reports exactly these `pods` as arrivals.
+    The message names a pod that keeps coming back by its controller, such as a ReplicaSet. Otherwise each
+    replacement would cause a new status and an Event.
     """
-    # Pods that keep coming back are named by their controller, such as a ReplicaSet. With their own names,
-    # each new pod would cause a new status and an Event.
-    returning_owners = {entry.owner for entry in context.obs.returning if entry.times > 1}
-    name_by_uid = {
-        pod.uid: controller_of(pod) if controller_of(pod) in returning_owners else pod.key for pod in pods
-    }
-    text_for_all_pods = messages.pods_arrived(node.name, set(name_by_uid.values()))
+    repeatedly_returning = {entry.owner for entry in context.obs.returning if entry.times > 1}
+
+    def keeps_coming_back(pod: PodView) -> bool:
+        return controller_of(pod) in repeatedly_returning
+
+    def shown_name(pod: PodView) -> str:
+        return controller_of(pod) if keeps_coming_back(pod) else pod.key
+
+    # If status already reports all of these pods as arrivals, keep that message while they terminate.
+    text_for_all_pods = messages.pods_arrived(node.name, {shown_name(pod) for pod in pods})
     stored = condition(context.status.conditions, reasons.NODE_UNDISTURBED)
     if stored is not None and stored.message == text_for_all_pods:
-        # Status reports exactly these pods as arrivals. Keep that message while they terminate.
         return text_for_all_pods
-    arrivals = {
-        name_by_uid[pod.uid] for pod in pods if not pod.deleting or controller_of(pod) in returning_owners
-    }
+    # A terminating pod may be left from the last loan, so it counts only if it keeps coming back.
+    arrivals = {shown_name(pod) for pod in pods if not pod.deleting or keeps_coming_back(pod)}
     return messages.pods_arrived(node.name, arrivals) if arrivals else ""
 
 

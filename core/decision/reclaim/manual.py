@@ -51,6 +51,7 @@ def reclaimed(machine: MachineView) -> ReclaimedMachine | None:
     meta = machine.metadata
     if stored is None or stored.observed_at is None or not (in_progress(stored) or held(stored)):
         return None
+    # A hold can end at a fixed time, with the next window, or on a condition such as the end of a keep.
     ends = ends_of_hold(machine, stored.reason)
     kept_until = stored_kept_until(machine)
     keep_end_suffix = (
@@ -68,7 +69,7 @@ def reclaimed(machine: MachineView) -> ReclaimedMachine | None:
         next_window=ends.at_next_window,
         ends=ends.ends_clause + keep_end_suffix,
         owner_condition_text=ends.owner_condition_text + keep_end_suffix,
-        # This field is for a keep that may outlast the hold. A keep that alone ends the hold cannot.
+        # Report the keep's end only if the hold can end in another way, so that the keep may outlast it.
         kept_until=None if only_keep_ends_hold else kept_until,
         release=format_instant(stored.observed_at),  # the annotation value that releases this hold
     )

@@ -99,20 +99,25 @@ def without_host_metadata(
                 pairs_to_report.add(f"{key}={value}")
     remedy = "; set labels with --label or the column labels" if rows else ""
     notes = [f"not copied: {join_first_names(pairs_to_report, 20)}{remedy}"] if pairs_to_report else []
-    # A removed pair may remain in the spec as text, such as in a kubelet's `--node-labels`.
-    spec = str(machine["spec"])
-    if still_in_spec := [
-        pair for pair in removed_pairs if re.search(rf"\b{re.escape(pair)}(?![\w.-])", spec)
-    ]:
-        notes.append(
-            warning(
-                f"the pattern's spec contains {join_first_names(still_in_spec)}, and so do the copies; "
-                "remove it there"
-            )
-        )
+    notes += _warnings_about_pairs_in_spec(str(machine["spec"]), removed_pairs)
     if kept := [f"{key}={value}" for key, value in machine["metadata"].get("labels", {}).items()]:
         notes.append(f"every machine gets the pattern's labels {join_first_names(kept, 20)}")
     return attrs.evolve(pattern, machine=machine), notes
+
+
+def _warnings_about_pairs_in_spec(spec_text: str, removed_pairs: Collection[str]) -> list[str]:
+    """Return a warning if the template's spec still contains the `key=value` of a removed label as text.
+
+    An example is a kubelet's argument `--node-labels`. The same applies to a removed annotation.
+    """
+    found = [pair for pair in removed_pairs if re.search(rf"\b{re.escape(pair)}(?![\w.-])", spec_text)]
+    if not found:
+        return []
+    return [
+        warning(
+            f"the pattern's spec contains {join_first_names(found)}, and so do the copies; remove it there"
+        )
+    ]
 
 
 def _describes_only_its_host(

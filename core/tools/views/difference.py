@@ -140,10 +140,11 @@ def _with_pauses(difference: Difference, old: Fleet, new: Fleet, timezone: str |
     paused = {key: machine for key, machine in sorted(machines.items()) if _pause_delays(machine)}
     if not paused:
         return difference
+    # A simulation without the pauses shows which machines change once their pause ends.
     unpaused = _compare_lent_time(_unpaused(old), _unpaused(new), difference.start, difference.end, timezone)
     changed = {*unpaused.leaving, *unpaused.joining}
-    for shift in unpaused.shifts:
-        changed.update(shift.machines)
+    for gain_and_loss in unpaused.shifts:
+        changed.update(gain_and_loss.machines)
     leaving_now = {}
     for key, why in sorted(difference.leaving.items()):
         if key not in paused:
@@ -163,8 +164,11 @@ def _pause_delays(machine: Machine) -> bool:
 
 
 def shared_host_warnings(machines: Iterable[Machine], compared: Collection[str]) -> Iterator[str]:
-    """Yield a warning for each host that several machines name, if one of them is in `compared`."""
-    by_host: dict[tuple[str, str], set[str]] = {}
+    """Yield a warning for each host or plain Node that several machines name.
+
+    `compared` has the keys of the machines that the diff covers. A host that none of those names is skipped.
+    """
+    by_host: dict[tuple[str, str], set[str]] = {}  # `namespace/name` of the machines, by host and Node name
     for machine in machines:
         by_host.setdefault((machine.view.host, machine.view.intent.node_name), set()).add(machine.key)
     for (host, node), keys in sorted(by_host.items()):
@@ -175,9 +179,10 @@ def shared_host_warnings(machines: Iterable[Machine], compared: Collection[str])
             effect = "one lends it, and the others are refused"
         else:
             shared = f"host {host}"
+            namespaces = {key.partition("/")[0] for key in keys}
             effect = (
                 "one waits while another has it"
-                if len({key.partition("/")[0] for key in keys}) == 1
+                if len(namespaces) == 1
                 else "machines of different namespaces do not take turns, so both may install it at once"
             )
         yield f"{join_first_names(sorted(keys))} name the same {shared}: {effect}; correct or delete one"
@@ -196,10 +201,10 @@ def _if_owners_are_away(difference: Difference, new: Fleet) -> Difference:
 
 
 def _effects_of_other_answers(old: Fleet, new: Fleet, difference: Difference) -> dict[str, str]:
-    """Return the effects on each machine that occur only with other answers of providers.
+    """Return, in words, how each machine would change if providers answered otherwise than assumed.
 
-    Some providers' answers cannot be computed in advance, such as those of a Prometheus query. `difference`
-    assumes at most one answer for each of them. Each scenario here assumes another combination of answers.
+    Some answers cannot be computed in advance, such as those of a Prometheus query. So this compares the
+    fleets again for each scenario, a combination of such answers. Effects that `difference` has are omitted.
     """
     certain_effects = _effects_in_words(difference)
     possible = dict[str, str]()
@@ -208,10 +213,12 @@ def _effects_of_other_answers(old: Fleet, new: Fleet, difference: Difference) ->
         for key, effect in _effects_in_words(in_scenario).items():
             if effect == certain_effects.get(key):
                 continue
-            # The first effect is kept, unless a later one is immediate and the first is not.
+            # Report one effect for each machine: the first that happens right now, else the first of all.
             if key not in possible or (_NOW in effect and _NOW not in possible[key]):
                 possible[key] = f"if {scenario.condition(key)}: {effect}"
-        if difference.edited:  # without an edited spec, the untried combinations need no warning
+        # For a machine with too many unknown answers, the scenarios cover only some combinations. Say so,
+        # but only if the change edits a spec.
+        if difference.edited:
             for key, unknowns in scenario.unknowns.items():
                 if len(unknowns) > MAX_COMBINED_UNKNOWNS:
                     possible.setdefault(key, "too many unknown answers to compare all combinations")
@@ -274,16 +281,8 @@ def _compare_lent_time(
     # manifest lacks that answer, so add it and simulate again.
     if last_answers := held_answers(old_targets, new_targets):
         new_timelines, new_targets = _forecast(with_answers(new, last_answers), start, end)
-    # The timelines say what is lent, and the targets only what is wanted. The two can differ:
-    # a wanted machine may wait for its host, and a paused one stays as it is.
     lent_before = _lent_at(start, old_timelines)
     lent_after = _lent_at(start, new_timelines)
-    # A machine does not leave if it remains lent, or if it was wanted but not lent yet.
-    not_leaving = {
-        key
-        for key in old_targets
-        if key in lent_after or (old_targets[key].target.up and key not in lent_before)
-    }
     # Many machines have the same pair of old and new timeline, so compare each pair only once.
     keys_by_pair = grouped(
         sorted(old_timelines.keys() | new_timelines.keys()),
@@ -294,15 +293,14 @@ def _compare_lent_time(
         if shift := _gain_and_loss(*pair, keys):
             shifts[pair] = shift
     if not timezone:
-        relevant_pairs = shifts or keys_by_pair  # the pairs that differ; all pairs if none does
+        # Take the main time zone of the machines that change; of all machines if none changes.
+        relevant_pairs = shifts.keys() if shifts else keys_by_pair.keys()
         timezone = main_zone(timeline for pair in relevant_pairs for timeline in pair if timeline is not None)
     return Difference(
         start=start,
         end=end,
         timezone=timezone,
-        leaving={
-            key: why for key, why in leaving(old_targets, new_targets).items() if key not in not_leaving
-        },
+        leaving=_really_leaving(old_targets, new_targets, lent_before, lent_after),
         joining={key: new_targets[key].target.why for key in sorted(lent_after - lent_before)},
         added=tuple(sorted(new_timelines.keys() - old_timelines.keys())),
         removed=tuple(sorted(old_timelines.keys() - new_timelines.keys())),
@@ -314,12 +312,29 @@ def _compare_lent_time(
     )
 
 
+def _really_leaving(
+    old_targets: Explained, new_targets: Explained, lent_before: Collection[str], lent_after: Collection[str]
+) -> dict[str, str]:
+    """Return the machines that leave at once after the change, each with the reason.
+
+    The targets say only which machines are wanted. `lent_before` and `lent_after` have the machines that the
+    simulations lend. So an unwanted machine does not leave if it remains lent, as during a pause, or if it
+    was wanted but still waited for its host.
+    """
+    never_joined = {key for key, was in old_targets.items() if was.target.up and key not in lent_before}
+    return {
+        key: why
+        for key, why in leaving(old_targets, new_targets).items()
+        if key not in lent_after and key not in never_joined
+    }
+
+
 def _forecast(fleet: Fleet, start: datetime, end: datetime) -> tuple[dict[str, Timeline], Explained]:
     """Return the timeline of each machine, and whether and why it is wanted at `start`."""
-    # Without delays, the times of a difference are the times in the schedules.
+    # Simulate joins and drains as instant, so that the diff shows the times that the schedules name.
     run = simulate(fleet, start=start, end=end, delays=NO_DELAYS)
     # The machines of a group behave alike, so only the first is explained, and the others share the result.
-    keys_by_first = {group[0].key: [story.key for story in group] for group in run.groups}
+    keys_by_first = {group[0].key: [member.key for member in group] for group in run.groups}
     first_machines = tuple(machine for machine in fleet.machines if machine.key in keys_by_first)
     explanations: dict[str, Explanation] = {}
     for explanation in verdicts(attrs.evolve(fleet, machines=first_machines), start):
@@ -358,13 +373,14 @@ def _changed_days(shifts: Sequence[GainAndLoss], days: Sequence[Day]) -> Iterato
     Each of the `shifts` has the lent time that a group of machines gains and loses.
     """
     for day in days:
+        # For each group: its number of machines, and the intervals of this day that they gain and lose.
         parts = [
             (
-                len(each.machines),
-                within(each.gained, day.start, day.end),
-                within(each.lost, day.start, day.end),
+                len(group.machines),
+                within(group.gained, day.start, day.end),
+                within(group.lost, day.start, day.end),
             )
-            for each in shifts
+            for group in shifts
         ]
         if machines := sum(count for count, gained, lost in parts if gained or lost):
             yield ChangedDay(

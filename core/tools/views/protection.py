@@ -27,8 +27,9 @@ class Loss(NamedTuple):
 
 
 def compare_protection(old: Fleet, new: Fleet) -> tuple[dict[str, tuple[Loss, ...]], bool]:
-    """Return each machine's lost protections, and whether a loss or a gain may change when a host is lent.
+    """Return the edits that protect each machine's owner less, and whether the times of loans may change.
 
+    The second result is true if any machine loses or gains a protection that affects when its host is lent.
     Each new machine is compared with the old machine that had the same host, else with the old machine of the
     same name. So a new name or address hides no loss.
     """
@@ -45,7 +46,8 @@ def compare_protection(old: Fleet, new: Fleet) -> tuple[dict[str, tuple[Loss, ..
         if before is None or after is None or before == after:
             continue
         lengthening = tuple(_longer_loans(before, after))
-        shortening = _longer_loans(old=after, new=before)  # a gain is a loss of the reverse edit
+        # An edit shortens loans if undoing it would lengthen them.
+        shortening = _longer_loans(old=after, new=before)
         changes_lent_times = changes_lent_times or bool(lengthening) or any(shortening)
         if machine_losses := (*lengthening, *_other_losses(before, after)):
             losses[machine.key] = machine_losses
@@ -75,12 +77,13 @@ def _weaker_limits(old: ReclaimPolicy, new: ReclaimPolicy) -> Iterator[Loss]:
     if old.away_for and new.away_for and new.away_for.seconds < old.away_for.seconds:
         why = f"a loan begins after an absence of {new.away_for.text} instead of {old.away_for.text}"
         yield Loss("spec.reclaim.awayFor", why)
-    # Without `rejoinAfter`, a hold has no time limit. `rejoin` ends a hold with the provider's next window.
+    # `rejoinAfter` is the time limit of a hold. Adding the field shortens a hold, as lowering it does.
     if new.rejoin_after and (not old.rejoin_after or new.rejoin_after.seconds < old.rejoin_after.seconds):
         yield Loss("spec.reclaim.rejoinAfter", f"a hold ends after only {new.rejoin_after.text}")
+    # `rejoin` ends a hold with the provider's next window. Without either field, a hold has no time limit.
     if new.rejoin and not (old.rejoin or old.rejoin_after):
         yield Loss("spec.reclaim.rejoin", "a hold ends with the next window, without a release")
-    # The next window can open as early as `LEAST_GAP` after the provider has turned inactive.
+    # Windows are at least `LEAST_GAP` apart, so `rejoin` can shorten only a hold that was longer than that.
     if new.rejoin and old.rejoin_after and old.rejoin_after.seconds > LEAST_GAP.total_seconds():
         why = f"a hold ends with the next window, which may be sooner than {old.rejoin_after.text}"
         yield Loss("spec.reclaim.rejoin", why)
@@ -124,10 +127,10 @@ def _kubelet_losses(old: object, new: object) -> Iterator[Loss]:
 def _lost_programs(old: tuple[str, ...], new: tuple[str, ...]) -> tuple[Loss, ...]:
     """Return the edits of `killIfCommands` after which fewer of the owner's programs take the host back.
 
-    An entry is removed or narrowed, or an exception is added. Machines share their lists, so the result is
-    cached.
+    Such an edit removes or narrows an entry, or adds an exception: an entry for processes to ignore. The
+    result is cached, because many machines have the same lists.
     """
-    before = dict.fromkeys(map(read_entry, old))
+    before = dict.fromkeys(map(read_entry, old))  # the parsed entries, in order and without duplicates
     after = dict.fromkeys(map(read_entry, new))
     old_programs = [pattern for pattern in before if not pattern.is_exception]
     lost = []

@@ -99,9 +99,9 @@ class Authors:
     async def _mark(self, pod: DeletePod, why: Disruption) -> None:
         """Patch the condition DisruptionTarget into a pod's status. Log only the first failure in a row.
 
-        Only a few patches run at once. If a patch gets its turn only after `mark_disruption_target` has
-        stopped waiting for it, pods are being deleted already. The patch then sleeps briefly, so that the
-        deletions come first.
+        Only a few patches run at once, so this patch may have to wait for its turn. The pod's deletion waits
+        for the patch for at most `BORROWER_WRITE_TIMEOUT`. A patch that starts later than that would compete
+        with the deletions, so it first sleeps briefly.
         """
         late_at = self._clock.monotonic() + BORROWER_WRITE_TIMEOUT
         condition = pod_condition(why, self._clock.now())
@@ -109,7 +109,7 @@ class Authors:
             async with self._slots:
                 if self._clock.monotonic() >= late_at:
                     await self._yield_to_deletions()
-                # Through `aside`, a hanging patch takes none of the client's slots, which deletions need.
+                # `aside` bypasses the client's slots, so a hanging patch cannot delay a deletion.
                 await self._gateway.aside.set_condition(PODS, pod.namespace, pod.name, pod.uid, condition)
             self._last_patch_failed = False
         except NotFound:

@@ -43,8 +43,8 @@ def await_deletion(context: CapiContext, plan: Plan) -> Plan:
         or remote_machine.metadata.deleting_since is None
     ):
         return plan
-    # Give k0smotron time to finish by itself. Wait longer if the RemoteMachine's SSH key has worked, because
-    # `_unblock` may replace it by the key in the spec, which may be wrong.
+    # Give k0smotron time to finish by itself before `_unblock` patches the RemoteMachine. That patch can
+    # replace the SSH key with the spec's key, which may be wrong. So wait longer if the old key has worked.
     key_has_worked = remote_machine.done and not remote_machine.failure
     timeout = context.policy.stalled_after if key_has_worked else _K0SMOTRON_HEAD_START
     unblock_at = add_clamped(remote_machine.metadata.deleting_since, timeout)
@@ -89,28 +89,38 @@ def _never_provisioned(context: CapiContext, remote_machine: DependentView, acce
 
     A missing provider id proves nothing, because k0smotron sets it only after the last command.
     """
-    capi = value_of(context.capi)
-    bootstrap = value_of(context.bootstrap)
+    is_provisioned = remote_machine.done
     has_unread_object = context.first_unreadable_part is not None
     # `foreign_roles` lists the objects that have our names, but do not belong to this ScheduledMachine.
     may_serve_foreign_machine = context.foreign_roles and has_capi_owner(remote_machine)
-    if remote_machine.done or has_unread_object or may_serve_foreign_machine:
+    if is_provisioned or has_unread_object or may_serve_foreign_machine:
         return False
-    # For a host from a pool, k0smotron also writes the address only at the end. But it reserves the host
-    # first, so the proof is that the pool has no reservation.
-    if not access.addressed and (not access.pooled or gone(context.obs.pooled_host)):
-        return True
-    if capi is not None:
-        return not capi.bootstrapped
-    if bootstrap is not None:
-        # The CAPI Machine is gone, so the bootstrap object shows whether there was bootstrap data. That a
-        # Machine existed proves nothing: if it is deleted before Cluster API sees it, it never gets any data.
-        return not bootstrap.done and not remote_machine.failure
-    # Both objects are gone. k0smotron has run nothing if there never was a CAPI Machine. The garbage
-    # collector removes the owner reference to a deleted Machine, so look for other traces of one, too.
-    had_machine = (
-        has_capi_owner(remote_machine) or context.status.machine_ref is not None or remote_machine.failure
-    )
+    return _never_had_address(context, access) or _never_had_bootstrap_data(context, remote_machine)
+
+
+def _never_had_address(context: CapiContext, access: HostAccess) -> bool:
+    """Whether it is certain that k0smotron had no host to connect to for a RemoteMachine.
+
+    If the host comes from a pool, k0smotron writes its address only after the last command, but reserves the
+    host before the first. So the pool must also have no reservation for the RemoteMachine.
+    """
+    return not access.addressed and (not access.pooled or gone(context.obs.pooled_host))
+
+
+def _never_had_bootstrap_data(context: CapiContext, remote_machine: DependentView) -> bool:
+    """Whether it is certain that k0smotron never got the commands to run on the host, the bootstrap data.
+
+    The CAPI Machine shows that best. If it is gone, the bootstrap object does. If both are gone, it is
+    certain only if there never was a Machine.
+    """
+    if (capi_machine := value_of(context.capi)) is not None:
+        return not capi_machine.bootstrapped
+    may_have_tried = bool(remote_machine.failure)  # a failure can come from commands on the host
+    if (bootstrap := value_of(context.bootstrap)) is not None:
+        # An earlier Machine does not count here: if it was deleted before Cluster API saw it, it got no data.
+        return not bootstrap.done and not may_have_tried
+    # The garbage collector removes the owner reference to a deleted Machine, so look for other traces, too.
+    had_machine = has_capi_owner(remote_machine) or context.status.machine_ref is not None or may_have_tried
     return not had_machine
 
 
@@ -134,7 +144,7 @@ def _finalizer_advice(context: CapiContext) -> str:
             meta = view.metadata
             kind = reference(view).kind
             resource = f"{kind.lower()}.{group_of(view.api_version)}"
-            key = view.access.ssh_key if isinstance(view, DependentView) and view.access else ""
+            ssh_secret = view.access.ssh_key if isinstance(view, DependentView) and view.access else ""
             command = shared.remove_finalizers(resource, meta.namespace, meta.name)
-            return messages.held_by_finalizers(f"{kind} {meta.name}", meta.finalizers, key, command)
+            return messages.held_by_finalizers(f"{kind} {meta.name}", meta.finalizers, ssh_secret, command)
     return shared.RUN_DOCTOR

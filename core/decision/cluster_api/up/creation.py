@@ -83,10 +83,10 @@ def _wait_if_unreadable(context: CapiContext) -> Plan | None:
 
 
 def _clean_up_refused_spec(context: CapiContext) -> Plan | None:
-    """Delete the objects that were created from a spec which the API server refuses.
+    """Delete the bootstrap and infrastructure objects that a failed create has left, if the spec is invalid.
 
-    Return None unless a dry run was refused and no Machine exists. The create is retried after the next dry
-    run, or in the next window.
+    Return None unless the API server has refused a dry run of the spec, and no Machine exists. The create is
+    retried after the next dry run, or in the next window.
     """
     status = context.status
     check = context.spec_check
@@ -94,23 +94,27 @@ def _clean_up_refused_spec(context: CapiContext) -> Plan | None:
         return None
     # Delete only after status has stored both the refused dry run and the failed create. Otherwise a
     # restarted controller would retry the create.
-    if check != status.spec_check:
+    is_refusal_stored = check == status.spec_check
+    if not is_refusal_stored:
         return None
     ready = condition(status.conditions, reasons.READY)
     if status.phase != Phase.ERROR.value or ready is None or ready.reason not in _CREATE_FAILURE_REASONS:
-        return None
+        return None  # status does not report a failed create
     may_have_machine = not isinstance(context.capi, Absent) or status.machine_ref or status.shutdown
     if may_have_machine:
         return None
     if _wait_for_obstacle(context):
         return None  # no loan may begin now; a later step reports why
-    return _with_leftover_deleted(
-        context, _pending(context, ready.reason, message="", state=Existence.FAILING)
-    )
+    still_failing = _pending(context, ready.reason, message="", state=Existence.FAILING)
+    return _with_leftover_deleted(context, still_failing)
 
 
 def _with_leftover_deleted(context: CapiContext, plan: Plan) -> Plan:
-    """Extend a plan, so that it deletes the next leftover infrastructure or bootstrap object."""
+    """Return `plan` with its actions replaced by the deletion of the next infrastructure or bootstrap object.
+
+    If no such object exists, return `plan` unchanged. If the object is being deleted already or cannot be
+    read, the result has no actions. If the deletion needs live reads first, return only a plan for those.
+    """
     leftover = next_leftover(context, is_leftover=lambda _role, _view: True, must_not_delete=False)
     if leftover is None:
         return plan
@@ -123,7 +127,8 @@ def _wait_for_previous_machine(context: CapiContext) -> Plan | None:
     """Wait for the deletion of the previous Machine, and delete what Cluster API left of it."""
     capi = value_of(context.capi)
     if capi is not None:
-        # A Machine that still reports an ended pause needs a patch, so that Cluster API works on it again.
+        # After a pause, the Machine may still report that it is paused. `unpause` then patches it, so that
+        # Cluster API goes on with the deletion.
         return _waiting_for(context, f"Machine {capi.metadata.name}", best_effort(*unpause(context, capi)))
     is_paused = context.paused_by is not None  # nothing is deleted during a pause
     leftover = next_leftover(context, partial(_is_left_over, context), must_not_delete=is_paused)
@@ -153,9 +158,12 @@ def _is_left_over(context: CapiContext, role: Role, view: DependentView) -> bool
         template = spec.bootstrap_spec if role is Role.BOOTSTRAP else spec.infrastructure_spec
         if view.kind != template.kind:
             return True
-    has_lost_its_address = HOST_IN_USE in meta.annotations  # we removed it: another object uses the host
-    if meta.deleting or has_capi_owner(view) or has_lost_its_address:
+    # We remove the host's address from an object, and annotate it, if another object uses that host.
+    has_lost_its_address = HOST_IN_USE in meta.annotations
+    belonged_to_a_machine = has_capi_owner(view)
+    if meta.deleting or belonged_to_a_machine or has_lost_its_address:
         return True
+    # `made_of` has digests of the spec's present fields, and the annotations have those from the create.
     fields_changed_since_create = changed_spec_fields(context.machine.made_of, meta.annotations)
     return bool(fields_changed_since_create)
 
@@ -219,20 +227,19 @@ def _clear_missing(context: CapiContext, message: str, events: tuple[Event, ...]
 def _wait_for_obstacle(context: CapiContext) -> Plan | None:
     """Return a plan that waits if `obstacle_to_loan` forbids a loan now; else None.
 
-    Unless the obstacle also forbids cleaning up after an earlier loan, three other plans take precedence:
-    those for a name conflict, for a missing Cluster and for an orphaned Node.
+    If the obstacle allows cleaning up after an earlier loan, the plan may instead report a name conflict or a
+    missing Cluster, or remove an orphaned Node.
     """
     if (obstacle := obstacle_to_loan(context)) is None:
         return None
-    allows_clean_up = not obstacle.forbids_clean_up
-    if allows_clean_up:
-        # If the obstacle is a missing kubeconfig, a missing Cluster is its real cause. An orphaned Node has
-        # to be removed even while no loan may begin.
-        earlier_plan = (
-            _report_name_conflict(context) or _wait_for_cluster(context) or _remove_orphaned_node(context)
+    if not obstacle.forbids_clean_up:
+        more_urgent_plan = (
+            _report_name_conflict(context)
+            or _wait_for_cluster(context)  # a missing Cluster can cause the obstacle, a missing kubeconfig
+            or _remove_orphaned_node(context)  # this is needed even while no loan may begin
         )
-        if earlier_plan is not None:
-            return earlier_plan
+        if more_urgent_plan is not None:
+            return more_urgent_plan
     return _pending(context, obstacle.reason, obstacle.message, remedy_if_stalled=obstacle.remedy_if_stalled)
 
 
@@ -302,8 +309,8 @@ def _wait_for_spec_check(context: CapiContext) -> Plan | None:
         return read_live_first(Part.SPEC_CHECK)
     if not blocks_creation(check):
         return None
-    # A dry run without a response does not block the create. So a bootstrap object may exist from before the
-    # unknown fields were found. Delete it.
+    # The spec has unknown fields. If an earlier dry run got no response, a create has begun in spite of them,
+    # and may have left a bootstrap object. Delete that object.
     return _with_leftover_deleted(context, _pending(context, reasons.UNKNOWN_FIELDS, check.message or ""))
 
 
@@ -329,12 +336,9 @@ def _wait_for_slot(context: CapiContext) -> Plan | None:
 
 
 def _create(context: CapiContext) -> Plan | None:
-    """Create the missing objects by POST, bootstrap first.
+    """Return the plan that creates the bootstrap object, the infrastructure object and the Machine.
 
-    The objects are the bootstrap object, the infrastructure object and the Machine. To save a write, status
-    is usually written only after all three were seen. It is written now if it would mislead the next
-    reconcile: a hold was just released, an override decides or did so until now, the last reconcile has
-    failed, or status still names a Node.
+    An object that exists already is skipped. Return None if the machine has no readable spec.
     """
     spec = context.machine.spec
     if spec is None:
@@ -351,9 +355,7 @@ def _create(context: CapiContext) -> Plan | None:
         strict=strict,
     )
     orphan = orphaned_node.settle_orphaned_node(context)
-    overridden = context.target.decider is Decider.OVERRIDE or decided_by_override(context.status)
-    hold_was_released = reclaim_record(context) is not context.status.reclaim
-    # The create does not wait for an orphaned Node in another cluster, so this plan removes that Node too.
+    # The previous Machine may have left a Node in another cluster. Remove it along with the creates.
     cleanup_in_other_cluster = orphan.groups if orphan.in_other_cluster else ()
     creates = [required(action) for action in wanted if not isinstance(observed.get(action.role), Present)]
     return _pending(
@@ -363,8 +365,28 @@ def _create(context: CapiContext) -> Plan | None:
         groups=(*cleanup_in_other_cluster, *creates),
         # Status may name a Node that a user has taken over. It is not the new Machine's.
         node_ref=None,
-        write_status=hold_was_released or overridden or bool(context.obs.failure or context.status.node_ref),
+        write_status=_must_write_status_at_create(context),
         provisioning=_attempt_count_only(context),
+    )
+
+
+def _must_write_status_at_create(context: CapiContext) -> bool:
+    """Whether the stored status would mislead the next reconcile, so that the create has to write it.
+
+    Otherwise the controller saves a write: it writes status only once it has seen all created objects.
+    """
+    override_decides = context.target.decider is Decider.OVERRIDE
+    override_decided_before = decided_by_override(context.status)
+    # `reclaim_record` returns the stored record itself, unless it releases or updates a hold.
+    hold_has_changed = reclaim_record(context) is not context.status.reclaim
+    last_reconcile_failed = bool(context.obs.failure)
+    names_previous_node = bool(context.status.node_ref)
+    return (
+        override_decides
+        or override_decided_before
+        or hold_has_changed
+        or last_reconcile_failed
+        or names_previous_node
     )
 
 
