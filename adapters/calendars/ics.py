@@ -2,7 +2,7 @@
 
 import hashlib
 import warnings
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from datetime import UTC, date, datetime, time, timedelta
 from importlib.metadata import version
 from pathlib import Path
@@ -88,11 +88,12 @@ def event_file(
 ) -> EventFile:
     """Read every occurrence that, with its margins, touches the days from `first` to `last`, both included.
 
-    All-day events and floating times (times without a zone) are read in `zone`. If `zone` is None, it
-    defaults to UTC, or to the zone that the file names (`home`) if the file has such events or times.
+    `margins` are the times to add before and after each occurrence. All-day events and floating times (times
+    without a zone) are read in `zone`. If `zone` is None, a file with such events or times is read in the
+    zone that it names; any other file is read in UTC.
 
-    If the file has the property X-WR-TIMEZONE, floating times are read in that property's zone. A series that
-    is written in UTC then recurs at a fixed local time of that zone.
+    If the file has the property X-WR-TIMEZONE, floating times are read in that property's zone instead. A
+    series that is written in UTC then recurs at a fixed local time of that zone.
 
     Events marked as free time (TRANSP) count, because common calendar programs mark all-day events as free.
 
@@ -107,39 +108,33 @@ def event_file(
         raise NoICalendar(
             f"iCalendar files need the packages icalendar and recurring-ical-events; {how_to_install('ical')}"
         ) from error
-    # Search beyond both ends of the range: two days, because time zones can be more than one day apart, and
-    # a third for the margins. `_touches` drops the surplus occurrences below.
-    slack = (3 if margins else 2) * _DAY
-    begin = first - slack
-    end = last + _DAY + slack
+    begin, end = _search_range(first, last, margins)
     try:
         body = _read_limited(path)
         source = prepare_for_parser(body, begin, end)
-        # This also removes the time zones that an earlier file has defined.
+        # `use_zoneinfo` also makes the package forget the time zones that an earlier file has defined.
         icalendar.use_zoneinfo()  # type: ignore[no-untyped-call]
         with warnings.catch_warnings():
             # The packages warn about a vendor's name for a time zone, although they understand it.
             warnings.simplefilter("ignore")
             calendars = icalendar.Calendar.from_ical(source.text.encode(), multiple=True)
-        refuse_too_many(calendars, ("STANDARD", "DAYLIGHT"), begin, end)
+        refuse_too_many(calendars, ("STANDARD", "DAYLIGHT"), begin, end)  # the rules of time zones
         refuse_if_misread(calendars)
-        home = common_home(calendars)
+        home = common_home(calendars)  # the zone that the file names
         has_all_day_events = any(map(has_dates, calendars))
-        floating = [calendar for calendar in calendars if has_floating_times(calendar)]
+        floating_calendars = [calendar for calendar in calendars if has_floating_times(calendar)]
         if zone is None:
-            needs_home = has_all_day_events or floating
+            needs_home = has_all_day_events or floating_calendars
             zone = zones.zone(home if home and needs_home else zones.DEFAULT_ZONE)
         for calendar in calendars:
             unify_types(calendar, zone)
         refuse_too_many(calendars, ("VEVENT",), begin, end)
-        unread = tuple(unread_parts(calendars))
-        # An occurrence with its own period may last longer than its event. The packages look back only by the
-        # event's length, so start the search earlier by the longest period.
-        longest = max((period for calendar in calendars for period in periods(calendar)), default=_DAY)
+        unread_part_warnings = tuple(unread_parts(calendars))
+        search_start = begin - _longest_period(calendars)
         occurrences = sorted(
             _occurrence(parsed, zone, margins)
             for calendar in calendars
-            for parsed in recurring_ical_events.of(calendar).between(begin - longest, end)
+            for parsed in recurring_ical_events.of(calendar).between(search_start, end)
         )
     except OSError as error:
         raise InvalidSpec("FILE", str(path), error.strerror or str(error)) from error
@@ -154,9 +149,6 @@ def event_file(
     ]
     not_cancelled = [occurrence for occurrence in occurrences if not occurrence.is_cancelled]
     lasting = [occurrence for occurrence in not_cancelled if occurrence.event.start < occurrence.event.end]
-    # A place is the position of an event in the file. An event without an occurrence is outside the range.
-    used_places = {occurrence.place for occurrence in occurrences}
-    unused_labels = [label for place, label in source.labels.items() if place not in used_places]
     read_by = " and ".join(f"{package} {version(package)}" for package in _PACKAGES)
     return EventFile(
         name=path.name,
@@ -166,13 +158,44 @@ def event_file(
         names_without_length=_event_names(occurrence for occurrence in not_cancelled if occurrence.is_moment),
         rounded_names=_event_names(occurrence for occurrence in lasting if occurrence.is_rounded),
         free_or_tentative_names=_event_names(occurrence for occurrence in lasting if occurrence.is_free),
-        names_outside_range=tuple(dict.fromkeys(unused_labels)),
-        unread_part_warnings=unread,
+        names_outside_range=_labels_without_occurrence(source.labels, occurrences),
+        unread_part_warnings=unread_part_warnings,
         zone=zone,
         home=home,
         home_is_guessed=source.uses_zones and not any("X-WR-TIMEZONE" in calendar for calendar in calendars),
-        needs_zone=has_all_day_events or any("X-WR-TIMEZONE" not in calendar for calendar in floating),
+        needs_zone=has_all_day_events
+        or any("X-WR-TIMEZONE" not in calendar for calendar in floating_calendars),
     )
+
+
+def _search_range(first: date, last: date, margins: Margins) -> tuple[date, date]:
+    """Return the dates between which to search for occurrences that touch the days from `first` to `last`.
+
+    The range is wider than those days, so the caller has to drop the surplus occurrences.
+    """
+    # Two days, because time zones can be more than one day apart, and a third day for the margins.
+    slack = (3 if margins else 2) * _DAY
+    return first - slack, last + _DAY + slack
+
+
+def _longest_period(calendars: Iterable[Any]) -> timedelta:
+    """Return the greatest length of an occurrence that has its own period; one day if there is none.
+
+    Such an occurrence may last longer than its event, but recurring_ical_events looks back only by the
+    event's length. So a search has to start earlier by the result.
+    """
+    return max((period for calendar in calendars for period in periods(calendar)), default=_DAY)
+
+
+def _labels_without_occurrence(
+    label_by_place: Mapping[str, str], occurrences: Iterable[_Occurrence]
+) -> tuple[str, ...]:
+    """Return the labels of the events that have none of these occurrences, each label once.
+
+    A place is the position of an event in the file.
+    """
+    used_places = {occurrence.place for occurrence in occurrences}
+    return tuple(dict.fromkeys(label for place, label in label_by_place.items() if place not in used_places))
 
 
 def _read_limited(path: Path) -> bytes:

@@ -68,31 +68,39 @@ def _parse_match(stored: Any) -> Match:
 def read_keep(folder: Path) -> Keep | None:
     """Return the stored keep; None if there is none. Raise OSError if that fails.
 
-    The file `PENDING_KEEP_FILE_NAME` has only the end of a keep that is not yet written to the Node.
-    `KEEP_RECORD_FILE_NAME` has the full record, whose `node_uid` is set once the Node has the keep.
-
-    An agent of 0.4.0 writes only the file `PENDING_KEEP_FILE_NAME`. If that file and the full record differ,
-    the end time in that file is used.
+    Two files store a keep. The record file has the whole keep. The pending file has only its end time, and
+    exists only until the keep is written to the Node. An agent of version 0.4.0 knows only the pending file,
+    so that file decides if the two differ.
     """
-    waiting_path = folder / PENDING_KEEP_FILE_NAME
-    unsent_until = read_state(
-        waiting_path, lambda content: stored_instant(content.decode().strip()), _KEEP_LOST
+    pending_path = folder / PENDING_KEEP_FILE_NAME
+    pending_until = read_state(
+        pending_path, lambda content: stored_instant(content.decode().strip()), _KEEP_LOST
     )
     record = read_state(folder / KEEP_RECORD_FILE_NAME, _parse_keep, _KEEP_LOST)
-    if unsent_until is None:
-        # Use the record if the Node has its keep, or if `PENDING_KEEP_FILE_NAME` exists but is damaged.
-        # Otherwise the record is stale: an agent of 0.4.0 has written the keep to the Node, and deleted only
-        # `PENDING_KEEP_FILE_NAME`.
-        if record and (record.node_uid or waiting_path.exists()):
-            return record
-        return None
-    if record and not record.node_uid and record.until == unsent_until:
+    is_on_node = record is not None and bool(record.node_uid)
+    if pending_until is None:  # the pending file is missing or damaged
+        return record if record and _is_record_current(pending_path, is_on_node=is_on_node) else None
+    if record and not is_on_node and record.until == pending_until:
         return record
-    # The record is missing or does not match, as when an agent of 0.4.0 has written the file. So count the
-    # keep's length from the time of that write. For `--cancel`, that agent stores the time of the write as
-    # the end, which gives the length 0.
-    seconds = round(unsent_until.timestamp() - waiting_path.stat().st_mtime)
-    return Keep(unsent_until, max(seconds, 0))
+    return _keep_from_pending_file(pending_path, pending_until)
+
+
+def _is_record_current(pending_path: Path, *, is_on_node: bool) -> bool:
+    """Whether the record of a keep still applies, although the pending file gives no end time.
+
+    A keep that is on the Node (`is_on_node`) needs no pending file. Any other keep has one, even if damaged.
+    If that file is gone, an agent of 0.4.0 has written the keep to the Node, and has left a stale record.
+    """
+    return is_on_node or pending_path.exists()
+
+
+def _keep_from_pending_file(path: Path, until: datetime) -> Keep:
+    """Return the keep that ends at `until`, and that was requested when the file at `path` was written.
+
+    For `--cancel`, an agent of 0.4.0 stores the time of the write as the end, which gives the length 0.
+    """
+    seconds = round(until.timestamp() - path.stat().st_mtime)
+    return Keep(until, max(seconds, 0))
 
 
 def _parse_keep(content: bytes) -> Keep:

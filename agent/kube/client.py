@@ -92,7 +92,7 @@ class ApiClient:
                 keep_connection = response.status == _CONFLICT
                 raise error_of(request, response.status, content, response.headers.get("Retry-After"))
             result = decode(response)
-            keep_connection = response.isclosed()
+            keep_connection = response.isclosed()  # a response closes itself once it is read to its end
         except Unavailable:
             self._fallback = access.fallback
             raise
@@ -110,10 +110,11 @@ class ApiClient:
     def _current_access(self) -> Access:
         """Return the credentials for the next request. Read them again if their files have changed.
 
-        After a server was unavailable, use the kubeconfig `_fallback` instead, if it is set and usable.
+        If the last request has found the server unavailable, `_fallback` may name another kubeconfig. That
+        kubeconfig is tried first, and only once.
         """
         if self._access is not None and self._access.outdated():
-            self.close()
+            self.close()  # also forgets the credentials
         fallback = self._fallback
         self._fallback = ""
         if fallback:
@@ -277,7 +278,7 @@ class _Connection(HTTPConnection):
         for name, value in headers:
             self.putheader(name, value.encode())
         is_new_connection = self.sock is None
-        self.endheaders(body)
+        self.endheaders(body)  # connects if necessary, and sends the request
         if body and is_new_connection and self.sock is not None:
             self.sock.settimeout(_PATCH_SECONDS)
         return self.getresponse()

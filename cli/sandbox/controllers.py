@@ -139,7 +139,8 @@ async def _run_controllers(
             for kind in PROVIDER_KINDS
         ),
     ]
-    # If several machines name one Node, only the first gets it, so its status determines the simulated owner.
+    # Each plain Node gets a simulated owner, who starts as the status of the Node's machine says. If several
+    # machines name one Node, take the first machine, because only that one gets the Node.
     first_machines = (first.view for first, *_ in by_node(manifests.fleet.machines))
     owners = {machine.intent.node_name: owner_from_status(machine, clock.now()) for machine in first_machines}
     async with asyncio.TaskGroup() as group:

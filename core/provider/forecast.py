@@ -48,30 +48,41 @@ class Forecast:
             shared.predictions = {}
 
     def find_change_time(self, logic: Logic, active: bool) -> datetime | None:  # noqa: FBT001 - a value, not a flag
-        """Return when the answer next changes from `active`. With `searches_past`: when it became `active`.
+        """Return the time of a provider's next transition; with `searches_past`, that of its last one.
 
-        `logic` is the provider's compiled spec. The search jumps from one possible change to the next, for a
-        limited number of steps. Return None if there is no such change, or if it is unknown.
+        `logic` is the provider's compiled spec, and `active` is its present answer. Return None if there is
+        no such transition, or if it is unknown.
+        """
+        try:
+            opposite_at = self._find_opposite_answer(logic, active=active)
+            # An opposite answer at `now` only means that the prediction contradicts the present answer.
+            if opposite_at is None or opposite_at == self.now:
+                return None
+            # A search of the past finds the last second before the transition.
+            return opposite_at + _SECOND if self.searches_past else opposite_at
+        except OverflowError:  # the search has left the years 1 to 9999
+            return None
+
+    def _find_opposite_answer(self, logic: Logic, *, active: bool) -> datetime | None:
+        """Return the instant nearest to `now` at which a provider's predicted answer is `not active`.
+
+        The search jumps from one possible change to the next; with `searches_past`, backwards. Return None
+        if the answer is unknown on the way, or never changes, or if the search takes too many jumps.
         """
         at = self.now
         instants_left = self._max_instants(logic)
-        try:
-            while True:
-                prediction = logic.predict(at, self)
-                if prediction is None or prediction.active is not active or prediction.may_change_at is None:
-                    break
-                instants_left -= 1
-                if instants_left == 0:
-                    return None
-                # In a search of the past, `may_change_at` is the first second of the predicted answer.
-                # So the previous answer is found one second earlier.
-                at = prediction.may_change_at - _SECOND if self.searches_past else prediction.may_change_at
-            changes_at = at + _SECOND if self.searches_past else at
-        except OverflowError:
-            return None
-        is_opposite = prediction is not None and prediction.active is (not active)
-        # If the search is still at `now`, the prediction contradicts `active`. That is no change.
-        return changes_at if is_opposite and at != self.now else None
+        while True:
+            prediction = logic.predict(at, self)
+            if prediction is None or prediction.active is None:
+                return None
+            if prediction.active is not active:
+                return at
+            instants_left -= 1
+            if prediction.may_change_at is None or instants_left == 0:
+                return None
+            # In a search of the past, `may_change_at` is the first second of the predicted answer.
+            # So the previous answer is found one second earlier.
+            at = prediction.may_change_at - _SECOND if self.searches_past else prediction.may_change_at
 
     def active_until(self, logic: Logic, change: datetime | None) -> datetime | None:
         """Return until when a provider is sure to stay active; None if it is not sure to be active now.
@@ -79,23 +90,24 @@ class Forecast:
         A composite publishes the result, which may be `NO_END`, as `activeAtLeastUntil`. `logic` is the
         provider's compiled spec, and `change` is its predicted next transition.
 
-        The search jumps from one possible change to the next, up to `change`. If `change` is None, it ends
-        `_HORIZON` after the first possible change. That is far enough, because the search runs again whenever
-        a member of the composite changes.
+        The search jumps from one possible change to the next. If it stops while the provider is still active,
+        the result is the instant that it has reached.
         """
-        at = self.now
+        active_until = self.now
         search_end = change
         for _ in range(self._max_instants(logic)):
-            prediction = logic.predict(at, self)
+            prediction = logic.predict(active_until, self)
             if prediction is None or not prediction.active:
                 break
             if prediction.may_change_at is None or prediction.may_change_at >= NO_END:
                 return NO_END
-            at = prediction.may_change_at
-            search_end = search_end or add_clamped(prediction.may_change_at, _HORIZON)
-            if at >= search_end:
+            active_until = prediction.may_change_at
+            if search_end is None:
+                # No transition is predicted, so limit the search. It runs again whenever a member changes.
+                search_end = add_clamped(active_until, _HORIZON)
+            if active_until >= search_end:
                 break
-        return at if at != self.now else None
+        return active_until if active_until != self.now else None
 
     def _max_instants(self, logic: Logic) -> int:
         """Return how many instants a search may examine, so that no large composite blocks the controller.
@@ -124,19 +136,20 @@ class Forecast:
         return cache[key]
 
     def _predict_from_status(self, reference: ScheduleReference, at: datetime) -> Prediction:
-        """Predict a provider's answer at `at` from its published status, if its spec does not determine it.
+        """Predict a provider's answer at `at` from the answer and the times in its published status.
 
-        With `only_announced`, a provider that publishes `activeAtLeastUntil` (`verdict.active_until`) counts
-        as active before that time, and as unknown from then on. If it publishes neither that time nor a next
-        transition, its answer is unknown.
+        With `only_announced`, an answer counts only if the provider has announced how long it lasts.
         """
         verdict = verdict_of(self.members.published_view_of(reference), reference)
         if verdict.active is None:
             return Prediction(active=None)
-        if self.only_announced and (verdict.next_transition is None or verdict.active_until is not None):
-            if verdict.active_until is not None and at < verdict.active_until:
-                return Prediction(active=True, may_change_at=verdict.active_until)
-            return Prediction(active=None)
+        if self.only_announced:
+            if verdict.active_until is not None:  # the provider publishes `activeAtLeastUntil`
+                if at < verdict.active_until:
+                    return Prediction(active=True, may_change_at=verdict.active_until)
+                return Prediction(active=None)
+            if verdict.next_transition is None:  # the provider announces no end of its answer
+                return Prediction(active=None)
         if self.searches_past:
             return _predict_past(at, verdict.last_transition, active=verdict.active)
         return _predict_future(at, verdict.next_transition, active=verdict.active)

@@ -26,17 +26,17 @@ def still_lent(machines: Iterable[MachineView], nodes: Mapping[str, NodeView] | 
             are unknown.
     """
     warnings = set()
-    joined = []
+    lent_by_cluster_api = []
     for machine in machines:
-        if machine.intent.node_name:
+        if machine.intent.node_name:  # a plain Node
             if warning := _plain_node_warning(machine, nodes):
                 warnings.add(warning)
         elif is_lent(machine.status):
-            joined.append(machine.metadata.key)
-    if joined:
+            lent_by_cluster_api.append(machine.metadata.key)
+    if lent_by_cluster_api:
+        names = join_first_names(lent_by_cluster_api, 20)
         warnings.add(
-            f"still in their clusters: {join_first_names(joined, 20)}. Unless another controller runs, "
-            "no schedule and "
+            f"still in their clusters: {names}. Unless another controller runs, no schedule and "
             "no owner takes them out. Start the controller again, or run: kubectl delete machine NAME"
         )
     return sorted(warnings, key=natural_order)

@@ -65,11 +65,12 @@ async def read_outages(
     namespaces = {each["metadata"]["namespace"] for each in leases} or {lease_namespace}
     provider_outages = await _read_provider_outages(gateway, machines, namespaces)
     no_leader_warnings = missing_leader([_check_lease(each, "controller") for each in leases])
+    led_until = None  # if the controller has stopped: when it last renewed a Lease
+    if no_leader_warnings:
+        led_until = max(read_lease(each).renewed or _NEVER for each in leases)
+    unchecked = provider_outages.unchecked if leases else (no_lease(name), *provider_outages.unchecked)
     return attrs.evolve(
-        provider_outages,
-        no_leader=no_leader_warnings,
-        led_until=max(read_lease(each).renewed or _NEVER for each in leases) if no_leader_warnings else None,
-        unchecked=provider_outages.unchecked if leases else (no_lease(name), *provider_outages.unchecked),
+        provider_outages, no_leader=no_leader_warnings, led_until=led_until, unchecked=unchecked
     )
 
 
@@ -96,6 +97,7 @@ async def with_waiting_owners(
 
     Without an outage, this reads nothing.
     """
+    # The machines whose status cannot show a request during this outage.
     blocked = [each for each in machines if outages.hides_requests(each) and node_name_of(each)]
     if not blocked:
         return outages

@@ -44,9 +44,8 @@ def load_limit(state: AgentState) -> float | None:
 def _unlock_state(state: AgentState) -> TriggerState | None:
     """Return the state of the trigger `onUnlock`; None if it is off.
 
-    The state says whether logind can be followed, and what the sessions show of the owner. An unlock
-    requests the host. If the Node is closed or has `awayFor`, a desktop that is merely in use does so too:
-    the state then has a `lasting_reason`, as long as the use lasts.
+    The state says whether the agent can watch logind's sessions, and what they show of the owner. It has a
+    `lasting_reason` while the mere use of the desktop, without a new unlock, requests the host.
     """
     if not needs_sessions(state):
         return None
@@ -56,7 +55,8 @@ def _unlock_state(state: AgentState) -> TriggerState | None:
     node = state.node
     # None means no sign of the owner, and UNKNOWN that the agent cannot tell.
     is_in_use = desktop.presence_sign not in {None, PresenceSign.UNKNOWN}
-    # Without `awayFor`, a loan may begin under an unlocked desktop. Only the next unlock ends that loan.
+    # An open Node without `awayFor` may be lent while its desktop is unlocked. There, only the next unlock
+    # requests the host. On any other Node, the use of the desktop is enough.
     use_requests_host = node is not None and (node.closed or node.away_for is not None)
     lasting_reason = UNLOCKED if is_in_use and use_requests_host else ""
     return TriggerState(problem="", sign=desktop.presence_sign, lasting_reason=lasting_reason)
@@ -72,6 +72,7 @@ def _load_state(state: AgentState) -> TriggerState | None:
     if limit is None:
         if LOAD not in state.scans.config.triggers:
             return None
+        # The agent's configuration turns `onLoad` on, but the limit has to come from the Node.
         if state.node is None:
             return TriggerState(problem=None)  # not known until the Node is read
         # Report a problem, so that the heartbeat does not confirm `onLoad` before the Node has the limit.

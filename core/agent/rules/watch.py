@@ -107,7 +107,8 @@ def _with_readings(state: AgentState, event: HostChecked, clocks: Clocks) -> Wat
         usage=usage,
         load_problem=load_problem,
         why_arguments_unread=event.why_arguments_unread,
-        # Progress stops at the start of the oldest unfinished read; `reading_since` is infinite without one.
+        # `progress_at` reveals a read of the host that hangs: it stays at the start of the oldest unfinished
+        # read. If all reads have finished, `reading_since` is infinite, so `progress_at` is now.
         progress_at=min(clocks.awake_seconds, event.reading_since),
         checked_at=clocks,
     )

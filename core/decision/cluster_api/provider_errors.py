@@ -9,10 +9,9 @@ from fivespot.core.decision.observation import CapiMachineView
 def failure_of(context: CapiContext, capi: CapiMachineView) -> str:
     """Return why the Machine fails; empty if it does not.
 
-    The providers report failures on the infrastructure and bootstrap objects. Cluster API copies such a
-    failure to the Machine, but never clears the copy, and does not copy the failures of k0smotron 2.x. So the
-    providers' failure is preferred to the Machine's. Once the host is provisioned, a failure counts only
-    while both the Machine and a provider report a failure.
+    Cluster API's providers report a failure on the infrastructure or bootstrap object. That report is
+    preferred to the copy that Cluster API puts on the Machine, because Cluster API never clears the copy, and
+    makes no copy for k0smotron 2.x.
     """
     infrastructure = value_of(context.infrastructure)
     bootstrap = value_of(context.bootstrap)
@@ -21,6 +20,7 @@ def failure_of(context: CapiContext, capi: CapiMachineView) -> str:
     )
     is_provisioned = bool(capi.provider_id) or (infrastructure is not None and infrastructure.done)
     if is_provisioned:
+        # A provisioned host counts as failed only while both the Machine and a provider report a failure.
         return provider_failure if capi.failure else ""
     return provider_failure or capi.failure
 

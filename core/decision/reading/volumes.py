@@ -33,6 +33,7 @@ def blocking_volumes(
     """
     claims_that_stay = {f"{pod.namespace}/{claim}" for pod in pods for claim in pod.claims}
     to_detach = set[str]()
+    # The Node's status lists volumes too. Those that match no PersistentVolume below also block the drain.
     only_in_node_status = set(node.volumes_attached)
     for name, volume in attached.items():
         csi = mapping_field(mapping_field(volume, "spec"), "csi")

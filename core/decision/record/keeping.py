@@ -41,28 +41,39 @@ def next_record(context: ReconcileContext, status: ScheduledMachineStatus) -> Ma
     second. A missing or damaged record is replaced by an empty record.
     """
     now = context.now.replace(microsecond=0)
-    stored = context.status.record
     present_use = _present_use(context, status)
-    if stored is None or not is_sound(stored):
-        stored = MachineRecord(counted_until=now, use=Use.NOT_OFFERED.value)
-    elif stored.counted_until < now:
-        present = _seen_now(context, present_use)
-        # A stretch is a span of time with one use of the host. An outage is a time without a controller.
-        stretches = stretches_since(
-            stored, context.status.conditions, now, outage=context.obs.unseen, present=present
-        )
-        stored = with_stretches(stored, stretches)
-    elif stored.counted_until > now:
-        stored = _with_clock_set_back(stored, now)
+    record = _record_counted_until(now, context, present_use)
     changes_at = _offer_changes_at(context, status)
     if changes_at is not None:
         changes_at = changes_at.replace(microsecond=0) if changes_at > now else None
     return attrs.evolve(
-        stored,
+        record,
         use=present_use.use.value,
         reason=present_use.reason,
         offer_changes_at=changes_at,
     )
+
+
+def _record_counted_until(
+    now: datetime, context: ReconcileContext, present_use: UseAndReason
+) -> MachineRecord:
+    """Return the stored record with its sums brought up to `now`; an empty one if it is missing or damaged.
+
+    `present_use` is the category in which the host's time counts from now on.
+    """
+    stored = context.status.record
+    if stored is None or not is_sound(stored):
+        return MachineRecord(counted_until=now, use=Use.NOT_OFFERED.value)
+    if stored.counted_until == now:
+        return stored
+    if stored.counted_until > now:
+        return _with_clock_set_back(stored, now)
+    present = _seen_now(context, present_use)
+    # A stretch is a span of time with one use of the host. An outage is a time without a controller.
+    stretches = stretches_since(
+        stored, context.status.conditions, now, outage=context.obs.unseen, present=present
+    )
+    return with_stretches(stored, stretches)
 
 
 def _present_use(context: ReconcileContext, status: ScheduledMachineStatus) -> UseAndReason:
@@ -75,13 +86,14 @@ def _present_use(context: ReconcileContext, status: ScheduledMachineStatus) -> U
             return UseAndReason(Use.UNWATCHED)  # It is unknown whether the host should be offered.
         if not context.schedule.active:
             return UseAndReason(Use.NOT_OFFERED)
-    # The schedule or an override offers the host. If the offer is still off, an administrator keeps it out.
+    # Here the schedule is active, or an override says `on`. So only an administrator can prevent the offer.
     if not offer_of(context.facts).up:
         return UseAndReason(Use.ADMINISTRATOR)
     if context.target.decider in _OWNER_DECIDERS:
         return _use_while_owner_decides(status)
     if status.ready:
         return _use_of_open_node(context, status)
+    # The host should be lent, but is not ready. The condition `AsWanted` is False if a fault is the cause.
     as_wanted = condition(status.conditions, reasons.AS_WANTED)
     if as_wanted is not None and as_wanted.status == "False":
         return UseAndReason(Use.FAULT, as_wanted.reason)
@@ -116,7 +128,7 @@ def _use_while_owner_decides(status: ScheduledMachineStatus) -> UseAndReason:
 
 def _use_of_open_node(context: ReconcileContext, status: ScheduledMachineStatus) -> UseAndReason:
     """Return the category for the time of an open Node. A fault counts only if it keeps pods off the Node."""
-    if value_of(context.node) is None:
+    if value_of(context.node) is None:  # the Node is missing or unreadable
         return UseAndReason(Use.UNKNOWN)
     if (disturbance := reason_of(status, reasons.NODE_UNDISTURBED)) in _BLOCKS_PODS:
         return UseAndReason(Use.FAULT, disturbance)
@@ -153,6 +165,7 @@ def _offer_changes_at(context: ReconcileContext, status: ScheduledMachineStatus)
         return None
     if context.schedule.active:
         window_end = status.next_cleanup
+        # The offer lasts until both the window and the override have ended.
         return None if window_end is None else max(window_end, override.until)
     # If the next window opens before the override ends, the offer may last until the unknown end of that
     # window.

@@ -7,7 +7,7 @@ import io
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from itertools import islice, zip_longest
-from typing import Final, Protocol
+from typing import Final, NamedTuple, Protocol
 
 import attrs
 
@@ -98,6 +98,14 @@ class _Record:
         return range(self.line + 1, self.line + len(self.texts))
 
 
+class _HeaderCandidate(NamedTuple):
+    """A line that is split at one delimiter, and the columns that it lacks to be the header."""
+
+    record: _Record
+    delimiter: str
+    missing: list[str]
+
+
 def filled_columns(rows: Iterable[SheetRow]) -> set[str]:
     """Return the columns that have a value in at least one row."""
     return {name for row in rows for name in row.cells}
@@ -118,24 +126,27 @@ def read_sheet(
     """Parse a CSV file of hosts for `5spot init`: return its rows, and the lines that were left out.
 
     The header is the first row with the required columns of `kind`. Titles above it, repeated headers and
-    rows that are commented out give no host. `mapped` has the heading that the user chose for a column; both
-    are spelt as by `column_name`. `used` are the columns that the caller will read.
+    rows that are commented out give no host.
+
+    Args:
+        data: the content of the file.
+        file: the name of the file, for error messages.
+        mapped: the heading that the user chose with `--column`, by column; both normalised by `column_name`.
+        used: the columns that the caller will read.
+        kind: the kind of sheet, which says which columns are required.
 
     Raises:
         BadSheet: there is no such header or a second one, it has a `used` column twice, a quote joins
             rows or cells, or there is no row.
     """
-    if data.startswith(_WORKBOOKS):
-        raise BadSheet(located(file, 0, "this is a workbook; save the sheet as CSV"))
-    if len(data) > MAX_BYTES:
-        raise BadSheet(located(file, 0, f"it holds more than {MAX_BYTES // 2**20} MiB; split it"))
-    lines = io.StringIO(_INVISIBLE.sub("", office_text(data)), newline=None).readlines()
+    lines = _text_lines(data, file)
     skipped, delimiter = _find_header(lines, file, mapped, kind)
     # Read the header, and one row more than allowed, to notice a sheet that is too long.
     header_record, *records = islice(_records(lines, skipped, delimiter, file), MAX_ROWS + 2)
     if len(records) > MAX_ROWS:
         raise BadSheet(located(file, 0, f"it has more than {MAX_ROWS:,} rows; split it"))
     header = _headings(header_record)
+    # The heading under which each known column is found, such as `hostname` for `name`.
     sources = _other_spellings(header, mapped, used, kind) | _source_headings(header, mapped, kind)
     used_headings = (sources.get(column, column) for column in used)
     if twice := [heading for heading in used_headings if header.count(heading) > 1]:
@@ -159,27 +170,33 @@ def read_sheet(
         if is_comment:
             left_out[LeftOut.COMMENT].append(record.line)
             continue
-        headings = _headings(record)
-        if not _is_header(headings, header, indexes, mapped, kind):
+        if not _is_header(_headings(record), header, indexes, mapped, kind):
             rows.append(_sheet_row(record, indexes, len(header)))
-        elif any(one != other for one, other in zip_longest(headings, header, fillvalue="")):
-            remedy = (
-                f"this header differs from that of line {header_record.line}; keep one table in each file"
-            )
-            raise BadSheet(located(file, record.line, remedy))
         elif record is not header_record:
+            _refuse_different_header(record, header_record, file)
             left_out[LeftOut.HEADER].append(record.line)
     if not rows:
         qualifier = " that is not commented out" if left_out[LeftOut.COMMENT] else ""
-        raise BadSheet(
-            located(
-                file,
-                header_record.line,
-                f"there is no row below the header{qualifier}; add one for each host",
-            )
-        )
+        message = f"there is no row below the header{qualifier}; add one for each host"
+        raise BadSheet(located(file, header_record.line, message))
     renamed = {column: heading for column, heading in sources.items() if column != heading}
     return Sheet(rows, renamed, {reason: numbers for reason, numbers in left_out.items() if numbers}, kind)
+
+
+def _text_lines(data: bytes, file: str) -> list[str]:
+    """Decode a CSV file into lines. Raise BadSheet if it is a workbook, or too large."""
+    if data.startswith(_WORKBOOKS):
+        raise BadSheet(located(file, 0, "this is a workbook; save the sheet as CSV"))
+    if len(data) > MAX_BYTES:
+        raise BadSheet(located(file, 0, f"it holds more than {MAX_BYTES // 2**20} MiB; split it"))
+    return io.StringIO(_INVISIBLE.sub("", office_text(data)), newline=None).readlines()
+
+
+def _refuse_different_header(later: _Record, first: _Record, file: str) -> None:
+    """Raise BadSheet unless a later header repeats the first header. Empty cells at the end do not count."""
+    if any(one != other for one, other in zip_longest(_headings(later), _headings(first), fillvalue="")):
+        message = f"this header differs from that of line {first.line}; keep one table in each file"
+        raise BadSheet(located(file, later.line, message))
 
 
 def _other_spellings(
@@ -187,7 +204,8 @@ def _other_spellings(
 ) -> dict[str, str]:
     """Return the heading of each optional column that the header has only in another spelling.
 
-    A heading is not taken if the caller reads a column of that name (`used`), or `--column` has `mapped` it.
+    Headings that have another use are skipped: those in `used`, the columns that the caller reads, and those
+    in `mapped`, which the user has assigned to a column with `--column`.
     """
     unused_headings = set(header).difference(used, mapped.values())
     headings = {}
@@ -282,16 +300,19 @@ def _row_test(indexes: Mapping[str, int], width: int, kind: SheetKind) -> _RowTe
             return False
         if host.count(".") > 1 or ":" in host:  # an IP address, or a full domain name
             return True
-        # Words such as `excel` or `node.js` are valid host names, but may be the text of a real cell with
-        # several lines. So they count only after a ditto mark, and a word without a dot only in a full row.
-        return is_ditto and ("." in host or len(cells) >= width)
+        # A word such as `excel` or `node.js` is a valid host name, but may be text in a multi-line cell.
+        # So require a ditto mark, and also either a dot in the word or a line with all columns.
+        has_all_columns = len(cells) >= width
+        return is_ditto and ("." in host or has_all_columns)
 
     def has_name(cells: Sequence[str], *, is_ditto: bool) -> bool:
         """Whether a line has a Node's name in the name column, and so looks like a host's row.
 
         The line must also have all columns, unless the record's first line has a ditto mark (`is_ditto`).
         """
-        name = "".join(cells[indexes["name"] : indexes["name"] + 1]).strip(' "\n')
+        if indexes["name"] >= len(cells):
+            return False
+        name = cells[indexes["name"]].strip(' "\n')
         return _NODE_NAME.fullmatch(name) is not None and (is_ditto or len(cells) >= width)
 
     return has_address if "address" in kind.required else has_name
@@ -361,27 +382,50 @@ def _find_header(lines: list[str], file: str, mapped: Mapping[str, str], kind: S
     Without such a line, raise BadSheet, which shows the cells of the line that is most like a header.
     """
     top = lines[:_HEADER_WITHIN]
-    candidates: list[tuple[list[str], list[str]]] = []
-    for number in range(len(top)):
-        headers = []
-        for delimiter in _DELIMITERS:
-            # Skip a line that is not valid CSV: a title above the header may have a quote that is not closed.
-            with contextlib.suppress(BadSheet):
-                record = next(_records(top, number, delimiter, file), _Record(0, (), ()))
-                if missing := _missing_columns(_headings(record), mapped, kind):
-                    candidates.append((missing, list(filter(None, record.cells))))
-                else:
-                    headers.append((record, delimiter))
-        if headers:
+    incomplete: list[_HeaderCandidate] = []
+    for skipped in range(len(top)):
+        candidates = list(_header_candidates(top, skipped, file, mapped, kind))
+        if complete := [candidate for candidate in candidates if not candidate.missing]:
             # Several delimiters may fit: `Name, first;Node;Room` has the heading `Name` if split at commas.
             # Take the delimiter that gives the most cells.
-            record, delimiter = max(headers, key=lambda it: len(it[0].cells))
-            return record.line - 1, delimiter
-    # The closest line lacks the fewest columns and, among those, has the most cells.
-    missing, cells = min(
-        candidates, key=lambda one: (len(one[0]), -len(one[1])), default=([*kind.required], [])
-    )
+            header = max(complete, key=lambda candidate: len(candidate.record.cells))
+            return header.record.line - 1, header.delimiter
+        incomplete += candidates
+    missing, cells = _closest_to_header(incomplete, kind)
     raise BadSheet(located(file, 0, _no_header_message(missing, cells, mapped, kind)))
+
+
+def _header_candidates(
+    lines: list[str], skipped: int, file: str, mapped: Mapping[str, str], kind: SheetKind
+) -> Iterator[_HeaderCandidate]:
+    """Yield the first row after `skipped` lines once for each delimiter, with the columns that it lacks.
+
+    `mapped` has the headings that the user chose with `--column`.
+    """
+    blank = _Record(line=0, cells=(), texts=())
+    for delimiter in _DELIMITERS:
+        try:
+            record = next(_records(lines, skipped, delimiter, file), blank)
+        except BadSheet:
+            continue  # a title above the header need not be valid CSV: it may have a quote that is not closed
+        yield _HeaderCandidate(record, delimiter, _missing_columns(_headings(record), mapped, kind))
+
+
+def _closest_to_header(
+    candidates: Sequence[_HeaderCandidate], kind: SheetKind
+) -> tuple[list[str], list[str]]:
+    """Return the missing columns and the filled cells of the line that is most like a header.
+
+    That line lacks the fewest columns. If several lines do, it is the one with the most filled cells.
+    """
+    if not candidates:
+        return [*kind.required], []
+
+    def filled_cells(candidate: _HeaderCandidate) -> list[str]:
+        return [cell for cell in candidate.record.cells if cell]
+
+    closest = min(candidates, key=lambda candidate: (len(candidate.missing), -len(filled_cells(candidate))))
+    return closest.missing, filled_cells(closest)
 
 
 def _no_header_message(
@@ -409,12 +453,13 @@ def _records(lines: list[str], skipped: int, delimiter: str, file: str) -> Itera
     unpadded = (padding.sub('"', text) for text in lines[skipped:])
     # Without `strict`, a quote that is not closed would swallow all later rows.
     reader = csv.reader(unpadded, delimiter=delimiter, skipinitialspace=True, strict=True)
-    line = skipped + 1
+    line = skipped + 1  # the number of the next row's first line, from 1
     try:
         for record in reader:
+            last_line = skipped + reader.line_num  # a row has several lines if a quoted cell has line breaks
             cells = [cell.strip() for cell in record]
             if any(cells):
-                yield _Record(line, cells, lines[line - 1 : skipped + reader.line_num])
-            line = skipped + reader.line_num + 1
+                yield _Record(line=line, cells=cells, texts=lines[line - 1 : last_line])
+            line = last_line + 1
     except csv.Error as error:
         raise BadSheet(located(file, line, f"{error}; check the quotes in this row")) from error

@@ -1,6 +1,6 @@
 """Prepare all manifests of a fleet, and warn of what their apply replaces or duplicates in the cluster."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final
 
 import attrs
@@ -86,8 +86,8 @@ def _output_of_namespace(
 ) -> Output:
     """Return the output of `5spot init` for one namespace, with warnings of what its apply changes there.
 
-    `existing` has the cluster's objects. `stock` has the options of the built-in schedule of `init`; it is
-    None if the user has supplied the providers. The built-in schedule never replaces one of the cluster.
+    `existing` has the cluster's objects. `stock` has the options of the schedule that `init` generates; it is
+    None if the user has supplied the providers. A generated schedule never replaces a stored schedule.
     """
     wanted = Output(
         providers=[manifest for manifest in manifests if manifest["kind"] != MACHINE_KIND],
@@ -109,7 +109,9 @@ def _output_of_namespace(
 def _apply_warnings(wanted: Output, existing: Existing) -> Iterator[str]:
     """Yield a warning for each way in which an apply of the output would affect the cluster's objects.
 
-    It may replace fields, change the schedule of stored machines, or give a host a second machine.
+    `wanted` is the output of `5spot init`, and `existing` has the cluster's objects. An apply may replace
+    fields, overwrite an object that is being deleted, change the schedule of stored machines, or give a host
+    a second machine.
     """
     printed = {key_of(manifest): manifest for manifest in (*wanted.providers, *wanted.machines)}
     stored = {key_of(manifest): manifest for manifest in existing.here}
@@ -125,18 +127,29 @@ def _apply_warnings(wanted: Output, existing: Existing) -> Iterator[str]:
         yield f"the cluster is deleting {_names_by_kind(deleted)}; apply again when that has ended"
     untouched = [manifest for key, manifest in stored.items() if key not in printed]
     for key in map(key_of, wanted.providers):
-        followers = [manifest for manifest in untouched if key in references_of(manifest)]
         is_new_or_changed = key not in stored or bool(edits[key])
+        followers = [manifest for manifest in untouched if key in references_of(manifest)]
         if followers and is_new_or_changed:
+            provider = " ".join(key)  # its kind and its name
             names = _names_by_kind(followers)
-            yield f"the new {' '.join(key)} also decides for {names}; to avoid that, {RENAME_SCHEDULE_REMEDY}"
-    hosts = set(map(host_of, wanted.machines))
-    if rivals := [
-        manifest for manifest in (*untouched, *(existing.elsewhere or ())) if host_of(manifest) in hosts
-    ]:
+            yield f"the new {provider} also decides for {names}; to avoid that, {RENAME_SCHEDULE_REMEDY}"
+    yield from _second_machine_warnings(wanted.machines, untouched, other_namespaces=existing.elsewhere)
+
+
+def _second_machine_warnings(
+    machines: Iterable[Manifest], untouched: Iterable[Manifest], other_namespaces: Iterable[Manifest] | None
+) -> Iterator[str]:
+    """Yield a warning if an apply of `machines` gives a host a second machine, or if that is unknown.
+
+    `untouched` are the stored objects of this namespace that the apply does not overwrite. `other_namespaces`
+    has the machines of all other namespaces; it is None if the user may not list them.
+    """
+    hosts = set(map(host_of, machines))
+    others = (*untouched, *(other_namespaces or ()))
+    if rivals := [manifest for manifest in others if host_of(manifest) in hosts]:
         names = _names_by_kind(rivals)
         yield f"these hosts have another machine already, and an apply adds a second one: {names}"
-    if existing.elsewhere is None:
+    if other_namespaces is None:
         yield "it is unknown whether another namespace lends these hosts: you may not list its machines"
 
 
@@ -145,14 +158,15 @@ def _schedule_change_warnings(printed: Mapping[Key, Manifest], machines: Sequenc
 
     `machines` are the cluster's machines that the apply overwrites. `printed` has their new manifests.
     """
+    # A machine's first reference is the kind and the name of its schedule.
     by_present_schedule = grouped(machines, lambda manifest: next(references_of(manifest)))
     for (kind, name), followers in by_present_schedule.items():
-        if moved := [
-            manifest for manifest in followers if (kind, name) not in references_of(printed[key_of(manifest)])
-        ]:
+        moved = [each for each in followers if (kind, name) not in references_of(printed[key_of(each)])]
+        if moved:
             text = f"{_names_by_kind(moved)} would no longer follow {kind} {name}"
+            new_schedule_name = printed[key_of(moved[0])]["spec"]["schedule"]["name"]
             # `--schedule` takes only a name, so it is no remedy if the new schedule has that name already.
-            only_kind_changes = printed[key_of(moved[0])]["spec"]["schedule"]["name"] == name
+            only_kind_changes = new_schedule_name == name
             yield text if only_kind_changes else f"{text}; to keep it, add --schedule {name}"
 
 

@@ -115,7 +115,8 @@ def once_per_group(
 ) -> Iterator[tuple[M, T]]:
     """Yield each member with the result of `compute` for the first member of its group.
 
-    The result is computed once for each group, and freed after the group's last member.
+    Each member is in one of the `groups`, and a group has its members in the order of `members`. The result
+    is computed once for each group, and freed after the group's last member.
     """
     group_of = {id(member): group for group in groups for member in group}
     values: dict[int, T] = {}
@@ -135,18 +136,18 @@ def group_machines(machines: Sequence[Machine], script: Script) -> list[MachineG
     `script` has each machine's scripted events. Machines with the same host take turns on it, so whole hosts
     are compared. A machine that is like no other one represents itself.
     """
+    # A scripted edit may move a machine to another host, which then has several machines.
     edited_host_keys = {
         _host_key(machine, host)
         for machine in machines
         for host in edited_hosts(machine.view, script.get(machine.key, ()))
     }
     groups = []
-    alike_hosts = _alike_hosts(machines, script, edited_host_keys)
-    for index, (key, hosts) in enumerate(alike_hosts.items()):
-        # Alike hosts have the same number of rows, and a host with several machines has several rows.
-        has_several_machines = len(hosts[0]) > 1
-        # A host that a scripted edit involves is simulated alone, so its `key` is its host key.
-        shares_host = has_several_machines or key in edited_host_keys
+    for index, (key, hosts) in enumerate(_alike_hosts(machines, script, edited_host_keys).items()):
+        # Each host is given as its machines, in lists called rows. The first host stands for all `hosts`.
+        has_several_machines = sum(map(len, hosts[0])) > 1
+        is_host_edited = key in edited_host_keys  # `_alike_hosts` lists such a host under its own key
+        shares_host = has_several_machines or is_host_edited
         for representative, members in _representatives(hosts, index):
             events = _events_of_representative(representative, members, script)
             groups.append(
@@ -160,24 +161,24 @@ def group_machines(machines: Sequence[Machine], script: Script) -> list[MachineG
 def _alike_hosts(
     machines: Sequence[Machine], script: Script, edited_host_keys: Collection[Hashable]
 ) -> dict[Hashable, list[_Rows]]:
-    """Return lists of hosts that behave alike, by their common fingerprint. Each host is given as its rows.
+    """Group the hosts that behave alike, by a fingerprint of their machines.
 
-    A row is a list of the host's machines that behave alike. A host that must be simulated alone is the only
-    entry under its `_host_key`. That includes `edited_host_keys`, the hosts that scripted edits involve.
+    Each host is given as a list of rows; a row has those machines of the host that behave alike.
+    `edited_host_keys` are the hosts that scripted edits involve.
     """
     by_name = sorted(machines, key=attrgetter("key"))
     by_host = grouped(by_name, lambda machine: _host_key(machine, machine.view.host))
     alike: dict[Hashable, list[_Rows]] = {}
-    for host, sharing in by_host.items():
-        is_simulated_alone = host in edited_host_keys or any(
+    for host_key, sharing in by_host.items():
+        is_simulated_alone = host_key in edited_host_keys or any(
             _needs_own_simulation(machine.view, script.get(machine.key, ())) for machine in sharing
         )
         if is_simulated_alone:
             one_row_each = [[machine] for machine in sharing]
-            alike[host] = [one_row_each]
+            alike[host_key] = [one_row_each]  # no other host has this key, so the host stays alone
         else:
-            fingerprints, rows = _rows_of_host(sharing, script)
-            alike.setdefault(fingerprints, []).append(rows)
+            host_fingerprint, rows = _rows_of_host(sharing, script)
+            alike.setdefault(host_fingerprint, []).append(rows)
     return alike
 
 
@@ -200,43 +201,53 @@ def _host_key(machine: Machine, host: str) -> Hashable:
 
 
 def _rows_of_host(sharing: Sequence[Machine], script: Script) -> tuple[Hashable, _Rows]:
-    """Sort the machines of one host into rows that behave alike; return the rows' fingerprints, and the rows.
+    """Sort the machines that share one host into rows: lists of machines that behave alike.
 
-    Of machines with the same fingerprint, the first has a row of its own, because it gets the host. The
-    others wait for the host, and share a row.
+    Return a fingerprint of the whole host, and the rows. Of machines with equal fingerprints, the first one
+    gets the host, so it has a row of its own. The other ones wait for the host, and share a second row.
     """
     rows: dict[Hashable, list[Machine]] = {}
     for machine in sharing:
         events = script.get(machine.key, ())
-        # The times of the events must be equal too. The exception is a single reclaim of a machine that has
-        # its host alone: `reclaim_times.py` derives the histories for different times.
-        times = () if len(sharing) == 1 and is_one_reclaim(events) else tuple([event.at for event in events])
-        fingerprint = (_fingerprint(machine, events), times)
-        key_of_first_row = (fingerprint, False)
-        waits_for_host = key_of_first_row in rows
+        event_times = _compared_event_times(events, has_host_alone=len(sharing) == 1)
+        fingerprint = (_fingerprint(machine, events), event_times)
+        # A row's key is `(fingerprint, waits_for_host)`. Wait if an equal machine has the host already.
+        waits_for_host = (fingerprint, False) in rows
         rows.setdefault((fingerprint, waits_for_host), []).append(machine)
-    return tuple(rows), list(rows.values())
+    host_fingerprint = tuple(rows.keys())
+    return host_fingerprint, list(rows.values())
+
+
+def _compared_event_times(events: Sequence[ScriptEvent], *, has_host_alone: bool) -> tuple[datetime, ...]:
+    """Return the times of a machine's scripted events that must be equal for all machines of a group."""
+    if has_host_alone and is_one_reclaim(events):
+        return ()  # `reclaim_times.py` derives the histories for different times of a single reclaim
+    return tuple([event.at for event in events])
 
 
 def _representatives(hosts: Sequence[_Rows], index: int) -> Iterator[tuple[Machine, tuple[Member, ...]]]:
-    """Yield a representative machine, and the members that it stands for, for each row of these hosts.
+    """Yield each machine to simulate for these alike hosts, with the members that it stands for.
 
-    A row is a list of one host's machines that behave alike. The hosts behave alike too, so their rows
-    correspond by position. A representative has placeholders for its name, host and Node; `index` makes the
-    first two unique among all groups. A machine that is like no other one represents itself.
+    Each host is given as a list of rows; a row has those machines of the host that behave alike. The rows at
+    the same position of all hosts get one representative, with placeholders for its name, host and Node.
+    `index` numbers this set of hosts, so that other sets have other placeholders for name and host.
     """
-    if len(hosts) == 1 and all(len(row) == 1 for row in hosts[0]):
-        yield from ((row[0], (Member(machine=row[0]),)) for row in hosts[0])
+    first_host = hosts[0]
+    has_no_alike_machines = len(hosts) == 1 and all(len(row) == 1 for row in first_host)
+    if has_no_alike_machines:
+        for (machine,) in first_host:
+            yield machine, (Member(machine=machine),)  # it represents itself, and needs no placeholders
         return
     # If machines want one host at once, the machine whose name sorts first gets it. The padded position
     # makes the placeholders sort as the real names do.
-    name_placeholders = [f"{{NAME#{index}.{position:06}}}" for position in range(len(hosts[0]))]
+    name_placeholders = [f"{{NAME#{index}.{position:06}}}" for position in range(len(first_host))]
     host_placeholder = f"{{HOST#{index}}}"
-    words_by_host = [_words_of_host(rows, name_placeholders, host_placeholder) for rows in hosts]
+    # For each host, the real name or address that each placeholder stands for.
+    values_by_host = [_words_of_host(rows, name_placeholders, host_placeholder) for rows in hosts]
     for position, name_placeholder in enumerate(name_placeholders):
         members = [
-            _as_member(machine, {**words, name_placeholder: machine.name})
-            for rows, words in zip(hosts, words_by_host, strict=True)
+            _as_member(machine, {**values, name_placeholder: machine.name})
+            for rows, values in zip(hosts, values_by_host, strict=True)
             for machine in rows[position]
         ]
         yield _with_placeholders(members[0].machine, name_placeholder, host_placeholder), tuple(members)
@@ -297,7 +308,7 @@ def _needs_own_simulation(view: MachineView, events: Sequence[ScriptEvent]) -> b
         or view.metadata.deleting
         or (status.reclaim and status.reclaim.state)  # a reclaim or its hold
         or (status.provisioning and status.provisioning.not_before)  # a failed Machine awaits replacement
-        or (status.spot_schedule and status.spot_schedule.ignored_answer is not None)  # an unsteady provider
+        or (status.spot_schedule and status.spot_schedule.ignored_answer is not None)  # a provider that flaps
         or blocks_creation(status.spec_check)  # a dry run has found unknown fields
         or not _SAFE_WORD.fullmatch(view.host)
     )
@@ -314,13 +325,16 @@ def _fingerprint(machine: Machine, events: Sequence[ScriptEvent]) -> Hashable:
         (key, value) for key, value in meta.annotations.items() if may_affect_decisions(key)
     )
     # `status.reclaim` matters only with scripted events: past reclaims lengthen the hold after a new one.
-    script = (view.status.reclaim, *[(_COMPARED_EVENT_FIELDS(it), repr(it.spec)) for it in events])
+    reclaims_and_events = (
+        view.status.reclaim,
+        *[(_COMPARED_EVENT_FIELDS(event), repr(event.spec)) for event in events],
+    )
     return (
         (meta.namespace, meta.finalizers, annotations, machine.cluster, bool(view.host)),
         (
             _DECIDING_FIELDS(view.spec),
-            _anonymous_status(view, name="", reclaim=None),
-            script if events else None,
+            _anonymous_status(view, name="", reclaim=None),  # without the name and `status.reclaim`
+            reclaims_and_events if events else None,
         ),
     )
 

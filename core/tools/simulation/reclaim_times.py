@@ -8,7 +8,7 @@ All members have the same history until their reclaim, so each further simulatio
 """
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from datetime import datetime
 
 from fivespot.core.tools.simulation.history import Shift, Steps
@@ -56,14 +56,17 @@ class ReclaimSeries:
             self._checkpoints[next_reclaim_index] = place.checkpoint(now)
 
     def checkpoint_before(self, at: datetime) -> Place | None:
-        """Return a copy of the last checkpoint before a reclaim at this time; None without one."""
+        """Return a copy of the last checkpoint before a reclaim at this time; None without one.
+
+        A checkpoint is the saved state of a simulated machine (a `Place`), from which a simulation resumes.
+        """
         reclaim_index = bisect_left(self._times, at)
         # Each checkpoint is stored under the index of the first reclaim time after it.
         earlier = [index for index in self._checkpoints if index <= reclaim_index]
         if not earlier:
             return None
         latest = self._checkpoints[max(earlier)]
-        # A checkpoint of a checkpoint, at the same instant, is a copy.
+        # `Place.checkpoint` returns a copy. So the stored checkpoint stays unchanged for other simulations.
         return latest.checkpoint(latest.checkpoint_at) if latest.checkpoint_at else None
 
     def add(self, at: datetime, place: Place) -> None:
@@ -72,10 +75,9 @@ class ReclaimSeries:
         Not every reclaim time needs a simulation: its history may be derived by shifting the times in the
         history of an earlier reclaim. `next_time_to_simulate` is None once each reclaim time has a history.
         """
-        no_shift = None  # this history is simulated, so its times are right as they are
-        self._outcomes[at] = (place, no_shift)
+        self._outcomes[at] = (place, None)  # None: the times of a simulated history need no shift
         self.next_time_to_simulate = None
-        # A pending range is a pair of reclaim times. Both are simulated before the times between them.
+        # A pending range is a pair of reclaim times. Simulate both ends, then handle the times between them.
         while self._pending_ranges and self.next_time_to_simulate is None:
             unsimulated_ends = [time for time in self._pending_ranges[-1] if time not in self._outcomes]
             if unsimulated_ends:
@@ -89,29 +91,37 @@ class ReclaimSeries:
         Deriving works if the two histories are equal, except that the steps caused by the reclaim are later
         by `late - early`. Otherwise split the range in two, so that a time inside the range is simulated.
         """
-        times = self._times[bisect_right(self._times, early) : bisect_left(self._times, late)]
+        times_between = self._times[bisect_right(self._times, early) : bisect_left(self._times, late)]
         early_run, _ = self._outcomes[early]
         late_run, _ = self._outcomes[late]
         early_steps = early_run.history.steps(self._end)
         late_steps = late_run.history.steps(self._end)
+        # A step between the two times makes a reclaim before that step differ from a reclaim after it.
         change_between = next((at for at, _ in late_steps if early < at < late), None)
-        moved = _moved_indexes(early_steps, late_steps)
+        shifted_indexes = _moved_indexes(early_steps, late_steps)
         differs_only_by_shift = (
             change_between is None
-            and Shift(early, late, moved).apply_to(early_steps) == late_steps
+            and Shift(early, late, shifted_indexes).apply_to(early_steps) == late_steps
             and early_run.ignored == late_run.ignored  # the same events of the script had no effect
             and early_run.history.notices == late_run.history.notices
         )
         if differs_only_by_shift:
-            self._outcomes |= {at: (early_run, Shift(early, at, moved)) for at in times}
-        elif times:
-            if change_between:
-                # The machine changes its state inside the range, so earlier and later reclaims have different
-                # effects. Split at the last reclaim time before the change, or else at the first time.
-                split_at = times[max(0, bisect_left(times, change_between) - 1)]
-            else:
-                split_at = times[len(times) // 2]
+            self._outcomes |= {at: (early_run, Shift(early, at, shifted_indexes)) for at in times_between}
+        elif times_between:
+            split_at = _split_time(times_between, change_between)
             self._pending_ranges += [(split_at, late), (early, split_at)]
+
+
+def _split_time(times: Sequence[datetime], change_at: datetime | None) -> datetime:
+    """Return the one of the sorted reclaim `times` at which to split their range.
+
+    If the machine changes its state at `change_at`, that is the last reclaim time before the change, or the
+    first time if no time is earlier. Without a change, it is the middle time.
+    """
+    if change_at is None:
+        return times[len(times) // 2]
+    last_before_change = bisect_left(times, change_at) - 1
+    return times[max(0, last_before_change)]
 
 
 def _moved_indexes(early_steps: Steps, late_steps: Steps) -> frozenset[int]:

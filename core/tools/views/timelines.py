@@ -16,6 +16,7 @@ from fivespot.core.tools.remarks import grouped, meaning_of
 from fivespot.core.tools.simulation.history import Change
 from fivespot.core.tools.simulation.results import MachineStory, ProviderStory, Run
 from fivespot.core.tools.simulation.schedules import ProviderKey
+from fivespot.core.tools.simulation.script.events import ScriptEvent
 from fivespot.core.tools.views.activity import JOINING_OR_LENT, Activity, activity_of
 
 _PHASES_WITH_OWN_CAUSE: Final = (Phase.EMERGENCY_REMOVE, Phase.DISABLED, Phase.ERROR)
@@ -97,44 +98,65 @@ class _Group(NamedTuple):
 
 
 def _timeline_groups(run: Run, reported_causes: Mapping[str, Hashable] | None) -> list[_Group]:
-    """Group the machines that have the same phase changes, scripted reclaims and reported causes.
+    """Group the machines of a run that can share one timeline.
 
-    `run.groups` has the stories (histories) of the machines that share one simulation. The result may split
-    or merge those groups. `reported_causes` has the causes that a real cluster reports, by machine; None if
-    the view shows no causes. With it, machines also have to agree in why they wait for a host that another
-    machine uses.
+    Such machines have the same provider, phase changes and reasons of scripted reclaims. In a view that shows
+    causes, they also have the same causes. `reported_causes` has the causes that a real cluster reports, by
+    machine; it is None if the view shows no causes.
     """
     groups: dict[Hashable, _Group] = {}
     course_numbers: dict[Hashable, int] = {}
     applied_reclaims = (event for event in run.script if event.reason and not event.ignored)
     reclaims_by_machine = grouped(applied_reclaims, lambda event: event.machine)
-    for stories in run.groups:
+    for stories in run.groups:  # the histories of the machines that share one simulation
         changes = stories[0].changes
-        # The course is the provider and the phase changes. A number stands for it in the keys below.
+        # A course is a provider with a list of phase changes. Its number is a short key for it.
         course = course_numbers.setdefault(_course_key(stories[0], changes), len(course_numbers))
-        compares_host_waits = reported_causes is not None and any(map(_waits_for_host, changes))
-        # The representative is the one machine that was simulated for these stories. Its causes have
-        # placeholders, such as for the machine's name, so they can be compared with those of other groups.
-        simulated_causes = tuple(map(_cause_text, stories[0].representative.changes))
-        stories_by_key: dict[Hashable, list[MachineStory]] = {}
-        for story in stories:
-            host_wait_causes: _Causes = ()
-            if compares_host_waits:
-                host_wait_causes = tuple(change.cause for change in story.changes if _waits_for_host(change))
-            reclaim_reasons = tuple(event.reason for event in reclaims_by_machine.get(story.key, ()))
-            reported = reported_causes.get(story.key) if reported_causes else None
-            stories_by_key.setdefault((course, host_wait_causes, reclaim_reasons, reported), []).append(story)
-        for key, stories_with_key in stories_by_key.items():
-            group = groups.setdefault(key, _Group([], []))
-            group.stories.extend(stories_with_key)
+        simulated_causes = _causes_with_placeholders(stories[0])
+        parts = _split_by_causes(stories, changes, reclaims_by_machine, reported_causes)
+        for causes_key, part in parts.items():
+            group = groups.setdefault((course, causes_key), _Group(stories=[], simulated_causes=[]))
+            group.stories.extend(part)
             group.simulated_causes.append(simulated_causes)
     return list(groups.values())
+
+
+def _causes_with_placeholders(story: MachineStory) -> _Causes:
+    """Return the cause of each phase change in the simulation that stands for this machine.
+
+    If several machines share the simulation, the texts have placeholders instead of the machines' names.
+    """
+    return tuple(map(_cause_text, story.representative.changes))
+
+
+def _split_by_causes(
+    stories: Iterable[MachineStory],
+    changes: Sequence[Change],
+    reclaims_by_machine: Mapping[str, Sequence[ScriptEvent]],
+    reported_causes: Mapping[str, Hashable] | None,
+) -> dict[Hashable, list[MachineStory]]:
+    """Split the histories of machines that have the same phase `changes` by the causes of these changes.
+
+    The reasons of scripted reclaims are always compared. `reported_causes` has the causes that a real cluster
+    reports, by machine. Unless it is None, they are compared too, and so is why a machine waits for its host.
+    """
+    compares_host_waits = reported_causes is not None and any(map(_waits_for_host, changes))
+    parts: dict[Hashable, list[MachineStory]] = {}
+    for story in stories:
+        host_wait_causes: _Causes = ()
+        if compares_host_waits:
+            host_wait_causes = tuple(change.cause for change in story.changes if _waits_for_host(change))
+        reclaim_reasons = tuple(event.reason for event in reclaims_by_machine.get(story.key, ()))
+        reported = reported_causes.get(story.key) if reported_causes else None
+        parts.setdefault((host_wait_causes, reclaim_reasons, reported), []).append(story)
+    return parts
 
 
 def _group_timeline(group: _Group, providers: Mapping[ProviderKey, ProviderStory], run: Run) -> Timeline:
     """Return the timeline of a group, which is that of its first machine by name."""
     first = min(group.stories, key=lambda story: story.name)
     provider = providers.get(first.provider) if first.provider else None
+    # The causes of several machines may differ; those of a single machine need no comparison.
     causes_to_compare = group.simulated_causes if len(group.stories) > 1 else []
     return Timeline(
         namespace=first.namespace,
@@ -181,23 +203,26 @@ def _waits_for_host(change: Change) -> bool:
 
 
 def _activity_spans(story: MachineStory, causes_per_simulation: Sequence[_Causes]) -> Iterator[ActivitySpan]:
-    """Yield the activities of `story`, a group's first machine, in order of time.
+    """Yield the activities of a group of machines, in order of time. `story` is its first machine's history.
 
-    `causes_per_simulation` has, for each simulation of the group's machines, the cause of each change. If the
-    simulations differ in the cause of a change, the cause of `story` is shown as an example.
+    The machines have the same phase changes, but may come from several simulations. Each entry of
+    `causes_per_simulation` has one simulation's cause for each change.
     """
     changes = story.changes
     ends = [*(change.at for change in changes[1:]), story.end]
     for index, (change, end) in enumerate(zip(changes, ends, strict=False)):
-        if change.after is not None and end > change.at:  # `after` is None once the machine is deleted
-            activity = activity_of(change.after.value, change.decided_by)
-            # Show no cause for a usual join: its message only names the Node.
-            is_usual_join = activity in JOINING_OR_LENT and not _waits_for_host(change)
-            cause = "" if is_usual_join else short_cause(change, _provider_label_at(story, change.at))
-            if cause and any(causes[index] != _cause_text(change) for causes in causes_per_simulation):
-                meaning = f"{meaning_of(change.reason)}. " if change.reason else ""
-                cause = f"{meaning}For example, {story.name}: {cause}"
-            yield ActivitySpan(change.at, end, activity, cause)
+        is_lasting = end > change.at
+        if change.after is None or not is_lasting:  # `after` is None once the machine is deleted
+            continue
+        activity = activity_of(change.after.value, change.decided_by)
+        # Show no cause for a usual join: its message only names the Node.
+        is_usual_join = activity in JOINING_OR_LENT and not _waits_for_host(change)
+        cause = "" if is_usual_join else short_cause(change, _provider_label_at(story, change.at))
+        if cause and any(causes[index] != _cause_text(change) for causes in causes_per_simulation):
+            # The text does not fit all machines, so show it only as an example.
+            meaning = f"{meaning_of(change.reason)}. " if change.reason else ""
+            cause = f"{meaning}For example, {story.name}: {cause}"
+        yield ActivitySpan(change.at, end, activity, cause)
 
 
 def _provider_label_at(story: MachineStory, at: datetime) -> str:

@@ -111,7 +111,7 @@ class MemberWatches:
             (_members_stream(reference.api_version, reference.kind), namespace, reference.name)
             for reference in references
         ]
-        self._users.put(key, places)
+        self._users.put(key, places)  # the index from each member to the composites that use it
         # Forget since when a member's status has been stale, once no composite uses that member.
         self._stale = {
             place: since for place, since in self._stale.items() if self._users.keys_referring_to(place)

@@ -48,23 +48,25 @@ def with_stray_nodes_cordoned(context: CapiContext, plan: Plan) -> Plan:
 def _is_stray(context: CapiContext, node: NodeView) -> bool:
     """Whether a Node that names this machine needs a cordon.
 
-    If our CAPI Machine exists, only its own Node needs no cordon, and only while the Machine is wanted and
-    healthy. Without that Machine, the Node needs a cordon unless a user may have taken it over.
+    If our CAPI Machine exists, every Node needs a cordon, except the Node of a wanted and healthy Machine.
+    Without a CAPI Machine, the Node needs a cordon unless a user may have taken it over.
     """
     capi_machine = value_of(context.capi)
-    status = context.status
     if capi_machine is None:
         if isinstance(context.capi, Unknown) or context.cluster is None:
             return False  # the Machine is unreadable, or its Cluster is missing or unreadable
-        # A Node with a provider id may belong to a Machine that a user has taken over.
-        may_have_other_machine = bool(node.provider_id)
-        # If status still names the Node after the loan, a user may have taken over the Node itself.
-        outlasts_loan = (
-            not is_lent(status) and status.node_ref is not None and status.node_ref.uid == node.uid
-        )
-        return not may_have_other_machine and not outlasts_loan
+        return not _may_be_taken_over(context, node)
     is_wanted_and_healthy = (
         context.target.up and not capi_machine.metadata.deleting and not failure_of(context, capi_machine)
     )
     is_node_of_machine = context.joined_node is not None and context.joined_node.uid == node.uid
     return not (is_wanted_and_healthy and is_node_of_machine)
+
+
+def _may_be_taken_over(context: CapiContext, node: NodeView) -> bool:
+    """Whether a user may have taken over a Node of a machine that has no CAPI Machine any more."""
+    if node.provider_id:
+        return True  # the Node may belong to a CAPI Machine that the user manages now
+    # If status still names the Node after the loan, the user may have taken over the Node itself.
+    status = context.status
+    return not is_lent(status) and status.node_ref is not None and status.node_ref.uid == node.uid
