@@ -42,32 +42,38 @@ def wrap_into_rows(line: str, width: int) -> list[FoldedRow]:
     """
     if len(line.rstrip()) <= width:
         return [FoldedRow("", 0, len(line))]
-    # In a line of a table, wide gaps separate the columns. Any other line gets 0 here.
-    last_column = max((gap.end() for gap in _COLUMN.finditer(line)), default=0)
-    # Indent the later rows to the last column if it has at least half the width. Otherwise the whole last
-    # cell moves to a new row (`begins_narrow_cell`).
-    column_has_room = 0 < last_column <= width // 2
+    # In a line of a table, wide gaps separate the cells. Any other line gets None here.
+    last_cell_start = max((gap.end() for gap in _COLUMN.finditer(line)), default=None)
+    if last_cell_start is not None and last_cell_start <= width // 2:
+        # The last cell has at least half the width, so wrap its text within its own column.
+        return _fill_rows(line, width, indent=last_cell_start, break_at=None)
+    # The line has no cells, or its last cell is so narrow that the whole cell moves to a new row.
     line_indent = len(line) - len(line.lstrip())
-    indent = last_column if column_has_room else min(line_indent + _EXTRA_INDENT, width // 2)
+    indent = min(line_indent + _EXTRA_INDENT, width // 2)
+    return _fill_rows(line, width, indent=indent, break_at=last_cell_start)
+
+
+def _fill_rows(line: str, width: int, *, indent: int, break_at: int | None) -> list[FoldedRow]:
+    """Return the rows of a line, each filled with as many words as fit into `width` characters.
+
+    The rows after the first begin with up to `indent` blanks. The word at the position `break_at` begins a
+    new row even if it would fit. A row that ends inside a shell command gets a backslash.
+    """
     rows = list[FoldedRow]()
-    padding = ""
-    row_start = 0
-    row_end = 0
-    in_command = False
-    for part in _unbreakable_parts(line, width - indent):
-        backslash_width = len(_CONTINUED) if part.command_continues else 0
-        overflows = len(padding) + part.end - row_start + backslash_width > width
-        begins_narrow_cell = part.start == last_column and not column_has_room
-        row_has_text = row_end > row_start
-        if row_has_text and (overflows or begins_narrow_cell):
-            rows.append(FoldedRow(padding, row_start, row_end, _CONTINUED if in_command else ""))
-            # Indent the new row less if its first part would not fit otherwise.
-            spare_width = width - (part.end - part.start) - backslash_width
+    row = FoldedRow(before="", start=0, end=0)  # the row that is being filled
+    for part in _unbreakable_parts(line, room=width - indent):
+        backslash = _CONTINUED if part.command_continues else ""
+        width_with_part = len(row.before) + (part.end - row.start) + len(backslash)
+        row_has_text = row.end > row.start
+        if row_has_text and (width_with_part > width or part.start == break_at):
+            rows.append(row)
+            # Indent the new row less if the part would not fit otherwise.
+            spare_width = width - (part.end - part.start) - len(backslash)
             padding = " " * max(0, min(indent, spare_width))
-            row_start = part.start
-        row_end = part.end
-        in_command = part.command_continues
-    return [*rows, FoldedRow(padding, row_start, row_end)]
+            row = FoldedRow(padding, part.start, part.end, backslash)
+        else:
+            row = FoldedRow(row.before, row.start, part.end, backslash)
+    return [*rows, row]
 
 
 def wrapped_to_width(text: str, width: int) -> str:
@@ -80,7 +86,10 @@ def wrapped_to_width(text: str, width: int) -> str:
 
 
 def folded_comments(text: str, width: int) -> str:
-    """Return YAML with its comment lines wrapped to `width` characters. Other lines are unchanged."""
+    """Return YAML in which each line that begins with `# ` is wrapped to `width` characters.
+
+    All other lines are unchanged, including indented comments.
+    """
     lines = list[str]()
     for line in text.split("\n"):
         if line.startswith("# "):

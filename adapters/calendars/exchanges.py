@@ -55,7 +55,9 @@ def exchange_calendar(
             "years", f"{first:%Y}-{last:%Y}", f"{name} has no data for them: {error}"
         ) from error
     sessions = {row.Index.date(): tuple(_session_intervals(row)) for row in exchange.schedule.itertuples()}
-    sessions |= {day: sessions.get(day, ()) for day in days(start, end) if not first <= day <= last}
+    # `start` and `end` include the margin. The package omits closed days, so add those of the margin.
+    margin_days = (day for day in days(start, end) if not first <= day <= last)
+    sessions |= {day: sessions.get(day, ()) for day in margin_days}
     return ExchangeCalendar(
         name=exchange.name,
         source=f"exchange_calendars {exchange_calendars.__version__}",

@@ -21,7 +21,7 @@ def first_connection(connect: Callable[[], socket.socket], seconds: float) -> so
         TimeoutError: no attempt has ended after `seconds`.
     """
     results: queue.SimpleQueue[socket.socket | Exception] = queue.SimpleQueue()
-    first_to_finish = Lock()
+    first_to_finish = Lock()  # never released: only the first attempt to end, or else the timeout, gets it
 
     def attempt() -> None:
         """Connect once. Only the first attempt to end delivers its result; a later one closes its socket."""
@@ -41,6 +41,8 @@ def first_connection(connect: Callable[[], socket.socket], seconds: float) -> so
         try:
             result = results.get(timeout=min(_NEXT_ATTEMPT, seconds))
         except queue.Empty:
+            # Take the lock before giving up, so that late attempts close their sockets. If an attempt has
+            # just taken the lock, the next round gets its result.
             if time.monotonic() >= deadline and first_to_finish.acquire(blocking=False):
                 raise TimeoutError("timed out") from None
             continue

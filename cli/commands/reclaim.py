@@ -175,7 +175,7 @@ async def _request(
             raise FivespotError(
                 f"this cluster does not have the Node {node_name} of {key}; {remedy}"
             ) from error
-    if why := why_pods_stay(machine):
+    if why := why_pods_stay(machine):  # status says that the controller cannot reach the Node
         raise FivespotError(
             f"the request for {key} {'would wait' if dry_run else 'waits'} on the Node {node_name}, "
             f"which the controller cannot reach: {why}; {GIVE_BACK_BY_HAND_REMEDY}"
@@ -242,6 +242,18 @@ def release(
     exit_if_failed(outcomes)
 
 
+def _nothing_to_release(machine: MachineView) -> MachineResult:
+    """Return the result `unchanged` for a machine without a reclaim.
+
+    If the machine is out for its owner all the same, the text says that the owner still comes first.
+    """
+    owner_keeps = stored_need(machine, current_time()).keep_cause
+    is_out_for_owner = returns_by_itself(machine) or owner_keeps
+    owner_caveat = owner_first(machine) if is_out_for_owner else ""
+    text = f"has no reclaim: nothing to release{owner_caveat}"
+    return MachineResult(machine.metadata.key, "unchanged", text)
+
+
 async def _release(
     gateway: "Gateway", machine: MachineView, stored: Mapping[str, Any], *, dry_run: bool
 ) -> MachineResult:
@@ -249,17 +261,17 @@ async def _release(
 
     The annotation ends the hold, so that the schedule decides again. A machine without a reclaim is
     unchanged. `stored` is the raw ScheduledMachine; it shows if a tool such as Flux will undo the change.
+
+    The result's `text_if_blocked` is printed instead of its text in an outage of the controller. The text may
+    end with a sentence from `owner_first`, which says that the owner can still keep the Node closed.
     """
     from fivespot.adapters.kube.client.fleet import patch_machine  # noqa: PLC0415 - not for --help
 
     key = machine.metadata.key
     reclaim = reclaimed(machine)
     if reclaim is None:
-        owner_keeps = stored_need(machine, current_time()).keep_cause
-        is_out_for_owner = returns_by_itself(machine) or owner_keeps
-        # `owner_first` returns a sentence on how the owner keeps the Node closed.
-        owner_caveat = owner_first(machine) if is_out_for_owner else ""
-        return MachineResult(key, "unchanged", f"has no reclaim: nothing to release{owner_caveat}")
+        return _nothing_to_release(machine)
+    # `reclaim.release` is the annotation value that releases this particular reclaim.
     change = annotation_change(RECLAIM_RELEASE, reclaim.release, RECLAIM_FIELD_MANAGER)
     warning = undo_warning(stored, change)
     if dry_run:

@@ -125,7 +125,8 @@ class PageData:
         if live and status.phase:
             phase = f"{status.phase} for {first_name}" if has_several else status.phase
             lines.append(f"The cluster reports {phase}: {explained.waiting}")
-        if live and explained.node_report not in explained.waiting:  # do not repeat the previous line
+        # `waiting` says what the controller waits for. It may already quote the report about the Node.
+        if live and explained.node_report not in explained.waiting:
             lines.append(explained.node_report)
         steps = (
             (step.decider.value, one_line(step.text, _LONGEST_TEXT), step.decider is explained.target.decider)

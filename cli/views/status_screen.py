@@ -60,23 +60,18 @@ class StatusScreen:
         """
         text = Text("\n").join(as_text(overview, self._display_tz, self._scope, self._console.width))
         self._text = folded_text(text, terminal_width(self._console.file))
-        change = next(overview.next_changes(), None)
-        # If a machine waits for its owner, the time of the next change moves with the clock. Leave that time
-        # out of the comparison then, or each refresh would count as news.
-        comparable_change = (
-            (change.joins, change.machines) if change and overview.fleet.awaits_owners else change
-        )
-        facts = (overview.totals, overview.attention, overview.unchecked, comparable_change)
+        facts = _comparable_facts(overview)
         if self._live is not None:
             self._live.update(self._text, refresh=True)
-        elif facts == self._printed:
+        elif facts == self._printed:  # the same facts as at the previous call
             return
         elif self._output == "html":
             click.echo(page_of(overview, self._display_tz, self._scope))
         elif self._output == "json":
             echo_json(as_json(overview))
         else:
-            self._console.print(Text("\n" if self._printed else "") + self._text, soft_wrap=True)
+            gap_after_previous = Text("\n" if self._printed else "")
+            self._console.print(gap_after_previous + self._text, soft_wrap=True)
         self._printed = facts
 
     def show_failure(self, error: str) -> None:
@@ -87,3 +82,14 @@ class StatusScreen:
         elif message != self._printed:
             click.echo(message, err=True)
         self._printed = message
+
+
+def _comparable_facts(overview: Overview) -> tuple[object, ...]:
+    """Return the parts of an overview whose change is a reason for `--watch` to print the status again."""
+    facts = (overview.totals, overview.attention, overview.unchecked)
+    next_change = next(overview.next_changes(), None)  # the machines that join or leave next, and when
+    if next_change and overview.fleet.awaits_owners:
+        # While a machine waits for its owner, the predicted time moves with the clock. Omit that time, or
+        # each refresh would print the status again.
+        return (*facts, (next_change.joins, next_change.machines))
+    return (*facts, next_change)

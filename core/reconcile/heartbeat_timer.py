@@ -31,24 +31,31 @@ class HeartbeatTimer:
     def measure(self, node: Known[NodeView], monotonic: float) -> HeartbeatAge:
         """Record the agent's heartbeat annotation on the Node, and return for how long it has been unchanged.
 
-        The decision recognises a silent agent by this age. It is measured on the controller's `monotonic`
-        clock, because the host's clock may be wrong. While the Node cannot be read, return the length of that
-        outage instead. The heartbeat does not age during an outage, because the agent may be unable to write.
+        The decision recognises a silent agent by this age. `monotonic` is the present time on the
+        controller's monotonic clock, because the host's clock may be wrong. While the Node cannot be read,
+        the returned age is the length of that outage instead.
         """
         if isinstance(node, Unknown):
             return self._measure_outage(monotonic)
-        if self._unread_since is not None:
-            outage_seconds = monotonic - self._unread_since
-            self._heartbeat_seen_at += outage_seconds
-            self._first_at = None  # `repeated_for` starts again after an outage
-            self._unread_since = None
+        self._end_outage(monotonic)
         view = value_of(node)
-        is_new = self._record_heartbeat(view, monotonic)
+        heartbeat_changed = self._record_heartbeat(view, monotonic)
+        self._record_unwatched_triggers(view, heartbeat_changed=heartbeat_changed)
         return HeartbeatAge(
             age=timedelta(seconds=monotonic - self._heartbeat_seen_at),
-            renewed=self._renewed,
-            repeated_for=self._repeated_for(view, arrived=is_new),
+            renewed=self._renewed,  # whether this process has seen the agent replace its heartbeat
+            repeated_for=self._time_with_same_triggers(),
         )
+
+    def _end_outage(self, monotonic: float) -> None:
+        """Record that the Node can be read again. Do nothing if it could be read the last time, too."""
+        if self._unread_since is None:
+            return
+        # The heartbeat must not age during the outage, because the agent may have been unable to write.
+        outage_seconds = monotonic - self._unread_since
+        self._heartbeat_seen_at += outage_seconds
+        self._first_at = None  # restart the count of how long the agent has reported the same triggers
+        self._unread_since = None
 
     def _measure_outage(self, monotonic: float) -> HeartbeatAge:
         """Record that the Node cannot be read, and return for how long that has lasted."""
@@ -60,7 +67,8 @@ class HeartbeatTimer:
     def _record_heartbeat(self, node: NodeView | None, monotonic: float) -> bool:
         """Record the Node's heartbeat, and when it was first seen. Without a Node, forget it.
 
-        Return whether the heartbeat replaces another value that this process has seen.
+        Return whether the heartbeat has changed. The first value that this process sees on a Node does not
+        count as a change, because that value may be old.
         """
         if node is None:
             self._value = None
@@ -74,24 +82,25 @@ class HeartbeatTimer:
         self._heartbeat_seen_at = monotonic
         return self._renewed
 
-    def _repeated_for(self, node: NodeView | None, *, arrived: bool) -> timedelta:
-        """Return for how long the set of triggers that the agent's heartbeats omit has stayed the same.
+    def _record_unwatched_triggers(self, node: NodeView | None, *, heartbeat_changed: bool) -> None:
+        """Record the triggers that the agent's heartbeat does not list as watched, and since when.
 
-        A heartbeat lists the triggers that the agent watches. If a trigger stays omitted for long, the agent
-        does not support it. The time restarts when the annotations that configure the agent (`setup`) change.
-        `arrived` says that the heartbeat is new in this observation.
+        `_first_at` is when the first heartbeat with this same set of unwatched triggers arrived. If a trigger
+        stays unwatched for long, the agent does not support it.
         """
-        setup = tuple(map(node.annotations.get, _TRIGGER_ANNOTATIONS)) if node else ()
-        ignored = unwatched_triggers_of(TRIGGERS, node) if node else ()
-        # `_first_at` and `_heartbeat_seen_at` are when the first and the latest heartbeat with that set came.
-        if setup != self._setup:
-            self._first_at = None
-        elif arrived and (self._first_at is None or ignored != self._ignored):
+        agent_config = tuple(map(node.annotations.get, _TRIGGER_ANNOTATIONS)) if node else ()
+        unwatched = unwatched_triggers_of(TRIGGERS, node) if node else ()
+        config_changed = agent_config != self._setup
+        unwatched_changed = unwatched != self._ignored
+        if config_changed:
+            self._first_at = None  # only a later heartbeat can reflect the new configuration
+        elif heartbeat_changed and (self._first_at is None or unwatched_changed):
             self._first_at = self._heartbeat_seen_at
-        self._setup = setup
-        self._ignored = ignored
-        return (
-            timedelta()
-            if self._first_at is None
-            else timedelta(seconds=self._heartbeat_seen_at - self._first_at)
-        )
+        self._setup = agent_config
+        self._ignored = unwatched
+
+    def _time_with_same_triggers(self) -> timedelta:
+        """Return the time from the first to the latest heartbeat that has reported the present triggers."""
+        if self._first_at is None:
+            return timedelta()
+        return timedelta(seconds=self._heartbeat_seen_at - self._first_at)

@@ -5,6 +5,7 @@ no view edits a message. So machines share a message only if each has exactly th
 summary, which is made from the reason and from fields of the machine.
 """
 
+from collections import Counter
 from collections.abc import Callable, Hashable, Iterable, Sequence
 from typing import Final, NamedTuple, TypeVar
 
@@ -84,31 +85,31 @@ def grouped(items: Iterable[T], key: Callable[[T], K]) -> dict[K, list[T]]:
 def statements(remarks: Sequence[MachineMessage], reason: str) -> list[Statement]:
     """Group the machines' messages about one condition reason, so that a report prints each text once.
 
-    Equal messages share a statement. Different messages with the same summary share one if there are more
-    than a few; its text is then that summary. Each message is in exactly one statement, in order.
+    Machines with an equal message share a Statement with that message. A message that only one machine has
+    gets its own Statement, unless many such messages have the same summary: then those machines share a
+    Statement with that summary.
     """
-    # The message of a trouble has details that its summary lacks, so up to `MAX_LISTED_SINGLY` such messages
-    # keep their own lines. A routine or reclaim message adds only names, so the summary replaces even two.
-    has_details = (
-        reasons.row_of(reason).severity is not reasons.ReasonSeverity.ROUTINE
-        and reason not in _RECLAIM_REASONS
+    message_counts = Counter(remark.message for remark in remarks)
+    unique_messages_per_summary = Counter(
+        remark.summary for remark in remarks if message_counts[remark.message] == 1
     )
-    max_separate_lines = MAX_LISTED_SINGLY if has_details else 1
-    by_message = grouped(remarks, lambda each: each.message)
-    # The messages that only one machine has, grouped by their summary.
-    unique_by_summary = grouped(
-        (same[0] for same in by_message.values() if len(same) == 1), lambda each: each.summary
-    )
+    max_separate_lines = _max_separate_lines(reason)
 
     def text(remark: MachineMessage) -> str:
-        """Return the summary if the message is unique, but its summary is frequent; else the message."""
-        is_summed_up = (
-            len(by_message[remark.message]) == 1
-            and len(unique_by_summary[remark.summary]) > max_separate_lines
-        )
-        return remark.summary if is_summed_up else remark.message
+        """Return the text of the machine's Statement: its own message, or the summary."""
+        is_unique = message_counts[remark.message] == 1
+        has_many_alike = unique_messages_per_summary[remark.summary] > max_separate_lines
+        return remark.summary if is_unique and has_many_alike else remark.message
 
     return [Statement(shared_text, group) for shared_text, group in grouped(remarks, text).items()]
+
+
+def _max_separate_lines(reason: str) -> int:
+    """Return how many different messages of a reason a report prints before their summary replaces them."""
+    is_routine = reasons.row_of(reason).severity is reasons.ReasonSeverity.ROUTINE
+    if is_routine or reason in _RECLAIM_REASONS:
+        return 1  # these messages add only names to their summary, so the summary loses little
+    return MAX_LISTED_SINGLY  # the message of a trouble has details that its summary lacks
 
 
 def meaning_of(reason: str) -> str:

@@ -157,7 +157,8 @@ class Queue(Generic[K]):
                 order = order[::-1]
         key = self._peek(order, min_busy_workers)
         if key is not None:
-            # Record the key's flow (tenant and urgency class), which spare workers now skip.
+            # Record the key's flow: its tenant and its class of urgency. While this key is processed, spare
+            # workers skip the other keys of that flow, because keys of one flow tend to hang alike.
             self._processing[key] = _flow(self._tenant(key), self._ready[key])
             self._leave_lane(key)
             self._drop_appointments(key)

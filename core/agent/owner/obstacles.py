@@ -155,47 +155,62 @@ def _session_warnings(desk: Desk) -> Iterator[str]:
     """Yield a warning for each session whose screen lock the agent may never see.
 
     With `onUnlock`, such a session keeps the host from being lent, or its unlock does not give the host back.
-    `desk.waits_for_absence` means that a loan waits for the owner's absence (`awayFor`).
     """
+    for session in desk.sessions:
+        if session.is_console and sign_of_use(session, desk.sessions) is not None:
+            yield _console_warning(desk, session.uid)
+        else:
+            yield from _screen_lock_warning(desk, session)
+
+
+def _console_warning(desk: Desk, uid: int) -> str:
+    """Return the warning about a login at the text console, which has no screen lock."""
+    effect = (
+        "is not lent before that user logs out" if desk.waits_for_absence else "stays lent under that user"
+    )
+    return (
+        f"uid {uid} is logged in at the text console, so the host {effect}, "
+        f"unless a desktop that was started there reports a lock; {_PAGE}"
+    )
+
+
+def _screen_lock_warning(desk: Desk, session: Session) -> Iterator[str]:
+    """Yield one warning if the session never locks by itself, or may not report its lock to logind."""
     consequence = (
         "the host is lent only after a logout"
-        if desk.waits_for_absence
+        if desk.waits_for_absence  # the machine has `awayFor`
         else "an unlock does not give the host back"
     )
-    # These screen lockers do not report their lock to logind, unless a second program does it for them.
-    silent_lockers = [
-        locker
-        for process, locker, reporter in _SILENT_LOCKERS
-        if process in desk.programs and reporter not in desk.programs
-    ]
-    for session in desk.sessions:
-        may_be_in_use = sign_of_use(session, desk.sessions) is not None
-        desktop = f"the desktop of uid {session.uid}"
-        times = desk.gnome_idle_times.get(session.uid)
-        if may_be_in_use and session.is_console:
-            until = (
-                "is not lent before that user logs out"
-                if desk.waits_for_absence
-                else "stays lent under that user"
-            )
-            yield (
-                f"uid {session.uid} is logged in at the text console, so the host {until}, "
-                f"unless a desktop that was started there reports a lock; {_PAGE}"
-            )
-        elif session.is_desktop and not session.has_ended and times is not None and times.lock is None:
-            yield (
-                f"{desktop} does not lock by itself; unless its user locks it, {consequence}; "
-                "turn on Blank Screen and Automatic Screen Lock in GNOME's settings"
-            )
-        elif not may_be_in_use:
-            continue
-        elif silent_lockers:
-            yield f"{silent_lockers[0]} does not tell logind of its lock, so {consequence}; {_PAGE}"
-        elif not _LOCK_REPORTERS.intersection(desk.programs):
-            yield (
-                f"{desktop} reports no lock now; lock it, and repeat this command over SSH: "
-                f"if this warning stays, {consequence}; {_PAGE}"
-            )
+    desktop = f"the desktop of uid {session.uid}"
+    gnome_times = desk.gnome_idle_times.get(session.uid)
+    never_locks_when_idle = gnome_times is not None and gnome_times.lock is None
+    if session.is_desktop and not session.has_ended and never_locks_when_idle:
+        yield (
+            f"{desktop} does not lock by itself; unless its user locks it, {consequence}; "
+            "turn on Blank Screen and Automatic Screen Lock in GNOME's settings"
+        )
+        return
+    if sign_of_use(session, desk.sessions) is None:
+        return  # the agent already sees that the session is not in use
+    if locker := _silent_locker(desk.programs):
+        yield f"{locker} does not tell logind of its lock, so {consequence}; {_PAGE}"
+    elif not _LOCK_REPORTERS.intersection(desk.programs):  # no program that is known to report a lock runs
+        yield (
+            f"{desktop} reports no lock now; lock it, and repeat this command over SSH: "
+            f"if this warning stays, {consequence}; {_PAGE}"
+        )
+
+
+def _silent_locker(programs: Collection[str]) -> str | None:
+    """Return the name of a screen locker in use that does not report its lock to logind; else None.
+
+    `programs` has the names of the running processes. `process` shows that its locker is in use. `reporter`
+    is a second program that would report the lock on behalf of the locker.
+    """
+    for process, locker, reporter in _SILENT_LOCKERS:
+        if process in programs and reporter not in programs:
+            return locker
+    return None
 
 
 def _remote_desktop_warnings(desk: Desk) -> Iterator[str]:
@@ -225,18 +240,11 @@ def _sleep_warnings(desk: Desk) -> Iterator[str]:
     node = desk.node
     if node is None:
         return
-    for uid, times in desk.gnome_idle_times.items():
-        if times is None:
-            yield f"GNOME's settings of uid {uid} cannot be read, so its idle times are unknown; use sudo"
-        elif times.suspend is not None and not node.wants_timer:
-            is_greeter = not any(session.uid == uid and session.is_of_person for session in desk.sessions)
-            # With `onUnlock`, a person counts as away only from the screen lock on. Otherwise, and at the
-            # login screen, the absence counts from the last input: after 0 seconds.
-            waits_for_lock = desk.on_unlock and not is_greeter
-            lock_after = times.lock if waits_for_lock else 0
-            yield from _idle_suspend_warnings(node, times.suspend, lock_after)
-    is_asked_to_stay_awake = lock_end(node) is not None
-    if desk.why_sleep_is_needed is not None and (node.wants_timer or is_asked_to_stay_awake):
+    yield from _gnome_suspend_warnings(desk, node)
+    # The Node may ask for a timer that wakes the host (`wants_timer`), or for a lock that blocks its sleep.
+    wants_sleep_lock = lock_end(node) is not None
+    # `why_sleep_is_needed` is set if the lid or the battery forbids such a lock.
+    if desk.why_sleep_is_needed is not None and (node.wants_timer or wants_sleep_lock):
         yield f"the host is not kept awake now, because {NEEDED_BECAUSE[desk.why_sleep_is_needed]}"
     if desk.autosuspend_ignores_lock and (node.wants_timer or node.awake_until is not None):
         yield (
@@ -250,12 +258,28 @@ def _sleep_warnings(desk: Desk) -> Iterator[str]:
         yield f"systemd has no timer for {WAKE_UP.path}; check that the agent runs, and read its log"
 
 
-def _idle_suspend_warnings(node: NodeState, suspend_after: int, lock_after: int | None) -> Iterator[str]:
+def _gnome_suspend_warnings(desk: Desk, node: NodeState) -> Iterator[str]:
+    """Yield the warnings about each running GNOME that suspends an idle host, or has unreadable settings.
+
+    A suspend needs no warning here if the Node asks for a timer that wakes the host.
+    """
+    for uid, times in desk.gnome_idle_times.items():
+        if times is None:
+            yield f"GNOME's settings of uid {uid} cannot be read, so its idle times are unknown; use sudo"
+        elif times.suspend is not None and not node.wants_timer:
+            # A GNOME without the session of a person shows the login screen.
+            is_of_person = any(session.uid == uid and session.is_of_person for session in desk.sessions)
+            # With `onUnlock`, a person's absence begins at the screen lock. Otherwise, and at the login
+            # screen, the absence begins 0 seconds after the last input.
+            absent_after = times.lock if desk.on_unlock and is_of_person else 0
+            yield from _idle_suspend_warnings(node, times.suspend, absent_after)
+
+
+def _idle_suspend_warnings(node: NodeState, suspend_after: int, absent_after: int | None) -> Iterator[str]:
     """Yield the warnings about GNOME's idle suspend, for a host without a wake-up timer.
 
-    GNOME suspends the host after `suspend_after` seconds without input, and locks the screen after
-    `lock_after` (None: never). The absence that `awayFor` demands begins with that lock; if it needs no
-    lock, `lock_after` is 0.
+    Both times are seconds without input. After `suspend_after`, GNOME suspends the host. After
+    `absent_after`, the agent begins to count the absence that `awayFor` demands; None means never.
     """
     it_suspends = f"GNOME suspends this host after {_duration_text(suspend_after)} without input"
     is_lent_without_keep_awake = not node.closed and node.awake_until is None
@@ -263,8 +287,8 @@ def _idle_suspend_warnings(node: NodeState, suspend_after: int, lock_after: int 
         yield f"{it_suspends}, also under its pods; set {KEEP_AWAKE.path}"
     if node.is_plain:  # `wakeUp` is for a Node that stays registered between loans
         yield f"{it_suspends}, and the Node names no time to wake it for a loan; set {WAKE_UP.path}"
-    if node.away_for is not None and lock_after is not None:
-        lent_after = lock_after + needed_absence(node.away_for.seconds)
+    if node.away_for is not None and absent_after is not None:
+        lent_after = absent_after + needed_absence(node.away_for.seconds)
         if lent_after >= suspend_after:
             duration = _duration_text(lent_after)
             yield f"{it_suspends}, but it is lent only after {duration}; shorten {AWAY_FOR.path}"

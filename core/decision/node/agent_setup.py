@@ -26,30 +26,30 @@ from fivespot.core.protocol.node_metadata import is_labelled
 def set_up_agent(context: ReconcileContext, node: NodeView) -> tuple[Action, ...]:
     """Return the next actions on the agent's ConfigMap and on the Node; empty if both match the spec.
 
-    The Node has the label that starts the agent, and an annotation with a copy of the configuration. One
-    request writes both, after the ConfigMap matches the spec. So a new agent finds its ConfigMap. And when
-    the agent is removed, the label stays until the ConfigMap is deleted, as a sign that this is still to do.
+    The Node gets a label that starts the agent, and an annotation with a copy of the configuration. One
+    request writes both, but only after the ConfigMap matches the spec. So a new agent finds its ConfigMap,
+    and the label of a removed agent stays until its ConfigMap is deleted.
 
     If the ConfigMap cannot be read or written, the label stays as it is. The annotation is still written,
     because an agent that reads the annotation needs no ConfigMap.
     """
     spec = context.machine.spec
-    config_map = context.obs.agent_config
-    failure = context.obs.failure
     if spec is None:
         return ()
-    text = agent_file(spec, comments=False) if spec.has_agent else None
-    labelled = is_labelled(node.labels)
+    annotation = agent_file(spec, comments=False) if spec.has_agent else None  # None removes the annotation
+    has_label = is_labelled(node.labels)
+    config_map = context.obs.agent_config
     if isinstance(config_map, Unknown):
-        return _label_steps(node, agent=labelled, config=text)
-    config_map_steps = (
-        _config_map_steps(spec, node, value_of(config_map)) if spec.has_agent or labelled else ()
-    )
+        return _label_steps(node, agent=has_label, config=annotation)
+    # If no agent is wanted, only the label shows that a ConfigMap may be left to delete.
+    manages_config_map = spec.has_agent or has_label
+    config_map_steps = _config_map_steps(spec, node, value_of(config_map)) if manages_config_map else ()
     if not config_map_steps:
-        return _label_steps(node, agent=spec.has_agent, config=text)
-    config_map_failed = failure is not None and failure.of_agent
-    if config_map_failed:
-        return (*config_map_steps, *_label_steps(node, agent=labelled, config=text))
+        return _label_steps(node, agent=spec.has_agent, config=annotation)
+    failure = context.obs.failure
+    agent_setup_has_failed = failure is not None and failure.of_agent
+    if agent_setup_has_failed:  # retry the ConfigMap, but do not let the annotation wait for it
+        return (*config_map_steps, *_label_steps(node, agent=has_label, config=annotation))
     return config_map_steps
 
 
@@ -64,7 +64,11 @@ def withdraw_agent_config(node: NodeView) -> tuple[LabelNode, ...]:
 def _config_map_steps(
     spec: ScheduledMachineSpec, node: NodeView, existing: AgentConfigView | None
 ) -> tuple[Action, ...]:
-    """Return the action that writes or deletes the agent's ConfigMap; none if `existing` matches the spec."""
+    """Return the action that writes or deletes the agent's ConfigMap; empty if that matches the spec.
+
+    `existing` is the ConfigMap in the cluster. It has the agent's configuration as `text`, and a second key
+    for the service `owner-first`.
+    """
     if not spec.has_agent:
         return () if existing is None else (DeleteAgentConfig(node=node.name, uid=existing.uid),)
     text = agent_file(spec)
@@ -72,7 +76,7 @@ def _config_map_steps(
     if (
         existing is not None
         and (existing.text, existing.node_uid) == (text, node.uid)
-        and existing.owner_first in {None, owner_first}  # None: that key was not read
+        and existing.owner_first in {None, owner_first}  # None: the key was not read, so it is not compared
     ):
         return ()
     return (WriteAgentConfig(node=node.name, node_uid=node.uid, text=text, owner_first=owner_first),)

@@ -55,38 +55,44 @@ def with_upkeep(context: ReconcileContext, plan: Plan) -> Plan:
     if (node := context.joined_node) is None:
         # Without a Node, only status can be updated. The plan of a removal is left as it is.
         return plan if plan.closes_node else attrs.evolve(plan, taints=_taints_without_node(context))
-    planned = actions_in(plan.groups)
-    if any(map(_ends_loan, planned)):
+    if any(map(_ends_loan, actions_in(plan.groups))):
         return plan
     # With `keepAwake`, a label on the Node makes the agent block the host's sleep (the sleep lock).
     sleep_lock_actions, renew_lock_at = awake_upkeep(context)
     if context.loan_goes_on and context.is_due_back_now:
         # The owner waits for the host, so skip the upkeep. At most the sleep lock is renewed.
         return _with_actions(plan, sleep_lock_actions, renew_lock_at)
-    recorded = applied_taints(node.annotations)  # the taints that we have set
     notice = leave_notice_of(context)  # the advance warning that the loan will end
-    taints = _taint_plan(context, node, notice, closes=plan.closes_node)
+    taint_plan = _taint_plan(context, node, notice, closes=plan.closes_node)
     labelling, relabel_at = _label_actions(context, node, notice, closes=plan.closes_node)
-    begins_removal = plan.shutdown is not None and context.status.shutdown is None
     actions: tuple[Action, ...]
-    if begins_removal or any(isinstance(action, ChangeNode | Cordon) for action in planned):
-        actions = ()  # the removal or the plan's own patch comes first; the next reconcile does the upkeep
+    if _goes_before_upkeep(context, plan):
+        actions = ()  # the next reconcile does the upkeep
     elif context.paused_by is not None:
         actions = labelling  # during a pause, only the labels that count the loan's hours left are updated
     else:
-        actions = _node_patches(context, node, taints, labelling, closes=plan.closes_node)
+        actions = _node_patches(context, node, taint_plan, labelling, closes=plan.closes_node)
+    our_taints = applied_taints(node.annotations)
     events = plan.events
     if context.loan_goes_on:
-        events += notice_events(context, notice, node, recorded)
+        events += notice_events(context, notice, node, our_taints)
     if not plan.closes_node:
         events += lifted_cordon_events(context, node)
-    taint_at = (notice.taint_at,) if notice is not None and notice.taint_at is not None else ()
+    notice_taint_at = (notice.taint_at,) if notice is not None and notice.taint_at is not None else ()
     return _with_actions(
         plan,
-        (*actions, *sleep_lock_actions),
-        (*renew_lock_at, *relabel_at, *taint_at),
-        taints=_taints_status(context, recorded, taints),
+        actions=(*actions, *sleep_lock_actions),
+        requeue_times=(*renew_lock_at, *relabel_at, *notice_taint_at),
+        taints=_taints_status(context, our_taints, taint_plan),
         events=events,
+    )
+
+
+def _goes_before_upkeep(context: ReconcileContext, plan: Plan) -> bool:
+    """Whether the plan begins a removal or patches the Node itself. The upkeep then has to wait."""
+    begins_removal = plan.shutdown is not None and context.status.shutdown is None
+    return begins_removal or any(
+        isinstance(action, ChangeNode | Cordon) for action in actions_in(plan.groups)
     )
 
 
@@ -112,8 +118,8 @@ def _node_patches(
     actions.extend(set_up_agent(context, node))
     if actions:
         return tuple(actions)
-    # The admission policy of an older 5-Spot refuses the patch that caps `kept-until`. So send that patch
-    # only when no other action is left.
+    # The last patch shortens a keep of more than a week. The admission policy of an older 5-Spot refuses that
+    # patch, so send it only when no other action is left.
     return _cap_kept_until(context, node)
 
 
@@ -194,13 +200,13 @@ def _taint_plan(
     NoExecute taint. Return None if the spec is invalid, or if no taint is wanted and none is ours to remove.
     """
     spec = context.machine.spec
-    recorded = applied_taints(node.annotations)
     if spec is None:
         return None
-    # A Node that already has the taint `leaving` keeps it throughout the removal.
-    leaving = notice_taints(notice, context.now, kept=recorded if closes else ())
-    of_spec = _harmless_in_drain(spec.node_taints, node) if closes else spec.node_taints
-    wanted = of_spec + leaving + agent_taints(context) + memory_taints(context)
+    recorded = applied_taints(node.annotations)  # the annotation APPLIED_TAINTS lists the taints that we set
+    # The notice adds the taint `leaving` when that is due. During a removal, `kept` keeps it on the Node.
+    from_notice = notice_taints(notice, context.now, kept=recorded if closes else ())
+    from_spec = _harmless_in_drain(spec.node_taints, node) if closes else spec.node_taints
+    wanted = from_spec + from_notice + agent_taints(context) + memory_taints(context)
     # The taint `agent-not-ready` counts as ours even if the kubelet has set it at start-up.
     ours = with_startup_taint(recorded, node)
     if not wanted and not ours and APPLIED_TAINTS not in node.annotations:

@@ -83,24 +83,21 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
     # A request reclaims only a lent host. On a closed Node, it only ends pods (`pods.must_end_now`).
     request = reclaims.request_on(node) if lent_since is not None else None
     accepted_request = request if reclaims.accepts_request(machine) else None
-    untainted = node is not None and not has_closed_taint(node)
-    opened_by_us = untainted and node is not None and keys.LENT_SINCE.value_on(node) is not None
-    is_unrecorded_loan = opened_by_us and may_lack_record(status)
-    open_by_status = is_lent(status) and lent_since is not None and (node is None or untainted)
-    is_open = opened_by_us or open_by_status
     host_report = owner_facts(obs, node, lent_since, now, policy)
-    # `facts_of` needs `is_open` if the provider has never answered: only an open Node then stays lent.
     verdict, schedule_status, facts = targets.facts_of(
-        obs, now, policy, accepted_request, begun=is_unrecorded_loan, lent=is_open, host=host_report
+        obs,
+        now,
+        policy,
+        accepted_request,
+        begun=_is_opened_by_us(node) and may_lack_record(status),  # a loan that status has not recorded
+        # If the provider has never answered, only an open Node stays lent.
+        lent=_is_open(machine, node, lent_since),
+        host=host_report,
     )
     if lent_since is None:
         # If the provider's answer has expired, status blames the closed Node on the provider, not the owner.
         facts = without_owner_wait_if_expired(facts, verdict)
     target = targets.target_of(facts)
-    should_be_lent = target.up
-    removal = None if should_be_lent else status.shutdown
-    draining = removal is not None and node is not None and has_closed_node(removal, node)
-    should_have_our_taint = lent_since is None or draining
     is_node_forbidden = node is None and isinstance(obs.node, Present)
     return PlainContext(
         obs=obs,
@@ -117,8 +114,40 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
         request=request,
         paused_by=PAUSED_ITSELF if CAPI_PAUSED_ANNOTATION in machine.metadata.annotations else None,
         lent_since=lent_since,
-        taint_was_removed=untainted and should_have_our_taint,
+        taint_was_removed=_was_taint_removed(machine, node, lent_since, should_be_lent=target.up),
     )
+
+
+def _is_opened_by_us(node: NodeView | None) -> bool:
+    """Whether the Node shows that 5-Spot has opened it: it has `lent-since`, and lacks the closed taint."""
+    return node is not None and not has_closed_taint(node) and keys.LENT_SINCE.value_on(node) is not None
+
+
+def _is_open(machine: MachineView, node: NodeView | None, lent_since: datetime | None) -> bool:
+    """Whether the Node is open for a loan, as the Node itself or the machine's status shows.
+
+    `node` is None if the Node is unavailable to the machine. `lent_since` is None without a loan.
+    """
+    if node is not None and has_closed_taint(node):
+        return False
+    return _is_opened_by_us(node) or (is_lent(machine.status) and lent_since is not None)
+
+
+def _was_taint_removed(
+    machine: MachineView, node: NodeView | None, lent_since: datetime | None, *, should_be_lent: bool
+) -> bool:
+    """Whether the Node lacks the closed taint although it should have it.
+
+    The Node should have the taint without a loan (`lent_since` is None), and once a removal has closed it.
+    """
+    if node is None or has_closed_taint(node):
+        return False
+    if lent_since is None:
+        return True
+    if should_be_lent:  # this target cancels any removal
+        return False
+    removal = machine.status.shutdown
+    return removal is not None and has_closed_node(removal, node)
 
 
 def _node_if_permitted(machine: MachineView, found: Known[NodeView]) -> NodeView | None:
@@ -133,21 +162,19 @@ def _lent_since(obs: Observation, our_node: NodeView | None, now: datetime) -> d
     A Node that is already open when we first see it counts as lent from that moment. `our_node` is the
     observed Node if the machine may touch it; else None.
     """
-    stored = obs.machine.status.lent_since
-    observed = value_of(obs.node)
+    since_in_status = obs.machine.status.lent_since
     if isinstance(obs.node, Unknown):
-        return stored
+        return since_in_status
+    observed = value_of(obs.node)
     if observed is None or _is_back_with_owner(obs.machine, observed):
         return None
     if our_node is not None:
-        return keys.LENT_SINCE.value_on(our_node) or stored or now.replace(microsecond=0)
-    # The machine may no longer touch the open Node, for example because its consent label was removed.
-    # The owner still lacks the host, so status keeps the loan, unless another machine has taken over.
-    is_claimed_by_other = observed.annotations.get(CLAIMED_BY_ANNOTATION) not in {
-        None,
-        obs.machine.metadata.key,
-    }
-    return None if is_claimed_by_other else stored
+        return keys.LENT_SINCE.value_on(our_node) or since_in_status or now.replace(microsecond=0)
+    # The Node is open, but the machine has lost the permission to touch it, as when its consent label is
+    # removed. The owner still lacks the host, so the loan goes on, unless another machine has taken it over.
+    claimed_by = observed.annotations.get(CLAIMED_BY_ANNOTATION)
+    is_claimed_by_other = claimed_by is not None and claimed_by != obs.machine.metadata.key
+    return None if is_claimed_by_other else since_in_status
 
 
 def _is_back_with_owner(machine: MachineView, node: NodeView) -> bool:

@@ -111,28 +111,36 @@ def _keeps_ignoring_trigger(inputs: _RuleInputs) -> bool:
     removal = inputs.obs.machine.status.shutdown
     is_closing_for_owner = removal is not None and removal.cause == Decider.OWNER.value
     if is_closing_for_owner:
-        # Do not check again whether a trigger is overdue: a restart of the controller resets the time that
-        # `is_overdue` gets, and that must not cancel the removal.
+        # The removal has begun, so skip the check below. A restart of the controller resets `repeated_for`:
+        # no trigger would be overdue then, and the removal would be cancelled.
         return True
-    beat = inputs.obs.heartbeat
+    beat = inputs.obs.heartbeat  # `repeated_for` is how long the agent has reported the same triggers
     return beat is not None and any(
         is_overdue(trigger, spec, inputs.node, beat.repeated_for) for trigger in ignored
     )
 
 
 def _keeps_draining(inputs: _RuleInputs) -> bool:
-    """Whether the drain continues: only a fresh report that the owner is away cancels it."""
+    """Whether the drain continues: only a fresh report that the owner is away cancels it.
+
+    The report is the agent's heartbeat. It must be recent, and must not be older than the removal.
+    """
     beat = inputs.obs.heartbeat
-    removal = inputs.obs.machine.status.shutdown
-    # Unless this process has seen the heartbeat change (`renewed`), the heartbeat may be older than `age`.
-    if not inputs.away or beat is None or not beat.renewed or beat.age >= _AGENT_REPLY_LIFETIME:
+    if not inputs.away or beat is None:
         return True
-    # Undo any change of the wall clock during the removal, to compare this time with `started_at`.
+    # `age` counts from when this process first saw the heartbeat. That is the heartbeat's true age only if
+    # this process has seen it replace an earlier heartbeat (`renewed`).
+    is_recent = beat.renewed and beat.age < _AGENT_REPLY_LIFETIME
+    if not is_recent:
+        return True
+    # `clock_set_by` is how far the wall clock has jumped since the removal began. Subtracting it makes
+    # `reported_at` comparable with `started_at`.
     reported_at = inputs.now - inputs.obs.clock_set_by - beat.age
-    if removal is None:  # as during a pause, in which no removal starts
+    removal = inputs.obs.machine.status.shutdown
+    if removal is None:  # status records no removal, as during a pause; so any recent report counts
         return False
-    # A report from before the start of the removal does not cancel the removal.
-    return removal.started_at is None or reported_at < removal.started_at
+    reported_during_removal = removal.started_at is not None and reported_at >= removal.started_at
+    return not reported_during_removal
 
 
 _OWNER_WAITS: Final[Mapping[_State, Callable[[_RuleInputs], bool]]] = {
@@ -148,32 +156,42 @@ def owner_facts(
 ) -> HostReport:
     """Return what the Node's annotations and its agent report about the owner.
 
-    `since` is when the loan began; None if the host is not lent.
+    The report has the end of the owner's keep, or else whether `spec.reclaim.awayFor` keeps the Node closed.
 
-    The report has the end of the owner's keep, whether `spec.reclaim.awayFor` keeps the Node closed and why,
-    and when to check again. `node` is None if the Node is absent or unreadable. For an unreadable Node, the
-    report is rebuilt from the machine's status.
+    `since` is when the loan began; None if the host is not lent. `node` is None if the Node is absent or
+    unreadable. For an unreadable Node, the report is rebuilt from the machine's status.
     """
     machine = obs.machine
-    away_for = obs.machine.intent.away_for
     if node is None:
         return last_report(machine, now) if isinstance(obs.node, Unknown) else EMPTY_HOST_REPORT
-    if (kept_until := _kept_until(machine, node, now)) is not None or away_for is None:
-        return HostReport(kept_until, is_read=True)
+    if (kept_until := _kept_until(machine, node, now)) is not None:
+        return HostReport(kept_until=kept_until, is_read=True)
+    if (away_for := machine.intent.away_for) is None:
+        return HostReport(is_read=True)
     state = _state_of(machine, node, since)
     reply = _valid_reply(machine, node, now)
     away = reply is not None and reply.is_away
-    opening_deadline = None
-    if state is _State.OPENING and since is not None and since <= now:
-        # The agent must repeat within `scan_wait` that the owner is away. Once it has, the Node may open
-        # until `_AGENT_REPLY_LIFETIME` after the start of the loan.
-        opening_deadline = add_clamped(since, _AGENT_REPLY_LIFETIME if away else policy.scan_wait)
+    opening_deadline = _opening_deadline(since, now, policy, away=away) if state is _State.OPENING else None
     check_at = _next_check(node, opening_deadline, now, policy)
-    owner_has_host = _OWNER_WAITS[state](_RuleInputs(obs, node, now, away, opening_deadline))
-    if owner_has_host:
+    must_wait_for_owner = _OWNER_WAITS[state]  # each state of the Node has its own rule
+    if must_wait_for_owner(_RuleInputs(obs, node, now, away, opening_deadline)):
         why = _waiting_message(machine, node, reply, away_for.text)
         return HostReport(waiting=why, is_read=True, check_at=check_at)
+    # `is_owner_away` means an absence since the last loan, so only a closed Node can report it.
     return HostReport(is_read=True, is_owner_away=away and state is _State.CLOSED, check_at=check_at)
+
+
+def _opening_deadline(
+    lent_since: datetime | None, now: datetime, policy: Policy, *, away: bool
+) -> datetime | None:
+    """Return when the opening of a Node is called off; None if the loan has not begun by `now`.
+
+    After the loan begins, the agent has `policy.scan_wait` to report again that the owner is away. `away`
+    says that this report has arrived. The Node may then open until `_AGENT_REPLY_LIFETIME` into the loan.
+    """
+    if lent_since is None or lent_since > now:
+        return None
+    return add_clamped(lent_since, _AGENT_REPLY_LIFETIME if away else policy.scan_wait)
 
 
 def _next_check(
@@ -211,10 +229,12 @@ def _state_of(machine: MachineView, node: NodeView, lent_since: datetime | None)
     if lent_since is None:
         return _State.CLOSED
     tainted = has_closed_taint(node)
-    # Two of these three signs prove a drain. The third may not be written yet, or may be removed already.
-    signs_of_drain = (machine.status.shutdown is not None, tainted, names.CORDONED_BY in node.annotations)
-    if sum(signs_of_drain) > 1:
+    has_removal = machine.status.shutdown is not None
+    has_our_cordon = names.CORDONED_BY in node.annotations
+    # Any two of these three signs prove a drain. The third may not be written yet, or may be removed already.
+    if sum((has_removal, tainted, has_our_cordon)) > 1:
         return _State.DRAINING
+    # A loan begins before the closed taint is removed, so a lent Node with that taint is about to open.
     return _State.OPENING if tainted else _State.OPEN
 
 

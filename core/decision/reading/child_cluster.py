@@ -102,6 +102,7 @@ def read_pod(document: Mapping[str, Any]) -> PodView:
     drain_label = metadata.labels.get(names.CAPI_DRAIN_LABEL, "").lower()
     placed = bypassed_scheduler(mapping_field(document, "metadata"))  # its creator has set `nodeName`
     bound_at = instant_or_none(condition_in(status, "PodScheduled").get("lastTransitionTime"))
+    # The grace period of a deletion that has begun. It can differ from the spec's `grace`.
     deletion_grace = mapping_field(document, "metadata").get("deletionGracePeriodSeconds")
     return PodView(
         namespace=metadata.namespace,
@@ -111,8 +112,8 @@ def read_pod(document: Mapping[str, Any]) -> PodView:
         controller=owner,
         placed=placed,
         daemon=owner is not None and owner.kind == "DaemonSet",
-        forced=deletion_grace in (0, 1),
-        shortened=deletion_grace == CUT_GRACE,  # the value to which we cut a long grace period
+        forced=deletion_grace in (0, 1),  # deleted with at most one second of grace
+        shortened=deletion_grace == CUT_GRACE,  # the controller has cut a long grace period to this value
         unreachable_seconds=_unreachable_seconds(spec),
         kept_by_finalizer=deletion_grace == 0 and bool(metadata.finalizers),
         skips_drain=drain_label == "skip",

@@ -43,40 +43,56 @@ def _advice(root: ScheduleReference, members: Members, at: datetime | None) -> s
 
     The label needs a known end of the loan. A Prometheus query among the provider's members never announces
     an end, and a third party's provider may not announce one. `members` looks up providers. `at` is the
-    present; if it is None, each time-based schedule is assumed to change again.
+    present time; None if it is unknown.
     """
-
-    @functools.cache
-    def below(reference: ScheduleReference) -> frozenset[ScheduleReference]:
-        """Return the provider together with all its direct and indirect members."""
-        logic = members.logic_of(reference)
-        return frozenset({reference}).union(*map(below, logic.references if logic else ()))
-
-    @functools.cache
-    def announces_end(reference: ScheduleReference, *, active: bool) -> bool:
-        """Return whether a time-based schedule ends each period in which this provider answers `active`."""
-        logic = members.logic_of(reference)
-        if not isinstance(logic, Composite):
-            return isinstance(logic, Timed) and (at is None or logic.schedule.next_transition(at) is not None)
-        member_answer = not active if logic.operator == "not" else active
-        # An active allOf ends when any member ends, and so does an inactive anyOf. Otherwise all must end.
-        one_is_enough = logic.operator == ("allOf" if active else "anyOf")
-        ends = (announces_end(member, active=member_answer) for member in logic.references)
-        return any(ends) if one_is_enough else all(ends)
-
-    # If `root` itself is a query, timing.py warns. If its references form a cycle or are nested too deeply,
-    # it has no answer, and the recursive functions above must not run.
-    if root.kind == PROMETHEUS.name or answer_if_badly_nested([root], members):
-        return None
-    query = min((it.label for it in below(root) if it.kind == PROMETHEUS.name), default=None)
+    if root.kind == PROMETHEUS.name:
+        return None  # timing.py already warns about a machine that follows a query directly
+    if answer_if_badly_nested([root], members):
+        return None  # the members form a cycle or are nested too deeply, so they must not be traversed
+    providers = _with_all_members(root, members)
+    query = min((it.label for it in providers if it.kind == PROMETHEUS.name), default=None)
     if query is None:
-        foreign = min((it.label for it in below(root) if it.kind not in PROVIDER_KIND_BY_NAME), default=None)
+        foreign = min((it.label for it in providers if it.kind not in PROVIDER_KIND_BY_NAME), default=None)
         text = f"hours-left is known only while {foreign} publishes nextTransitionTime or activeAtLeastUntil"
         return text if foreign else None
-    if announces_end(root, active=True):
+    if _has_scheduled_end(root, members, at):
         return f"{query} announces no end, so it can remove the Node earlier than its label hours-left says"
     return (
         f"{query} announces no end, so while the machine depends on it, the Node can lack the label "
         "hours-left, and pods that ask for it stay Pending; let them select only the label lent, or limit "
         f"{root.label} with a time window in allOf"
     )
+
+
+def _with_all_members(root: ScheduleReference, members: Members) -> frozenset[ScheduleReference]:
+    """Return the provider `root` together with all its direct and indirect members."""
+
+    @functools.cache
+    def below(reference: ScheduleReference) -> frozenset[ScheduleReference]:
+        """Return this provider and all providers below it."""
+        logic = members.logic_of(reference)
+        return frozenset({reference}).union(*map(below, logic.references if logic else ()))
+
+    return below(root)
+
+
+def _has_scheduled_end(root: ScheduleReference, members: Members, at: datetime | None) -> bool:
+    """Whether a time-based schedule ends each period in which the provider `root` is active.
+
+    A time-based schedule counts only if it changes again after `at`. If `at` is None, that is assumed.
+    """
+
+    @functools.cache
+    def ends_on_schedule(reference: ScheduleReference, *, answer: bool) -> bool:
+        """Whether a time-based schedule ends each period in which this provider gives this `answer`."""
+        logic = members.logic_of(reference)  # the provider's parsed spec
+        if not isinstance(logic, Composite):
+            return isinstance(logic, Timed) and (at is None or logic.schedule.next_transition(at) is not None)
+        member_answer = not answer if logic.operator == "not" else answer
+        # One member suffices to make an active allOf inactive, or an inactive anyOf active. In the other
+        # cases, all members must change their answer.
+        one_is_enough = logic.operator == ("allOf" if answer else "anyOf")
+        ends = (ends_on_schedule(member, answer=member_answer) for member in logic.references)
+        return any(ends) if one_is_enough else all(ends)
+
+    return ends_on_schedule(root, answer=True)

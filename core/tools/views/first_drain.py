@@ -38,57 +38,86 @@ def with_first_drains(
 ) -> Difference:
     """Return the difference, extended by the drains that new machines cause on their Nodes.
 
-    A simulation cannot show these drains, because it begins with a closed Node. `leaving` gets the drains
-    that are certain. `may_drain` gets those that depend on a consent, a pause or a provider's answer. A
-    machine whose Node the controller would not touch gets a warning.
+    `found` is the simulated difference between the fleets. It lacks these drains, because a simulation begins
+    with a closed Node. A certain drain is added to `leaving`, and a conditional drain to `may_drain`.
 
-    `found` is the simulated difference between the fleets. `nodes` has the existing Nodes that new machines
-    name, by name; it is None if they were not read.
+    `nodes` has the existing Nodes that new machines name, by name; it is None if they were not read.
     """
     machines = list(_one_new_machine_per_node(old, new, nodes))
     if not machines:
         return found
     explanations = _explanations(attrs.evolve(new, machines=tuple(machines)), found.start)
+    if nodes is not None:
+        found = _with_refusal_warnings(found, machines, nodes)
     leaving = dict(found.leaving)
-    joining = dict(found.joining)
     may_drain = {}
-    warnings = []
-    # The changes that depend on another answer of a provider, or on an owner being away.
-    possible = dict(found.possible)
     for machine in machines:
-        key = machine.key
-        node = None
-        conditions = ["if its Node is open and has consented"]
-        if nodes is not None and machine.view.intent.in_own_cluster:
-            node = nodes.get(machine.view.intent.node_name)
-            conditions = []
-            if refused := _refusal_of(machine, nodes):
-                warnings.append(f"{key} lends nothing: {refused.message}")
-                # Take back the join that the simulation predicts. A missing Node may still register.
-                join_reason = joining.pop(key, None)
-                if join_reason and node is None:
-                    joining[key] = f"if its Node registers and consents: {join_reason}"
-                # With `awayFor`, a possible join is listed in `possible`. A refused Node rules it out, too.
-                if machine.view.intent.away_for is not None and node is not None:
-                    possible.pop(key, None)
-                if refused.reason != reasons.NO_CONSENT:
-                    continue  # predict a drain only if the refusal is for a missing consent
-                conditions = ["as soon as its Node consents"]
-        if not _would_drain(machine, explanations[key], node):
+        explanation = explanations[machine.key]
+        conditions = _drain_conditions(machine, explanation, nodes)
+        if conditions is None:  # the machine does not drain its Node
             continue
-        conditions += _delay_clauses(machine, explanations[key])
+        message = _drain_message(machine, explanation)
         if conditions:
-            may_drain[key] = f"{', '.join(conditions)}: {_drain_message(machine, explanations[key])}"
+            may_drain[machine.key] = f"{', '.join(conditions)}: {message}"
         else:
-            leaving[key] = _drain_message(machine, explanations[key])
+            leaving[machine.key] = message
     return attrs.evolve(
         found,
         leaving=dict(sorted(leaving.items())),
-        joining=joining,
-        possible={key: why for key, why in possible.items() if key not in leaving},
+        # A machine whose drain is certain is no longer listed among the changes that are only possible.
+        possible={key: why for key, why in found.possible.items() if key not in leaving},
         may_drain=dict(sorted(may_drain.items())),
-        warnings=(*found.warnings, *warnings),
     )
+
+
+def _with_refusal_warnings(
+    found: Difference, machines: list[Machine], nodes: Mapping[str, NodeView]
+) -> Difference:
+    """Return the difference with a warning for each machine whose Node the controller would not touch.
+
+    The simulation may have predicted that such a machine joins. If the Node exists, that prediction is
+    removed. If the Node is missing, the join becomes conditional, because the Node may still register.
+    """
+    joining = dict(found.joining)
+    possible = dict(found.possible)
+    warnings = list(found.warnings)
+    for machine in machines:
+        intent = machine.view.intent
+        # `nodes` has only the Nodes of the controller's own cluster, so other Nodes cannot be checked.
+        if not intent.in_own_cluster or not (refused := _refusal_of(machine, nodes)):
+            continue
+        warnings.append(f"{machine.key} lends nothing: {refused.message}")
+        node_exists = intent.node_name in nodes
+        join_reason = joining.pop(machine.key, None)
+        if join_reason and not node_exists:
+            joining[machine.key] = f"if its Node registers and consents: {join_reason}"
+        # With `awayFor`, the join depends on the owner's absence, so the simulation lists it in `possible`.
+        if intent.away_for is not None and node_exists:
+            possible.pop(machine.key, None)
+    return attrs.evolve(found, joining=joining, possible=possible, warnings=tuple(warnings))
+
+
+def _drain_conditions(
+    machine: Machine, explanation: Explanation, nodes: Mapping[str, NodeView] | None
+) -> list[str] | None:
+    """Return the clauses that say under which conditions a new machine drains its Node.
+
+    The list is empty if the drain is certain. Return None if the machine does not drain its Node. `nodes` has
+    the Nodes that were read from the controller's own cluster; it is None if that cluster was not read.
+    """
+    intent = machine.view.intent
+    if nodes is None or not intent.in_own_cluster:  # the state of the Node is unknown
+        node = None
+        conditions = ["if its Node is open and has consented"]
+    else:
+        refused = _refusal_of(machine, nodes)
+        if refused and refused.reason != reasons.NO_CONSENT:
+            return None  # the controller would not touch the Node, even with its consent
+        node = nodes.get(intent.node_name)
+        conditions = ["as soon as its Node consents"] if refused else []
+    if not _would_drain(machine, explanation, node):
+        return None
+    return conditions + _delay_clauses(machine, explanation)
 
 
 def _added_plain_machines(old: Fleet, new: Fleet) -> list[Machine]:
@@ -149,11 +178,14 @@ def _would_drain(machine: Machine, explanation: Explanation, node: NodeView | No
         return False
     if node is None:
         return True
-    # While the first report of the agent or the first answer of the provider is awaited, a Node that 5-Spot
-    # has opened stays open. Any other open Node is drained.
+    if is_closed(node):
+        return False
+    # An open Node is drained, unless 5-Spot has opened it and the new machine only awaits information.
     opened_by_us = not has_closed_taint(node) and keys.LENT_SINCE.value_on(node) is not None
-    awaits_report_or_answer = explanation.target.up or explanation.target.decider is Decider.NEVER_RESOLVED
-    return not is_closed(node) and not (opened_by_us and awaits_report_or_answer)
+    awaits_agent = explanation.target.up  # a wanted machine reaches this line only with `awayFor`
+    awaits_provider = explanation.target.decider is Decider.NEVER_RESOLVED
+    stays_open = opened_by_us and (awaits_agent or awaits_provider)
+    return not stays_open
 
 
 def _delay_clauses(machine: Machine, explanation: Explanation) -> list[str]:
@@ -173,6 +205,7 @@ def _drain_message(machine: Machine, explanation: Explanation) -> str:
     # Omit a Node name that equals the machine's, so that the diff can show many machines in one line.
     node = "the Node" if intent.node_name == machine.view.metadata.name else f"Node {intent.node_name}"
     effect = f"{node} is drained by deleting its pods at once" if intent.kill_switch else f"{node} is drained"
+    # A machine that is wanted (`target.up`) drains its Node only because of `awayFor`.
     why = (
         "awayFor opens it only after its agent has reported"
         if explanation.target.up

@@ -212,28 +212,38 @@ class ProviderController:
         Update its member watches and its Prometheus query, then enqueue it or drop its state. If its spec has
         changed, also requeue the composite providers that contain it.
         """
-        key = "/".join(of)
-        references = new.references if new is not None else ()
-        self._members.want(key, of[0], references)
+        namespace, name = of
+        key = f"{namespace}/{name}"
+        # `references` names the members of a composite provider. An empty value ends the watches or query.
+        self._members.want(key, namespace, new.references if new is not None else ())
         self._queries.want(key, new.query if new is not None else None)
         if new is None:
-            self._known.pop(key, None)
-            self._unconfirmed.pop(key, None)
-            self._rewrites.pop(key, None)
-            self._loop.reset_backoff(key)
-            with contextlib.suppress(KeyError):
-                self._transitions.remove(*of)
+            self._forget(namespace, name)
         else:
             self._known[key] = new
             # Create the counter at 0. Prometheus' `rate` would miss the first transition if it began at 1.
-            self._transitions.labels(*of)
+            self._transitions.labels(namespace, name)
             self._loop.enqueue([key])
         # `logic` is the parsed spec. `_read` reuses that object while the spec is unchanged.
         if old is None or new is None or old.logic is not new.logic:
-            self._members.spec_changed(*of)
+            self._members.spec_changed(namespace, name)
+
+    def _forget(self, namespace: str, name: str) -> None:
+        """Drop all state of a deleted provider, including its back-off and its counter of transitions."""
+        key = f"{namespace}/{name}"
+        self._known.pop(key, None)
+        self._unconfirmed.pop(key, None)
+        self._rewrites.pop(key, None)
+        self._loop.reset_backoff(key)
+        with contextlib.suppress(KeyError):
+            self._transitions.remove(namespace, name)
 
     def _read(self, body: Object, before: _Known | None) -> _Known:
-        """Return what the cache keeps of a provider. Parse its spec only if its generation has changed."""
+        """Return what the cache keeps of a provider. Parse its spec only if its generation has changed.
+
+        `before` is the provider's previous cache entry. In the result, `logic` is the parsed spec, and `end`
+        says when the calendar of a time-based provider runs out.
+        """
         found = body["metadata"]
         metadata = Metadata(
             name=str(found["name"]),
@@ -272,61 +282,77 @@ class ProviderController:
     async def _publish(self, resource: Resource, key: str) -> Result:
         """Reconcile one provider: write its status if that has changed, and return when to run again.
 
-        A composite provider first waits until its members are listed. A write waits while another program
-        keeps replacing the status. If the response to a write is lost, its Events follow when the cache shows
-        that it was applied.
+        A composite provider first waits until the providers that it combines (its members) are listed.
         """
         known = self._known[key]
         if self._members.pending(key):
-            # The first list of the members requeues this provider, but a failed list does not. So poll.
+            # A successful list of the members requeues this provider, but a failed list does not. So poll.
             return Result(Progress.WAITING, requeue_times=(self._clock.monotonic() + _MEMBER_CHECK_INTERVAL,))
-        stored = known.status
-        meta = known.metadata
-        if key in self._unconfirmed:
-            status_before, sent = self._unconfirmed[key]
-            if sent.status == stored:  # the write whose response was lost has been applied
-                del self._unconfirmed[key]
-                self._report(key, meta, status_before, sent)
-        publication = compute_publication(
+        self._report_lost_write_if_applied(key, known)
+        publication = compute_publication(  # the status that the provider should have, and its Events
             known.logic,
-            self._members.members_in(meta.namespace),
-            meta.generation,
-            stored,
+            self._members.members_in(known.metadata.namespace),
+            known.metadata.generation,
+            known.status,
             self._rollback.now(),
             query_history=self._queries.history(key),
             clock_trusted_from=self._trusted_from,
         )
-        if publication.status != stored:
-            rewrites = self._rewrites.setdefault(key, Rewrites())
-            now = self._clock.monotonic()
-            if (due := rewrites.next_write(stored, now)) > now:  # another program keeps replacing the status
-                return Result(Progress.WAITING, requeue_times=(due,))
-            patch = {
-                "metadata": {"resourceVersion": meta.resource_version},
-                "status": encode(publication.status, nulls=True),
-            }
-            try:
-                body = await self._gateway.merge_patch(
-                    resource,
-                    meta.namespace,
-                    meta.name,
-                    patch,
-                    subresource="status",
-                    field_manager=PROVIDER_FIELD_MANAGER,
-                )
-            except (NotFound, Conflict) as error:
-                if isinstance(error, NotFound) and error.kind_not_served:
-                    raise
-                return Result(Progress.OUTDATED)  # the provider has changed or is gone, so the cache is stale
-            except Unavailable as error:
-                if error.outcome_unknown:
-                    self._unconfirmed[key] = (stored, publication)
+        done = Result(requeue_times=() if publication.wake_at is None else (publication.wake_at,))
+        if publication.status == known.status:
+            return done
+        # If another program keeps replacing our status, `rewrites` delays our next write.
+        rewrites = self._rewrites.setdefault(key, Rewrites())
+        now = self._clock.monotonic()
+        if (may_write_at := rewrites.next_write(known.status, now)) > now:
+            return Result(Progress.WAITING, requeue_times=(may_write_at,))
+        if not await self._write_status(resource, key, known, publication):
+            return Result(Progress.OUTDATED)  # the provider has changed or is gone, so the cache is stale
+        rewrites.wrote(key, known.status, publication.status, self._clock.monotonic())
+        self._report(key, known.metadata, known.status, publication)
+        return done
+
+    async def _write_status(
+        self, resource: Resource, key: str, known: _Known, publication: Publication
+    ) -> bool:
+        """Write the status of `publication` to the cached provider `known`, and return whether that worked.
+
+        Return False if the provider has changed or was deleted since it was cached. Other errors are raised.
+        """
+        meta = known.metadata
+        patch = {
+            "metadata": {"resourceVersion": meta.resource_version},
+            "status": encode(publication.status, nulls=True),
+        }
+        try:
+            body = await self._gateway.merge_patch(
+                resource,
+                meta.namespace,
+                meta.name,
+                patch,
+                subresource="status",
+                field_manager=PROVIDER_FIELD_MANAGER,
+            )
+        except (NotFound, Conflict) as error:
+            if isinstance(error, NotFound) and error.kind_not_served:  # the CRD itself is missing
                 raise
-            self._unconfirmed.pop(key, None)
-            self._watches.feed(self._stream, body)  # update the cache without waiting for the watch event
-            rewrites.wrote(key, stored, publication.status, self._clock.monotonic())
-            self._report(key, meta, stored, publication)
-        return Result(requeue_times=() if publication.wake_at is None else (publication.wake_at,))
+            return False
+        except Unavailable as error:
+            if error.outcome_unknown:  # remember the write, to send its Events if it proves to be applied
+                self._unconfirmed[key] = (known.status, publication)
+            raise
+        self._unconfirmed.pop(key, None)
+        self._watches.feed(self._stream, body)  # update the cache without waiting for the watch event
+        return True
+
+    def _report_lost_write_if_applied(self, key: str, known: _Known) -> None:
+        """Report a status write whose response was lost, if the cached provider `known` has that status."""
+        if key not in self._unconfirmed:
+            return
+        status_before, sent = self._unconfirmed[key]
+        if sent.status == known.status:
+            del self._unconfirmed[key]
+            self._report(key, known.metadata, status_before, sent)
 
     def _report(self, key: str, meta: Metadata, stored: ProviderStatus, publication: Publication) -> None:
         """Report a written status as Events, metrics and a log line; `stored` is the status before it."""
