@@ -132,7 +132,7 @@ def _causes_with_placeholders(story: MachineStory) -> _Causes:
 def _split_by_causes(
     stories: Iterable[MachineStory],
     changes: Sequence[Change],
-    reclaims_by_machine: Mapping[str, Sequence[ScriptEvent]],
+    reclaims_by_machine: Mapping[str | None, Sequence[ScriptEvent]],
     reported_causes: Mapping[str, Hashable] | None,
 ) -> dict[Hashable, list[MachineStory]]:
     """Split the histories of machines that have the same phase `changes` by the causes of these changes.
