@@ -63,8 +63,9 @@ def alarm_at_suspend(
 ) -> SuspendAlarm:
     """Return the extra wake-up alarm for a host that is about to sleep.
 
-    A host that is suspended while the cluster wants it gets a second chance: it is woken again soon, but only
-    once per window, and not on battery. A host that would have no alarm is woken after `_LONGEST_SLEEP`.
+    A window is the time for which the cluster wants the host: from `wake-at` until `recheck-at`. A host that
+    is suspended during a window gets a second chance: it is woken again soon, but only once per window, and
+    not on battery. A host that would have no alarm is woken after `_LONGEST_SLEEP`.
 
     `before` is the result of the previous suspend. Each result carries `window_end`, the end of the last
     window that had a second chance. No alarm is added (`at` is None) if the Node asks for no timer, if no

@@ -112,7 +112,8 @@ def _extend_or_end(
 
     Args:
         shortage: the shortage before this reading.
-        room: the memory of the host. Pods must stay `room.margin` bytes away from the owner's reserve.
+        room: the memory of the host, or of a limited group above the pods. Pods must stay `room.margin` bytes
+            away from the owner's reserve.
         now: seconds of a monotonic clock.
         borrowed_bytes: the memory that the borrowers' pods use.
         spare: the bytes by which the pods may grow before they reach the reserve.

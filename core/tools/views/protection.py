@@ -83,7 +83,7 @@ def _weaker_limits(old: ReclaimPolicy, new: ReclaimPolicy) -> Iterator[Loss]:
     # `rejoin` ends a hold with the provider's next window. Without either field, a hold has no time limit.
     if new.rejoin and not (old.rejoin or old.rejoin_after):
         yield Loss("spec.reclaim.rejoin", "a hold ends with the next window, without a release")
-    # Windows are at least `LEAST_GAP` apart, so `rejoin` can shorten only a hold that was longer than that.
+    # `rejoin` waits until the provider has been inactive for `LEAST_GAP`, so it shortens only a longer hold.
     if new.rejoin and old.rejoin_after and old.rejoin_after.seconds > LEAST_GAP.total_seconds():
         why = f"a hold ends with the next window, which may be sooner than {old.rejoin_after.text}"
         yield Loss("spec.reclaim.rejoin", why)
