@@ -248,7 +248,8 @@ def _must_store_status_first(
     if not plan.groups or last_reconcile_failed:
         return True
     if context.machine.intent.kill_switch:
-        # A kill switch is urgent, so its actions wait only for facts that would otherwise be lost.
+        # A kill switch is urgent, so its actions wait only for facts that would otherwise be lost. Its own
+        # Event is no such fact: the next controller sees the kill switch in the spec.
         return _crash_would_lose_facts(context.status, status, events)
     # LENT_TOO_LONG is exempt: the removal is late already, and must not also wait for this warning.
     if any(event.severity is EventType.WARNING and event.reason != LENT_TOO_LONG for event in events):

@@ -76,7 +76,8 @@ class Sharing(Generic[T]):
         """Set the value of a key, such as the host of a machine; None removes it.
 
         Return the keys that the caller has to requeue: those for which `self.other(key)`, which names another
-        key with the same value, may now have a different result.
+        key with the same value, may now have a different result. That result depends only on the first two
+        keys of a value, in sorted order.
         """
         old_value = self._value_by_key.pop(key, None)
         if value is not None:

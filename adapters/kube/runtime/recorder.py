@@ -126,7 +126,7 @@ class EventRecorder:
         series.count += 1
         series.last_monotonic = now
         series.last_at = wall_time
-        skips_repetition = series.count > 1 and not self._repeats  # `_repeats`: publish repetitions
+        skips_repetition = series.count > 1 and not self._repeats  # this recorder publishes no repetitions
         if series.is_queued or skips_repetition:
             return
         try:

@@ -72,7 +72,9 @@ class TextSearch:
     def __init__(self, text: bytes, *, exact: bool) -> None:
         """Prepare the search for one text of the program list in many command lines.
 
-        With `exact`, the text must match whole arguments, but `java` also matches `/usr/bin/java`.
+        With `exact`, the text must match whole arguments, but `java` also matches `/usr/bin/java`. Without
+        `exact`, the text may occur anywhere in the line as it was started. Boundaries then apply only to the
+        search in the program's paths (`_starts_in_path`).
         """
         self._text = text
         self._exact = exact

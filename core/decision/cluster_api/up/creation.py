@@ -309,8 +309,8 @@ def _wait_for_spec_check(context: CapiContext) -> Plan | None:
         return read_live_first(Part.SPEC_CHECK)
     if not blocks_creation(check):
         return None
-    # The spec has unknown fields. If an earlier dry run got no response, a create has begun in spite of them,
-    # and may have left a bootstrap object. Delete that object.
+    # The spec has unknown fields. If an earlier dry run got no response, a create may have begun in spite of
+    # them, and left a bootstrap object. Delete that object.
     return _with_leftover_deleted(context, _pending(context, reasons.UNKNOWN_FIELDS, check.message or ""))
 
 
