@@ -133,8 +133,8 @@ def _keeps_draining(inputs: _RuleInputs) -> bool:
     is_recent = beat.renewed and beat.age < _AGENT_REPLY_LIFETIME
     if not is_recent:
         return True
-    # `clock_set_by` is how far the wall clock has jumped since the removal began. Subtracting it makes
-    # `reported_at` comparable with `started_at`.
+    # `clock_set_by` is how far the wall clock has jumped since this process first saw the removal.
+    # Subtracting it makes `reported_at` comparable with `started_at`.
     reported_at = inputs.now - inputs.obs.clock_set_by - beat.age
     removal = inputs.obs.machine.status.shutdown
     if removal is None:  # status records no removal, as during a pause; so any recent report counts

@@ -184,8 +184,9 @@ def next_pod_endings(context: PlainContext, node: NodeView, *, urgent: bool) -> 
 def must_keep_finalizer(context: PlainContext, node: NodeView) -> bool:
     """Whether a deleted machine must keep its finalizer, because the controller still has pods to end.
 
-    Once the machine is gone, the controller neither evicts these pods nor shortens their grace periods. It
-    waits for a terminating pod only if that pod has a long grace period, and only until the pod's deadline.
+    Once the machine is gone, the controller neither evicts these pods nor shortens their grace periods.
+    A terminating pod keeps the finalizer only if it has a long grace period: until the pod's deadline, or, on
+    an unreachable Node, until that period is cut.
     """
     if grace_period_cuts(context, node):
         return True
@@ -237,7 +238,7 @@ def condition_of(context: PlainContext, node: NodeView) -> ConditionState | None
 def _arrivals_message(context: PlainContext, node: NodeView, pods: list[PodView]) -> str:
     """Return a message about the pods that arrived in spite of our taint; empty without any.
 
-    The message names a pod that keeps coming back by its controller, such as a ReplicaSet. Otherwise each
+    If a pod keeps coming back, the message names its controller instead, such as a ReplicaSet. Otherwise each
     replacement would cause a new status and an Event.
     """
     repeatedly_returning = {entry.owner for entry in context.obs.returning if entry.times > 1}
