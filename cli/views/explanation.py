@@ -219,8 +219,8 @@ def _notice_facts(notice: Notice | None, instant: Callable[[datetime], str]) -> 
     """
     if notice is None:
         return
-    # `stays_until` is the time until which the machine is known to stay; NO_END if it stays for ever.
-    # The Node's label hours-left counts down to that time.
+    # The Node's label hours-left counts down to `stays_until`, the time until which the machine is known to
+    # stay (NO_END means for ever). If that is None, the label counts down to `leaves_at`.
     if notice.leaves_at is not None:
         yield "notice", f"the Node is labelled to leave at {instant(notice.leaves_at)}"
     elif notice.stays_until is not None:

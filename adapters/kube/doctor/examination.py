@@ -256,7 +256,10 @@ class Examination:
     async def _is_cluster_api_needed(
         self, capi_machines: list[MachineView], account: tuple[str, str] | None
     ) -> bool:
-        """Whether machines use Cluster API, or the controller's `account` cannot lend plain Nodes either."""
+        """Whether machines use Cluster API, or the controller's `account` may not lend plain Nodes.
+
+        Without Cluster API, plain Nodes are all that the controller can lend.
+        """
         results = await check_permissions(self.gateway, PLAIN_NODE_RIGHTS, "permissions", account)
         return bool(capi_machines) or any(each.level is CheckLevel.FAILED for each in results)
 

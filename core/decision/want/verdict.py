@@ -411,8 +411,8 @@ def effective_answer(
         )
     text = schedule_status.message or verdict.message
     if schedule_status.active is not None:
-        # Each edit of a provider makes its answer stale for a moment. Status stays resolved during that
-        # moment, and the stored answer still counts as the provider's present answer.
+        # Each edit of a provider makes its answer stale for a moment. For up to `STALE_GRACE`, status stays
+        # resolved, and the stored answer still counts as the provider's present answer.
         is_briefly_stale = schedule_status.resolved
         decider = Decider.PROVIDER if is_briefly_stale else Decider.HELD
         return Effective(active=schedule_status.active, decider=decider, text=text)

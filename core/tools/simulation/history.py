@@ -270,7 +270,7 @@ class History:
         if settled:
             self._cache_reaction(episode, fake)
         else:
-            # The new answer has interrupted this episode, so `begin_episode` must not copy it later.
+            # This episode may be unfinished or have other causes, so `begin_episode` must not copy it later.
             self._reactions.pop(self.last_answer_change, None)
 
     def _deduplicated(self, episode: Episode) -> Episode:
