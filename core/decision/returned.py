@@ -33,7 +33,7 @@ def hold_after_reclaim(context: ReconcileContext) -> tuple[Reclaim | None, tuple
             record = attrs.evolve(record, hold_until=until)
         return record, ()
     if not reclaims.in_progress(record):
-        return record, ()  # the record has only the history of past reclaims
+        return record, ()  # neither a hold nor a reclaim in progress
     return _begin_hold(context, record)
 
 

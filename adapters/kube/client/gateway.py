@@ -338,6 +338,7 @@ class _Connection:
         socks = context.proxy if context.proxy and is_socks(context.proxy) else None
         self.http_proxy = None if socks else context.proxy
         # A `limit` of 0 allows any number of connections, because each watch occupies a connection.
+        # `Transport` limits the requests instead.
         pool: dict[str, Any] = {"limit": 0, "keepalive_timeout": _KEEP_ALIVE}
         connector: aiohttp.BaseConnector
         if socks:

@@ -91,7 +91,8 @@ def _schedule_and_override_ended_at(context: ReconcileContext) -> datetime | Non
     """Return the later of two times: when the provider turned inactive, and when an override `on` ends.
 
     Return None if the provider is still active, or if a time is unknown. Also return None if status already
-    shows an inactive provider and there is no such override.
+    shows an inactive provider and there is no such override. After an outage, the deadline for the host's
+    return counts from the result.
     """
     stored = context.status.spot_schedule
     if context.schedule.active or stored is None:
