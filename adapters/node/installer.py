@@ -125,7 +125,7 @@ def _units_to_restart(changed_files: Collection[Path]) -> list[Path]:
 
 
 def uninstall() -> None:
-    """Stop the agent's services, and delete their files. A second call does nothing.
+    """Stop the agent's services, and delete their files. A second call changes nothing.
 
     When the service `owner-first` stops, it restores the cgroup weights that it has changed.
 

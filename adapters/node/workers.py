@@ -150,9 +150,10 @@ def read_with_hang_guard(
         Busy: another thread is in the same read.
         Hangs: the same read hangs in another thread, or too many reads wait.
     """
+    # An attempt is one run of a job in a worker thread. It shows the job's caller which read is in progress.
     attempt = _CURRENT.attempt
     own_read = _Read(time.monotonic())
-    assert attempt is not None  # noqa: S101 - in another thread, a hang would stop the caller
+    assert attempt is not None  # noqa: S101 - outside a worker, a hang would stop the caller
     while (other_read := _READS.setdefault(name, own_read)) is not own_read:
         _raise_if_blocked_by(other_read, attempt, subject)
         name += "'"  # `other_read` hangs on another subject and occupies the name, so try a new name

@@ -100,7 +100,7 @@ def node_to_stop(context: ReconcileContext) -> NodeView | None:
     """Return the Node whose pods must be stopped at once, or None. It uses the same target as `decide`.
 
     The controller calls this apart from `decide`, so that an owner gets the host back even while the removal
-    waits for something else.
+    waits for something else. A deleted machine without our finalizer (`is_let_go`) has no Node any more.
     """
     return None if is_let_go(context.machine) else way_of(context.machine).node_to_stop(context)
 

@@ -234,8 +234,8 @@ class Reconciler:
     ) -> Result:
         """Cordon the Node, delete its pods, and remember the deleted pods in `memory`.
 
-        `is_first_run` says that the watch of the Node's pods may have just started, so `context` may lack the
-        pods. The machine is then requeued at once: pods that are cached already cause no watch event.
+        With `is_first_run`, the machine is requeued at once. The watch of the Node's pods may have started
+        only now, so `context` may lack pods. If the cache has them already, no event would start another run.
         """
         outcome = await self.performer.perform(view, (stop_work(context, node),))
         if outcome.evicted:

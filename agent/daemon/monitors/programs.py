@@ -75,7 +75,8 @@ class Programs:
         self._pids_to_read: list[int] = []
         """The pids that the current scan still has to match."""
         self._paused_until = 0.0
-        """The monotonic time at which this scan's only pause ends; 0 until that pause has begun."""
+        """A scan pauses after its first report, so that the request goes out first. This is the monotonic
+        time at which the pause ends; 0 until it has begun."""
         self._slow_reads: list[_Reading] = []
         """The unfinished reads. The list is replaced and never changed, because any thread may read it."""
         self._matching: dict[int, _MatchingProcess] = {}

@@ -425,6 +425,9 @@ def mentions_only(facts: ProcessFacts, exe: bytes) -> bool:
 
 
 def _applet_mentions(applet: bytes, argv: tuple[bytes, ...]) -> bool:
-    """Whether the arguments of a busybox applet only name other programs, as for `vi` or `sh -c`."""
+    """Whether the arguments of a busybox applet only name other programs, as for `vi` or `sh -c`.
+
+    A shell only names them if it gets its code from the command line or a pipe, and not from a script file.
+    """
     name = basename(applet)
     return started_program(name, argv).from_code if is_shell(name) else only_mentions(name, comm=b"")

@@ -323,7 +323,7 @@ def request_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
         )
         made_at = loan.overdue_request_at  # None for a recent request, whose time is not shown
         since = f" It was made on {_format_time(made_at, zone)}." if made_at else ""
-        if loan.is_unmanaged:
+        if loan.is_unmanaged:  # no controller manages the Node, so do not promise an answer
             yield f"{the_request} is unanswered.{since}"
         elif loan.is_under_way:
             yield (

@@ -160,12 +160,14 @@ def _lowest_pods_limit(room: Room, pods: MemoryUsage, peak: int) -> int:
 def seconds_to_next_reading(room: Room, pods: MemoryUsage) -> float:
     """Return the seconds until the memory must be read again: the shortest time in which it can run out.
 
-    The result is infinite if the pods have no memory to give up: a reading could not help the owner then.
+    The result is at least `SHORTEST_PAUSE`. It is infinite if the pods cannot grow beyond the minimum that
+    they may always keep: a reading could not help the owner then.
     """
     spare = max(room.bytes_pods_may_grow(pods), 0)
     if pods.unreclaimable_bytes + spare <= room.min_borrower_bytes:
         return float("inf")
-    # The memory runs out when none is available at once, or when the reserve is used up too.
+    # The memory runs out when programs can get none without swap (`available`), or when the pods have taken
+    # their spare bytes and also the `reserve`, which is kept free for the owner.
     bytes_left = min(room.available, spare + room.reserve)
     return max(bytes_left / _FASTEST_GROWTH, SHORTEST_PAUSE)
 

@@ -180,8 +180,8 @@ def _lent_since(obs: Observation, our_node: NodeView | None, now: datetime) -> d
 def _is_back_with_owner(machine: MachineView, node: NodeView) -> bool:
     """Whether the host is back with its owner, because no loan or drain goes on.
 
-    That is so if the Node is closed. It is also so without our taint, which another program may remove, if
-    the Node is claimed but has no `lent-since`, and status records either no loan or a removal.
+    Usually our taint shows that: the Node is closed. Another program may remove the taint. Then the Node's
+    annotations and the machine's status must agree that the loan is over.
     """
     if is_closed(node):
         return True

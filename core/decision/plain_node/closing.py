@@ -62,7 +62,8 @@ def plan_closing(context: PlainContext, node: NodeView) -> Plan:
 def _wait_before_closing(context: PlainContext, shutdown: Shutdown, node: NodeView) -> Plan:
     """Return the plan for a removal that waits for a slot to drain, or for the end of a pause.
 
-    Except during a pause, the plan also claims the Node: it annotates the Node as lent by this machine.
+    If the Node has `lent-since` and nothing is paused, the plan also claims the Node: it annotates the Node
+    as lent by this machine.
     """
     plan = wait_to_begin_removal(context, shutdown)
     # A Node without `lent-since` was found open, and a claim would falsely say that 5-Spot has lent it.

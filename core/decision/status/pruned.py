@@ -68,7 +68,7 @@ def status_refused(why: str) -> Event:
 
 
 def pruned_of(status: ScheduledMachineStatus, sent: Any, stored: Any) -> Pruned | None:
-    """Return what the server dropped of a status that it has just accepted; None if it stored every field.
+    """Return what the server dropped of a status that it has just accepted; None if no needed field is lost.
 
     An outdated CRD drops fields silently. `sent` is `status` as JSON, and `stored` the status in the
     response.

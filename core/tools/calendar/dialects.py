@@ -50,7 +50,7 @@ def end_meant(at: date, home: tzinfo) -> date:
 
 
 def _ends_day(at: date) -> bool:
-    """Whether the time is 23:59 in some time zone, as 18:29 UTC is in India. False for a date."""
+    """Whether the time could be 23:59 in another zone, as 18:29 UTC is in India. False for a date."""
     return isinstance(at, datetime) and at.minute % 15 == 14  # noqa: PLR2004 - zones differ by quarters of an hour
 
 

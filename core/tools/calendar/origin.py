@@ -68,7 +68,10 @@ class CalendarOrigin:
         return self.calendar if CALENDAR_DURING in self.annotations and not of_exchange else None
 
     def options(self) -> tuple[Days, str, Margins]:
-        """Return the options with which the schedule was made: its days, `--during`, and its margins.
+        """Return the options with which `5spot calendar` made the schedule.
+
+        They are the range of dates, whether hosts are lent during the calendar's open or closed times, and
+        the margins by which the calendar's intervals are extended.
 
         Raise InvalidSpec if one of their annotations is invalid.
         """

@@ -91,7 +91,8 @@ def owner_from_status(machine: MachineView, start: datetime) -> SimulatedOwner:
 def with_simulated_heartbeat(machine: MachineView, node: NodeView | None, now: datetime) -> NodeView | None:
     """Return the Node with a simulated heartbeat that says whether the owner is away.
 
-    With it, the target of a machine with `awayFor` can be computed without a reconcile.
+    With it, the target of a machine with `awayFor` can be computed without a reconcile. The owner counts as
+    present while the stored status waits for the owner to leave, and otherwise as away.
     """
     if node is None or machine.spec is None or machine.intent.away_for is None:
         return node

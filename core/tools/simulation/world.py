@@ -328,7 +328,8 @@ class World:
         """Pass a provider's new answer to its machines. Return the machines that need a reconcile.
 
         As a shortcut, a machine may repeat the phase changes that followed the same answer earlier, without a
-        reconcile. A machine is skipped if it resumes from a state that was saved at or after `now`.
+        reconcile. That is ruled out while the user's script still has events for the machine or its provider.
+        A machine is skipped if it resumes from a state that was saved at or after `now`.
         """
         to_reconcile = []
         for key in self.machine_keys_by_provider.get(provider, ()):

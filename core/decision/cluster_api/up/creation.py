@@ -105,6 +105,7 @@ def _clean_up_refused_spec(context: CapiContext) -> Plan | None:
         return None
     if _wait_for_obstacle(context):
         return None  # no loan may begin now; a later step reports why
+    # This plan has no actions yet. It only keeps reporting the failed create, with the same reason.
     still_failing = _pending(context, ready.reason, message="", state=Existence.FAILING)
     return _with_leftover_deleted(context, still_failing)
 
