@@ -103,9 +103,8 @@ def _may_write(state: AgentState, node: NodeState, clocks: Clocks) -> bool:
         # listed programs all the time, and the heartbeat already reports them as the owner's presence.
         return node.asks_if_owner_is_away(clocks.now)
     # An open Node gets no heartbeat once the owner has requested the host.
-    node_has_request = not state.request_would_end_pods
     has_unwritten_request = bool(state.requests.waiting_matches)
-    return not (node_has_request or has_unwritten_request)
+    return state.request_would_end_pods and not has_unwritten_request
 
 
 def _heartbeat_announcing_stop(state: AgentState, node: NodeState) -> Heartbeat | None:

@@ -157,6 +157,16 @@ def _eviction(pod: PodView, seconds_left: int | None) -> EvictPod:
     )
 
 
+def keeps_returning(entry: ReturningPods) -> bool:
+    """Whether a controller has replaced its evicted pods on the Node more than once."""
+    return entry.times > 1
+
+
+def is_deletion_delayed(entry: ReturningPods, now: datetime) -> bool:
+    """Whether the pods keep returning, and the back-off before their next deletion has not ended."""
+    return keeps_returning(entry) and now < entry.next_eviction_at
+
+
 def forced_deletions(
     node: NodeView, pods: Sequence[PodView], returning: Sequence[ReturningPods], now: datetime
 ) -> list[DeletePod]:
@@ -166,9 +176,7 @@ def forced_deletions(
     that have replaced a pod on this Node. From the second replacement on, a controller's pods are skipped
     until its back-off ends at `next_eviction_at`, to prevent a tight loop of deletions.
     """
-    owners_in_back_off = {
-        entry.owner for entry in returning if entry.times > 1 and now < entry.next_eviction_at
-    }
+    owners_in_back_off = {entry.owner for entry in returning if is_deletion_delayed(entry, now)}
     return [
         forced_deletion(pod, node)
         for pod in pods

@@ -15,7 +15,13 @@ from fivespot.core.decision.node import messages
 from fivespot.core.decision.node.cordon import cordon, cordoned_by_us
 from fivespot.core.decision.node.deadlines import drain_ignores_deadlines, forced_end
 from fivespot.core.decision.node.disruption import cause_of_drain, with_disruption_cause
-from fivespot.core.decision.node.drain import Drain, confirmed_deletion, drain_of, may_run_to_completion
+from fivespot.core.decision.node.drain import (
+    Drain,
+    confirmed_deletion,
+    drain_of,
+    keeps_returning,
+    may_run_to_completion,
+)
 from fivespot.core.decision.node.leaving import leaving
 from fivespot.core.decision.observation import NodeView, PodView
 from fivespot.core.decision.plan import Plan, best_effort, required
@@ -144,7 +150,7 @@ def evict(context: ReconcileContext, step: DrainStep, node: NodeView, before_evi
         step.left,
         protected=drain.blocked_by,
         completing=[pod.key for pod in drain.remaining_pods if may_run_to_completion(pod)],
-        recreated=[entry.owner for entry in drain.returning if entry.times > 1],
+        recreated=[entry.owner for entry in drain.returning if keeps_returning(entry)],
         volumes_unreadable=volumes.why if isinstance(volumes, Unknown) else None,
     )
     read_volumes_at = (

@@ -1,6 +1,7 @@
 """The plan of one step of a removal."""
 
 from datetime import datetime
+from typing import Final
 
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_status import Manner, Reclaim, Shutdown
@@ -14,6 +15,9 @@ from fivespot.core.decision.phase import Existence, Goal
 from fivespot.core.decision.plan import Plan, best_effort, groups_of
 from fivespot.core.decision.records import last_node, node_reference, reclaim_record
 from fivespot.core.instant import add_clamped
+
+URGENT_REASON_PLACEHOLDER: Final = ""
+"""The `reason` to pass in an urgent removal, where `leaving` sets EmergencyReclaim or KillSwitchActivated."""
 
 
 def leaving(

@@ -23,6 +23,7 @@ from fivespot.core.decision.node.drain import (
     controller_of,
     forced_deletions,
     has_to_go,
+    keeps_returning,
     unstoppable_pods,
 )
 from fivespot.core.decision.observation import Failure, NodeView, Observation, PodView, ReturningPods
@@ -74,7 +75,7 @@ def _stop_time(context: ReconcileContext, pod: PodView) -> datetime:
     The back-off applies only after that controller has replaced its pods on this Node more than once.
     """
     entries = back_off(context, pod, longest=FIRST_WAIT)
-    back_off_ends = [entry.next_eviction_at for entry in entries if entry.times > 1]
+    back_off_ends = [entry.next_eviction_at for entry in entries if keeps_returning(entry)]
     return min(back_off_ends, default=context.now_without_clock_jumps)
 
 

@@ -55,7 +55,8 @@ def with_upkeep(context: ReconcileContext, plan: Plan) -> Plan:
     if (node := context.joined_node) is None:
         # Without a Node, only status can be updated. The plan of a removal is left as it is.
         return plan if plan.closes_node else attrs.evolve(plan, taints=_taints_without_node(context))
-    if any(map(_ends_loan, actions_in(plan.groups))):
+    planned = actions_in(plan.groups)
+    if any(map(_ends_loan, planned)):
         return plan
     # With `keepAwake`, a label on the Node makes the agent block the host's sleep (the sleep lock).
     sleep_lock_actions, renew_lock_at = awake_upkeep(context)
@@ -66,7 +67,7 @@ def with_upkeep(context: ReconcileContext, plan: Plan) -> Plan:
     taint_plan = _taint_plan(context, node, notice, closes=plan.closes_node)
     labelling, relabel_at = _label_actions(context, node, notice, closes=plan.closes_node)
     actions: tuple[Action, ...]
-    if _goes_before_upkeep(context, plan):
+    if _goes_before_upkeep(context, plan, planned):
         actions = ()  # the next reconcile does the upkeep
     elif context.paused_by is not None:
         actions = labelling  # during a pause, only the labels that count the loan's hours left are updated
@@ -88,12 +89,10 @@ def with_upkeep(context: ReconcileContext, plan: Plan) -> Plan:
     )
 
 
-def _goes_before_upkeep(context: ReconcileContext, plan: Plan) -> bool:
-    """Whether the plan begins a removal or patches the Node itself. The upkeep then has to wait."""
+def _goes_before_upkeep(context: ReconcileContext, plan: Plan, planned: list[Action]) -> bool:
+    """Whether the plan begins a removal, or its `planned` actions patch the Node. The upkeep then waits."""
     begins_removal = plan.shutdown is not None and context.status.shutdown is None
-    return begins_removal or any(
-        isinstance(action, ChangeNode | Cordon) for action in actions_in(plan.groups)
-    )
+    return begins_removal or any(isinstance(action, ChangeNode | Cordon) for action in planned)
 
 
 def _node_patches(

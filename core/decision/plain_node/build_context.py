@@ -84,14 +84,15 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
     request = reclaims.request_on(node) if lent_since is not None else None
     accepted_request = request if reclaims.accepts_request(machine) else None
     host_report = owner_facts(obs, node, lent_since, now, policy)
+    opened_by_us = _is_opened_by_us(node)
     verdict, schedule_status, facts = targets.facts_of(
         obs,
         now,
         policy,
         accepted_request,
-        begun=_is_opened_by_us(node) and may_lack_record(status),  # a loan that status has not recorded
+        begun=opened_by_us and may_lack_record(status),  # a loan that status has not recorded
         # If the provider has never answered, only an open Node stays lent.
-        lent=_is_open(machine, node, lent_since),
+        lent=opened_by_us or _is_open_by_status(machine, node, lent_since),
         host=host_report,
     )
     if lent_since is None:
@@ -123,14 +124,14 @@ def _is_opened_by_us(node: NodeView | None) -> bool:
     return node is not None and not has_closed_taint(node) and keys.LENT_SINCE.value_on(node) is not None
 
 
-def _is_open(machine: MachineView, node: NodeView | None, lent_since: datetime | None) -> bool:
-    """Whether the Node is open for a loan, as the Node itself or the machine's status shows.
+def _is_open_by_status(machine: MachineView, node: NodeView | None, lent_since: datetime | None) -> bool:
+    """Whether the machine's status records a loan, and the Node is not known to be closed.
 
     `node` is None if the Node is unavailable to the machine. `lent_since` is None without a loan.
     """
     if node is not None and has_closed_taint(node):
         return False
-    return _is_opened_by_us(node) or (is_lent(machine.status) and lent_since is not None)
+    return is_lent(machine.status) and lent_since is not None
 
 
 def _was_taint_removed(

@@ -19,6 +19,8 @@ from fivespot.core.decision.node.drain import (
     controller_of,
     drain_of,
     has_to_go,
+    is_deletion_delayed,
+    keeps_returning,
     may_run_to_completion,
     unstoppable_pods,
 )
@@ -128,8 +130,7 @@ def _expects_replacement_pod(context: PlainContext) -> bool:
     That is assumed if it has done so more than once, and the back-off before its next eviction still runs.
     """
     return any(
-        workload.times > 1 and context.now_without_clock_jumps < workload.next_eviction_at
-        for workload in context.obs.returning
+        is_deletion_delayed(workload, context.now_without_clock_jumps) for workload in context.obs.returning
     )
 
 
@@ -241,7 +242,7 @@ def _arrivals_message(context: PlainContext, node: NodeView, pods: list[PodView]
     If a pod keeps coming back, the message names its controller instead, such as a ReplicaSet. Otherwise each
     replacement would cause a new status and an Event.
     """
-    repeatedly_returning = {entry.owner for entry in context.obs.returning if entry.times > 1}
+    repeatedly_returning = {entry.owner for entry in context.obs.returning if keeps_returning(entry)}
 
     def keeps_coming_back(pod: PodView) -> bool:
         return controller_of(pod) in repeatedly_returning

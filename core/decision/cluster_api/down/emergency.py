@@ -3,8 +3,6 @@
 All steps on the Node are best effort: if one fails, the Machine is deleted nevertheless.
 """
 
-from typing import Final
-
 import attrs
 
 from fivespot.core.api import reasons
@@ -23,16 +21,13 @@ from fivespot.core.decision.cluster_api.down.common import (
 )
 from fivespot.core.decision.cluster_api.machine_annotations import REMOVAL_ANNOTATIONS
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, value_of
-from fivespot.core.decision.node.leaving import leaving
+from fivespot.core.decision.node.leaving import URGENT_REASON_PLACEHOLDER, leaving
 from fivespot.core.decision.node.stop_work import StopState, stop_step, stop_work
 from fivespot.core.decision.observation import CapiMachineView, NodeView
 from fivespot.core.decision.plan import Plan, best_effort, groups_of, read_live_first, required
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.reclaim.messages import reclaim_in_progress
 from fivespot.core.names import CAPI_GROUP, CAPI_MACHINE_KIND
-
-_DEFAULT_REASON: Final = ""
-"""No reason of our own: in an urgent removal, `leaving` sets EmergencyReclaim or KillSwitchActivated."""
 
 
 def plan_urgent_removal(context: CapiContext, shutdown: Shutdown) -> Plan:
@@ -81,7 +76,7 @@ def _stop_pods_then_delete(context: CapiContext, shutdown: Shutdown, record: Rec
         return leaving(
             context,
             step.shutdown,
-            _DEFAULT_REASON,
+            URGENT_REASON_PLACEHOLDER,
             text,
             stop,
             wakes=(step.until,),
@@ -112,7 +107,9 @@ def _delete_at_once(
     """
     after = best_effort(DeleteNode(node=empty_node.name, uid=empty_node.uid)) if empty_node else stop_pods
     if context.running_capi_machine is not None:
-        return delete_machine(context, shutdown, context.running_capi_machine, why, _DEFAULT_REASON, after)
+        return delete_machine(
+            context, shutdown, context.running_capi_machine, why, URGENT_REASON_PLACEHOLDER, after
+        )
     if isinstance(context.capi, Present):
         # The Machine is being deleted already.
         plan = wait_until_gone(context, shutdown)
@@ -142,4 +139,4 @@ def _delete_unreadable_machine(
     target = ObjectReference(api_version=version, kind=CAPI_MACHINE_KIND, name=name, uid=uid)
     text = messages.deleting_machine(f"{name}, which could not be read", why)
     deletion = required(Delete(role=Role.MACHINE, target=target))
-    return leaving(context, shutdown, _DEFAULT_REASON, text, deletion, after)
+    return leaving(context, shutdown, URGENT_REASON_PLACEHOLDER, text, deletion, after)

@@ -30,7 +30,7 @@ from fivespot.core.decision.node.cordon import cordon
 from fivespot.core.decision.node.deadlines import current_removal, must_be_stored
 from fivespot.core.decision.node.disruption import REPLACEMENT
 from fivespot.core.decision.node.drain import has_to_go, unstoppable_pods
-from fivespot.core.decision.node.leaving import leaving, wait_to_begin_removal
+from fivespot.core.decision.node.leaving import URGENT_REASON_PLACEHOLDER, leaving, wait_to_begin_removal
 from fivespot.core.decision.phase import Existence
 from fivespot.core.decision.plan import ConditionState, Plan, best_effort, groups_of
 from fivespot.core.decision.reclaim.messages import reclaim_in_progress
@@ -133,10 +133,9 @@ def _plan_to_store_reclaim(context: CapiContext, shutdown: Shutdown) -> Plan | N
     shutdown = _with_pod_count(context, shutdown)
     # Without pods to stop, the next step is to delete the Machine, so prepare that deletion now.
     preparation = None if shutdown.remaining_pods else _prepare_deletion(context)
-    no_reason = ""  # a reclaim is an urgent removal, for which `leaving` chooses the reason itself
     message = shared.leaving(why)  # "leaving the cluster: ..."
     removal_step = leaving(
-        context, shutdown, no_reason, message, preparation, events=_adoption_events(context)
+        context, shutdown, URGENT_REASON_PLACEHOLDER, message, preparation, events=_adoption_events(context)
     )
     plan = _with_reclaim_record(context, removal_step)
     if context.target.decider is Decider.RECLAIM:  # the reclaim, and no other rule, sets the target

@@ -96,25 +96,10 @@ def _wait_for_first_node(context: CapiContext, capi: CapiMachineView) -> Plan:
         minutes = int(context.policy.provisioning_timeout.total_seconds() // 60)
         advice = messages.describe_machine(capi.metadata.namespace, name)
         text = with_provider_error(context, f"{messages.no_node(name, minutes, capi.provider_id)} {advice}")
-        return keep_machine(
-            context,
-            capi,
-            node=None,
-            state=Existence.JOINING,
-            reason=reasons.PROVISIONING_TIMED_OUT,
-            message=text,
-        )
+        return keep_machine(context, capi, None, Existence.JOINING, reasons.PROVISIONING_TIMED_OUT, text)
     wakes = (times_out_at,) if times_out_at is not None else ()
     text = with_provider_error(context, messages.waiting_for_node(name))
-    return keep_machine(
-        context,
-        capi,
-        node=None,
-        state=Existence.JOINING,
-        reason=reasons.PROVISIONING,
-        message=text,
-        wakes=wakes,
-    )
+    return keep_machine(context, capi, None, Existence.JOINING, reasons.PROVISIONING, text, wakes=wakes)
 
 
 def _node_not_found(context: CapiContext, capi: CapiMachineView, state: Existence) -> Plan:
