@@ -196,7 +196,7 @@ async def _with_missing_providers(
     """If a machine of `new` names a provider that `new` lacks, read the missing ones into both fleets.
 
     The first read of the cluster skips each third-party kind of provider that no stored machine uses.
-    `scopes` are the namespaces to read; None stands for all namespaces.
+    `scopes` are the namespaces to read; None means all namespaces.
     """
     from fivespot.adapters.kube.client.fleet import with_providers  # noqa: PLC0415 - only for a cluster
 

@@ -67,7 +67,7 @@ def fold_lines(stream: Any, output: str = "text") -> None:
         width = terminal_width(stream)
         return fold(text, width) if width else text
 
-    # `lay_out` applies the function to each later write. `str` leaves the text as it is.
+    # `lay_out` applies the function to each later write. `str` does not change the text.
     lay_out(stream, layout if output in ("text", "table", "yaml") and terminal_width(stream) else str)
 
 

@@ -60,7 +60,7 @@ def _delete(world: ApiWorld, target: ApiTarget, options: Object) -> Object:
 
 
 def _is_repetition_ignored(metadata: Object, grace_seconds: int) -> bool:
-    """Whether a second deletion, with `grace_seconds`, leaves a terminating object as it is.
+    """Whether a second deletion, with `grace_seconds`, does not change a terminating object.
 
     A second deletion can only shorten the grace period, or remove an object that waits for nothing.
     """

@@ -389,7 +389,7 @@ class _Document:
             raise self._refused(
                 alias, f"*{alias.anchor}", f"aliases may add {limit} to a file; use fewer, or split the file"
             )
-        # While an anchored value is still being read, its first parser event stands in for it.
+        # While an anchored value is still being read, the anchor refers to its first parser event.
         contains_itself = isinstance(value, yaml.Event)
         if contains_itself:
             raise self._too_deep(value)

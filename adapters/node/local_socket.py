@@ -163,7 +163,7 @@ def _surplus_connections(uids: dict[socket.socket, int]) -> Iterator[socket.sock
     """Yield the connections to close, so that at most `_MAX_WAITING_CONNECTIONS` remain.
 
     `uids` maps each connection to its user, oldest first. Each yielded connection is the oldest of the user
-    who has the most connections. In a tie, root is spared.
+    who has the most connections. In a tie with root, the other user is chosen.
     """
     connections_by_uid: dict[int, list[socket.socket]] = {}
     for connection, uid in uids.items():

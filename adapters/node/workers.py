@@ -117,7 +117,7 @@ class Job(Generic[T]):
 
 
 def call_in_worker(function: Callable[[], T]) -> T:
-    """Run a function in a worker thread, so that no `read_with_hang_guard` in it blocks the caller for ever.
+    """Run a function in a worker thread, so that the caller can give up on a `read_with_hang_guard` in it.
 
     Return its value. Inside a worker thread, call the function directly. Each read that begins to hang delays
     the result by HANG_AFTER_SECONDS.

@@ -245,7 +245,7 @@ def release(
 def _nothing_to_release(machine: MachineView) -> MachineResult:
     """Return the result `unchanged` for a machine without a reclaim.
 
-    If the machine is out for its owner all the same, the text says that the owner still comes first.
+    If the machine is still out for its owner, the text says that the owner still comes first.
     """
     owner_keeps = stored_need(machine, current_time()).keep_cause
     is_out_for_owner = returns_by_itself(machine) or owner_keeps

@@ -193,8 +193,7 @@ def _timezones(fleet: Fleet) -> dict[str, str]:
 def _totals(expected: Run, phases: Phases, seconds: float) -> str:
     """Return the sandbox's summary line: the machines, their hours in phase Active, and the phase changes.
 
-    `expected` is the simulation of the same time range, and `seconds` is the real time that the run
-    took.
+    `expected` is the simulation of the same time range, and `seconds` is the real time that the run took.
     """
     active = phases.hours_active(expected.end)
     changes = sum(len(seen) for seen in phases.phases_by_machine.values())

@@ -220,7 +220,7 @@ def _notice_facts(notice: Notice | None, instant: Callable[[datetime], str]) -> 
     if notice is None:
         return
     # The Node's label hours-left counts down to `stays_until`, the time until which the machine is known to
-    # stay (NO_END means for ever). If that is None, the label counts down to `leaves_at`.
+    # stay (NO_END means indefinitely). If that is None, the label counts down to `leaves_at`.
     if notice.leaves_at is not None:
         yield "notice", f"the Node is labelled to leave at {instant(notice.leaves_at)}"
     elif notice.stays_until is not None:

@@ -216,7 +216,7 @@ def as_csv(report: HistoryReport, *, by_month: bool) -> Iterator[str]:
     With `by_month`, each line has the month's sums instead: for one machine, or with `--by LABEL` for all
     machines that have the same value of that label. Times are in UTC.
     """
-    # An empty period supplies the column names. It also stands in for the sums of a group without a record.
+    # An empty period supplies the column names. It also supplies the sums of a group without a record.
     empty = Period(start=report.month, end=report.month)
     if by_month:
         names = [report.label, "hosts"] if report.label else ["machine"]

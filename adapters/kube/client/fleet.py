@@ -121,7 +121,7 @@ async def patch_machine(
 ) -> MachineView:
     """Patch a field of a machine, in a way that Flux does not undo. Return the patched machine.
 
-    `stored` is the machine's raw object, as it was read. `patch` is the merge patch to send, if that has to
+    `stored` is the machine's raw object from the server. `patch` is the merge patch to send, if that has to
     change more than `change.patch` does.
     """
     meta = machine.metadata

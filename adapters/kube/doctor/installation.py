@@ -120,7 +120,7 @@ class InstallationCheck:
         try:
             await self.gateway.get(SECRETS, self.namespace, CONTROLLER_TOKEN)
         except ApiError:
-            # Without an account, `doctor` checks the permissions of the current user, and says so.
+            # Without an account, `doctor` reports that it checks the current user's permissions instead.
             return None
         return CONTROLLER_ACCOUNT
 

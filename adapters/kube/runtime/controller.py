@@ -255,7 +255,7 @@ class WorkerLoop:
     def _requeue(self, key: str, result: Result) -> None:
         """Schedule a key's next reconcile as its result asks.
 
-        Success resets the back-off, and WAITING leaves it as it is. A failure or stale data causes a retry
+        Success resets the back-off, and WAITING does not change it. A failure or stale data causes a retry
         after the back-off.
         """
         if result.progress is Progress.DONE:

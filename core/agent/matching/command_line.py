@@ -24,7 +24,7 @@ class CommandLine:
     """The forms of one command line.
 
     Attributes:
-        searched: the line as it was started; empty if its arguments are about other programs.
+        searched: the original command line; empty if its arguments are about other programs.
         by_path: each path of the program, and the line that begins with this path.
     """
 
@@ -45,7 +45,7 @@ def command_line(
     line = fold(b" ".join(argv))
     arguments = line[len(fold(argv[0])) :] if argv else b""
     by_path = {fold(path): fold(path) + arguments for path in paths}
-    # Add the line as it was started. Its path ends at the first blank, not at the end of argv[0]: Chromium
+    # Add the original command line. Its path ends at the first blank, not at the end of argv[0]: Chromium
     # and Electron put all their arguments into argv[0].
     by_path[line.partition(b" ")[0]] = line
     return CommandLine(b"" if mentions_only else line, by_path)
@@ -73,7 +73,7 @@ class TextSearch:
         """Prepare the search for one text of the program list in many command lines.
 
         With `exact`, the text must match whole arguments, but `java` also matches `/usr/bin/java`. Without
-        `exact`, the text may occur anywhere in the line as it was started. Boundaries then apply only to the
+        `exact`, the text may occur anywhere in the original command line. Boundaries then apply only to the
         search in the program's paths (`_starts_in_path`).
         """
         self._text = text
