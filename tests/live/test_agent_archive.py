@@ -57,7 +57,8 @@ def other_python(host: SystemdHost) -> Iterator[None]:
     try:
         yield
     finally:
-        shell(host, f"umount {SYSTEM}; rm -r /usr/local/other /usr/local/bin/{SYSTEM.name}")
+        host.unmount(SYSTEM)
+        shell(host, f"rm -r /usr/local/other /usr/local/bin/{SYSTEM.name}")
 
 
 def state(host: SystemdHost) -> str:

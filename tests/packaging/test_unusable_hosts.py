@@ -91,7 +91,7 @@ def test_error_of_the_shell_is_shown(host: SystemdHost) -> None:
         command = [*host.beside, AGENT, "install", "--host-root", host.root, "--kubeconfig=/srv/good"]
         said = subprocess.run(command, capture_output=True, text=True, check=False).stderr
     finally:
-        host.run("umount", "/usr/bin/find")
+        host.unmount("/usr/bin/find")
         host.run(_ARCHIVE, "uninstall")
     assert "libx.so: not found; this host has no Python" in said
 

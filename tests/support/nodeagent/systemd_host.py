@@ -55,7 +55,7 @@ class SystemdHost(StoppedAtTheEnd):
         wait_until(self._is_running, seconds=60, what="systemd runs")
         # The host's kubelet runs outside the container and reports the machine's boot id.
         # Show the host the same id.
-        self.run("umount", "/proc/sys/kernel/random/boot_id")
+        self.unmount("/proc/sys/kernel/random/boot_id")
 
     def _is_running(self) -> bool:
         children = psutil.Process(self._processes.pids["systemd"]).children()
@@ -80,6 +80,10 @@ class SystemdHost(StoppedAtTheEnd):
         own_bus = ("env", "--unset=DBUS_SYSTEM_BUS_ADDRESS")
         entered = [*own_bus, "nsenter", f"--target={self.pid}", "--all", "--", *command]
         return subprocess.run(entered, check=check, capture_output=True, text=True).stdout
+
+    def unmount(self, path: str | Path) -> None:
+        """Remove a mount, even if a service of the host has its file open at this moment."""
+        self.run("umount", "--lazy", path)
 
     def run_as_service(self, *command: str, options: Sequence[str] = ()) -> str:
         """Run a command in the host's cgroups and environment. `options` are those of systemd-run."""
