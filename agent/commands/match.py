@@ -15,9 +15,9 @@ from fivespot.adapters.node.details import HAS_PSUTIL, Details, details_of
 from fivespot.adapters.node.procfs import Procfs
 from fivespot.adapters.node.workers import JOB_WAIT_SECONDS, Job
 from fivespot.adapters.options import is_given, setting
+from fivespot.agent.commands.program_option import config_of_programs
 from fivespot.agent.config.file import load
 from fivespot.agent.config.node_list import service_follows_node
-from fivespot.core.agent.config.commands import Destination, config_from, entry_patterns
 from fivespot.core.agent.config.errors import NothingToMatch
 from fivespot.core.agent.config.file import DEFAULT_PATH, AgentConfig
 from fivespot.core.agent.config.mistakes import config_mistakes
@@ -95,22 +95,13 @@ def command(config: str, programs: Sequence[str], proc_root: str, output: str) -
         config = COPY_PATH
         if not Path(config).exists():
             raise NothingToMatch(NO_LIST)
-    settings = _config_of(programs) if programs else load(config)
+    settings = config_of_programs(programs) if programs else load(config)
     surveyed = survey(settings, Procfs(proc_root))
     if output == "json":
         click.echo(json.dumps(_as_json(config, settings, surveyed), indent=2))
         return
     for line in (*_table(surveyed), *_notes(config, settings, surveyed)):
         click.echo(line)
-
-
-def _config_of(programs: Sequence[str]) -> AgentConfig:
-    """Return the configuration for the --program entries. Raise UsageError if one cannot be looked for."""
-    entries = entry_patterns(programs)
-    for each in entries:
-        if each.destination is Destination.NOWHERE:
-            raise click.UsageError(f"--program {each.entry!r} {each.reason}")
-    return config_from(entries)
 
 
 def survey(config: AgentConfig, procfs: Procfs) -> Survey:

@@ -17,9 +17,10 @@ from fivespot.agent.commands.install.hidden_files import hidden_file_problem
 from fivespot.agent.commands.install.host_upkeep import maintain_host_services
 from fivespot.agent.commands.options import config_option, while_labelled
 from fivespot.agent.commands.pack import IS_STATIC, own_file
+from fivespot.agent.commands.program_option import config_of_programs
 from fivespot.agent.config.file import parse_armed, read
 from fivespot.agent.config.node_list import read_copy
-from fivespot.core.agent.config.commands import Destination, config_from, entry_patterns, installed_file
+from fivespot.core.agent.config.commands import installed_file
 from fivespot.core.agent.config.errors import UnusableConfig
 from fivespot.core.agent.config.file import AgentConfig, parse
 from fivespot.core.agent.config.mistakes import config_mistakes
@@ -306,11 +307,7 @@ def _config_from_flags(
     if from_cluster or is_given("config"):
         other = "--from-cluster" if from_cluster else "--config"
         raise click.UsageError(f"{flag} and {other} both say what the agent looks for; give only one")
-    entries = entry_patterns(programs)
-    for each in entries:
-        if each.destination is Destination.NOWHERE:  # the configuration cannot express this entry
-            raise click.UsageError(f"--program {each.entry!r} {each.reason}")
-    text = installed_file(config_from(entries, AgentConfig(triggers=triggers)))
+    text = installed_file(config_of_programs(programs, AgentConfig(triggers=triggers)))
     try:
         parse_armed(text, path=flag)  # only to validate the text; errors name the flag instead of a file
     except UnusableConfig as error:

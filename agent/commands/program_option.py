@@ -1,0 +1,20 @@
+"""Turns the option --program of `install` and `match` into a configuration."""
+
+from collections.abc import Sequence
+
+import click
+
+from fivespot.core.agent.config.commands import Destination, config_from, entry_patterns
+from fivespot.core.agent.config.file import AgentConfig
+
+
+def config_of_programs(programs: Sequence[str], base: AgentConfig | None = None) -> AgentConfig:
+    """Return `base` (by default the agent's defaults) with these entries of --program.
+
+    Raise UsageError if the agent cannot look for one of them.
+    """
+    entries = entry_patterns(programs)
+    for each in entries:
+        if each.destination is Destination.NOWHERE:
+            raise click.UsageError(f"--program {each.entry!r} {each.reason}")
+    return config_from(entries, base)
