@@ -162,8 +162,8 @@ def _accept_queued(server: socket.socket) -> dict[socket.socket, int]:
 def _surplus_connections(uids: dict[socket.socket, int]) -> Iterator[socket.socket]:
     """Yield the connections to close, so that at most `_MAX_WAITING_CONNECTIONS` remain.
 
-    `uids` maps each connection to its user, oldest first. Each yielded connection is the oldest of the user
-    who has the most connections. In a tie with root, the other user is chosen.
+    `uids` maps each connection to its user id, oldest first. Each step yields the oldest connection of the
+    uid with the most connections. If root and another uid have equally many, root keeps its connections.
     """
     connections_by_uid: dict[int, list[socket.socket]] = {}
     for connection, uid in uids.items():
