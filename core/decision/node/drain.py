@@ -162,6 +162,11 @@ def keeps_returning(entry: ReturningPods) -> bool:
     return entry.times > 1
 
 
+def always_replacing_controllers(returning: Sequence[ReturningPods]) -> set[str]:
+    """Return the controllers that have replaced their pods so often that a wait for them would never end."""
+    return {entry.owner for entry in returning if entry.times >= RETURNS_COUNTED_AS_ENDLESS}
+
+
 def is_deletion_delayed(entry: ReturningPods, now: datetime) -> bool:
     """Whether the pods keep returning, and the back-off before their next deletion has not ended."""
     return keeps_returning(entry) and now < entry.next_eviction_at

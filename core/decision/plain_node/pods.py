@@ -14,7 +14,7 @@ from fivespot.core.decision.node.deadlines import drain_deadline
 from fivespot.core.decision.node.drain import (
     LONGEST_WAIT,
     MAX_PODS_IN_STATUS,
-    RETURNS_COUNTED_AS_ENDLESS,
+    always_replacing_controllers,
     confirmed_deletion,
     controller_of,
     drain_of,
@@ -191,9 +191,7 @@ def must_keep_finalizer(context: PlainContext, node: NodeView) -> bool:
     """
     if grace_period_cuts(context, node):
         return True
-    always_returning = {
-        entry.owner for entry in context.obs.returning if entry.times >= RETURNS_COUNTED_AS_ENDLESS
-    }
+    always_returning = always_replacing_controllers(context.obs.returning)
     for pod in unwanted_pods(context):
         if controller_of(pod) in always_returning:
             # The pod's controller replaces each evicted pod, so a wait for this pod would never end.

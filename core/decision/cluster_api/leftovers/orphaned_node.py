@@ -23,8 +23,8 @@ from fivespot.core.decision.lending import is_lent, owner_waits
 from fivespot.core.decision.node.cordon import cordoned_by_us
 from fivespot.core.decision.node.deadlines import drain_deadline, has_timed_out
 from fivespot.core.decision.node.drain import (
-    RETURNS_COUNTED_AS_ENDLESS,
     Drain,
+    always_replacing_controllers,
     controller_of,
     drain_of,
     has_to_go,
@@ -264,9 +264,7 @@ def _has_pods_to_await(
         # The owner needs the whole host, so also wait for the pods that a normal drain would skip.
         awaited_pods += [pod for pod in pods if has_to_go(pod) and not pod.deleting]
     # Do not wait for pods whose controller always replaces them on this Node: the drain would never end.
-    replacing_controllers = {
-        entry.owner for entry in context.obs.returning if entry.times >= RETURNS_COUNTED_AS_ENDLESS
-    }
+    replacing_controllers = always_replacing_controllers(context.obs.returning)
     return any(controller_of(pod) not in replacing_controllers for pod in awaited_pods)
 
 
