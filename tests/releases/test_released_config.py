@@ -32,14 +32,17 @@ from fivespot.core.agent import config
 try:
     if hasattr(config, "__path__"):
         from fivespot.core.agent.config import file as config
-        from fivespot.core.agent.config.config_map import text_in
+        from fivespot.core.agent.config import config_map
+        text_in = getattr(config_map, "config_text_in", None) or config_map.text_in
     else:
         from fivespot.core.agent.config_map import text_in
 except ImportError:
     text_in = lambda data: data["reclaim.toml"]
 assert ".zip" in config.__file__
-print(json.dumps([config.parse(text_in(data).encode()).armed for data in json.load(sys.stdin)]))
+parsed = [config.parse(text_in(data).encode()) for data in json.load(sys.stdin)]
+print(json.dumps([it.armed if hasattr(it, "armed") else it.has_program_or_trigger for it in parsed]))
 """
+"""Runs with the modules of a release. 0.6.0 has renamed `text_in` and `armed`."""
 
 
 def with_every_field(*programs: str) -> ScheduledMachineSpec:
