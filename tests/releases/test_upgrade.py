@@ -23,6 +23,7 @@ from fivespot.core.names import (
     LENT_LABEL_AND_TAINT,
     LENT_SINCE,
     ON_LOAD_ANNOTATION,
+    RECHECK_AT_ANNOTATION,
     RECLAIM_RELEASE,
     SKIP_REMEDIATION,
     WAKE_AT_ANNOTATION,
@@ -87,13 +88,23 @@ SINCE_18803D0 = {
     "plain-server": "Active",
     "plain-busy": "Disabled",
 }
-IN_THE_NEXT_RELEASE = {"unreachable": "Pending"}
+SINCE_21DA6BA = {
+    "unreachable": "Pending",
+    "cordoned": "Active",
+    "plain-awake": "Active",
+    "plain-suspended": "Active",
+    "plain-full": "Active",
+    "plain-skipped": "Inactive",
+    "plain-ending": "Disabled",
+}
+IN_THE_NEXT_RELEASE: dict[str, str] = {}
 ADDED = {
     FIRST: PHASES,
     "16b439c": SINCE_16B439C,
     "a92d013": SINCE_A92D013,
     "02f304d": SINCE_02F304D,
     "18803d0": SINCE_18803D0,
+    "21da6ba": SINCE_21DA6BA,
 }
 """The machines that each release has added to the story, with their phases."""
 
@@ -264,7 +275,7 @@ def test_plain_nodes_go_on_after_an_upgrade(release: str) -> None:
             await here.rest(120)
             nodes = _plain_nodes(here)
             opened = {"plain-closed", "plain-draining", "plain-cordoned", "plain-visited"}
-            assert _open(nodes) == opened | ({"plain-waking", "plain-occupied"} & recorded)
+            assert _open(nodes) == opened | ({"plain-waking", "plain-occupied", "plain-skipped"} & recorded)
             cordoned = {name for name in _open(nodes) if nodes[name]["spec"].get("unschedulable")}
             assert (cordoned, "job-1" in here.evicted()) == ({"plain-cordoned"}, True)
             release_at = here.status("plain-held")["reclaim"]["observedAt"]
@@ -314,6 +325,32 @@ def test_marks_stay_and_hold_for_load_ends(release: str) -> None:
             assert "plain-busy" in _open(_plain_nodes(here))
 
     before = {it["metadata"]["name"]: it["metadata"] for it in objects_of(release) if it["kind"] == "Node"}
+    run_virtually(story)
+
+
+@pytest.mark.quick(0)
+@pytest.mark.parametrize("release", _since("21da6ba"))
+def test_record_continues_and_new_marks_stay(release: str) -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with upgraded(release, clock) as here:
+            for name, key, value in (
+                ("plain-awake", RECHECK_AT_ANNOTATION, "2026-03-02T17:00:00Z"),
+                ("plain-skipped", HAS_PODS_ANNOTATION, "staying"),
+                ("plain-ending", HAS_PODS_ANNOTATION, "ending"),
+            ):
+                assert here.node(name)["metadata"]["annotations"][key] == value
+            assert AGENT_TAINT in [taint["key"] for taint in here.node("plain-suspended")["spec"]["taints"]]
+            assert here.condition("NodeUndisturbed", "cordoned")["reason"] == "ForeignCordon"
+            assert here.status("unreachable")["connectionKept"] is False
+            refer_to(here, "plain-full", "closed")
+            await here.rest()
+            (window,) = here.status("plain-full")["record"]["windows"]
+            assert (window["start"], window["lent"]) == (before["start"], before["lent"])
+            assert before["faults"][0] in window["faults"]
+            assert {fault["reason"] for fault in window["faults"]} == {"PIDPressure", "DiskPressure"}
+
+    machines = {it["metadata"]["name"]: it for it in objects_of(release) if it["kind"] == "ScheduledMachine"}
+    (before,) = machines["plain-full"]["status"]["record"]["windows"]
     run_virtually(story)
 
 

@@ -11,8 +11,8 @@ from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.cli.commands.override import replace_override
 from fivespot.core.decision.want.override import Override
 from fivespot.core.instant import format_instant
-from fivespot.core.names import KEPT_UNTIL_ANNOTATION, SYSTEM_NAMESPACE
-from fivespot.core.protocol.features import KEEP_AWAKE, LOAD
+from fivespot.core.names import CAPI_DRAIN_LABEL, KEPT_UNTIL_ANNOTATION, SYSTEM_NAMESPACE
+from fivespot.core.protocol.features import KEEP_AWAKE, LOAD, WAKE_UP
 from fivespot.core.protocol.request import KEEP_REASON, request_annotations
 from fivespot.core.provider.kinds import PROVIDER_KINDS
 from fivespot.core.tools.keeping_out import kill_switch_change
@@ -54,11 +54,13 @@ MACHINES = {
     "unlocked": ("open", {"reclaim": {"onUnlock": True, "ownerFirst": True}}),
     "short": ("open", JAVA | {"reclaim": {"ownerFirst": True, "keepAwake": True}}),
     "unreachable": ("open", JAVA | {"kubeconfigSecretRef": {"name": "missing"}}),
+    "cordoned": ("open", {}),
     "pending": ("open", {}),
 }
 GAME = {"killIfCommands": [PROGRAM]}
 AWAY_FOR = GAME | {"reclaim": {"awayFor": "10m"}}
 ON_LOAD = GAME | {"reclaim": {"awayFor": "10m", "onLoad": "500m"}}
+WAKING = GAME | {"reclaim": {"keepAwake": True, "wakeUp": True}}
 KEPT_END = NOON.replace(hour=18)
 PLAIN_NODES = {
     "plain-closed": ("closed", GAME),
@@ -78,10 +80,15 @@ PLAIN_NODES = {
     "plain-kept": ("closed", GAME),
     "plain-taken": ("open", GAME),
     "plain-staying": ("days", {"notice": "10m"}),
-    "plain-waking": ("evenings", GAME | {"reclaim": {"keepAwake": True, "wakeUp": True}}),
+    "plain-waking": ("evenings", WAKING),
     "plain-occupied": ("closed", GAME | {"nodeDrainTimeout": "1h"}),
     "plain-server": ("open", ON_LOAD),
     "plain-busy": ("open", ON_LOAD),
+    "plain-awake": ("days", WAKING),
+    "plain-suspended": ("open", GAME),
+    "plain-full": ("open", {}),
+    "plain-skipped": ("closed", GAME),
+    "plain-ending": ("open", GAME),
     "plain-opening": ("open", GAME),
 }
 
@@ -98,6 +105,7 @@ def refer_to(here: Lab, name: str, provider: str) -> None:
 def take_over(here: Lab, objects: list[Object]) -> None:
     """Continue the story in another lab, from its stored objects."""
     here.others.joins = False
+    here.others.asleep.add("plain-ending")
     here.child.create("v1", "namespaces", {"metadata": {"name": SYSTEM_NAMESPACE}})
     put(objects, here.management, here.child)
     # The invariants are about the controller's changes, not about the order of the objects.
@@ -175,6 +183,22 @@ async def _owners_come_and_go(here: Lab) -> None:
     await here.rest(20)
 
 
+def _pressure_taint(resource: str) -> Object:
+    return {"key": f"node.kubernetes.io/{resource}-pressure", "effect": "NoSchedule"}
+
+
+def _disturb_nodes(here: Lab, plain: dict[str, PlainNode]) -> None:
+    """Keep new pods off three lent Nodes, and leave a pod on two closed ones."""
+    here.change_node("cordoned", unschedulable=True)
+    plain["plain-full"].change(taints=[_pressure_taint("disk")])
+    _add_pod(here, "job-3", "plain-suspended")
+    _add_pod(here, "job-4", "plain-ending")
+    here.change_node("plain-suspended", annotations=_heartbeat(here, PROGRAM, "host-stops"))
+    here.node_is_silent("plain-ending")
+    plain["plain-ending"].request()
+    plain["plain-skipped"].add_pod("cache-1", **{CAPI_DRAIN_LABEL: "skip"})
+
+
 async def _kill_despite_manifest(here: Lab, name: str) -> None:
     """Set the kill switch as the command does if Helm has applied `killSwitch: false`."""
     entry = {"manager": "helm", "operation": "Apply", "fieldsV1": {"f:spec": {"f:killSwitch": {}}}}
@@ -191,6 +215,8 @@ async def _use(here: Lab) -> None:
     await here.rest(60)
     plain["plain-cordoned"].cordon()
     plain["plain-held"].request()
+    # The record gets the seconds of this fault when the next one replaces it.
+    plain["plain-full"].change(taints=[_pressure_taint("pid")])
     here.node_is_silent("plain-asleep")
     await _kill_despite_manifest(here, "plain-killed")
     here.delete_machine("plain-left")
@@ -214,6 +240,9 @@ async def _use(here: Lab) -> None:
     here.change_node("watched", annotations=_heartbeat(here, "java", owner_first=True))
     short = (KEEP_AWAKE.heartbeat_word, "memory-short")
     here.change_node("short", annotations=_heartbeat(here, "java", *short, owner_first=True))
+    awake = (KEEP_AWAKE.heartbeat_word, WAKE_UP.heartbeat_word)
+    here.change_node("plain-awake", annotations=_heartbeat(here, PROGRAM, *awake))
+    _disturb_nodes(here, plain)
     here.others.joins = False
     _add(here, "pending")
     await here.rest(20)
