@@ -25,5 +25,5 @@ spec:
             image: busybox:1.37
             command: [sh, -c, echo your report]
             resources:
-              requests: {cpu: 100m}
+              requests: {cpu: 1}
               limits: {memory: 256Mi}

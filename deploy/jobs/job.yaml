@@ -40,7 +40,7 @@ spec:
           echo $sum | tee $state.result
           sync $state.result
         resources:
-          requests: {cpu: 100m}
+          requests: {cpu: 1}  # the cores that the program keeps busy; with less, all pods crowd onto the first hosts
           limits: {memory: 256Mi}  # without a limit, a program that leaks is ended and started again for ever
         volumeMounts: [{name: work, mountPath: /work}]
       volumes:

@@ -14,6 +14,12 @@ def test_page_shows_the_shipped_file(heading, file):
     assert sections.blocks("borrowers.md", heading, "yaml") == [(ROOT / "deploy/jobs" / file).read_text()]
 
 
+@pytest.mark.parametrize("file", ["job.yaml", "cronjob.yaml"])
+def test_pod_requests_a_whole_core(file):
+    """tests/bench/test_lent_cores.py shows what the scheduler does with less."""
+    assert re.findall(r"requests: {cpu: (\w+)}", (ROOT / "deploy/jobs" / file).read_text()) == ["1"]
+
+
 def test_page_lists_each_step_of_hours():
     (listed,) = re.findall(r"such labels for (.*?) hours", sections.section("borrowers.md", "Notice"))
     assert [*map(int, re.findall(r"\d+", listed))] == [*HOURS_BY_STAYS_LABEL.values()]

@@ -3,20 +3,26 @@
 from __future__ import annotations
 
 import json
-import sys
 from collections.abc import Callable, Iterator
-from datetime import UTC, datetime, timedelta
 from typing import Any
 
 import attrs
 import pytest
 
-from fivespot.core.names import CONSENT_LABEL, HOURS_LEFT_LABEL
-from tests.cli.running import run
-from tests.live import product
-from tests.live.shipped_jobs import FOLDER, IMAGE, SHIPPED_STEPS, extended, has_condition, right_sums, shipped
+from fivespot.core.names import HOURS_LEFT_LABEL
+from tests.live.lender import Lender
+from tests.live.shipped_jobs import (
+    FOLDER,
+    IMAGE,
+    PODS_AT_ONCE,
+    SHIPPED_STEPS,
+    extended,
+    has_condition,
+    right_sums,
+    shipped,
+    with_cpu_request,
+)
 from tests.support.controlplane.commands import DEFAULT_CONTROLLERS
-from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.waiting import wait_until
 from tests.support.node.node import Node
 from tests.support.node.scheduler import Scheduler
@@ -26,31 +32,17 @@ pytestmark = [pytest.mark.xdist_group("node"), pytest.mark.ci(0), pytest.mark.ti
 
 NAME = "desk-7"
 LONG_WORK = "trap 'exit 1' TERM; while :; do sleep 1; done"
-SURVIVORS = {"sums": 4, "report": 1}
+SURVIVORS = {"sums": PODS_AT_ONCE, "report": 1}
 """The Jobs that must not fail, with the number of their pods."""
 Object = dict[str, Any]
 
 
 @attrs.frozen
-class Desk:
-    plane: ControlPlane
+class Desk(Lender):
     node: Node
-
-    def command(self, *words: str) -> str:
-        done = run(*words, "-n", "default", "--kubeconfig", self.plane.admin_kubeconfig)
-        assert done.status == 0, done.err
-        return done.out
 
     def create(self, job: Object) -> None:
         self.plane.kubectl("create", "--warnings-as-errors", "-f", "-", input=json.dumps(job))
-
-    def change(self, kind: str, name: str, **spec: object) -> None:
-        self.plane.kubectl("patch", kind, name, "--type=merge", "-p", json.dumps({"spec": spec}))
-
-    def end_window_in(self, hours: float) -> None:
-        now = datetime.now(UTC)
-        schedule = product.schedule("default", now - timedelta(hours=2), now + timedelta(hours=hours))
-        self.change("tbss", "out-of-hours", timezone="UTC", **schedule["spec"])
 
     def pods(self, job: str) -> list[Object]:
         return [pod for pod in self.plane.get("pods") if pod["metadata"]["labels"]["job-name"] == job]
@@ -77,7 +69,7 @@ class Desk:
         wait_until(done_or_failed, seconds=600, what=what, every=0.5)
 
     def reach(self, phase: str) -> None:
-        self.until(phase, lambda: self.plane.get("sm", NAME).get("status", {}).get("phase") == phase)
+        self.until(phase, lambda: self.phase(NAME) == phase)
 
     def await_successors(self, of: set[str]) -> set[str]:
         self.until("new pods run", lambda: len(self.running(*SURVIVORS) - of) == sum(SURVIVORS.values()))
@@ -98,28 +90,22 @@ def desk(start_control_plane, node_programs, tmp_path_factory) -> Iterator[Desk]
     ):
         desk = Desk(plane, node)
         node.load_busybox(IMAGE)
-        product.install(plane)
-        plane.kubectl("label", "node", NAME, f"{CONSENT_LABEL}=default")
-        plane.kubectl("apply", "-f", "-", input=desk.command("init", "--nodes", NAME, "--taint"))
-        desk.change("sm", NAME, notice="0s", reclaim={}, onDrainTimeout="Hold")
-        desk.end_window_in(6)
-        controller = product.Process(
-            [sys.executable, "-m", "fivespot", "controller", "run", "--with-providers"],
-            tmp_path_factory.mktemp("product") / "controller.log",
-            {"KUBECONFIG": str(plane.admin_kubeconfig)},
-        )
-        controller.start()
-        try:
+        with desk.lending(
+            NAME, folder=tmp_path_factory.mktemp("product"), notice="0s", onDrainTimeout="Hold"
+        ):
             desk.reach("Active")
             yield desk
-        finally:
-            controller.stop()
-            print(controller.log.read_text(), plane.kubectl("get", "sm,jobs,pods", "-o", "yaml"))
 
 
 def run_of_cronjob(name: str, program: str) -> Object:
+    """The Job may take all cores of this machine, so the run requests none."""
     template = shipped("cronjob.yaml", ("echo your report", json.dumps(program)))["spec"]["jobTemplate"]
-    return {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": name}, **template}
+    return {
+        "apiVersion": "batch/v1",
+        "kind": "Job",
+        "metadata": {"name": name},
+        **with_cpu_request(template, "0"),
+    }
 
 
 def morning(desk: Desk) -> None:

@@ -20,7 +20,7 @@ from fivespot.core.names import HOURS_LEFT_LABEL, LENT_LABEL_AND_TAINT, RECLAIM_
 from tests.cli.running import run
 from tests.live import product
 from tests.live.product import World
-from tests.live.shipped_jobs import STEPS, extended, has_condition, right_sums, shipped, short_job
+from tests.live.shipped_jobs import STEPS, claim_for, extended, has_condition, right_sums, shipped, short_job
 from tests.support.controlplane.commands import DEFAULT_CONTROLLERS
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.waiting import wait_until
@@ -105,23 +105,13 @@ def floor(world: World, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Fl
     made, name = Floor(world, work.name, work), work.name
     product.namespace_with_cluster(world, name, "grid")
     wait_until(lambda: world.get(name, "sa", "default"), seconds=TIMEOUT, what="pods have an account")
-    size, shared = {"storage": "1Mi"}, {"accessModes": ["ReadWriteMany"]}
-    volume = {"capacity": size, "hostPath": {"path": str(work)}, **shared}
-    claim = {"resources": {"requests": size}, "volumeName": name, **shared}
+    made.kubectl("create", "-f", "-", manifest=claim_for(work, name))
     taint = {"key": LENT_LABEL_AND_TAINT, "value": "true", "effect": "NoSchedule"}
-    world.apply(
-        _object("v1", "PersistentVolume", name, volume),
-        _object("v1", "PersistentVolumeClaim", "work", claim, namespace=name),
-        product.machine(name, name, notice="10m", nodeTaints=[taint], killIfCommands=[PROGRAM]),
-    )
+    world.apply(product.machine(name, name, notice="10m", nodeTaints=[taint], killIfCommands=[PROGRAM]))
     yield made
     made.kubectl("delete", "cronjobs,jobs,deployments", "--all", "--wait=false")
     made.change(killSwitch=True)
     wait_until(lambda: not world.get(name, "nodes"), seconds=TIMEOUT, what="the desk has left", every=0.5)
-
-
-def _object(version: str, kind: str, name: str, spec: dict[str, Any], **metadata: str) -> dict[str, Any]:
-    return {"apiVersion": version, "kind": kind, "metadata": {"name": name, **metadata}, "spec": spec}
 
 
 # Each generator makes the desk leave, yields the phase in which it then rests, and brings it back.
@@ -134,7 +124,12 @@ def morning(floor: Floor) -> Iterator[str]:
 
 
 def drain_timeout(floor: Floor) -> Iterator[str]:
-    budget = _object("policy/v1", "PodDisruptionBudget", "all", {"minAvailable": 99, "selector": {}})
+    budget = {
+        "apiVersion": "policy/v1",
+        "kind": "PodDisruptionBudget",
+        "metadata": {"name": "all"},
+        "spec": {"minAvailable": 99, "selector": {}},
+    }
     floor.kubectl("create", "-f", "-", manifest=budget)
     floor.change(nodeDrainTimeout="2s")
     floor.world.apply(product.closed_now(floor.name))

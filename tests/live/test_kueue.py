@@ -25,7 +25,7 @@ from fivespot.core.names import (
     RECLAIM_REQUESTED,
 )
 from tests.live import product
-from tests.live.shipped_jobs import FOLDER, has_condition, right_sums, short_job
+from tests.live.shipped_jobs import FOLDER, has_condition, right_sums, short_job, with_cpu_request
 from tests.support.clusterapi.binaries import Found
 from tests.support.controlplane.commands import DEFAULT_CONTROLLERS
 from tests.support.controlplane.pytest_plugin import StartControlPlane
@@ -99,13 +99,12 @@ class Team:
         self.world.wait_for_phases(TEAM, {desk: "Disabled"})
 
     def submit(self, name: str, completions: int, parallelism: int, priority: str = "", **pod: Any) -> None:
-        job = short_job(completions, parallelism)
+        job = with_cpu_request(short_job(completions, parallelism), f"{400 * (os.cpu_count() or 1)}m")
         labels = {"queue-name": "desks", "priority-class": priority}
         job["metadata"] = {"name": name, "labels": {f"kueue.x-k8s.io/{k}": v for k, v in labels.items() if v}}
         (self.work / name).mkdir()
         spec = job["spec"]["template"]["spec"]
         spec |= {"volumes": [{"name": "work", "hostPath": {"path": str(self.work / name)}}], **pod}
-        spec["containers"][0]["resources"]["requests"]["cpu"] = f"{400 * (os.cpu_count() or 1)}m"
         self.kubectl("create", "-f", "-", text=yaml.safe_dump(job))
 
     def pods(self, job: str, *phases: str) -> list[dict[str, Any]]:

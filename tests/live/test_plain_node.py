@@ -40,7 +40,7 @@ from tests.live.office import (
     prepare_desk,
     until,
 )
-from tests.live.shipped_jobs import IMAGE, STEPS, right_sums, short_job
+from tests.live.shipped_jobs import IMAGE, PODS_AT_ONCE, STEPS, claim_for, right_sums, short_job
 from tests.support.controlplane.commands import DEFAULT_CONTROLLERS
 from tests.support.controlplane.errors import KubectlFailed
 from tests.support.controlplane.pytest_plugin import StartControlPlane
@@ -105,12 +105,7 @@ def trial(office: Office) -> Iterator[None]:
 
 def submit_job(office: Office) -> None:
     """Create the Job of deploy/jobs, with a claim for its checkpoints."""
-    size, shared = {"storage": "1Mi"}, {"accessModes": ["ReadWriteMany"]}
-    for kind, spec in (
-        ("PersistentVolume", {"capacity": size, "hostPath": {"path": str(office.work)}}),
-        ("PersistentVolumeClaim", {"resources": {"requests": size}}),
-    ):
-        office.create({"apiVersion": "v1", "kind": kind, "metadata": {"name": "work"}, "spec": spec | shared})
+    office.create(claim_for(office.work))
     office.create(short_job(2, 1))
 
 
@@ -306,10 +301,10 @@ def start_unchanged_jobs(office: Office) -> None:
     office.node.load_busybox(IMAGE)
     office.type("kubectl delete job sums")
     apply_job, *_ = sections.commands("borrowers.md", "A Job")
-    for command in (apply_job, *sections.commands("borrowers.md", "A CronJob")):
+    for command in (*sections.commands("borrowers.md", "A CronJob"), apply_job):
         office.type(command)
     until("the report is done", lambda: _has(office.plane.get("job", "report-now")["status"], "Complete"))
-    until("four indexes run", lambda: office.plane.get("job", "sums")["status"].get("ready") == 4)
+    until("the indexes run", lambda: office.plane.get("job", "sums")["status"].get("ready") == PODS_AT_ONCE)
     office.type("kubectl delete cronjobs,jobs --all --cascade=foreground --ignore-not-found")
 
 
