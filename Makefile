@@ -45,7 +45,7 @@ test-release: export FIVESPOT_REQUIRE_LIVE := 1
 test-release: crds programs ## what is too long or heavy for CI; a release requires it
 	@$(MAKE) --no-print-directory --jobs 2 --keep-going --output-sync=target test-heavy test-newest
 
-test-heavy: programs /usr/bin/prometheus-alertmanager /usr/bin/qemu-system-x86_64 ## the cases that CI leaves out, and the long tests at their whole length
+test-heavy: programs /usr/bin/prometheus-alertmanager /usr/bin/qemu-system-x86_64 /usr/bin/tini /etc/java-17-openjdk ## the cases that CI leaves out, and the long tests at their whole length
 	FIVESPOT_SIZE=long $(LIVE) -n $(LIVE_WORKERS) --timeout 3600 -m "release or long"
 
 # conda-forge has no Alertmanager, and Debian's does not start if it is only unpacked.
@@ -55,6 +55,11 @@ test-heavy: programs /usr/bin/prometheus-alertmanager /usr/bin/qemu-system-x86_6
 /usr/bin/qemu-system-x86_64:
 	apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
 	  qemu-system-x86 openssh-client e2fsprogs
+
+# For Dask, Ray and Spark.
+/usr/bin/tini /etc/java-17-openjdk:
+	apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
+	  tini openjdk-17-jre-headless python3-venv openssl
 
 test-newest: $(VENV)/.installed ## the fast tests with the newest dependencies, as `pipx install` chooses them
 	$(PYTHON) -m venv --clear build/newest

@@ -27,6 +27,7 @@ pytest_plugins = [
     "tests.support.kubeadm.pytest_plugin",
     "tests.support.guest.pytest_plugin",
     "tests.support.kueue.pytest_plugin",
+    "tests.support.engines.pytest_plugin",
     "tests.support.flux.pytest_plugin",
     "tests.support.prometheus.pytest_plugin",
     "tests.support.provider_crds",

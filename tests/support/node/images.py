@@ -7,7 +7,7 @@ import io
 import json
 import platform
 import tarfile
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 NAME = "localhost/busybox:test"
@@ -30,18 +30,30 @@ def pack(busybox: Path, archive: Path, name: str = NAME, programs: Sequence[Path
             link = tarfile.TarInfo(f"bin/{applet}")
             link.type, link.linkname = tarfile.SYMTYPE, "busybox"
             content.addfile(link)
-    diff = f"sha256:{hashlib.sha256(layer.getvalue()).hexdigest()}"
+    _write(layer.getvalue(), archive, name, {"Cmd": _ENDLESS, "Env": ["PATH=/bin"]})
+
+
+def pack_tree(root: Path, archive: Path, name: str, process: Mapping[str, object]) -> None:
+    """Write an image with the content of a folder. `process` has fields such as `Entrypoint` and `Env`."""
+    layer = io.BytesIO()
+    with tarfile.open(fileobj=layer, mode="w") as content:
+        content.add(root, ".")
+    _write(layer.getvalue(), archive, name, process)
+
+
+def _write(layer: bytes, archive: Path, name: str, process: Mapping[str, object]) -> None:
+    diff = f"sha256:{hashlib.sha256(layer).hexdigest()}"
     machine = platform.machine()
     config = {
         "architecture": _ARCHITECTURES.get(machine, machine),
         "os": "linux",
-        "config": {"Cmd": _ENDLESS, "Env": ["PATH=/bin"]},
+        "config": process,
         "rootfs": {"type": "layers", "diff_ids": [diff]},
     }
     manifest = [{"Config": "config.json", "RepoTags": [name], "Layers": ["layer.tar"]}]
     with tarfile.open(archive, mode="w") as whole:
         for file, body in (
-            ("layer.tar", layer.getvalue()),
+            ("layer.tar", layer),
             ("config.json", json.dumps(config).encode()),
             ("manifest.json", json.dumps(manifest).encode()),
         ):

@@ -40,6 +40,9 @@ class Node(StoppedAtTheEnd):
         taints: with which the kubelet registers, as `key:effect`.
         inside: a command prefix such as `nsenter ...`, with which all processes are started.
         configuration: fields of the KubeletConfiguration that replace ours.
+        mounts: folders that each container gets at their own paths, with `ro` or `rw`.
+        routed_subnet: a number below 510 for the pods' subnet. With it, they reach the pods of other nodes,
+            if the network namespace forwards packets.
 
     Raises:
         ControlPlaneFailed: a program died or did not become ready. The message ends with the tail of its log.
@@ -56,6 +59,8 @@ class Node(StoppedAtTheEnd):
         taints: Sequence[str] = (),
         inside: Sequence[str] = (),
         configuration: Mapping[str, Any] | None = None,
+        mounts: Mapping[Path, str] | None = None,
+        routed_subnet: int | None = None,
     ) -> None:
         self.name = name
         self._taints = taints
@@ -68,7 +73,7 @@ class Node(StoppedAtTheEnd):
         self.folder = self._processes.folder
         """The folder for all files of the node; removed by `stop`."""
         try:
-            self._set_up_containerd()
+            self._set_up_containerd(mounts, routed_subnet)
             self._start_kubelet(provider_id, static_pods)
         except BaseException:
             self.stop()
@@ -141,11 +146,12 @@ class Node(StoppedAtTheEnd):
         if self._processes.returncode(name) != 0:
             raise ControlPlaneFailed(f"{name} has failed:\n{self.log(name)}")
 
-    def _set_up_containerd(self) -> None:
+    def _set_up_containerd(self, mounts: Mapping[Path, str] | None, routed_subnet: int | None) -> None:
         folder, ctr = self.folder, self._programs.containerd / "ctr"
         (folder / "cni").mkdir()
-        (folder / "cni" / "test.conflist").write_text(settings.network(folder))
-        (folder / "containerd.toml").write_text(settings.containerd(folder, self._programs))
+        (folder / "cni" / "test.conflist").write_text(settings.network(folder, routed_subnet))
+        base_spec = settings.write_base_spec(folder, self._programs, mounts) if mounts else None
+        (folder / "containerd.toml").write_text(settings.containerd(folder, self._programs, base_spec))
         images.pack(self._programs.busybox, folder / "image.tar")
         self._ctr = [str(ctr), "--address", str(folder / "containerd.sock"), "--namespace", "k8s.io"]
         self._start_containerd()

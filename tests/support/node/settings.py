@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import json
+import subprocess
+from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 from zlib import crc32
@@ -18,7 +20,7 @@ On a busy machine, a kubelet may get no processor time for many seconds. Its Nod
 """
 
 
-def containerd(folder: Path, programs: NodePrograms) -> str:
+def containerd(folder: Path, programs: NodePrograms, base_spec: Path | None = None) -> str:
     """Return config.toml, version 3. All paths are below `folder`, and unneeded features are off."""
     cri = "plugins.'io.containerd.cri.v1"
     return f"""\
@@ -54,6 +56,7 @@ use_internal_loopback = true
 [{cri}.runtime'.containerd.runtimes.runc]
 runtime_type = 'io.containerd.runc.v2'
 runtime_path = '{programs.containerd}/containerd-shim-runc-v2'
+base_runtime_spec = '{base_spec or ""}'
 
 [{cri}.runtime'.containerd.runtimes.runc.options]
 BinaryName = '{programs.runc}'
@@ -62,16 +65,35 @@ SystemdCgroup = false
 """
 
 
-def network(folder: Path) -> str:
+def write_base_spec(folder: Path, programs: NodePrograms, mounts: Mapping[Path, str]) -> Path:
+    """Write runc's default spec of a container with further mounts, each `ro` or `rw`. Return its path."""
+    subprocess.run([programs.runc, "spec", "--bundle", folder], check=True)
+    spec = json.loads((file := folder / "config.json").read_text())
+    del spec["hostname"]
+    spec["root"]["readonly"] = False
+    spec["process"] |= {"terminal": False, "rlimits": [], "env": []}
+    spec["mounts"] += [
+        {"type": "bind", "source": str(path), "destination": str(path), "options": ["rbind", access]}
+        for path, access in mounts.items()
+    ]
+    file.write_text(json.dumps(spec))
+    return file
+
+
+def network(folder: Path, routed_subnet: int | None = None) -> str:
     """Return a CNI configuration with a point-to-point link per pod. It leaves no bridge and no rules."""
     # 198.18.0.0/15 is reserved for network benchmarks (RFC 2544), so no real host has such an address. Two
     # nodes on one machine rarely get the same subnet. The last two subnets are those of OUTSIDE.
-    second, third = divmod(crc32(folder.name.encode()) % 510, 256)
+    if routed_subnet is None:
+        subnet, reached = crc32(folder.name.encode()) % 510, [f"{address}/32" for address in OUTSIDE]
+    else:
+        subnet, reached = routed_subnet, ["198.18.0.0/15"]
+    second, third = divmod(subnet, 256)
     addresses = {
         "type": "host-local",
         "ranges": [[{"subnet": f"198.{18 + second}.{third}.0/24"}]],
         # Pods reach nothing else.
-        "routes": [{"dst": f"{address}/32"} for address in OUTSIDE],
+        "routes": [{"dst": destination} for destination in reached],
         "dataDir": str(folder / "addresses"),
     }
     plugins = [{"type": "ptp", "ipam": addresses}]
