@@ -38,7 +38,7 @@ data:
     distributed:
       scheduler:
         allowed-failures: 10000  # mornings and reclaims count, for each task
-        worker-saturation: 1.0  # no task waits behind a busy worker while other hosts open
+        worker-saturation: 1.0  # fewer tasks wait behind a busy worker while other hosts open
       comm:
         require-encryption: true
         tls:
@@ -60,9 +60,11 @@ kind: Job  # the program and the scheduler
 metadata:
   name: dask
 spec:
-  backoffLimit: 0
+  backoffLimit: 3  # for crashes and power cuts of the permanent Node
   podFailurePolicy:
-    rules: [{action: Ignore, onPodConditions: [{type: DisruptionTarget, status: "True"}]}]
+    rules:
+    - {action: Ignore, onPodConditions: [{type: DisruptionTarget, status: "True"}]}
+    - {action: FailJob, onExitCodes: {operator: In, values: [1]}}  # an exception of the program
   template:
     spec:
       restartPolicy: Never

@@ -62,9 +62,11 @@ kind: Job  # the program and the head
 metadata:
   name: ray
 spec:
-  backoffLimit: 0
+  backoffLimit: 3  # for crashes and power cuts of the permanent Node
   podFailurePolicy:
-    rules: [{action: Ignore, onPodConditions: [{type: DisruptionTarget, status: "True"}]}]
+    rules:
+    - {action: Ignore, onPodConditions: [{type: DisruptionTarget, status: "True"}]}
+    - {action: FailJob, onExitCodes: {operator: In, values: [1]}}  # an exception of the program
   template:
     spec:
       restartPolicy: Never

@@ -45,11 +45,15 @@ data:
   spark.properties: |
     # One for each core that you want.
     spark.executor.instances=4
-    spark.executor.memory=1g
+    spark.executor.memory=768m
+    # Python gets its memory from this.
+    spark.executor.memoryOverhead=768m
     # Begin with the first executor.
     spark.scheduler.minRegisteredResourcesRatio=0
     # After a shuffle, each host that leaves can use an attempt.
     spark.stage.maxConsecutiveAttempts=10000
+    # A host's power cut uses a try of its tasks.
+    spark.task.maxFailures=10
     # Without this, the crashes of all nights add up to spark.executor.maxNumFailures.
     spark.executor.failuresValidityInterval=1h
     # Spark makes a new secret for each run.
@@ -103,9 +107,11 @@ kind: Job  # the program, which is the driver
 metadata:
   name: spark
 spec:
-  backoffLimit: 0
+  backoffLimit: 3  # for crashes and power cuts of the permanent Node
   podFailurePolicy:
-    rules: [{action: Ignore, onPodConditions: [{type: DisruptionTarget, status: "True"}]}]
+    rules:
+    - {action: Ignore, onPodConditions: [{type: DisruptionTarget, status: "True"}]}
+    - {action: FailJob, onExitCodes: {operator: In, values: [1]}}  # an exception of the program
   template:
     spec:
       restartPolicy: Never

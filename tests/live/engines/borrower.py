@@ -6,7 +6,8 @@ import json
 import subprocess
 from collections import Counter
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
+from glob import glob
 from pathlib import Path
 from typing import Any
 
@@ -17,6 +18,7 @@ from tests.live.engines.cluster import SERVER, Cluster
 from tests.live.shipped_jobs import claim_for, edited, has_condition
 from tests.support.controlplane.waiting import wait_until
 
+_TEAM = "team"
 _WORK = "time.sleep(5)"
 _SCRATCH = "- {name: work, emptyDir: {}}"
 Object = dict[str, Any]
@@ -32,7 +34,7 @@ class Borrower:
     environment: dict[str, str]
 
     def get(self, kind: str, name: str | None = None) -> Any:
-        return self.cluster.plane.get(kind, name, namespace=self.folder.name)
+        return self.cluster.plane.get(kind, name, namespace=_TEAM)
 
     def type(self, *commands: str, text: str = "") -> None:
         shell = sections.bash(*commands)
@@ -73,11 +75,17 @@ class Borrower:
 
     def logs(self, node: str = SERVER, pod: str = "") -> str:
         """Return what the pods on a Node have printed. The API server cannot reach our kubelets for that."""
-        files = self.cluster.nodes[node].folder.glob(f"pod-logs/{self.folder.name}_{pod}*/*/*.log")
-        return "".join(line.split(" ", 3)[-1] for file in files for line in file.read_text().splitlines(True))
+        lines = []
+        for file in glob(f"{self.cluster.nodes[node].folder}/pod-logs/{_TEAM}_{pod}*/*/*.log"):  # noqa: PTH207 - `Path.glob` fails if a folder vanishes
+            with suppress(FileNotFoundError):
+                lines += Path(file).read_text().splitlines()
+        return "\n".join(line.split(" ", 3)[-1] for line in lines)
 
     def job_is(self, condition: str) -> bool:
         return has_condition(self.get("job", self.engine), condition)
+
+    def tries_used(self) -> int:
+        return self.get("job", self.engine)["status"].get("failed", 0)
 
     def until(self, what: str, done: Callable[[], object]) -> None:
         """Wait, but not if the Job has ended."""
@@ -92,28 +100,23 @@ class Borrower:
 
 
 @contextmanager
-def borrowing(cluster: Cluster, engine: str, namespace: str, kubectl: Path) -> Iterator[Borrower]:
+def borrowing(cluster: Cluster, engine: str, kubectl: Path) -> Iterator[Borrower]:
     """Create the namespace, with the borrower as its `admin`. `kubectl` is that program's folder."""
-    plane, folder = cluster.plane, cluster.shared / namespace
+    plane, folder = cluster.plane, cluster.shared / _TEAM
     (folder / "deploy/jobs").mkdir(parents=True)
     (folder / "work").mkdir()
     (folder / "starts").touch()
     for name in ("work", "starts"):
         (folder / name).chmod(0o777)
-    plane.kubectl("create", "namespace", namespace)
-    plane.kubectl("label", "namespace", namespace, "pod-security.kubernetes.io/enforce=restricted")
-    plane.kubectl(
-        "create", "rolebinding", "borrower", "--clusterrole=admin", "--user=borrower", "-n", namespace
-    )
-    plane.kubectl(
-        "create", "-n", namespace, "-f", "-", input=json.dumps(claim_for(folder / "work", namespace))
-    )
+    plane.kubectl("create", "namespace", _TEAM)
+    plane.kubectl("label", "namespace", _TEAM, "pod-security.kubernetes.io/enforce=restricted")
+    plane.kubectl("create", "rolebinding", "borrower", "--clusterrole=admin", "--user=borrower", "-n", _TEAM)
+    plane.kubectl("create", "-n", _TEAM, "-f", "-", input=json.dumps(claim_for(folder / "work")))
     variables = {"KUBECONFIG": str(plane.kubeconfig("borrower")), "KUBECACHEDIR": str(folder / "kubectl")}
     borrower = Borrower(cluster, engine, folder, sections.environment_with(kubectl) | variables)
-    borrower.type(f"kubectl config set-context --current --namespace={namespace}")
+    borrower.type(f"kubectl config set-context --current --namespace={_TEAM}")
     try:
         yield borrower
     finally:
         # pytest shows this after a failure.
-        print(plane.kubectl("get", "events,pods", "-n", namespace), *map(borrower.logs, cluster.nodes))
-        plane.kubectl("delete", "deployments,jobs,pods", "--all", "--now", "-n", namespace)
+        print(plane.kubectl("get", "events,pods", "-n", _TEAM), *map(borrower.logs, cluster.nodes))

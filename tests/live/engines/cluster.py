@@ -93,4 +93,5 @@ def running(
             for archive in archives:
                 cluster.nodes[name].load_image(archive)
         with cluster.lending(*DESKS, folder=folder):
+            cluster.reach("Active")
             yield cluster

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import itertools
 import json
 from collections.abc import Callable, Iterator
 
@@ -21,7 +20,6 @@ pytestmark = [pytest.mark.xdist_group("node"), pytest.mark.ci(0), pytest.mark.ti
 SUMS = dict(enumerate(right_sums(8, SHIPPED_STEPS)))
 OF_THE_ACTOR = 0
 """The index that Ray's example gives to an actor."""
-_NUMBERS = itertools.count()
 
 _WITHOUT_CERTIFICATE = """
 import socket, ssl
@@ -37,17 +35,15 @@ STRANGERS = {
 """For each engine: how a stranger's container differs from a worker's beside the token, and its refusal."""
 
 
-@pytest.fixture(scope="module")
-def cluster(control_plane_programs, node_programs, engine_programs, tmp_path_factory) -> Iterator[Cluster]:
-    folder = tmp_path_factory.mktemp("engines")
-    with running(control_plane_programs, node_programs, engine_programs, folder) as started:
+@pytest.fixture
+def cluster(control_plane_programs, node_programs, engine_programs, tmp_path) -> Iterator[Cluster]:
+    with running(control_plane_programs, node_programs, engine_programs, tmp_path) as started:
         yield started
 
 
 @pytest.fixture(params=PACKAGES)
 def borrower(request, cluster: Cluster, control_plane_programs) -> Iterator[Borrower]:
-    cluster.evening()
-    with borrowing(cluster, request.param, f"team-{next(_NUMBERS)}", control_plane_programs) as made:
+    with borrowing(cluster, request.param, control_plane_programs) as made:
         yield made
 
 
@@ -97,14 +93,20 @@ def test_work_survives_a_morning_and_four_reclaims(borrower: Borrower, cluster: 
         interrupt(borrower, last, cluster.reclaim, cluster.release)
     interrupt(borrower, last, cluster.morning, cluster.evening)
     finish_without_repeats(borrower, last)
+    assert borrower.tries_used() == 0
 
 
-def test_evicted_program_goes_on_from_its_results(borrower: Borrower, cluster: Cluster) -> None:
+def test_restarted_program_goes_on_from_its_results(borrower: Borrower, cluster: Cluster) -> None:
+    """It meets a power cut, and then an eviction."""
     borrower.start_waiting_tasks()
     last = finish_all_but_two(borrower)
+    before = borrower.starts()
+    cluster.nodes[SERVER].cut_power()
+    borrower.until("a task runs again", lambda: borrower.starts() - before)
     cluster.plane.kubectl("drain", SERVER, "--delete-emptydir-data")
     cluster.plane.kubectl("uncordon", SERVER)
     finish_without_repeats(borrower, last)
+    assert borrower.tries_used() == 1
 
 
 def test_unchanged_example_ends_and_takes_no_next_night(borrower: Borrower, cluster: Cluster) -> None:
@@ -127,6 +129,7 @@ def test_wrong_program_fails_with_its_own_error(borrower: Borrower) -> None:
     borrower.start("1 / (index - 3)")
     borrower.until("the Job has failed", lambda: borrower.job_is("Failed"))
     assert "ZeroDivisionError: division by zero" in borrower.logs()
+    assert borrower.tries_used() == 1
 
 
 def test_stranger_without_the_secret_is_refused(borrower: Borrower) -> None:
