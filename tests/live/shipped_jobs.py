@@ -77,8 +77,8 @@ def right_sums(count: int, steps: int = STEPS) -> list[int]:
     return [sum(range(1, steps + 1)) + steps * index for index in range(count)]
 
 
-def has_condition(job: dict[str, Any], condition: str) -> bool:
-    """Return whether a Job is `Complete`, `Failed` or `Suspended`."""
+def has_condition(found: dict[str, Any], condition: str) -> bool:
+    """Return whether a condition of an object is true, such as a Job's `Complete`."""
     return any(
-        (it["type"], it["status"]) == (condition, "True") for it in job["status"].get("conditions", ())
+        (it["type"], it["status"]) == (condition, "True") for it in found["status"].get("conditions", ())
     )

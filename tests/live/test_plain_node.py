@@ -40,7 +40,15 @@ from tests.live.office import (
     prepare_desk,
     until,
 )
-from tests.live.shipped_jobs import IMAGE, PODS_AT_ONCE, STEPS, claim_for, right_sums, short_job
+from tests.live.shipped_jobs import (
+    IMAGE,
+    PODS_AT_ONCE,
+    STEPS,
+    claim_for,
+    has_condition,
+    right_sums,
+    short_job,
+)
 from tests.support.controlplane.commands import DEFAULT_CONTROLLERS
 from tests.support.controlplane.errors import KubectlFailed
 from tests.support.controlplane.pytest_plugin import StartControlPlane
@@ -151,8 +159,8 @@ def await_wait_for_owner(office: Office, why: str) -> None:
     office.reach("Inactive")
     status = office.status()
     assert _condition(status, "Scheduled")["reason"] == reasons.WAITING_FOR_OWNER
-    assert _has(status, "AsWanted")
-    assert _has(status, "AgentReady")
+    assert has_condition({"status": status}, "AsWanted")
+    assert has_condition({"status": status}, "AgentReady")
 
 
 def owner_works_late(office: Office) -> None:
@@ -200,7 +208,7 @@ def await_half_done(office: Office, index: int) -> None:
 def restart_at_night(office: Office) -> None:
     begun, process = len(office.versions()) - 1, office.job_process()
     office.node.restart_kubelet()
-    until("the agent is ready", lambda: _has(office.status(), "AgentReady"))
+    until("the agent is ready", lambda: has_condition(office.plane.get("sm", NAME), "AgentReady"))
     office.reach("Active")
     assert all(map(is_open, office.versions()[begun:]))
     assert office.job_process() == process != ""
@@ -287,10 +295,10 @@ def morning(office: Office) -> None:
 
 def await_results(office: Office) -> None:
     def has_ended() -> bool:
-        return any(_has(office.plane.get("job", "sums")["status"], end) for end in ("Complete", "Failed"))
+        return any(has_condition(office.plane.get("job", "sums"), end) for end in ("Complete", "Failed"))
 
     until("the Job has ended", has_ended)
-    assert _has(office.plane.get("job", "sums")["status"], "Complete")
+    assert has_condition(office.plane.get("job", "sums"), "Complete")
     results = [int((office.work / f"sums-{index}.result").read_text()) for index in range(2)]
     assert results == right_sums(2)
     assert (office.work / "sums-1.steps").read_text().split() == [str(step) for step in range(STEPS)]
@@ -303,7 +311,7 @@ def start_unchanged_jobs(office: Office) -> None:
     apply_job, *_ = sections.commands("borrowers.md", "A Job")
     for command in (*sections.commands("borrowers.md", "A CronJob"), apply_job):
         office.type(command)
-    until("the report is done", lambda: _has(office.plane.get("job", "report-now")["status"], "Complete"))
+    until("the report is done", lambda: has_condition(office.plane.get("job", "report-now"), "Complete"))
     until("the indexes run", lambda: office.plane.get("job", "sums")["status"].get("ready") == PODS_AT_ONCE)
     office.type("kubectl delete cronjobs,jobs --all --cascade=foreground --ignore-not-found")
 
@@ -327,10 +335,6 @@ def _unfinished_pods(office: Office) -> list[Object]:
 
 def _condition(status: Object, name: str) -> Object:
     return next(it for it in status["conditions"] if it["type"] == name)
-
-
-def _has(status: Object, condition: str) -> bool:
-    return any((it["type"], it["status"]) == (condition, "True") for it in status.get("conditions", ()))
 
 
 @pytest.mark.timeout(1200)

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import ctypes
-import os
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
 from pathlib import Path
@@ -14,6 +12,7 @@ from tests.support.controlplane.commands import OUTSIDE
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.outside import reachable
 from tests.support.controlplane.processes import SupervisedProcesses
+from tests.support.node.host import call_libc
 
 ADDRESS = OUTSIDE[0]
 """The address of the DNS server and of the API server, for pods."""
@@ -21,21 +20,20 @@ SERVICE_RANGE = f"--service-cluster-ip-range={ADDRESS.rpartition('.')[0]}.0/24"
 """With this flag, the Service `kubernetes` has ADDRESS, and needs no kube-proxy."""
 
 _CLONE_NEWNET = 0x4000_0000
-_LIBC = ctypes.CDLL(None, use_errno=True)
 
 
 @contextmanager
 def closed_network() -> Iterator[None]:
     """Move this thread into a new namespace during the block. New threads and processes inherit that."""
     with Path("/proc/thread-self/ns/net").open() as outer:
-        assert _LIBC.unshare(_CLONE_NEWNET) == 0, os.strerror(ctypes.get_errno())
+        call_libc("unshare", _CLONE_NEWNET)
         try:
             Path("/proc/sys/net/ipv4/ip_forward").write_text("1")
             with IPRoute() as route:
                 route.link("set", ifname="lo", state="up")
             yield
         finally:
-            assert _LIBC.setns(outer.fileno(), _CLONE_NEWNET) == 0, os.strerror(ctypes.get_errno())
+            call_libc("setns", outer.fileno(), _CLONE_NEWNET)
 
 
 @contextmanager

@@ -76,7 +76,7 @@ _libc = ctypes.CDLL(None, use_errno=True)
 @contextmanager
 def surroundings(folder: Path) -> Iterator[None]:
     """Enter the environment of a node's processes. On exit, kill all descendants, orphans too."""
-    _call("prctl", _PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
+    call_libc("prctl", _PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
     with cgroup(folder.name), _own_mounts(folder):
         try:
             yield
@@ -109,7 +109,7 @@ def cut_power() -> None:
         time.sleep(0.01)
     for line in reversed(Path("/proc/self/mountinfo").read_text().splitlines()):
         if (mount := line.split()[4]).startswith((f"{folder}/containerd-state/", f"{folder}/kubelet/")):
-            _call("umount2", os.fsencode(mount), _MNT_DETACH)
+            call_libc("umount2", os.fsencode(mount), _MNT_DETACH)
     for name in ("containerd-state", "runc"):
         shutil.rmtree(folder / name)
     for hierarchy, _ in _hierarchies():
@@ -132,7 +132,7 @@ def _children(parent: int) -> Iterator[int]:
 @contextmanager
 def _own_mounts(folder: Path) -> Iterator[None]:
     outside = os.open("/proc/self/ns/mnt", os.O_RDONLY)
-    _call("unshare", _CLONE_NEWNS)
+    call_libc("unshare", _CLONE_NEWNS)
     try:
         _mount(None, "/", None, _MS_REC | _MS_PRIVATE)
         for path in map(Path, OWN_FOLDERS):
@@ -148,7 +148,7 @@ def _own_mounts(folder: Path) -> Iterator[None]:
         yield
     finally:
         # Return to the outer namespace, where nothing is mounted in the folder, so that it can be removed.
-        _call("setns", outside, _CLONE_NEWNS)
+        call_libc("setns", outside, _CLONE_NEWNS)
         os.close(outside)
 
 
@@ -176,10 +176,11 @@ def _make_room(parent: Path, folder: Path) -> None:
 
 def _mount(source: object, target: object, kind: str | None, flags: int) -> None:
     encoded = (None if text is None else os.fsencode(str(text)) for text in (source, target, kind))
-    _call("mount", *encoded, ctypes.c_ulong(flags), None)
+    call_libc("mount", *encoded, ctypes.c_ulong(flags), None)
 
 
-def _call(name: str, *arguments: object) -> None:
+def call_libc(name: str, *arguments: object) -> None:
+    """Call a function of the C library. Raise OSError unless it returns 0."""
     if getattr(_libc, name)(*arguments) != 0:
         number = ctypes.get_errno()
         raise OSError(number, f"{name}{arguments}: {os.strerror(number)}")
