@@ -50,6 +50,7 @@ class Borrower:
     def start_waiting_tasks(self) -> None:
         """Apply the example with tasks that mark each of their starts, and last until `let_finish`."""
         script = f"cd {self.folder}; echo {{index}} >>starts; until [ -e {{index}}.go ]; do sleep 0.5; done"
+        # A worker that ends may signal the shell first. The task must not finish or start again then.
         self.start(f'while os.system(f"{script}"): time.sleep(60)')
 
     def let_finish(self, *indexes: int) -> None:

@@ -18,8 +18,8 @@ from tests.support.engines.programs import PACKAGES
 pytestmark = [pytest.mark.xdist_group("node"), pytest.mark.ci(0), pytest.mark.timeout(3600)]
 
 SUMS = dict(enumerate(right_sums(8, SHIPPED_STEPS)))
-OF_THE_ACTOR = 0
-"""The index that Ray's example gives to an actor."""
+ACTOR_INDEX = 0
+"""Ray's example gives this index to an actor. It finishes last, so that each interruption hits the actor."""
 
 _WITHOUT_CERTIFICATE = """
 import socket, ssl
@@ -32,7 +32,7 @@ STRANGERS = {
     "ray": ({}, "InvalidAuthToken"),
     "spark": ({}, "Exception while bootstrapping client"),
 }
-"""For each engine: how a stranger's container differs from a worker's beside the token, and its refusal."""
+"""For each engine: the fields to replace in a worker's container, and the error that it then prints."""
 
 
 @pytest.fixture
@@ -51,8 +51,8 @@ def finish_all_but_two(borrower: Borrower) -> set[int]:
     """Return the two tasks that then run, one on each desk."""
     finished: set[int] = set()
     while len(finished) < len(SUMS) - len(DESKS):
-        borrower.until("a task runs", lambda: borrower.starts().keys() - finished - {OF_THE_ACTOR})
-        finished.add(min(borrower.starts().keys() - finished - {OF_THE_ACTOR}))
+        borrower.until("a task runs", lambda: borrower.starts().keys() - finished - {ACTOR_INDEX})
+        finished.add(min(borrower.starts().keys() - finished - {ACTOR_INDEX}))
         borrower.let_finish(*finished)
         borrower.until("its result is written", lambda: borrower.results().keys() == finished)
     borrower.until("the last tasks run", lambda: borrower.starts().keys() == SUMS.keys())
