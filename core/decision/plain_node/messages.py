@@ -131,7 +131,13 @@ def pods_completing(node: str, pods: Sequence[PodView]) -> str:
 
 
 def pods_in_grace(node: str, pods: Sequence[PodView]) -> str:
-    return f"Node {node} is closed, but these pods run until their grace period ends: {_named(pods)}"
+    """Report terminating pods on a closed Node, and how to end one sooner (`END_GRACE_PERIOD_REMEDY`)."""
+    first = min(pods, key=lambda pod: pod.key)
+    return (
+        f"Node {node} is closed, but these pods run until their grace period ends: {_named(pods)}. "
+        f"To end one sooner, run `kubectl delete pod {first.name} -n {first.namespace} --grace-period=2 "
+        "--wait=false`, and then restart the kubelet"
+    )
 
 
 def pods_ending(node: str, pods: Sequence[PodView]) -> str:
