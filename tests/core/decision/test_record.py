@@ -10,12 +10,13 @@ from hypothesis import strategies as st
 
 from fivespot.core.api.common import Condition
 from fivespot.core.api.machine_record import MachineRecord, Period, Use
+from fivespot.core.decision.decide import decide
 from fivespot.core.decision.observation import Unseen
 from fivespot.core.decision.record.stretches import SeenNow, stretches_since
 from fivespot.core.decision.record.sums import Stretch, UseAndReason, is_sound, total, with_stretches
 from fivespot.core.reconcile.memory import Memory, Recording
 from fivespot.core.zones import zone
-from tests.model.observations import node, up
+from tests.model.observations import NOW, node, up, with_status
 from tests.support.records import ASLEEP, HOUR, LENT, OUT, OWNER
 
 EVENING = datetime(2026, 3, 2, 19, tzinfo=UTC)
@@ -59,6 +60,16 @@ def test_each_offered_second_has_one_use(steps):
     for use, states in (("lent", [LENT]), ("fault", [ASLEEP]), ("offered", [LENT, OWNER, ASLEEP])):
         expected = sum(seconds for seconds, state in steps if state in states)
         assert sum(getattr(each, use) for each in stepwise.months) == expected
+
+
+def test_each_fault_of_a_window_keeps_its_seconds():
+    disk_full = UseAndReason(Use.FAULT, "DiskPressure")
+    night = [Stretch(at(1), ASLEEP), Stretch(at(3), disk_full), Stretch(at(4), LENT), Stretch(at(8), ASLEEP)]
+    found = with_stretches(record(OUT), night)
+    (window,), (month,) = found.windows, found.months
+    for period in (window, month):
+        by_reason = sorted((each.reason, each.seconds / 3600) for each in period.faults)
+        assert by_reason == [("DiskPressure", 2), ("NodeNotReady", 5)]
 
 
 def test_only_seven_windows_stay_and_the_month_has_all():
@@ -128,6 +139,20 @@ OUTAGES = {
 def test_time_without_a_controller_is_neither_lent_nor_lost(case):
     state, due, now, outage, present, expected = OUTAGES[case]
     assert windows(record(state, due=due), now, outage, present) == expected
+
+
+@pytest.mark.parametrize(("is_same_loan", "expected"), [(True, {"lent": 5}), (False, {"unknown": 5})])
+def test_outage_counts_as_lent_only_in_the_same_loan(is_same_loan, expected):
+    obs = up(keeps_record=True, unseen=Unseen(None))
+    began_at = obs.machine.status.last_scheduled_time
+    # Without its conditions, the status has to be written, and the record with it.
+    obs = with_status(
+        obs,
+        record=record(LENT, since=NOW - 5 * HOUR),
+        last_scheduled_time=began_at if is_same_loan else began_at - 24 * HOUR,
+        conditions=(),
+    )
+    assert [*map(hours, decide(obs, NOW).status.record.windows)] == [expected]
 
 
 def test_sleep_during_an_outage_counts_if_a_stale_cache_shows_it_late():
