@@ -208,6 +208,13 @@ def test_timer_follows_the_node(logind: Logind, laptop: Laptop) -> None:
         assert (logind.timer[11:16], laptop.loan.wake_alarm_at is not None) == (timer, bool(timer))
 
 
+def test_fired_timer_is_replaced_when_its_service_ends(logind: Logind, laptop: Laptop) -> None:
+    laptop.at(-3600, WANTED)
+    logind.fire_timer()
+    laptop.at(-118, attrs.evolve(CLOSED, wake_at=NOW + HOUR))
+    assert (logind.timer[11:16], laptop.loan.alarm_problem) == ("19:58", "")
+
+
 def test_undelivered_keep_and_cancel_change_the_timer(logind: Logind, laptop: Laptop) -> None:
     laptop.at(-3600, WANTED)
     for until, timer in ((NOW + HOUR, "20:00"), (CANCELLED_KEEP_END, "18:58"), (NOW - HOUR / 2, "18:58")):

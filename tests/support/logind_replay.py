@@ -1,7 +1,7 @@
 """A stand-in for logind on a bus of its own. It replays what logind 252 and 257 did beside real desktops.
 
 Each method of `Logind` that names a desktop sends the signals of that desktop, in their order.
-It also answers for systemd's transient timer.
+It also answers for systemd: its version, the agent's service, and the transient timer with its service.
 """
 
 import os
@@ -20,6 +20,7 @@ from jeepney import DBusAddress, HeaderFields, Message, MessageType, new_error, 
 from jeepney.bus_messages import message_bus
 from jeepney.io.blocking import open_dbus_connection
 
+from fivespot.adapters.node.service import UNIT_NAME
 from tests.support.gobuild.programs import skip_or_fail
 
 _NAME, _TOP, _ERROR = "org.freedesktop.login1", "/org/freedesktop/login1", "org.freedesktop.DBus.Error"
@@ -39,6 +40,7 @@ class Logind:
         self.sessions: dict[str, dict[str, Any]] = {}
         self.manager = {"LidClosed": False, "HandleLidSwitch": "suspend"}
         self.manager |= {"PreparingForSleep": False, "PreparingForShutdown": False}
+        self.manager |= {"InhibitDelayMaxUSec": 5_000_000}
         self.other_locks: dict[str, str] = {}
         """What each other program has locked."""
         self.suspends = 0
@@ -46,6 +48,9 @@ class Logind:
         self.timer = ""
         """The calendar time of systemd's timer; empty without one."""
         self.has_alarm_clock = True
+        self.agent_environment: list[str] | None = None
+        """The assignments in the agent's service; None if it is not installed."""
+        self._reads_until_service_ends = 0
         self.refuses_locks = False
         self.most_locks = 0
         self.uid, self.hangs = 1000, False
@@ -137,6 +142,10 @@ class Logind:
         self.manager[f"PreparingFor{stop}"] = begins
         self._send(DBusAddress(_TOP, interface=f"{_NAME}.Manager"), f"PrepareFor{stop}", "b", (begins,))
 
+    def fire_timer(self) -> None:
+        """Start the timer's service. While it runs, it outlasts the timer, and its name is not free."""
+        self._reads_until_service_ends = 2
+
     def lose_locks(self) -> None:
         while self._locks:
             os.close(self._locks.popitem()[0])
@@ -196,11 +205,16 @@ class Logind:
         match call.header.fields[HeaderFields.member], call.body:
             case "GetUnit", (name,) if self.timer and name.endswith(".timer"):
                 return new_method_return(call, "o", ("/timer",))
+            case "GetUnit", ("5spot-wake.service",) if self.timer or self._reads_until_service_ends:
+                self._reads_until_service_ends = max(0, self._reads_until_service_ends - 1)
+                return new_method_return(call, "o", ("/service",))
+            case "GetUnit", (name,) if name == UNIT_NAME and self.agent_environment is not None:
+                return new_method_return(call, "o", ("/agent",))
             case "Get", (_, name):
-                return new_method_return(call, "v", (("s", "active" if name == "ActiveState" else "loaded"),))
+                return new_method_return(call, "v", (self._properties_of_systemd()[name],))
             case "StopUnit", _:
                 self.timer = ""
-            case "StartTransientUnit", _ if self.timer:
+            case "StartTransientUnit", _ if self.timer or self._reads_until_service_ends:
                 return new_error(call, f"{_SYSTEMD}.UnitExists")
             case "StartTransientUnit", (*_, [(_, service)]) if self._lacks_path(
                 dict(service)["ExecStart"][1]
@@ -212,6 +226,10 @@ class Logind:
             case _:
                 return new_error(call, f"{_SYSTEMD}.NoSuchUnit")
         return new_method_return(call, "o", ("/job",))
+
+    def _properties_of_systemd(self) -> dict[str, tuple[str, Any]]:
+        texts = {"Version": f"{self.version}.3-7", "LoadState": "loaded", "ActiveState": "active"}
+        return _variants(texts) | {"Environment": ("as", self.agent_environment)}
 
     def _lacks_path(self, commands: list[tuple]) -> bool:
         return self.version < 247 and not commands[0][0].startswith("/")
