@@ -16,6 +16,8 @@ from fivespot.core.errors import FivespotError
 
 BUS: Final = "org.freedesktop.DBus"
 PROPERTIES: Final = f"{BUS}.Properties"
+SYSTEMD: Final = "org.freedesktop.systemd1"
+SYSTEMD_MANAGER: Final = DBusAddress("/org/freedesktop/systemd1", SYSTEMD, f"{SYSTEMD}.Manager")
 REPLY_TIMEOUT: Final = 10.0
 """Seconds for one answer."""
 

@@ -13,6 +13,8 @@ from jeepney.io.blocking import DBusConnection
 
 from fivespot.adapters.node.bus import (
     REPLY_TIMEOUT,
+    SYSTEMD,
+    SYSTEMD_MANAGER,
     BusError,
     call,
     is_error,
@@ -24,8 +26,6 @@ from fivespot.adapters.node.service import UNIT_NAME
 
 TIMER: Final = "5spot-wake.timer"
 _SERVICE: Final = "5spot-wake.service"
-_SYSTEMD: Final = "org.freedesktop.systemd1"
-_MANAGER: Final = DBusAddress("/org/freedesktop/systemd1", _SYSTEMD, f"{_SYSTEMD}.Manager")
 _COMMON: Final = (
     ("Description", ("s", "5-Spot: wakes this machine for its next loan")),
     ("CollectMode", ("s", "inactive-or-failed")),
@@ -43,7 +43,7 @@ def set_timer(at: datetime | None) -> None:
     with system_bus_connection("systemd") as bus:
         try:
             if _exists(bus, TIMER):
-                call(bus, _MANAGER, "StopUnit", "ss", TIMER, "replace")
+                call(bus, SYSTEMD_MANAGER, "StopUnit", "ss", TIMER, "replace")
             # systemd removes the stopped timer and its service by itself. Only then are their names free.
             _poll_until(
                 lambda: not (_exists(bus, TIMER) or _exists(bus, _SERVICE)),
@@ -81,7 +81,7 @@ def _start(bus: DBusConnection, at: datetime) -> None:
     service = [*_COMMON, ("ExecStart", ("a(sasb)", [("/bin/sh", ["/bin/sh", "-c", ":"], False)]))]
     call(
         bus,
-        _MANAGER,
+        SYSTEMD_MANAGER,
         "StartTransientUnit",
         "ssa(sv)a(sa(sv))",
         TIMER,
@@ -104,12 +104,12 @@ def _exists(bus: DBusConnection, name: str) -> bool:
 def _active_state(bus: DBusConnection, name: str) -> str:
     """Return the state of a unit; empty if systemd has none of this name."""
     try:
-        (path,) = call(bus, _MANAGER, "GetUnit", "s", name)
+        (path,) = call(bus, SYSTEMD_MANAGER, "GetUnit", "s", name)
     except DBusErrorResponse as error:
         if not is_error(error, "NoSuchUnit"):
             raise
         return ""
-    unit = DBusAddress(path, _SYSTEMD, f"{_SYSTEMD}.Unit")
+    unit = DBusAddress(path, SYSTEMD, f"{SYSTEMD}.Unit")
     if read_property(bus, unit, "LoadState") == "not-found":
         return ""
     return read_property(bus, unit, "ActiveState") or ""

@@ -31,6 +31,7 @@ from fivespot.agent.telemetry import Telemetry
 from fivespot.core.agent.config.errors import UnusableConfig
 from fivespot.core.agent.config.node_list import COPY_PATH, FLAG
 from fivespot.core.agent.install.units import EXIT_CODE_REMOVED, is_old_by_hand
+from fivespot.core.agent.owner.stopping import STOP_DELAY_VARIABLE
 from fivespot.core.agent.resources.own_pods import OWN_PODS_NAME
 from fivespot.core.agent.state import STOP_DELAY, Settings
 from fivespot.core.agent.view import was_requested
@@ -100,10 +101,11 @@ from fivespot.core.agent.view import was_requested
     "--stop-delay",
     type=click.FloatRange(1, 600),
     default=STOP_DELAY,
-    envvar="FIVESPOT_STOP_DELAY",
+    envvar=STOP_DELAY_VARIABLE,
     metavar="SECONDS",
     help="Longest time for which a suspend or a shutdown waits for the end of the pods. "
-    "For more than 5, also raise logind's InhibitDelayMaxSec.",
+    "Their grace period is always one second, so a longer time only helps a slow controller, API server or "
+    "kubelet. For more than 5, also raise logind's InhibitDelayMaxSec.",
 )
 @while_labelled
 @socket_option

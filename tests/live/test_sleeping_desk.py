@@ -79,7 +79,9 @@ def test_desk_loses_neither_its_nights_nor_its_job(desk: Desk) -> None:
     reboot(desk)
     next_window(desk, opened)
     assert desk.finish_job() == 0
-    assert "Warning" not in desk.type(f"ssh -t {NAME} sudo 5spot-agent check")
+    checked = desk.type(f"ssh -t {NAME} sudo 5spot-agent check")
+    # The slow guest has a longer delay.
+    assert (checked.count("Warning"), "Warning: FIVESPOT_STOP_DELAY" in checked) == (1, True), checked
     desk.type(f"ssh -t {NAME} sudo 5spot-agent uninstall")
     assert (
         desk.guest.run(f"ls {NETWORK_HOOK.parent}; systemd-inhibit --list | grep 5-Spot", check=False) == ""

@@ -29,6 +29,7 @@ from fivespot.core.agent.owner.load import ProcessorUsage, load_text
 from fivespot.core.agent.owner.obstacles import obstacles, session_count
 from fivespot.core.agent.owner.power import is_on_battery
 from fivespot.core.agent.owner.sleep import lock_end
+from fivespot.core.agent.owner.stopping import stop_warnings
 from fivespot.core.errors import FivespotError
 from fivespot.core.protocol.features import UNLOCK
 from fivespot.core.protocol.node_metadata import node_patch
@@ -180,15 +181,16 @@ def _test_logind(config: AgentConfig) -> Iterator[str]:
 def _host_warnings(
     options: Options, config: AgentConfig, node: NodeState | None, matches: dict[int, str]
 ) -> list[str]:
-    """Return the warnings of `check`: what would keep this host from being lent, or defeat `ownerFirst`.
+    """Return the warnings of `check`: what hinders a loan, the end of the pods at a stop, or `ownerFirst`.
 
     `matches` has the pattern of each running process that matches, by pid.
     """
-    from fivespot.agent.commands.check.desk import read_desk  # noqa: PLC0415 - saves memory in `run`
+    from fivespot.adapters.node.stop_settings import read_stop_settings  # noqa: PLC0415 - saves memory
+    from fivespot.agent.commands.check.desk import read_desk  # noqa: PLC0415 - the same
     from fivespot.agent.commands.check.owner_first import owner_first_warnings  # noqa: PLC0415 - the same
 
     desk = read_desk(options.procfs, node, matches, on_unlock=UNLOCK in config.triggers)
-    return [*obstacles(desk), *owner_first_warnings(options.procfs)]
+    return [*obstacles(desk), *stop_warnings(read_stop_settings()), *owner_first_warnings(options.procfs)]
 
 
 def _test_load(options: Options, node: NodeState | None) -> Iterator[str]:
