@@ -9,7 +9,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[1]
 _INSTALLED = ("controller", "node-agent", "node-agent-pod", "own-cluster", "providers")
 COPIES = {
-    "src/fivespot/data": (*_INSTALLED, "examples"),
+    "src/fivespot/data": (*_INSTALLED, "examples", "grace-limit"),
     "deploy/chart/files": (*_INSTALLED, "crds", "monitoring"),
 }
 """Each folder of copies, and the folders of deploy/ whose YAML and JSON files it holds."""

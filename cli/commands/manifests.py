@@ -1,16 +1,19 @@
 """`5spot manifests`: the installation, for users who have only the package."""
 
 import re
+from datetime import timedelta
+from typing import Any
 
 import click
 import yaml
 
 from fivespot.adapters.files.installation import shipped_objects
 from fivespot.cli.options.groups import group_options
+from fivespot.cli.options.instants import SPAN
 from fivespot.cli.output import echo_json_list, output_option
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.api.kinds import crd, kinds
-from fivespot.core.tools.installation import configured, for_trial
+from fivespot.core.tools.installation import configured, for_trial, with_grace_limit
 from fivespot.core.tools.systemd import for_systemd
 
 _AGENT_FOLDERS = {"service": "node-agent", "pod": "node-agent-pod"}
@@ -28,7 +31,7 @@ _IMAGE = re.compile(
     "--image",
     metavar="IMAGE",
     help="The image of 5-Spot in your registry, with a tag or a digest.  "
-    "[default: none; required without --trial and --systemd]",
+    "[default: none; required without --trial, --systemd and --grace-limit]",
 )
 @click.option(
     "--trial",
@@ -54,6 +57,14 @@ _IMAGE = re.compile(
     help="Print the node agent instead, for a cluster that machines join. "
     "It runs as a systemd service of the host, or in a pod.  [default: no]",
 )
+@click.option(
+    "--grace-limit",
+    type=SPAN,
+    metavar="DURATION",
+    help="Print only an optional admission policy, for a cluster whose pods run on lent hosts. It refuses "
+    "new pods for these hosts with a longer grace period. 5m is the default of nodeDrainTimeout.  "
+    "[default: no policy]",
+)
 @output_option("yaml", "json")
 @group_options
 def command(
@@ -63,6 +74,7 @@ def command(
     systemd: bool,
     lend_nodes: bool,
     node_agent: str | None,
+    grace_limit: timedelta | None,
     output: str,
     allowed: AllowedGroups,
 ) -> None:
@@ -71,6 +83,11 @@ def command(
     They are for the management cluster: the CRDs, the controller and the providers, with their permissions
     and policies. The command needs no cluster, no Helm and no copy of the repository.
     """
+    if grace_limit is not None:
+        if image is not None or trial or systemd or lend_nodes or node_agent:
+            raise click.UsageError("--grace-limit prints only its policy: run the command again for the rest")
+        _echo(with_grace_limit(shipped_objects("grace-limit"), int(grace_limit.total_seconds())), output)
+        return
     if trial and (image is not None or lend_nodes or node_agent):
         message = "--trial prints no pods and no permissions: remove --image, --lend-nodes and --node-agent"
         raise click.UsageError(message)
@@ -92,6 +109,10 @@ def command(
     documents = [configured(each, image or "", allowed) for each in objects]
     if image is None:
         documents = for_trial(documents) if trial else for_systemd(documents)
+    _echo(documents, output)
+
+
+def _echo(documents: list[dict[str, Any]], output: str) -> None:
     if output == "json":
         echo_json_list(documents)
     else:

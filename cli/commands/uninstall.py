@@ -17,6 +17,7 @@ from fivespot.core.bodies import name_of
 from fivespot.core.decision.plain_node.messages import open_command
 from fivespot.core.decision.reading.child_cluster import read_node
 from fivespot.core.text import count_with_noun, join_first_names, one_line
+from fivespot.core.tools.doctor.admission import GRACE_POLICY
 from fivespot.core.tools.machine_changes import (
     closed_node_notes,
     node_cleanup_notes,
@@ -141,6 +142,8 @@ async def _uninstall(
 
     kind = SCHEDULED_MACHINE
     async with await cluster.connect(announce=True) as gateway:
+        if namespace is None:
+            await _echo_note_on_grace_policy(gateway)
         try:
             resource = await gateway.resolve(kind.group, kind.name, kind.version)
         except KindNotServed:
@@ -183,6 +186,15 @@ async def _uninstall(
         how_to_delete_rest = _DELETE_REST_OF_TRIAL if open_nodes else _DELETE_REST
         next_step = await _next_step(gateway, resource, how_to_delete_rest)
         return machines, cleanups, "\n".join([f"{count} deleted", *notes, next_step])
+
+
+async def _echo_note_on_grace_policy(gateway: "Gateway") -> None:
+    """Name the optional policy of deploy/grace-limit: the removal of an installation does not delete it."""
+    from fivespot.adapters.kube.doctor.policies import policies_named  # noqa: PLC0415 - not for --help
+
+    if objects := await policies_named(gateway, GRACE_POLICY.name):
+        command = f"kubectl delete {' '.join(objects)}"
+        echo_remarks([f"note: the limit on grace periods outlasts an uninstall; to remove it: {command}"])
 
 
 async def _open_nodes_without_crd(

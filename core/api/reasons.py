@@ -224,8 +224,13 @@ HOST_UNREACHABLE: Final = _reason("HostUnreachable", _WARNING,
 NODE_RETURNED: Final = _reason("NodeReturned", _WARNING,
     "a Node came back without its Machine; if it is provably ours, it is cordoned, drained and deleted",
     "if the Node stays and is not in use, delete it")
+END_GRACE_PERIOD_REMEDY: Final = (
+    "run `kubectl delete pod NAME -n NAMESPACE --grace-period=2 --wait=false`, and then restart the kubelet")
+"""Only a kubelet that starts anew reads the shorter period. The 2 is `CUT_GRACE`: with 1, the pod would count
+as ending at once, and status would stop giving this remedy before the restart."""
 PODS_ON_CLOSED_NODE: Final = _reason("PodsOnClosedNode", _WARNING,
     "a closed plain Node has pods: they have arrived and are evicted, or their grace period still runs",
+    f"to end a terminating pod, {END_GRACE_PERIOD_REMEDY}; "
     "remove the toleration or `nodeName` of those that arrive, or label them `cluster.x-k8s.io/drain: skip`")
 CLOSED_TAINT_REMOVED: Final = _reason("ClosedTaintRemoved", _WARNING,
     "another program has removed the taint of a closed plain Node; it is set again, with a cordon",

@@ -23,6 +23,16 @@ def for_trial(manifests: Iterable[dict[str, Any]]) -> list[dict[str, Any]]:
     return [manifest for manifest in manifests if manifest["kind"] in _TRIAL_KINDS]
 
 
+def with_grace_limit(manifests: Iterable[dict[str, Any]], seconds: int) -> list[dict[str, Any]]:
+    """Return a copy of the manifests of deploy/grace-limit that allows grace periods of up to `seconds`."""
+    copies = copy.deepcopy(list(manifests))
+    for manifest in copies:
+        for variable in manifest["spec"].get("variables", ()):
+            if variable["name"] == "limit":
+                variable["expression"] = str(seconds)
+    return copies
+
+
 def configured(manifest: dict[str, Any], image: str, allowed: AllowedGroups) -> dict[str, Any]:
     """Return a copy of a manifest from deploy/ that uses `image`, and allows the API groups in `allowed`.
 

@@ -5,6 +5,8 @@ from typing import Any
 
 import pytest
 
+from fivespot.adapters.files.installation import shipped_objects
+from fivespot.core.decision.observation import Intent
 from tests.cli.running import run
 
 
@@ -52,6 +54,20 @@ def test_service_has_the_roles_of_the_pods_and_no_pod() -> None:
         assert [*service].index((kind, name)) < [*service].index(usual), "an upgrade would leave a gap"
 
 
+def test_grace_policy_defaults_to_the_default_drain() -> None:
+    printed = run("manifests", "--grace-limit", Intent().node_drain_timeout.text, "-o", "json").out
+    assert json.loads(printed)["items"] == shipped_objects("grace-limit")
+
+
+@pytest.mark.quick(0)
+@pytest.mark.parametrize(
+    "options", ["--trial", "--systemd --lend-nodes", "--image a --lend-nodes", "--image a --node-agent pod"]
+)
+def test_no_installation_has_the_grace_policy(options: str) -> None:
+    done = run("manifests", *options.split())
+    assert (done.status, "5spot-grace-limit" in done.out) == (0, False)
+
+
 @pytest.mark.parametrize(
     "options",
     [
@@ -64,6 +80,12 @@ def test_service_has_the_roles_of_the_pods_and_no_pod() -> None:
         "--systemd --image a",
         "--systemd --node-agent pod",
         "--image a --lend-nodes --node-agent pod",
+        "--grace-limit soon",
+        "--grace-limit 5m --trial",
+        "--grace-limit 5m --systemd",
+        "--grace-limit 5m --lend-nodes",
+        "--grace-limit 0 --image a",
+        "--grace-limit 5m --node-agent pod",
     ],
 )
 def test_options_that_do_not_fit_print_nothing(options: str) -> None:

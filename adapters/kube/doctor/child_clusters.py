@@ -12,6 +12,7 @@ from fivespot.adapters.kube.control.machine.children import ChildKey, child_key,
 from fivespot.adapters.kube.control.machine.secrets import SecretMissing, text_in
 from fivespot.adapters.kube.control.streams import secret_stream
 from fivespot.adapters.kube.doctor.access import check_connection, check_permissions, could_not_check
+from fivespot.adapters.kube.doctor.grace_periods import check_grace_periods
 from fivespot.adapters.kube.doctor.plain_nodes import check_users_of_nodes
 from fivespot.adapters.kube.doctor.policies import admission_policies
 from fivespot.core.decision.observation import MachineView
@@ -48,7 +49,7 @@ async def child_clusters(
 async def _check_child_cluster(
     management: Gateway, key: ChildKey, machines: list[MachineView], *, allow_local: bool
 ) -> list[CheckResult]:
-    """Check one child cluster: its Secret, the connection, the permissions, the policies and the Nodes."""
+    """Check one child cluster: its Secret, the connection, permissions, policies, Nodes and pods."""
     subject = f"Secret {key.namespace}/{key.secret}"
     try:
         gateway = await child_gateway(management, key, allow_local=allow_local)
@@ -74,6 +75,7 @@ async def _check_child_cluster(
                 gateway, admission.CHILD_CLUSTER_POLICIES, policies_subject, as_controller=True
             )
         findings += await check_users_of_nodes(gateway, machines, f" by {subject}")
+        findings += await check_grace_periods(gateway, machines, f" by {subject}")
     return [reached, *findings]
 
 

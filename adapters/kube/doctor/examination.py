@@ -19,6 +19,7 @@ from fivespot.adapters.kube.control.streams import CAPI_MACHINES, CLUSTERS, mach
 from fivespot.adapters.kube.doctor.access import check_connection, check_permissions, could_not_check
 from fivespot.adapters.kube.doctor.child_clusters import child_clusters
 from fivespot.adapters.kube.doctor.creations import try_creations
+from fivespot.adapters.kube.doctor.grace_periods import check_grace_periods
 from fivespot.adapters.kube.doctor.installation import InstallationCheck, Running
 from fivespot.adapters.kube.doctor.obstacles import read_pauses
 from fivespot.adapters.kube.doctor.outages import read_outages, with_waiting_owners
@@ -326,8 +327,8 @@ class Examination:
         """Check what the machines with Nodes in the controller's own cluster need there.
 
         The checks cover the permissions of `account` (None: our user), the agent's admission policy, and the
-        DaemonSets and volumes on these Nodes. They also check that no pod of 5-Spot runs on a Node that may
-        be lent. `running` says how 5-Spot is installed.
+        DaemonSets, volumes and grace periods on these Nodes. They also check that no pod of 5-Spot runs on a
+        Node that may be lent. `running` says how 5-Spot is installed.
         """
         findings = await check_permissions(
             self.gateway, node_cluster_rights(machines), "permissions", account, GRANT_NODE_RIGHTS_REMEDY
@@ -343,6 +344,7 @@ class Examination:
                 optional=running.outside and await lacks_agent_pods(self.gateway),
             )
         findings += await check_users_of_nodes(self.gateway, machines)
+        findings += await check_grace_periods(self.gateway, machines)
         if not running.outside:  # 5-Spot may have Deployments, and so pods, in the cluster
             findings += await check_own_pods(
                 self.gateway, self.installation.namespace, movable=running.movable

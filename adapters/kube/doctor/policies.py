@@ -8,6 +8,7 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Resource
 from fivespot.adapters.kube.client.sandbox_time import sandbox_time
 from fivespot.adapters.kube.doctor.access import could_not_check
+from fivespot.core.bodies import name_of
 from fivespot.core.tools.doctor.admission import ShippedPolicy, check_enforcement, partly_installed
 from fivespot.core.tools.doctor.checks import CheckResult, ok
 
@@ -22,6 +23,18 @@ _KINDS: Final = (
         namespaced=False,
     ),
 )
+
+
+async def policies_named(gateway: Gateway, name: str) -> list[str]:
+    """Return `kind/name` of each policy and binding whose name contains `name`; none if they cannot be read.
+
+    A kustomization may have added a prefix or suffix to the name.
+    """
+    try:
+        found = [(kind, name_of(each)) for kind in _KINDS for each in (await gateway.list(kind)).each()]
+    except ApiError:
+        return []
+    return [f"{kind.kind.lower()}/{whole_name}" for kind, whole_name in found if name in whole_name]
 
 
 async def admission_policies(

@@ -39,6 +39,10 @@ CHILD_CLUSTER_POLICIES: Final = (
         RECLAIM_HOLD,
     ),
 )
+GRACE_POLICY: Final = ShippedPolicy(
+    "5spot-grace-limit", "deploy/grace-limit/admission.yaml", "a long grace period can keep an owner waiting"
+)
+"""Optional, and part of no installation."""
 
 
 def check_enforcement(

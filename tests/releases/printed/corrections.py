@@ -188,6 +188,14 @@ CORRECTIONS = (
         "remove the toleration or `nodeName` of those that arrive,",
     ),
     Correction(
+        "The fix did nothing for a pod in its grace period.",
+        "a92d013 02f304d 18803d0 21da6ba",
+        "doctor|status",
+        "remove the toleration or `nodeName` of those that arrive,",
+        "to end a terminating pod, run `kubectl delete pod NAME -n NAMESPACE --grace-period=2 --wait=false`, "
+        r"and then restart the kubelet; \g<0>",
+    ),
+    Correction(
         "An apply replaced the schedule and the programs of these machines. --overwrite still prints them.",
         "a92d013",
         "init --nodes",

@@ -7,6 +7,7 @@ import yaml
 
 from fivespot.core.tools.doctor.admission import (
     CHILD_CLUSTER_POLICIES,
+    GRACE_POLICY,
     MANAGEMENT_CLUSTER_POLICIES,
     check_enforcement,
     partly_installed,
@@ -15,7 +16,7 @@ from fivespot.core.tools.doctor.checks import CheckLevel
 from tests.cli.running import ROOT
 from tests.support.builders import changed
 
-SHIPPED = (*MANAGEMENT_CLUSTER_POLICIES, *CHILD_CLUSTER_POLICIES)
+SHIPPED = (*MANAGEMENT_CLUSTER_POLICIES, *CHILD_CLUSTER_POLICIES, GRACE_POLICY)
 POLICY, BINDING = "ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding"
 OBJECTS = {
     (each["kind"], each["metadata"]["name"]): each
