@@ -162,8 +162,8 @@ def _grace_seconds(target: ApiTarget, item: Object, requested: int | None) -> in
         default = spec.get("terminationGracePeriodSeconds", 30)
         requested = item["metadata"].get("deletionGracePeriodSeconds", default)
     has_ended = item["status"].get("phase") in ("Succeeded", "Failed")
-    if has_ended or not spec.get("nodeName"):
-        # No kubelet has to stop this pod.
+    if (has_ended and "deletionTimestamp" not in item["metadata"]) or not spec.get("nodeName"):
+        # No kubelet has to stop this pod. One that fails during its grace period keeps that period.
         return 0
     # The real server, too, turns a negative period into one second.
     return 1 if requested < 0 else requested

@@ -221,6 +221,15 @@ async def test_finished_pod_is_deleted_at_once(given: Given) -> None:
 
 
 @contract
+async def test_pod_that_fails_in_its_grace_period_stays(given: Given) -> None:
+    await pod(given, "a", nodeName=given.unique)
+    await given.gateway.delete(PODS, given.namespace, "a", grace_seconds=1)
+    await given.gateway.merge_patch(PODS, given.namespace, "a", {"status": {"phase": "Failed"}}, "status")
+    again = await given.gateway.delete(PODS, given.namespace, "a")
+    assert again["metadata"]["deletionGracePeriodSeconds"] == 1
+
+
+@contract
 async def test_pod_waits_for_its_finalizers_after_the_grace_period(given: Given) -> None:
     await pod(given, "a", metadata=HOLD, nodeName=given.unique)
     await given.gateway.delete(PODS, given.namespace, "a", grace_seconds=0)
