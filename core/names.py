@@ -69,6 +69,12 @@ AWAKE_UNTIL_ANNOTATION: Final = f"{MACHINE_GROUP}/awake-until"
 WAKE_AT_ANNOTATION: Final = f"{MACHINE_GROUP}/wake-at"
 RECHECK_AT_ANNOTATION: Final = f"{MACHINE_GROUP}/recheck-at"
 
+# On a pod
+GIVE_UP_LABEL: Final = f"{MACHINE_GROUP}/give-up-when-unreachable"
+"""With the value `true`, a Job's pod asks to be given up when its toleration of `unreachable` has ended."""
+GIVEN_UP_REASON: Final = "GivenUpBy5Spot"
+"""`status.reason` of a pod whose phase Failed comes from the controller, and not from its kubelet."""
+
 # Annotations on a schedule that was generated from a calendar
 CALENDAR_ANNOTATION: Final = f"{MACHINE_GROUP}/calendar"
 CALENDAR_SOURCE: Final = f"{MACHINE_GROUP}/calendar-source"
@@ -125,6 +131,7 @@ EXCLUDE_DISRUPTION: Final = "node.kubernetes.io/exclude-disruption"
 FINALIZER: Final = f"{MACHINE_GROUP}/scheduledmachine"
 MEMORY_PRESSURE: Final = "node.kubernetes.io/memory-pressure"
 UNREACHABLE_TAINT: Final = "node.kubernetes.io/unreachable"
+NOT_READY_TAINT: Final = "node.kubernetes.io/not-ready"
 OUT_OF_SERVICE: Final = "node.kubernetes.io/out-of-service"
 """The taint by which a person declares a host to be off. Kubernetes never removes it."""
 ORPHAN_FINALIZER: Final = "orphan"

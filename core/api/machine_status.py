@@ -201,6 +201,14 @@ class Decider(TextEnum):
 
 
 @attrs.frozen(kw_only=True)
+class UnreadyTaint:
+    """A NoExecute taint that Kubernetes has set on a Node that is not Ready."""
+
+    key: str = prop("Key.", default="")
+    added_at: datetime | None = prop("When Kubernetes added it.", default=None)
+
+
+@attrs.frozen(kw_only=True)
 class ScheduledMachineStatus:
     """The observed state, and what was decided. No field depends on the current time."""
 
@@ -233,6 +241,11 @@ class ScheduledMachineStatus:
     )
     provider_id: str | None = prop("The Machine's provider id.", default=None, wire="providerID")
     applied_node_taints: tuple[Taint, ...] = prop("Taints that 5-Spot has set on the Node.", default=())
+    unready_taints: tuple[UnreadyTaint, ...] | None = prop(
+        "While a Node with pods is not Ready: its NoExecute taints `not-ready` and `unreachable` so far. "
+        "They tell when Kubernetes will delete the pods.",
+        default=None,
+    )
     last_scheduled_time: datetime | None = prop(
         "When the CAPI Machine was last created, or the Node of `spec.node` was last lent.", default=None
     )

@@ -121,6 +121,7 @@ _NAMES: Final[Sequence[tuple[str, str]]] = (
         "annotation on a ScheduledMachine or Machine: nothing is created, drained or deleted",
     ),
     (names.CAPI_DRAIN_LABEL, "label on a pod: with `skip` or `wait-completed`, a drain does not evict it"),
+    (names.GIVE_UP_LABEL, "label on a Job's pod: with `true`, the Job replaces it if its host stays silent"),
     (names.UNPAUSED_ANNOTATION, "annotation on a Machine: makes Cluster API reconcile it after a pause"),
     (names.FINALIZER, "finalizer of a ScheduledMachine"),
     (

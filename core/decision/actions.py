@@ -40,6 +40,7 @@ class Part(TextEnum):
     VOLUMES = "volumes"
     SPEC_CHECK = "spec_check"
     POOLED_HOST = "pooled_host"
+    ATTACHED_CLAIMS = "attached_claims"
 
 
 @attrs.frozen(kw_only=True)
@@ -279,6 +280,16 @@ class DeletePod:
 
 
 @attrs.frozen(kw_only=True)
+class GiveUpPod:
+    """Give a deleted pod the phase Failed and the condition DisruptionTarget, so that its Job replaces it."""
+
+    namespace: str
+    name: str
+    uid: str
+    why: Disruption = attrs.field(eq=False)
+
+
+@attrs.frozen(kw_only=True)
 class DeleteNode:
     """Delete the Node object, if it still has that uid."""
 
@@ -325,6 +336,7 @@ Action: TypeAlias = (
     | LabelNode
     | EvictPod
     | DeletePod
+    | GiveUpPod
     | DeleteNode
     | ClearReclaimRequest
 )

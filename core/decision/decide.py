@@ -49,7 +49,7 @@ _SHORT_LIVED_FINALIZERS: Final = frozenset({FINALIZER, ORPHAN_FINALIZER, "foregr
 _REPORTING_FIELDS: Final = frozenset(
     {"phase", "ready", "in_schedule", "message", "observed_generation", "conditions"}
     | {"next_activation", "next_cleanup", "next_transition", "last_join", "failed_joins", "spec_check"}
-    | {"return_deadline", "kept_until", "connection_kept", "record"}
+    | {"return_deadline", "kept_until", "connection_kept", "record", "unready_taints"}
 )
 """Status fields that only report. Their new values need not be stored before the actions."""
 _RELIED_ON_FIELDS: Final = attrgetter(
@@ -83,16 +83,11 @@ def decide(observation: Observation, now: datetime, policy: Policy = DEFAULT_POL
     if isinstance(plan, Decision):
         # No plan is possible yet: this decision first stores something that the plan needs.
         return plan
+    if not plan.parts_to_read:
+        plan = _with_rules_of_every_phase(way, context, plan)
     if plan.parts_to_read:
         # The caller reads these parts live, and then calls `decide` again.
         return Decision(status=context.status, confirm=plan.parts_to_read)
-    plan = _with_memory_deletions(context, plan)
-    is_fully_removed = plan.nothing_exists
-    if not is_fully_removed and way.tends_node(context):
-        plan = with_upkeep(context, plan)
-        # Delete the pods of a host that sleeps, shuts down or is unreachable. The upkeep must taint the Node
-        # first, or the scheduler would bind the replacement pods to the same Node.
-        plan = with_pods_ended(context, plan)
     return _with_hold_copied(context, _to_decision(way, context, plan))
 
 
@@ -151,6 +146,19 @@ def _remove_released_copy(context: ReconcileContext) -> Decision | None:
 
 _BEFORE_THE_PLAN: Final = (_skip_if_let_go, _take_ownership, _restore_hold, _remove_released_copy)
 """The first step that returns a decision ends the reconcile. If none does, the plan decides."""
+
+
+def _with_rules_of_every_phase(way: Way[Any], context: ReconcileContext, plan: Plan) -> Plan:
+    plan = _with_memory_deletions(context, plan)
+    if plan.nothing_exists:
+        return plan
+    if way.tends_node(context):
+        # The upkeep must taint the Node of an absent host before its pods are deleted, or the scheduler would
+        # bind their replacements to the same Node.
+        return with_pods_ended(context, with_upkeep(context, plan))
+    # A deleted Machine keeps its Node and its pods for as long as the provider waits for the host.
+    waits_for_reset = context.has_host and not context.loan_goes_on
+    return with_pods_ended(context, plan) if waits_for_reset else plan
 
 
 def _with_memory_deletions(context: ReconcileContext, plan: Plan) -> Plan:

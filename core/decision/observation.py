@@ -279,7 +279,12 @@ class PodView:
         shortened: whether its grace period is now so short that we need not shorten it. A kubelet that has
             seen a longer one keeps that.
         unreachable_seconds: for how many seconds it tolerates an unreachable Node; None for ever.
+        not_ready_seconds: the same for a Node that is not ready.
         running: whether its kubelet has reported the phase Running.
+        unacknowledged: whether no kubelet has reported on it yet.
+        may_be_given_up: whether it is a Job's pod that has opted in to that, and has no disk in its own spec.
+        given_up: whether the controller has set its phase Failed. Until its kubelet confirms the deletion, it
+            is not `finished`.
         ends_soon: whether it is being deleted, with a grace period of at most five minutes.
     """
 
@@ -305,11 +310,20 @@ class PodView:
     unreachable_seconds: int | None = None
     running: bool = False
     ends_soon: bool = False
+    not_ready_seconds: int | None = None
+    unacknowledged: bool = False
+    may_be_given_up: bool = False
+    given_up: bool = False
 
     @property
     def key(self) -> str:
         """The pod's `namespace/name`, as messages and status show it."""
         return f"{self.namespace}/{self.name}"
+
+    @property
+    def claim_keys(self) -> list[str]:
+        """Its PersistentVolumeClaims, as `namespace/name`."""
+        return [f"{self.namespace}/{claim}" for claim in self.claims]
 
     @property
     def has_long_grace(self) -> bool:
@@ -440,6 +454,8 @@ class Observation(DeprecatedObservationFields):
         pod_ages: for how long each pod that has to go has been seen, by uid. A pod without an entry counts as
             new.
         volumes: the volumes that the Node still has to detach; None until a decision asks for them.
+        attached_claims: the claims of `pods` whose volumes may be attached to the Node, as `namespace/name`;
+            None until a decision asks for them.
         failure: the step that failed in the last reconcile. Its message must not change from retry to retry.
         same_host: another ScheduledMachine of the namespace with this host, as `namespace/name`, or empty.
         host_taken: why such a machine keeps this one from being created (`reconcile/hosts.py`), or empty.
@@ -506,6 +522,7 @@ class Observation(DeprecatedObservationFields):
     pod_ages: Mapping[str, timedelta] = attrs.field(default=_NO_AGES, hash=False)
     keeps_record: bool | None = None
     unseen: Unseen | None = None
+    attached_claims: Known[tuple[str, ...]] | None = None
 
     __repr__ = short_repr()
 

@@ -28,8 +28,9 @@ def step_of(action: act.Action) -> tuple[StepKind, str]:  # noqa: C901, PLR0912 
             text = f"{action.step.value} Node {action.node}"
         case act.AddFinalizer() | act.RemoveFinalizer():
             text = f"{'add' if isinstance(action, act.AddFinalizer) else 'remove'} the finalizer"
-        case act.DeletePod():
-            text = f"remove pod {action.namespace}/{action.name}"
+        case act.DeletePod() | act.GiveUpPod():
+            verb = "remove" if isinstance(action, act.DeletePod) else "give up"
+            text = f"{verb} pod {action.namespace}/{action.name}"
         case act.DeleteNode():
             text = f"remove Node {action.node}"
         case act.Cordon() | act.Uncordon():

@@ -14,10 +14,15 @@ spec:
         - action: Ignore
           onPodConditions: [{type: DisruptionTarget, status: "True"}, {type: TerminatedByKueue, status: "True"}]
       template:
+        metadata:
+          labels:
+            5spot.finos.org/give-up-when-unreachable: "true"
         spec:
           restartPolicy: Never
           tolerations:
           - {key: node.5spot.finos.org/lent, operator: Exists, effect: NoSchedule}
+          - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 900}
+          - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 900}
           nodeSelector:
             node.5spot.finos.org/lent: "true"
           containers:

@@ -13,10 +13,16 @@ spec:
     - action: Ignore  # a loan that ends, or a host whose owner needs the memory, uses no try
       onPodConditions: [{type: DisruptionTarget, status: "True"}, {type: TerminatedByKueue, status: "True"}]
   template:
+    metadata:
+      labels:  # if a host stays off, its indexes go on elsewhere; two pods of an index may then run at once
+        5spot.finos.org/give-up-when-unreachable: "true"
     spec:
       restartPolicy: Never
       tolerations:  # may run on lent hosts
       - {key: node.5spot.finos.org/lent, operator: Exists, effect: NoSchedule}
+      # A gap in the network costs no pod: wait 15 minutes for a host.
+      - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 900}
+      - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 900}
       nodeSelector:  # runs only there
         node.5spot.finos.org/lent: "true"
       containers:
@@ -27,18 +33,21 @@ spec:
         - -ec
         - |
           state=/work/sums-$JOB_COMPLETION_INDEX
-          step=0 sum=0
-          if [ -f $state ]; then read step sum <$state; fi
+          # Another pod of this index may write, too. So a file appears whole, and each step has its own.
           # Without sync, a power cut can leave an empty file.
-          save() { echo $step $sum >$state.new; sync $state.new; mv $state.new $state; }
+          write() { echo $2 >/work/new-$POD; sync /work/new-$POD; mv /work/new-$POD $1; }
+          save() { write $state.step-$step "$step $sum"; }
+          set -- $(cat $state.step-* 2>/dev/null | sort -n | tail -n 1)
+          step=${1:-0} sum=${2:-0}
           trap 'save; exit 143' TERM  # never exit 0 here
           while [ $step -lt 100 ]; do
             sleep 1  # one step of your work
             step=$((step + 1)) sum=$((sum + step + JOB_COMPLETION_INDEX))
             if [ $((step % 20)) = 0 ]; then save; fi
           done
-          echo $sum | tee $state.result
-          sync $state.result
+          write $state.result $sum
+          echo $sum
+        env: [{name: POD, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}]
         resources:
           requests: {cpu: 1}  # the cores that the program keeps busy; with less, all pods crowd onto the first hosts
           limits: {memory: 256Mi}  # without a limit, a program that leaks is ended and started again for ever

@@ -3,13 +3,19 @@
 import pytest
 
 from fivespot.core.instant import format_instant
-from fivespot.core.names import AGENT_TAINT, CAPI_DRAIN_LABEL, UNREACHABLE_TAINT
+from fivespot.core.names import AGENT_TAINT, CAPI_DRAIN_LABEL, RECLAIM_REQUESTED, UNREACHABLE_TAINT
 from tests.faults.test_away_for import lend as lend_desk
 from tests.faults.test_away_for import run
 from tests.faults.test_away_for import say as say_desk
+from tests.live.shipped_jobs import shipped
+from tests.support.faultyapi.faults import Answer
 from tests.support.heartbeats import THERE, heartbeat
+from tests.support.site.borrowers import OPTS_IN, Borrowers
 from tests.support.site.lab import Lab, story_of_a_lab
+from tests.support.site.node_controllers import NOT_READY, NodeControllers, tolerated_seconds
 from tests.support.site.plain_node import PlainNode
+from tests.support.site.plain_way import PlainNodeWay
+from tests.support.site.scenario import DESK
 
 both_ways = pytest.mark.usefixtures("way")
 STOPS = "host-stops"
@@ -171,9 +177,108 @@ async def test_short_gap_in_the_network_costs_no_pod(here: Lab) -> None:
 async def test_silent_node_that_kubernetes_spares_keeps_its_pods(here: Lab) -> None:
     await lend(here)
     add_pod(here, "job")
+    NodeControllers(here.child).withholds = True
     here.node_is_silent()
     await here.rest(600)
+    assert (UNREACHABLE_TAINT in str(taints(here)), first_graces(here)) == (True, {})
+
+
+@pytest.mark.parametrize("file", ["job.yaml", "cronjob.yaml"])
+@both_ways
+@story_of_a_lab
+async def test_shipped_job_outlasts_a_gap_but_not_a_dead_desk(here: Lab, file: str) -> None:
+    """Kubernetes taints one Node in ten seconds, so the last of 60 desks gets its taint ten minutes late."""
+    manifest = shipped(file)
+    pod = manifest["spec"].get("jobTemplate", manifest)["spec"]["template"]
+    seconds = {
+        "unreachable": tolerated_seconds(pod, UNREACHABLE_TAINT),
+        "not_ready": tolerated_seconds(pod, NOT_READY),
+    }
+    await lend(here)
+    kubernetes, borrowers = NodeControllers(here.child), Borrowers(here)
+    borrowers.add("sums", labels=pod["metadata"]["labels"], **seconds)
+    await here.rest(1)
+    here.node_is_silent()
+    await here.rest(600)
+    here.node_wakes()
+    await here.rest(60)
     assert first_graces(here) == {}
+
+    kubernetes.withholds = True
+    here.node_is_silent()
+    await here.rest(600)
+    kubernetes.withholds = False
+    kubernetes.start()
+    await here.rest(1100)
+    assert (first_graces(here), borrowers.phase("sums")) == ({"sums": 1}, "Failed")
+    assert "has ended the pods" not in str([it.new for it in here.changes])
+
+
+@both_ways
+@story_of_a_lab
+async def test_missing_right_to_give_up_is_no_fault_of_the_machine(here: Lab) -> None:
+    await lend(here)
+    NodeControllers(here.child)
+    (borrowers := Borrowers(here)).add("sums", labels=OPTS_IN)
+    here.child.faults.add(Answer(403, "Forbidden"), times=None, resource="pods", subresource="status")
+    await here.rest(1)
+    here.node_is_silent()
+    await here.rest(900)
+    assert (first_graces(here), borrowers.phase("sums"), here.phase()) == ({"sums": 1}, "Running", "Active")
+
+
+ENDS = {
+    "lent": lambda _: None,
+    "morning": lambda here: here.schedule(active=False),
+    "reclaim": lambda here: here.change_node(annotations={RECLAIM_REQUESTED: "true"}),
+    "kill switch": lambda here: here.edit(killSwitch=True),
+}
+
+
+@pytest.mark.parametrize("end", ENDS)
+@both_ways
+@story_of_a_lab
+async def test_pinned_workload_breeds_no_pods_on_a_sleeping_host(here: Lab, end: str) -> None:
+    """Kubernetes itself deletes none of these pods."""
+    await lend(here)
+    NodeControllers(here.child)
+    Borrowers(here).pin("web", 2, kind="ReplicaSet", unreachable=None)
+    await here.rest(1)
+    here.others.asleep.add(DESK)
+    await say(here, STOPS)
+    here.others.adopts = False  # Cluster API waits for the host
+    ENDS[end](here)
+    await here.rest(45)
+    here.node_is_silent()
+    for _ in range(3):
+        await here.rest(1200)
+        await here.die()
+        await here.live()
+    assert 2 <= len(first_graces(here)) <= 4
+
+
+@both_ways
+@story_of_a_lab
+async def test_stop_that_never_comes_ends_few_pods(here: Lab) -> None:
+    await lend(here)
+    Borrowers(here).pin("web", kind="ReplicaSet")
+    await say(here, STOPS)
+    await here.rest(600)
+    assert 1 <= len(first_graces(here)) <= 10
+
+
+@pytest.mark.parametrize("end", ["reclaim", "kill switch"])
+@pytest.mark.one_way("a reset ends the pods of a Machine", way=PlainNodeWay)
+@story_of_a_lab
+async def test_host_that_answers_loses_each_returning_pod(here: Lab, end: str) -> None:
+    """Its agent has not taken back the announcement of a stop."""
+    await lend(here)
+    ENDS[end](here)
+    await here.rest(10)
+    await say(here, STOPS)
+    Borrowers(here).pin("web", kind="ReplicaSet")
+    await here.rest(20)
+    assert len(first_graces(here)) >= 18
 
 
 @both_ways

@@ -44,6 +44,14 @@ def with_cpu_request(job: dict[str, Any], cpu: str) -> dict[str, Any]:
     return job
 
 
+def with_short_tolerations(job: dict[str, Any]) -> dict[str, Any]:
+    """Let the pods of a Job wait 20 seconds for a silent host."""
+    for toleration in job["spec"]["template"]["spec"]["tolerations"]:
+        if "tolerationSeconds" in toleration:
+            toleration["tolerationSeconds"] = 20
+    return job
+
+
 def claim_for(folder: Path, volume: str = "work") -> dict[str, Any]:
     """Return a List with the claim `work`, and its volume in a folder."""
     size, shared = {"storage": "1Mi"}, {"accessModes": ["ReadWriteMany"]}

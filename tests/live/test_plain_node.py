@@ -286,7 +286,7 @@ def morning(office: Office) -> None:
     office.agent_says("is not lent")
     until("the desk may sleep", lambda: not office.desktop.inhibitors())
     assert not office.job_process()
-    assert (office.work / "sums-1").read_text().split()[0] == "2"
+    assert (office.work / "sums-1.step-2").read_text().split()[0] == "2"
     office.event("PodsDisrupted", "its time in the cluster has ended")
     eviction = f"/pods/{running['metadata']['name']}/eviction"
     assert any(eviction in event["requestURI"] for event in office.plane.audit_events())

@@ -52,6 +52,7 @@ ONLY_READ = {
     names.K0SMOTRON_MACHINE,
     names.LAST_APPLIED,
     names.MEMORY_PRESSURE,
+    names.NOT_READY_TAINT,
     names.OVERRIDE_OF,
     names.UNREACHABLE_TAINT,
     *(f"node-role.kubernetes.io/{role}" for role in ("control-plane", "master", "controlplane", "etcd")),

@@ -284,11 +284,11 @@ class Operations:
         form = "apply-patch+yaml" if server_side else "merge-patch+json"
         return await self._patch(target, query, body, f"application/{form}")
 
-    async def set_condition(
-        self, resource: Resource, namespace: str | None, name: str, uid: str, condition: Mapping[str, Any]
+    async def merge_status(
+        self, resource: Resource, namespace: str | None, name: str, uid: str, status: Mapping[str, Any]
     ) -> None:
-        """Set one condition of a built-in kind, and keep the others. The server refuses another uid."""
-        body = {"metadata": {"uid": uid}, "status": {"conditions": [condition]}}
+        """Patch the status of a built-in kind, and keep its other conditions. Another uid is refused."""
+        body = {"metadata": {"uid": uid}, "status": status}
         target = _PatchTarget(resource, namespace, name, "status")
         query = {"fieldManager": FIELD_MANAGER}
         await self._patch(target, query, body, "application/strategic-merge-patch+json")

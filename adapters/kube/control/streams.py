@@ -260,12 +260,12 @@ def pods_stream(node: str, *, brief: bool = False) -> WatchSpec[Known[PodView]]:
 
 
 def closed_pods_stream(node: str) -> WatchSpec[Known[PodView]]:
-    """Return the stream of the unfinished pods of a closed Node.
+    """Return the stream of the pods of a closed Node. A Failed pod may still run, if it was given up.
 
     The stream's requests are not `urgent`: every closed Node of a fleet has such a stream, and all of them
     list their pods at the same time when the controller starts.
     """
-    fields = f"status.phase!=Succeeded,status.phase!=Failed,spec.nodeName={node}"
+    fields = f"status.phase!=Succeeded,spec.nodeName={node}"
     return attrs.evolve(pods_stream(node), fields=fields, urgent=False)
 
 

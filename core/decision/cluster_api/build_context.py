@@ -12,6 +12,7 @@ from fivespot.core.decision.cluster_api.spec_check import current_check, next_dr
 from fivespot.core.decision.knowledge import Absent, Known, T, Unknown, value_of
 from fivespot.core.decision.lending import may_lack_record
 from fivespot.core.decision.messages import PAUSED_ITSELF
+from fivespot.core.decision.node.waiting_replacements import without_waiting_replacements
 from fivespot.core.decision.observation import (
     CapiMachineView,
     ClusterView,
@@ -32,7 +33,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> CapiContext:
     It has what each later step needs: which objects and which Node are ours, whether a reclaim request
     counts, and whether the machine is wanted. An object that has our name, but is not ours, counts as absent.
     """
-    obs = targets.with_kill_switch_of_host(obs, now)
+    obs = without_waiting_replacements(targets.with_kill_switch_of_host(obs, now))
     machine = obs.machine
     meta = machine.metadata
     status = machine.status

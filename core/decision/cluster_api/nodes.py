@@ -196,10 +196,12 @@ def joined_node(
 def needs_pods(machine: MachineView, node: NodeView) -> bool:
     """Whether the controller has to list the pods of this Node.
 
-    The pods are needed for a reclaim or a drain, if the agent asks to end pods, if the host sleeps or is
-    unreachable, and if the Node is left from a loan that has ended. They are not needed for a reclaim under
-    the kill switch, or in any other removal without a drain.
+    The pods are always needed if the host sleeps or is unreachable. They are also needed for a reclaim or a
+    drain, if the agent asks to end pods, and if the Node is left from a loan that has ended. They are not
+    needed for a reclaim under the kill switch, or in any other removal without a drain.
     """
+    if is_absent(node):
+        return True
     status = machine.status
     shutdown = machine.status.shutdown
     reclaimed = is_reclaimed(machine, node)
@@ -210,9 +212,4 @@ def needs_pods(machine: MachineView, node: NodeView) -> bool:
     if skips_drain:
         return False
     is_draining = shutdown is not None
-    return (
-        is_draining
-        or asks_to_end_pods(node)
-        or is_absent(node)
-        or (status.last_node is not None and not is_lent(status))
-    )
+    return is_draining or asks_to_end_pods(node) or (status.last_node is not None and not is_lent(status))

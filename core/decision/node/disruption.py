@@ -19,6 +19,7 @@ from fivespot.core.decision.lending import owner_waits
 from fivespot.core.decision.node import messages
 from fivespot.core.decision.observation import NodeView, PodView
 from fivespot.core.instant import format_instant
+from fivespot.core.names import GIVEN_UP_REASON
 
 REPLACEMENT: Final = "Replacement"
 """`status.shutdown.cause` while the machine is wanted."""
@@ -65,7 +66,7 @@ def with_disruption_cause(
     actions: Iterable[A], cause: PodEndCause, node: NodeView, pods: Sequence[PodView]
 ) -> list[A]:
     """Return the evictions or deletions with `why` set: the cause and the message for the pod's author."""
-    text = messages.pods_ended(node.name, cause)
+    text = messages.pods_ended(node.name, cause, answers=node.reachable)
     pod_by_uid = {pod.uid: pod for pod in pods}
     return [
         attrs.evolve(
@@ -73,6 +74,18 @@ def with_disruption_cause(
         )
         for action in actions
     ]
+
+
+def explanation_of_giving_up(pod: PodView, node: NodeView) -> Disruption:
+    """Return what the author of a pod learns when the controller gives it up."""
+    text = messages.pods_given_up(node.name)
+    return Disruption(cause=PodEndCause.HOST_SILENT, message=text, about=_event_target(pod))
+
+
+def given_up_status(why: Disruption, now: datetime) -> dict[str, Any]:
+    """Return the patch of a pod's status that makes its Job replace it, without using a try."""
+    conditions = [pod_condition(why, now)]
+    return {"phase": "Failed", "reason": GIVEN_UP_REASON, "message": why.message, "conditions": conditions}
 
 
 def pod_condition(why: Disruption, now: datetime) -> dict[str, Any]:

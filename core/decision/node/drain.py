@@ -13,7 +13,8 @@ from typing import Final
 import attrs
 
 from fivespot.core.decision.actions import DeletePod, EvictPod
-from fivespot.core.decision.observation import BlockedEviction, NodeView, PodView, ReturningPods
+from fivespot.core.decision.node.agent_features import announces_stop
+from fivespot.core.decision.observation import CUT_GRACE, BlockedEviction, NodeView, PodView, ReturningPods
 from fivespot.core.instant import add_clamped
 
 FIRST_WAIT: Final = timedelta(seconds=1)
@@ -57,6 +58,11 @@ def has_to_go(pod: PodView) -> bool:
     Mirror and DaemonSet pods would come back at once.
     """
     return not (pod.mirror or pod.daemon or pod.finished)
+
+
+def may_not_answer(node: NodeView) -> bool:
+    """Whether the host is silent, or has announced a suspend or a shutdown."""
+    return not node.reachable or announces_stop(node)
 
 
 def may_run_to_completion(pod: PodView) -> bool:
@@ -210,6 +216,8 @@ def forced_deletion(pod: PodView, node: NodeView) -> DeletePod:
     (kubernetes#120449). On such a Node, the deletion has 1 second instead. Do not delete that pod again
     with 0: a busy kubelet would see only the second deletion.
     """
+    if pod.unacknowledged and may_not_answer(node):
+        return confirmed_deletion(pod)  # the pod stays, and shows `waiting_replacements.py` that pods return
     version = re.match(r"v?(\d{1,4})\.(\d{1,4})", node.kubelet_version)
     accepts_zero_grace = version is not None and (int(version[1]), int(version[2])) >= (1, 31)
     # Every kubelet reports a version, so a Node without one runs no containers.
@@ -224,6 +232,16 @@ def confirmed_deletion(pod: PodView) -> DeletePod:
     containers still run, as on a host that is cut off from the network.
     """
     return DeletePod(namespace=pod.namespace, name=pod.name, uid=pod.uid, grace_seconds=1)
+
+
+def grace_period_cut(pod: PodView) -> DeletePod:
+    """Return the deletion that shortens the grace period of a terminating pod on an unreachable Node.
+
+    The host may be asleep, and the cut may have no effect when it wakes: the kubelet uses the shorter period
+    only if it lists its pods anew, not if it replays its watch. So a pod with a cut period does not count as
+    `forced`, which would mean that it ends at once.
+    """
+    return attrs.evolve(confirmed_deletion(pod), grace_seconds=CUT_GRACE)
 
 
 def controller_of(pod: PodView) -> str:

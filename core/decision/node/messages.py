@@ -291,8 +291,18 @@ _WHY: Final = {
     PodEndCause.HOST_STOPS: "its host goes to sleep, or shuts down",
     PodEndCause.HOST_SILENT: "its host does not answer, and they tolerate that no longer",
 }
+_MAY_STILL_RUN: Final = "They may run on until the host answers again"
 
 
-def pods_ended(node: str, cause: PodEndCause) -> str:
+def pods_ended(node: str, cause: PodEndCause, *, answers: bool) -> str:
     """Tell the author of a pod why it was ended. Borrowers read this, so it names no program of the owner."""
-    return f"5-Spot has ended the pods on Node {node}, because {_WHY[cause]}"
+    if answers:
+        return f"5-Spot has ended the pods on Node {node}, because {_WHY[cause]}"
+    return f"5-Spot has deleted the pods on Node {node}, because {_WHY[cause]}. {_MAY_STILL_RUN}"
+
+
+def pods_given_up(node: str) -> str:
+    return (
+        f"5-Spot has given up the pods on Node {node}, because its host does not answer. "
+        f"Their Job replaces them. {_MAY_STILL_RUN}"
+    )

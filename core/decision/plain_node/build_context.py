@@ -7,6 +7,7 @@ from fivespot.core.decision.lending import is_lent, may_lack_record, owner_waits
 from fivespot.core.decision.messages import PAUSED_ITSELF
 from fivespot.core.decision.node.absent_host import is_absent
 from fivespot.core.decision.node.memory import asks_to_end_pods
+from fivespot.core.decision.node.waiting_replacements import without_waiting_replacements
 from fivespot.core.decision.observation import MachineView, Nodes, NodeView, Observation
 from fivespot.core.decision.plain_node.closing import has_closed_node
 from fivespot.core.decision.plain_node.consent import refusal
@@ -75,7 +76,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
     The context has what each later step needs: whether the host is lent, whether it is wanted, a reclaim
     request, and whether another program has removed our taint.
     """
-    obs = targets.with_kill_switch_of_host(obs, now)
+    obs = without_waiting_replacements(targets.with_kill_switch_of_host(obs, now))
     machine = obs.machine
     status = obs.machine.status
     node = _node_if_permitted(obs.machine, obs.node)

@@ -177,6 +177,8 @@ def pods_spared(node: str, pods: Sequence[PodView]) -> str:
 
 def pods_wait(node: str, pods: Sequence[PodView]) -> str:
     """Report pods whose end an unreachable Node cannot confirm, and how to release them safely."""
+    if all(pod.given_up for pod in pods):
+        return f"Node {node} does not answer, so these given-up pods may still run: {_named(pods)}"
     return (
         f"Node {node} does not answer, so these pods cannot end, and may get no successor: {_named(pods)}. "
         "Only if its host stays off, and writes to no volume, set this taint until it is back: "

@@ -15,9 +15,9 @@ from fivespot.core.decision.node.drain import (
     LONGEST_WAIT,
     MAX_PODS_IN_STATUS,
     always_replacing_controllers,
-    confirmed_deletion,
     controller_of,
     drain_of,
+    grace_period_cut,
     has_to_go,
     is_deletion_delayed,
     keeps_returning,
@@ -26,7 +26,7 @@ from fivespot.core.decision.node.drain import (
 )
 from fivespot.core.decision.node.drain_step import evictions, overdue_deletions
 from fivespot.core.decision.node.stop_work import back_off, first_seen, pod_deletions, stop_times
-from fivespot.core.decision.observation import CUT_GRACE, NodeView, PodView
+from fivespot.core.decision.observation import NodeView, PodView
 from fivespot.core.decision.plain_node import messages
 from fivespot.core.decision.plain_node.context import PlainContext
 from fivespot.core.decision.plan import ConditionState
@@ -135,16 +135,10 @@ def _expects_replacement_pod(context: PlainContext) -> bool:
 
 
 def grace_period_cuts(context: PlainContext, node: NodeView) -> list[DeletePod]:
-    """Return the deletions that shorten the grace periods of terminating pods on an unreachable Node.
-
-    The host may be asleep, and the cut may have no effect when it wakes: the kubelet uses the shorter period
-    only if it lists its pods anew, not if it replays its watch. So a pod with a cut period does not count as
-    `forced`, which would mean that it ends at once.
-    """
+    """Return the deletions that shorten the grace periods of terminating pods, if the Node is unreachable."""
     if node.reachable:
         return []
-    slow_pods = [pod for pod in _pods_to_go(context) if pod.has_long_grace]
-    return [attrs.evolve(confirmed_deletion(pod), grace_seconds=CUT_GRACE) for pod in slow_pods]
+    return [grace_period_cut(pod) for pod in _pods_to_go(context) if pod.has_long_grace]
 
 
 class PodEndings(NamedTuple):

@@ -6,7 +6,7 @@ from typing import Any
 from fivespot.core import names
 from fivespot.core.agent.config.config_map import config_text_in
 from fivespot.core.api.codec import decode_metadata
-from fivespot.core.api.common import NO_TEXTS
+from fivespot.core.api.common import NO_TEXTS, Metadata, OwnerReference
 from fivespot.core.decision.observation import CUT_GRACE, AgentConfigView, FoundTaint, NodeView, PodView
 from fivespot.core.decision.reading.fields import (
     condition_in,
@@ -23,6 +23,11 @@ from fivespot.core.protocol.keys import TABLE
 _FINISHED = ("Succeeded", "Failed")
 _DEFAULT_GRACE = 30
 _SHORT_GRACE = 300
+_UNATTACHED_VOLUME_FIELDS = frozenset(
+    {"name", "persistentVolumeClaim", "ephemeral"}
+    | {"configMap", "csi", "downwardAPI", "emptyDir", "hostPath", "image", "nfs", "projected", "secret"}
+)
+"""The fields of a pod's volume that name no disk to attach, such as `iscsi` does. A claim may have one."""
 
 _NODE_KEYS = frozenset(
     {key.name for key in TABLE}
@@ -104,6 +109,8 @@ def read_pod(document: Mapping[str, Any]) -> PodView:
     bound_at = instant_or_none(condition_in(status, "PodScheduled").get("lastTransitionTime"))
     # The grace period of a deletion that has begun. It can differ from the spec's `grace`.
     deletion_grace = mapping_field(document, "metadata").get("deletionGracePeriodSeconds")
+    # A kubelet confirms a deletion by another one with no grace period.
+    given_up = status.get("reason") == names.GIVEN_UP_REASON and phase == "Failed" and bool(deletion_grace)
     return PodView(
         namespace=metadata.namespace,
         name=metadata.name,
@@ -114,12 +121,16 @@ def read_pod(document: Mapping[str, Any]) -> PodView:
         daemon=owner is not None and owner.kind == "DaemonSet",
         forced=deletion_grace in (0, 1),  # deleted with at most one second of grace
         shortened=deletion_grace == CUT_GRACE,  # the controller has cut a long grace period to this value
-        unreachable_seconds=_unreachable_seconds(spec),
+        unreachable_seconds=_tolerated_seconds(spec, names.UNREACHABLE_TAINT),
+        not_ready_seconds=_tolerated_seconds(spec, names.NOT_READY_TAINT),
+        may_be_given_up=_may_be_given_up(metadata, owner, spec),
+        given_up=given_up,
+        unacknowledged=(phase == "Pending" or given_up) and not status.get("startTime"),
         kept_by_finalizer=deletion_grace == 0 and bool(metadata.finalizers),
         skips_drain=drain_label == "skip",
         may_complete=drain_label.replace("-", "", 1) == "waitcompleted",
         mirror=names.MIRROR_POD in metadata.annotations,
-        finished=phase in _FINISHED,
+        finished=phase in _FINISHED and not given_up,
         running=phase == "Running",
         succeeded=phase == "Succeeded",
         arrived_at=metadata.created_at if placed else (bound_at or metadata.created_at),
@@ -139,13 +150,22 @@ def _claim_name(volume: Mapping[str, Any], pod_name: str) -> str:
     return name
 
 
-def _unreachable_seconds(spec: Mapping[str, Any]) -> int | None:
-    """Return for how many seconds a pod tolerates the NoExecute taint `unreachable`; None for ever.
+def _may_be_given_up(metadata: Metadata, owner: OwnerReference | None, spec: Mapping[str, Any]) -> bool:
+    return (
+        metadata.labels.get(names.GIVE_UP_LABEL) == "true"
+        and owner is not None
+        and (owner.api_version, owner.kind) == ("batch/v1", "Job")
+        and all(volume.keys() <= _UNATTACHED_VOLUME_FIELDS for volume in entries(spec, "volumes"))
+    )
+
+
+def _tolerated_seconds(spec: Mapping[str, Any], taint_key: str) -> int | None:
+    """Return for how many seconds a pod tolerates a NoExecute taint without a value; None for ever.
 
     As in Kubernetes' taint eviction, the first matching toleration counts. Without one, the result is 0.
     """
     for toleration in entries(spec, "tolerations"):
-        key_matches = text_of(toleration, "key") in {"", names.UNREACHABLE_TAINT}
+        key_matches = text_of(toleration, "key") in {"", taint_key}
         value_matches = text_of(toleration, "operator") == "Exists" or not text_of(toleration, "value")
         if key_matches and value_matches and text_of(toleration, "effect") in {"", "NoExecute"}:
             seconds = toleration.get("tolerationSeconds")

@@ -1,4 +1,4 @@
-"""Which volumes a drained Node still has to detach, by the rules of Cluster API.
+"""Which volumes a Node has attached, and which of them a drain waits for, by the rules of Cluster API.
 
 A Node stops listing a volume before it is detached, so VolumeAttachments count, too. Volumes of pods that
 stay on the Node do not: they are never detached.
@@ -31,15 +31,31 @@ def blocking_volumes(
     `pods` are the pods that stay on the Node; their volumes do not count. `attached` maps the name of each
     attached PersistentVolume to its object, or to None if that is deleted.
     """
-    claims_that_stay = {f"{pod.namespace}/{claim}" for pod in pods for claim in pod.claims}
-    to_detach = set[str]()
-    # The Node's status lists volumes too. Those that match no PersistentVolume below also block the drain.
-    only_in_node_status = set(node.volumes_attached)
-    for name, volume in attached.items():
-        csi = mapping_field(mapping_field(volume, "spec"), "csi")
-        claim = mapping_field(mapping_field(volume, "spec"), "claimRef")
-        # The Node lists the same volume under its CSI name.
-        only_in_node_status.discard(f"kubernetes.io/csi/{csi.get('driver')}^{csi.get('volumeHandle')}")
-        if f"{claim.get('namespace')}/{claim.get('name')}" not in claims_that_stay:
-            to_detach.add(name)
-    return tuple(sorted(to_detach | only_in_node_status))
+    claims_that_stay = {claim for pod in pods for claim in pod.claim_keys}
+    to_detach = {name for name, volume in attached.items() if _claim_of(volume) not in claims_that_stay}
+    return tuple(sorted(to_detach | _only_in_node_status(node, attached)))
+
+
+def attached_claims(
+    node: NodeView, pods: Iterable[PodView], attached: Mapping[str, Mapping[str, Any] | None]
+) -> tuple[str, ...]:
+    """Return the claims of these pods whose volumes may be attached to the Node, as `namespace/name`.
+
+    That is all of them if the Node lists a volume whose claim is unknown. `attached` is as above.
+    """
+    claims = {claim for pod in pods for claim in pod.claim_keys}
+    if not _only_in_node_status(node, attached):
+        claims &= set(map(_claim_of, attached.values()))
+    return tuple(sorted(claims))
+
+
+def _claim_of(volume: Mapping[str, Any] | None) -> str:
+    claim = mapping_field(mapping_field(volume, "spec"), "claimRef")
+    return f"{claim.get('namespace')}/{claim.get('name')}"
+
+
+def _only_in_node_status(node: NodeView, attached: Mapping[str, Mapping[str, Any] | None]) -> set[str]:
+    """Return the volumes that the Node lists, and that match no PersistentVolume by their CSI name."""
+    sources = [mapping_field(mapping_field(volume, "spec"), "csi") for volume in attached.values()]
+    known = {f"kubernetes.io/csi/{csi.get('driver')}^{csi.get('volumeHandle')}" for csi in sources}
+    return set(node.volumes_attached) - known

@@ -15,6 +15,7 @@ from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Unknown, value_of
 from fivespot.core.decision.lending import unreachable
 from fivespot.core.decision.node.agent_readiness import agent_readiness
+from fivespot.core.decision.node.eviction_timer import unready_taints
 from fivespot.core.decision.node.takes_no_pods import with_node_that_takes_no_pods
 from fivespot.core.decision.observation import Failure, StepKind
 from fivespot.core.decision.owner.need import loan_after_keep
@@ -88,6 +89,7 @@ def report(context: ReconcileContext, plan: Plan, findings: Findings) -> Report:
         last_node=plan.last_node,
         provider_id=findings.provider_id,
         applied_node_taints=_applied_taints(plan, stored),
+        unready_taints=unready_taints(context) or None,
         last_scheduled_time=loan_began or stored.last_scheduled_time,
         last_join=last_join,
         failed_joins=failed_joins,

@@ -79,8 +79,12 @@ def test_walk_visits_many_states(world):
 
 
 def test_laws_see_every_field_of_an_observation():
-    """A new field needs a move that sets it, and a law about it. `test_model.py` has that of the record."""
-    unset = set.intersection(*(walked(name).unset for name in WORLDS)) - {"keeps_record", "unseen"}
+    """A new field needs a move that sets it, and a law about it.
+
+    `test_model.py` has the law of the record, and `test_seeded_silence.py` that of the attached claims.
+    """
+    elsewhere = {"keeps_record", "unseen", "attached_claims"}
+    unset = set.intersection(*(walked(name).unset for name in WORLDS)) - elsewhere
     assert unset == set(attrs.fields_dict(DeprecatedObservationFields))
 
 

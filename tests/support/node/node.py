@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import signal
 import subprocess
@@ -9,6 +10,8 @@ import sys
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
+
+import psutil
 
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.errors import ControlPlaneFailed
@@ -87,6 +90,14 @@ class Node(StoppedAtTheEnd):
     def pids(self) -> Mapping[str, int]:
         """The process ids of kubelet, containerd, and `host`, the parent process."""
         return {**self._processes.pids, "host": self._processes.supervisor_pid}
+
+    def command_lines(self) -> list[str]:
+        """Return the command line of each process of the node, also of those in containers."""
+        lines = []
+        for process in psutil.Process(self.pids["host"]).children(recursive=True):
+            with contextlib.suppress(psutil.NoSuchProcess):
+                lines.append(" ".join(process.cmdline()))
+        return lines
 
     def kill_kubelet(self) -> None:
         """Kill the kubelet for good. Its containers continue to run, and the Node gets no more heartbeats."""

@@ -242,6 +242,10 @@ class Lab(Site):
         self.others.asleep.add(name)
         self._set_ready(name, "Unknown")
 
+    def node_is_not_ready(self, name: str = DESK) -> None:
+        """Set the Ready condition to False, as if the container runtime hung."""
+        self._set_ready(name, "False")
+
     def node_wakes(self, name: str = DESK) -> None:
         self._set_ready(name, "True")
         self.others.wake(name)
@@ -421,8 +425,7 @@ class Lab(Site):
 
     def _working_pods(self, capi: Object) -> list[str]:
         node = ((capi.get("status") or {}).get("nodeRef") or {}).get("name")
-        pods = self.children[capi["spec"]["clusterName"]].world.store.items("pods")
-        return [key[1] for key, pod in pods if is_working(pod, node)]
+        return awaited_pods(self.children[capi["spec"]["clusterName"]], node)
 
     def _look_at_machine(self, old: Object, new: Object) -> None:
         before, after = (_finalizers(item) for item in (old, new))
@@ -564,6 +567,18 @@ def is_working(pod: Object, node: str | None) -> bool:
     static = "kubernetes.io/config.mirror" in (meta.get("annotations") or {})
     ended = pod["status"].get("phase") in ("Succeeded", "Failed")
     return pod["spec"].get("nodeName") == node and not (daemon or static or ended)
+
+
+def awaited_pods(server: FakeApi, node: str | None) -> list[str]:
+    """Return the pods that a drain awaits. A stopping host starts no pod, and a silent one also ends none."""
+    store = server.world.store
+    pods = [pod for _, pod in store.items("pods") if is_working(pod, node)]
+    found = store.get("nodes", ("", node or "")) or {}
+    conditions = found.get("status", {}).get("conditions", ())
+    is_silent = any((it["type"], it["status"]) == ("Ready", "Unknown") for it in conditions)
+    if is_silent or "host-stops" in str(found.get("metadata")):
+        pods = [pod for pod in pods if pod["status"].get("phase") != "Pending"]
+    return [pod["metadata"]["name"] for pod in pods if not (is_silent and _going(pod))]
 
 
 def _finalizers(item: Object) -> list[str]:

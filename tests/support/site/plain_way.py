@@ -7,7 +7,7 @@ from typing import Any
 from fivespot.adapters.apiserver.store import Revision
 from fivespot.core.names import CAPI_PAUSED_ANNOTATION, FINALIZER
 from tests.support.site import plain_node
-from tests.support.site.lab import RESTING, is_working
+from tests.support.site.lab import RESTING, awaited_pods, is_working
 from tests.support.site.plain_node import PlainNode
 from tests.support.site.scenario import DESK
 from tests.support.site.site import MACHINES, Site
@@ -81,7 +81,7 @@ class PlainNodeWay(Way):
     def _look(self, change: Revision) -> None:
         name, wrong = change.key[1], self.here.broken.append
         if self.ends_a_loan(change) and name in self.nodes:
-            if left := set(self._working_pods(name)) & set(self.nodes[name].pods()):
+            if left := set(awaited_pods(self.here.child, name)) & set(self.nodes[name].pods()):
                 wrong(f"the loan of {name} has ended with {sorted(left)} on its Node")
         elif change.resource == MACHINES and name in self.lent():
             old, new = (item or {"metadata": {}} for item in (change.old, change.new))

@@ -1,4 +1,4 @@
-"""Sets DisruptionTarget on the pods that we delete, and publishes Events about their owners (ADR/0055)."""
+"""Writes the status of the pods that we end, and publishes Events about their owners (ADR/0055)."""
 
 import asyncio
 import contextlib
@@ -7,14 +7,14 @@ from collections.abc import Coroutine
 from typing import Any, Final
 
 from fivespot.adapters.clock import cancel_and_wait
-from fivespot.adapters.kube.client.errors import ApiError, LeadershipLost, NotFound
+from fivespot.adapters.kube.client.errors import ApiError, Forbidden, LeadershipLost, NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import PODS
 from fivespot.adapters.kube.runtime.recorder import EventRecorder
 from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.api.common import Metadata
-from fivespot.core.decision.actions import DeletePod, Disruption, EvictPod
-from fivespot.core.decision.node.disruption import author_event, pod_condition
+from fivespot.core.decision.actions import DeletePod, Disruption, EvictPod, GiveUpPod
+from fivespot.core.decision.node.disruption import author_event, given_up_status, pod_condition
 from fivespot.core.names import FIELD_MANAGER
 from fivespot.core.ports import Clock
 from fivespot.core.reconcile.urgency import BORROWER_WRITE_TIMEOUT
@@ -70,15 +70,26 @@ class Authors:
             self._deleting_until = self._clock.monotonic() + _YIELD_SECONDS
 
     def count_ended(self, pod: DeletePod | EvictPod) -> None:
-        """Count a pod that we have deleted or evicted, and queue an Event that tells its author why.
+        """Count a pod that we have deleted or evicted, and tell its author why, if the action says why."""
+        if pod.why is not None:
+            self._metrics.pod_ended(pod.why.cause)
+            self._queue_event(pod.namespace, pod.why)
 
-        The first call starts the task that publishes the Events. Do nothing if the action has no reason.
-        """
-        if (why := pod.why) is None:
-            return
-        self._metrics.pod_ended(why.cause)
-        # The Event is about the pod's controller, or about the pod if it has no controller.
-        about = Metadata(name=why.about.name, namespace=pod.namespace, uid=why.about.uid or "")
+    async def give_up(self, pod: GiveUpPod) -> None:
+        """Mark a pod as Failed, and tell its author. The right to do so is optional: a refusal is logged."""
+        status = given_up_status(pod.why, self._clock.now())
+        try:
+            await self._gateway.merge_status(PODS, pod.namespace, pod.name, pod.uid, status)
+        except NotFound:
+            pass  # the pod has ended, and no Job waits for it
+        except Forbidden as error:
+            _LOG.warning("a Job waits for its pod on a host that does not answer: %s", error)
+        else:
+            self._queue_event(pod.namespace, pod.why)
+
+    def _queue_event(self, namespace: str, why: Disruption) -> None:
+        """Queue an Event for a pod's author. The first call starts the task that publishes the Events."""
+        about = Metadata(name=why.about.name, namespace=namespace, uid=why.about.uid or "")
         self._events.record(about, why.about.api_version, why.about.kind, author_event(why))
         if self._event_task is None:
             self._event_task = asyncio.create_task(_while_leading(self._events.run()), name="tell authors")
@@ -104,13 +115,13 @@ class Authors:
         with the deletions, so it first sleeps briefly.
         """
         late_at = self._clock.monotonic() + BORROWER_WRITE_TIMEOUT
-        condition = pod_condition(why, self._clock.now())
+        status = {"conditions": [pod_condition(why, self._clock.now())]}
         try:
             async with self._slots:
                 if self._clock.monotonic() >= late_at:
                     await self._yield_to_deletions()
                 # `aside` bypasses the client's slots, so a hanging patch cannot delay a deletion.
-                await self._gateway.aside.set_condition(PODS, pod.namespace, pod.name, pod.uid, condition)
+                await self._gateway.aside.merge_status(PODS, pod.namespace, pod.name, pod.uid, status)
             self._last_patch_failed = False
         except NotFound:
             pass  # the pod has ended, and no Job waits for it

@@ -47,7 +47,7 @@ class ChildWrites:
     client: Operations
     metrics: Metrics
 
-    async def perform(self, action: act.Action, outcome: Outcome) -> None:
+    async def perform(self, action: act.Action, outcome: Outcome) -> None:  # noqa: C901, PLR0912 - a table
         """Send the request of one action on a Node, a pod or an agent's ConfigMap to the child cluster.
 
         The response for a Node or ConfigMap updates the cache. Ended pods and blocked evictions are added to
@@ -67,6 +67,8 @@ class ChildWrites:
                 await self._evict(action, outcome)
             case act.DeletePod():
                 await self._delete_pod(action, outcome)
+            case act.GiveUpPod():
+                await self.child.authors.give_up(action)
             case act.WriteAgentConfig():
                 await self._write_agent_config(action)
             case act.DeleteAgentConfig():

@@ -17,7 +17,7 @@ from fivespot.core.decision.actions import Part, Role
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, all_of, value_of
 from fivespot.core.decision.observation import Observation, last_node_name
 from fivespot.core.decision.reading import read_pooled_host
-from fivespot.core.decision.reading.volumes import attached_to, blocking_volumes
+from fivespot.core.decision.reading.volumes import attached_claims, attached_to, blocking_volumes
 from fivespot.core.names import K0SMOTRON_POOLED_KIND, group_of
 from fivespot.core.ports import Clock
 from fivespot.core.reconcile.urgency import URGENT_TIMEOUT
@@ -45,7 +45,7 @@ class LiveReads:
             # The API server cannot find a Node by its provider id, so the cached result has to do.
             # `live=True` tells the decision to accept the absence, instead of asking for this read again.
             return Absent(live=True) if isinstance(obs.node, Absent) else obs.node
-        if part in (Part.PODS, Part.VOLUMES, Part.LAST_NODE):
+        if part in (Part.PODS, Part.VOLUMES, Part.ATTACHED_CLAIMS, Part.LAST_NODE):
             return await self._in_child(obs, part)
         try:
             return await self._in_management(obs, part)
@@ -92,8 +92,8 @@ class LiveReads:
     async def _read_from_child(self, child: Child, obs: Observation, part: Part) -> Known[Any]:
         """Read one part of an observation from the child cluster: the last Node, the pods or the volumes.
 
-        The last Node is the one that the machine had before. The volumes are only those that block the Node's
-        removal.
+        The last Node is the one that the machine had before. The volumes are those that block the Node's
+        removal, or the claims that have one attached.
         """
         client = child.gateway.operations(urgent=self._urgent)
         if part is Part.LAST_NODE:
@@ -109,8 +109,9 @@ class LiveReads:
             name: await unless_gone(client.get(resources.PERSISTENT_VOLUMES, None, name))
             for name in volume_names
         }
+        select = blocking_volumes if part is Part.VOLUMES else attached_claims
         pods = value_of(obs.pods)
-        return Present(blocking_volumes(node, pods or (), volumes))
+        return Present(select(node, pods or (), volumes))
 
 
 async def _list_pods(client: Operations, child: Child, node_name: str, *, machine_key: str) -> Known[Any]:

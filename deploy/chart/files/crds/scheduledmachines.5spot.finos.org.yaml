@@ -718,6 +718,22 @@ spec:
                     effect:
                       description: Effect.
                       type: string
+              unreadyTaints:
+                description: 'While a Node with pods is not Ready: its NoExecute taints `not-ready` and `unreachable` so far. They tell when Kubernetes will delete the pods.'
+                type: array
+                items:
+                  description: A NoExecute taint that Kubernetes has set on a Node that is not Ready.
+                  type: object
+                  properties:
+                    key:
+                      description: Key.
+                      type: string
+                    addedAt:
+                      description: When Kubernetes added it.
+                      type: string
+                      pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                      format: date-time
+                      maxLength: 35
               lastScheduledTime:
                 description: When the CAPI Machine was last created, or the Node of `spec.node` was last lent.
                 type: string
