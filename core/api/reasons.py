@@ -225,9 +225,8 @@ NODE_RETURNED: Final = _reason("NodeReturned", _WARNING,
     "a Node came back without its Machine; if it is provably ours, it is cordoned, drained and deleted",
     "if the Node stays and is not in use, delete it")
 END_GRACE_PERIOD_REMEDY: Final = (
-    "run `kubectl delete pod NAME -n NAMESPACE --grace-period=2 --wait=false`, and then restart the kubelet")
-"""Only a kubelet that starts anew reads the shorter period. The 2 is `CUT_GRACE`: with 1, the pod would count
-as ending at once, and status would stop giving this remedy before the restart."""
+    "run `kubectl delete pod NAME -n NAMESPACE --grace-period=1 --wait=false`, and then restart the kubelet")
+"""Only a kubelet that starts anew reads the shorter period."""
 PODS_ON_CLOSED_NODE: Final = _reason("PodsOnClosedNode", _WARNING,
     "a closed plain Node has pods: they have arrived and are evicted, or their grace period still runs",
     f"to end a terminating pod, {END_GRACE_PERIOD_REMEDY}; "

@@ -36,12 +36,22 @@ spec:
     expression: >-
       variables.lent in object.spec.?nodeSelector.orValue({}) || variables.terms.exists(term,
         term.?matchExpressions.orValue([]).exists(each, each.key == variables.lent && each.operator in ['In', 'Exists']))
+  - name: containers
+    expression: object.spec.containers + object.spec.?initContainers.orValue([])
+  # After a failed probe, the kubelet waits for the probe's own period, and a deletion does not shorten that either.
+  - name: tooLong
+    expression: >-
+      [object.spec.terminationGracePeriodSeconds].map(seconds, seconds > variables.limit,
+        'spec.terminationGracePeriodSeconds is ' + string(seconds))
+      + variables.containers.map(each, each.?livenessProbe.?terminationGracePeriodSeconds.orValue(0) > variables.limit,
+        'livenessProbe.terminationGracePeriodSeconds of container ' + each.name + ' is ' + string(each.livenessProbe.terminationGracePeriodSeconds))
+      + variables.containers.map(each, each.?startupProbe.?terminationGracePeriodSeconds.orValue(0) > variables.limit,
+        'startupProbe.terminationGracePeriodSeconds of container ' + each.name + ' is ' + string(each.startupProbe.terminationGracePeriodSeconds))
   validations:
-  - expression: object.spec.terminationGracePeriodSeconds <= variables.limit || !(variables.tolerates || variables.selects)
+  - expression: "!(variables.tolerates || variables.selects) || size(variables.tooLong) == 0"
     reason: Forbidden
     messageExpression: >-
-      'spec.terminationGracePeriodSeconds is ' + string(object.spec.terminationGracePeriodSeconds)
-        + ', and the owner of a lent host may have to wait that long; set it to at most ' + string(variables.limit)
+      variables.tooLong[0] + ', and the owner of a lent host may have to wait that long; set it to at most ' + string(variables.limit)
         + ', or remove ' + variables.lent + ' from the tolerations, nodeSelector and affinity of the pod'
 ---
 apiVersion: admissionregistration.k8s.io/v1

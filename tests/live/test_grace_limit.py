@@ -47,7 +47,7 @@ def limited(plane: ControlPlane) -> Iterator[ControlPlane]:
     yield plane
     plane.kubectl(*sections.commands("reclaim.md", "Long grace periods")[-1].split()[1:])
     wait_until(lambda: not refusal(plane, runner(**TOLERATES)), seconds=60, what="the policy is gone")
-    plane.kubectl("delete", "replicasets,pods", "--all", "--force")
+    plane.kubectl("delete", "daemonsets,replicasets,pods", "--all", "--force", "--wait=false")
 
 
 def runner(name: str = "runner", grace: int = HOUR, **spec: Any) -> Manifest:
@@ -120,6 +120,22 @@ def test_policy_refuses_only_pods_for_lent_hosts(limited: ControlPlane, subtests
 
 
 @pytest.mark.oldest
+def test_policy_limits_the_periods_of_probes(limited: ControlPlane, subtests: pytest.Subtests) -> None:
+    def probed(probe: str, seconds: int, *, in_sidecar: bool) -> Manifest:
+        probes = {probe: {"exec": {"command": ["a"]}, "terminationGracePeriodSeconds": seconds}}
+        sidecar = {"name": "side", "image": "a", "restartPolicy": "Always"} | probes
+        where = {"initContainers": [sidecar]} if in_sidecar else {"container": probes}
+        return runner(grace=30, **TOLERATES, **where)
+
+    for probe in ("livenessProbe", "startupProbe"):
+        for name in ("main", "side"):
+            with subtests.test(probe, container=name):
+                said = refusal(limited, probed(probe, 301, in_sidecar=name == "side"))
+                assert f"{probe}.terminationGracePeriodSeconds of container {name} is 301," in said
+                assert refusal(limited, probed(probe, 300, in_sidecar=name == "side")) == ""
+
+
+@pytest.mark.oldest
 def test_policy_checks_no_update_and_no_deletion(limited: ControlPlane) -> None:
     limited.kubectl("label", "pod", "older", "a=b")
     create(limited, runner("later"))
@@ -150,7 +166,7 @@ def test_workload_gets_the_refusal_and_a_daemon_its_pod(limited: ControlPlane) -
     )
     assert (events[0]["involvedObject"]["kind"], TOO_LONG in events[0]["message"]) == ("ReplicaSet", True)
     wait_until(lambda: "DaemonSet" in str(limited.get("pods")), seconds=60, what="the DaemonSet has a pod")
-    limited.kubectl("delete", "daemonset/set", "node/any")
+    limited.kubectl("delete", "node", "any")
 
 
 def pod_specs(value: Any) -> Iterator[Manifest]:

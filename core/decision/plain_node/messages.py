@@ -135,7 +135,7 @@ def pods_in_grace(node: str, pods: Sequence[PodView]) -> str:
     first = min(pods, key=lambda pod: pod.key)
     return (
         f"Node {node} is closed, but these pods run until their grace period ends: {_named(pods)}. "
-        f"To end one sooner, run `kubectl delete pod {first.name} -n {first.namespace} --grace-period=2 "
+        f"To end one sooner, run `kubectl delete pod {first.name} -n {first.namespace} --grace-period=1 "
         "--wait=false`, and then restart the kubelet"
     )
 

@@ -12,7 +12,7 @@ from fivespot.core.api.common import condition
 from fivespot.core.bodies import value_at
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.node.drain import has_to_go
-from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.observation import MachineView, PodView
 from fivespot.core.decision.plain_node.consent import NODE_LEFT_ALONE_REASONS
 from fivespot.core.decision.reading.child_cluster import read_pod
 from fivespot.core.tools.doctor.checks import CheckResult, shortened, warning
@@ -20,7 +20,7 @@ from fivespot.core.tools.doctor.scheduling import Object
 
 SUBJECT: Final = "grace periods"
 _FIX_RUNNING: Final = (
-    "lower terminationGracePeriodSeconds in its workload, or keep that off lent hosts; "
+    "lower terminationGracePeriodSeconds in its workload, also of its probes, or keep it off lent hosts; "
     "to refuse such pods, see docs/reclaim.md#long-grace-periods"
 )
 _FIX_TERMINATING: Final = f"if the owner needs the host, {reasons.END_GRACE_PERIOD_REMEDY}"
@@ -48,12 +48,9 @@ def long_grace_warnings(
             continue
         intent = machines[node].intent
         drain = min(intent.node_drain_timeout.seconds, intent.graceful_shutdown_timeout.seconds)
-        # A deletion can have a longer period than the spec. After a cut, the spec is the best guess at the
-        # period that the kubelet keeps.
-        of_deletion = value_at(body, "metadata", "deletionGracePeriodSeconds")
-        grace = of_deletion if of_deletion is not None and not pod.shortened else pod.grace_seconds
+        grace = _longest_period(body, pod)
         if grace > drain:
-            state = "is terminating with" if pod.deleting else "has"
+            state = "is terminating, and may keep" if pod.deleting else "has"
             message = (
                 f"pod {pod.key} on Node {node} {state} a grace period of {grace} s, but a drain ends after "
                 f"{drain} s; a reclaim or the kill switch cannot shorten a grace period that has begun"
@@ -63,6 +60,22 @@ def long_grace_warnings(
             )
     found.sort(key=lambda each: -each[0])
     return list(shortened(result for _grace, result in found))
+
+
+def _longest_period(body: Object, pod: PodView) -> int:
+    """Return the longest grace period, in seconds, for which the kubelet may wait for a pod."""
+    # A deletion can have a longer period than the spec. A very short one may be that of a second deletion,
+    # which hides the first: then the spec is the best guess at the period that the kubelet keeps.
+    of_deletion = value_at(body, "metadata", "deletionGracePeriodSeconds")
+    of_pod: int = of_deletion if of_deletion is not None and pod.has_long_grace else pod.grace_seconds
+    # After a failed probe, the kubelet waits for the probe's own period, despite any deletion.
+    of_probes: list[int] = [
+        value_at(container, probe, "terminationGracePeriodSeconds") or 0
+        for field in ("containers", "initContainers")
+        for container in body["spec"].get(field) or ()
+        for probe in ("livenessProbe", "startupProbe")
+    ]
+    return max([of_pod, *of_probes])
 
 
 def _lent_node(machine: MachineView) -> str:

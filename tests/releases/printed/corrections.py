@@ -192,7 +192,7 @@ CORRECTIONS = (
         "a92d013 02f304d 18803d0 21da6ba",
         "doctor|status",
         "remove the toleration or `nodeName` of those that arrive,",
-        "to end a terminating pod, run `kubectl delete pod NAME -n NAMESPACE --grace-period=2 --wait=false`, "
+        "to end a terminating pod, run `kubectl delete pod NAME -n NAMESPACE --grace-period=1 --wait=false`, "
         r"and then restart the kubelet; \g<0>",
     ),
     Correction(

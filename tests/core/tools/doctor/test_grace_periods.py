@@ -22,6 +22,7 @@ POD = {
     "spec": {"nodeName": "pc-7", "terminationGracePeriodSeconds": 3600},
     "status": {"phase": "Running"},
 }
+PROBE = {"terminationGracePeriodSeconds": 900}
 DESK = plain_desk("desk-7")
 
 
@@ -45,9 +46,12 @@ def test_pod_is_named_only_if_it_can_outlast_a_drain(subtests: pytest.Subtests) 
         ({GRACE: 301}, "has a grace period of 301 s"),
         ({"status.phase": "Pending"}, "has"),
         (owned_by("ReplicaSet"), "has"),
-        ({GRACE: 30} | deleted(900), "is terminating with a grace period of 900 s"),
-        (deleted(CUT_GRACE), "is terminating with a grace period of 3600 s"),
-        (deleted(1), ""),
+        ({GRACE: 30} | deleted(900), "is terminating, and may keep a grace period of 900 s"),
+        (deleted(CUT_GRACE), "is terminating, and may keep a grace period of 3600 s"),
+        (deleted(1), "is terminating, and may keep a grace period of 3600 s"),
+        ({GRACE: 30, "spec.containers": [{}, {"livenessProbe": PROBE}]}, "has a grace period of 900 s"),
+        ({GRACE: 30, "spec.initContainers": [{"startupProbe": PROBE}]}, "has a grace period of 900 s"),
+        ({GRACE: 30} | deleted(1), ""),
         (deleted(300), ""),
         ({GRACE: 300}, ""),
         ({"spec.nodeName": "server"}, ""),
@@ -89,10 +93,6 @@ def test_long_list_keeps_the_longest_periods() -> None:
     found = warnings(DESK, *({GRACE: 1000 + number} for number in range(25)))
     assert "1024 s" in found[0].message
     assert found[-1].message == "and 15 more like this"
-
-
-def test_remedy_leaves_the_pod_reported_as_in_grace() -> None:
-    assert f"--grace-period={CUT_GRACE} " in reasons.END_GRACE_PERIOD_REMEDY
 
 
 def test_condition_has_the_same_remedy_for_a_real_pod() -> None:
