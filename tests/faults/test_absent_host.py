@@ -214,6 +214,23 @@ async def test_shipped_job_outlasts_a_gap_but_not_a_dead_desk(here: Lab, file: s
     assert "has ended the pods" not in str([it.new for it in here.changes])
 
 
+@pytest.mark.one_way("the pods of a Machine vanish with its Node", way=PlainNodeWay)
+@story_of_a_lab
+async def test_given_up_pod_is_reported_until_its_host_answers(here: Lab) -> None:
+    await lend(here)
+    NodeControllers(here.child)
+    Borrowers(here).add("sums", labels=OPTS_IN)
+    await here.rest(1)
+    here.node_is_silent()
+    await here.rest(400)
+    here.schedule(active=False)
+    await here.rest(60)
+    assert "given-up pods may still run: default/sums" in here.condition("NodeUndisturbed")["message"]
+    here.node_wakes()
+    await here.rest(5)
+    assert "NodeUndisturbed" not in str(here.status())
+
+
 @both_ways
 @story_of_a_lab
 async def test_missing_right_to_give_up_is_no_fault_of_the_machine(here: Lab) -> None:

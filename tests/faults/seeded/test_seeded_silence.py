@@ -8,7 +8,7 @@ A seed chooses the pods, some mishaps, and what else happens while the desk then
 | only     | we delete a pod for its Node's silence only when Kubernetes is about to                       |
 | breeding | on a stopping or silent host, we delete at most ten pods for each replica                     |
 | given up | only a Job's pod that has opted in, without an attached volume, after its short deletion      |
-| not held | each such pod is given up when its toleration has ended, and reported until the desk is back  |
+| not held | each such pod is given up when its toleration has ended                                       |
 """
 
 from __future__ import annotations
@@ -229,7 +229,5 @@ async def test_silent_desk_costs_no_more_than_it_must(here: Lab, seed: int) -> N
     waiting = [pod for app in ("opted", "shared") for pod in night.borrowers.pods(app)]
     assert {pod["status"]["phase"] for pod in waiting} <= {"Failed"}, "not held"
     await night.restart_controller()
-    await here.rest(900)
-    if waiting and not here.way.lent():
-        assert here.condition("NodeUndisturbed")["reason"] == "PodsWaitForHost"
+    await here.rest(300)
     night.kubernetes.stop()
