@@ -19,13 +19,22 @@ import yaml
 
 from fivespot.core.names import (
     CONSENT_LABEL,
+    GIVEN_UP_REASON,
     HOURS_LEFT_LABEL,
     LEAVING_TAINT,
     LENT_LABEL_AND_TAINT,
     RECLAIM_REQUESTED,
+    UNREACHABLE_TAINT,
 )
 from tests.live import product
-from tests.live.shipped_jobs import FOLDER, has_condition, right_sums, short_job, with_cpu_request
+from tests.live.shipped_jobs import (
+    FOLDER,
+    has_condition,
+    right_sums,
+    short_job,
+    with_cpu_request,
+    with_short_tolerations,
+)
 from tests.support.clusterapi.binaries import Found
 from tests.support.controlplane.commands import DEFAULT_CONTROLLERS
 from tests.support.controlplane.pytest_plugin import StartControlPlane
@@ -229,6 +238,20 @@ def test_queued_jobs_live_through_two_nights(team: Team, plain: bool) -> None:
     team.lend(hours=6.5)
     team.completes("sums")
     team.completes("later")
+
+
+def test_queued_job_goes_on_without_a_desk_that_stays_off(team: Team) -> None:
+    team.kubectl("apply", "-f", "-", text=QUEUE)
+    nodes = {name: team.add_desk(name) for name in ("desk-1", "desk-2")}
+    template = with_short_tolerations(short_job(2, 2))["spec"]["template"]
+    team.submit("sums", 2, 2, tolerations=template["spec"]["tolerations"])
+    team.lend(hours=6.5)
+    (lost,) = team.runs("sums", 2)
+    nodes[lost].stop()
+    team.until("the desk is silent", lambda: UNREACHABLE_TAINT in str(team.get("node", lost)["spec"]))
+    team.runs("sums", 2, but_not_on=lost)
+    team.completes("sums")
+    assert [it["status"].get("reason") for it in team.pods("sums", "Failed")] == [GIVEN_UP_REASON] * 2
 
 
 def test_pod_that_kueue_ends_in_the_notice_uses_no_try(team: Team) -> None:
