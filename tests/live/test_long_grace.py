@@ -5,7 +5,6 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-import psutil
 import pytest
 
 from fivespot.core.names import CONSENT_LABEL
@@ -50,13 +49,7 @@ def lent(
 
 def running(node: Node) -> set[str]:
     """Return the names of the pods of `start` that have a process on the host."""
-    lines = []
-    for process in psutil.Process(node.pids["host"]).children(recursive=True):
-        try:
-            lines += process.cmdline()
-        except psutil.NoSuchProcess:
-            continue
-    return set(re.findall(r"# pod ([\w-]+)", " ".join(lines)))
+    return set(re.findall(r"# pod ([\w-]+)", " ".join(node.command_lines())))
 
 
 def start(world: World, node: Node, name: str, *, grace: int = 3600, **container: Any) -> None:

@@ -147,7 +147,7 @@ def silence_in_a_zone_of_desks(trio: Trio) -> None:
 
 
 def outage_of_a_room(trio: Trio) -> None:
-    """Each Node is in a room of its own kind, with a server. Only plain Nodes do not count for its health."""
+    """Each Node shares a zone with three silent Nodes of its kind, and with one server that answers."""
     plane = trio.world.plane
     neighbours = []
     for node in trio.nodes:

@@ -103,8 +103,7 @@ def _repetitions(taints: tuple[UnreadyTaint, ...]) -> list[int]:
 
 
 def _end_of_earlier_timer(first: UnreadyTaint, pod: PodView, since: datetime) -> datetime | None:
-    # Kubernetes cancels a timer at a taint that the pod tolerates for ever, and replaces it at one that the
-    # pod does not tolerate at all.
+    # Kubernetes cancels the timer if the pod tolerates a taint without a limit, or does not tolerate it.
     if first.added_at is None or pod.not_ready_seconds is None or not pod.unreachable_seconds:
         return None
     start = max(first.added_at, pod.arrived_at or first.added_at)

@@ -1,7 +1,7 @@
 """Give up the pod of a Job whose host stays off, so that its index goes on elsewhere (ADR/0075).
 
-A Job replaces a pod only when it has failed, and only its kubelet says so. If the pod has opted in, the
-controller says so instead. The pod may still run, so it counts as unfinished until its kubelet removes it.
+A Job replaces a pod only in the phase Failed, which the pod's kubelet sets. If the pod has opted in, the
+controller sets that phase. The pod may still run, so it counts as unfinished until its kubelet removes it.
 
 The deletion has to come first. The API server would remove a Failed pod at once, and a kubelet that misses a
 pod grants it the whole grace period of its spec.

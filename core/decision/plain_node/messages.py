@@ -141,7 +141,11 @@ def pods_in_grace(node: str, pods: Sequence[PodView]) -> str:
 
 
 def pods_ending(node: str, pods: Sequence[PodView]) -> str:
-    return f"the kubelet of Node {node} has yet to confirm the end of these pods: {_named(pods)}"
+    """A period that was shortened late looks like a short one, but only a new kubelet heeds it."""
+    return (
+        f"the kubelet of Node {node} has yet to confirm the end of these pods: {_named(pods)}. "
+        "If that lasts, restart the kubelet"
+    )
 
 
 def pods_survive(pods: Sequence[str]) -> str:
