@@ -156,7 +156,7 @@ def _with_rules_of_every_phase(way: Way[Any], context: ReconcileContext, plan: P
         # The upkeep must taint the Node of an absent host before its pods are deleted, or the scheduler would
         # bind their replacements to the same Node.
         return with_pods_ended(context, with_upkeep(context, plan))
-    # A deleted Machine keeps its Node and its pods for as long as the provider waits for the host.
+    # With Cluster API, a deleted Machine keeps its Node and pods while the provider waits for the host.
     waits_for_reset = context.has_host and not context.loan_goes_on
     return with_pods_ended(context, plan) if waits_for_reset else plan
 

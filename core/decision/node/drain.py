@@ -115,7 +115,7 @@ def drain_of(
     return Drain(
         remaining_pods=remaining,
         due=frozenset([pod.uid for pod in due_pods]),
-        evictions=tuple([_eviction(pod, grace_limit) for pod in due_pods if not pod.may_complete]),
+        evictions=tuple([_eviction(pod, node, grace_limit) for pod in due_pods if not pod.may_complete]),
         blocked_by=_blocked_by_entries(remaining, blocked, known_blocked) if blocked or known_blocked else (),
         # A Node whose kubelet stopped reporting detaches no volume.
         volumes=node.volumes_attached if node.reachable else (),
@@ -155,12 +155,18 @@ def _blocked_by_entries(
     return tuple(sorted(entries))
 
 
-def _eviction(pod: PodView, seconds_left: int | None) -> EvictPod:
+def _eviction(pod: PodView, node: NodeView, seconds_left: int | None) -> EvictPod:
     """Return the eviction of a pod, with its grace period capped at `seconds_left`."""
     capped = seconds_left is not None and seconds_left < pod.grace_seconds
-    return EvictPod(
-        namespace=pod.namespace, name=pod.name, uid=pod.uid, grace_seconds=seconds_left if capped else None
-    )
+    grace = seconds_left if capped else None
+    if _must_stay_listed(pod, node):
+        grace = 1
+    return EvictPod(namespace=pod.namespace, name=pod.name, uid=pod.uid, grace_seconds=grace)
+
+
+def _must_stay_listed(pod: PodView, node: NodeView) -> bool:
+    """Without a grace period the pod would vanish, and `waiting_replacements.py` needs to see it."""
+    return pod.unacknowledged and may_not_answer(node)
 
 
 def keeps_returning(entry: ReturningPods) -> bool:
@@ -216,8 +222,8 @@ def forced_deletion(pod: PodView, node: NodeView) -> DeletePod:
     (kubernetes#120449). On such a Node, the deletion has 1 second instead. Do not delete that pod again
     with 0: a busy kubelet would see only the second deletion.
     """
-    if pod.unacknowledged and may_not_answer(node):
-        return confirmed_deletion(pod)  # the pod stays, and shows `waiting_replacements.py` that pods return
+    if _must_stay_listed(pod, node):
+        return confirmed_deletion(pod)
     version = re.match(r"v?(\d{1,4})\.(\d{1,4})", node.kubelet_version)
     accepts_zero_grace = version is not None and (int(version[1]), int(version[2])) >= (1, 31)
     # Every kubelet reports a version, so a Node without one runs no containers.

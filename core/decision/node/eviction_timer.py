@@ -6,7 +6,7 @@ so `status.unreadyTaints` keeps those that the controller has seen:
 * Kubernetes swaps one taint for the other. The timer runs on.
 * A controller manager that starts removes the taint, and adds it again. That starts a new timer.
 * In a zone whose Nodes all have the label `exclude-disruption`, Kubernetes adds the taint again every few
-  seconds, and the timer runs on. So only a single repetition counts as a restart.
+  seconds, and the timer runs on. So exactly one repetition counts as a restart, and more do not.
 
 A pod that has outlived its time had no timer, as when the control plane was down.
 """
@@ -28,6 +28,7 @@ _LATENESS: Final = timedelta(seconds=2)
 _ENDLESS_TOLERATION_SECONDS: Final = 10**9
 """Seconds above which a toleration counts as endless. A longer one would overflow."""
 _MOST_TAINTS: Final = 8
+"""Limits the list in status, for a Node that flaps."""
 
 
 def is_tainted_unreachable(node: NodeView) -> bool:
@@ -48,7 +49,7 @@ def unready_taints(context: ReconcileContext) -> tuple[UnreadyTaint, ...]:
     if node.ready or not _may_have_pods(context) or (present := _present_taint(node)) is None:
         return ()
     if stored and present.key == stored[-1].key:
-        if _has_answered_since(node, stored[-1]):
+        if _ready_changed_between(node, stored[-1], present):  # unseen, and the timers were cancelled
             return (present,)
         if present == stored[-1] or len(_repetitions(stored)) > 1:
             return stored
@@ -60,7 +61,9 @@ def silent_since(context: ReconcileContext) -> datetime | None:
     node = context.joined_node
     if node is None or not is_tainted_unreachable(node):
         return None
-    newest_first = takewhile(lambda taint: taint.key == UNREACHABLE_TAINT, reversed(_timed_taints(context)))
+    newest_first = takewhile(
+        lambda taint: taint.key == UNREACHABLE_TAINT, reversed(_taints_since_restart(context))
+    )
     return min([taint.added_at for taint in newest_first if taint.added_at is not None], default=None)
 
 
@@ -78,27 +81,33 @@ def timer_end(context: ReconcileContext, pod: PodView, since: datetime) -> datet
     own_end = toleration_end(pod, since)
     if own_end is None:
         return None
-    ends = [_end_of_earlier_timer(_timed_taints(context)[0], pod, since), own_end]
-    ahead = [end for end in ends if end is not None and context.now <= add_clamped(end, _LATENESS)]
-    if not ahead:
+    earlier_end = _end_of_earlier_timer(_taints_since_restart(context)[0], pod, since)
+    ends = _not_past(context, earlier_end, own_end)
+    if not ends:
         return _next_possible_end(context, pod, missed=own_end)
-    # The earlier timer runs on even if it ends later. Only a pod that wants to be given up need not wait.
-    return min(ahead) if pod.may_be_given_up else ahead[0]
+    # Kubernetes keeps an earlier timer even if it ends after `own_end`. A pod that asks to be given up at
+    # `own_end` has to be deleted by then.
+    return min(ends) if pod.may_be_given_up else ends[0]
 
 
-def _timed_taints(context: ReconcileContext) -> tuple[UnreadyTaint, ...]:
-    """Return the taints since the start of the present controller manager."""
+def _not_past(context: ReconcileContext, *ends: datetime | None) -> list[datetime]:
+    return [end for end in ends if end is not None and context.now <= add_clamped(end, _LATENESS)]
+
+
+def _taints_since_restart(context: ReconcileContext) -> tuple[UnreadyTaint, ...]:
     taints = unready_taints(context)
     repetitions = _repetitions(taints)
     return taints[repetitions[0] :] if len(repetitions) == 1 else taints
 
 
-def _has_answered_since(node: NodeView, taint: UnreadyTaint) -> bool:
-    changed_at = node.ready_changed_at
-    return changed_at is not None and taint.added_at is not None and changed_at > taint.added_at
+def _ready_changed_between(node: NodeView, earlier: UnreadyTaint, later: UnreadyTaint) -> bool:
+    if earlier.added_at is None or later.added_at is None or node.ready_changed_at is None:
+        return False
+    return earlier.added_at < node.ready_changed_at <= later.added_at
 
 
 def _repetitions(taints: tuple[UnreadyTaint, ...]) -> list[int]:
+    """Return the index of each taint that has the same key as the one before."""
     return [index for index, (before, after) in enumerate(pairwise(taints), 1) if before.key == after.key]
 
 
@@ -121,7 +130,11 @@ def _next_possible_end(context: ReconcileContext, pod: PodView, *, missed: datet
     start = max(missed, first_seen)
     toleration = timedelta(seconds=max(pod.unreachable_seconds or 0, 1))
     tolerations_missed = max((context.now - start - _LATENESS) // toleration, 0)
-    return add_clamped(start, toleration * (tolerations_missed + 1))
+    counted_anew = add_clamped(start, toleration * (tolerations_missed + 1))
+    # Two restarts look like repetitions, but the last one has started a timer with the present taint.
+    added_at = _added_at(context.joined_node, UNREACHABLE_TAINT) if context.joined_node else None
+    end_of_present_taint = toleration_end(pod, added_at) if added_at is not None else None
+    return min([counted_anew, *_not_past(context, end_of_present_taint)])
 
 
 def _end(start: datetime, seconds: int | None) -> datetime | None:

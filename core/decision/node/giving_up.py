@@ -28,16 +28,16 @@ def with_pods_given_up(context: ReconcileContext, node: NodeView, plan: Plan) ->
         return plan
     ends = [(pod, toleration_end(pod, since)) for pod in context.pods if _waits_to_be_given_up(pod, since)]
     due = [pod for pod, end in ends if end is not None and end <= context.now]
-    unsure = [pod for pod in due if pod.claims and node.volumes_attached]
+    maybe_attached = [pod for pod in due if pod.claims and node.volumes_attached]
     # A live read would delay the plan's deletions. Another reconcile follows them.
-    if unsure and context.obs.attached_claims is None and not _ends_pods(plan):
+    if maybe_attached and context.obs.attached_claims is None and not _deletes_pods(plan):
         return read_live_first(Part.ATTACHED_CLAIMS)
     actions = [
         GiveUpPod(
             namespace=pod.namespace, name=pod.name, uid=pod.uid, why=explanation_of_giving_up(pod, node)
         )
         for pod in due
-        if pod not in unsure or _has_no_attached_claim(context, pod)
+        if pod not in maybe_attached or _has_no_attached_claim(context, pod)
     ]
     return attrs.evolve(
         plan,
@@ -60,5 +60,5 @@ def _has_no_attached_claim(context: ReconcileContext, pod: PodView) -> bool:
     return isinstance(attached, Present) and set(pod.claim_keys).isdisjoint(attached.value)
 
 
-def _ends_pods(plan: Plan) -> bool:
+def _deletes_pods(plan: Plan) -> bool:
     return any(isinstance(action, DeletePod) for action in actions_in(plan.groups))

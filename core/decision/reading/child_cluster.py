@@ -27,7 +27,7 @@ _UNATTACHED_VOLUME_FIELDS = frozenset(
     {"name", "persistentVolumeClaim", "ephemeral"}
     | {"configMap", "csi", "downwardAPI", "emptyDir", "hostPath", "image", "nfs", "projected", "secret"}
 )
-"""The fields of a pod's volume that name no disk to attach, such as `iscsi` does. A claim may have one."""
+"""A volume with any other field, such as `iscsi`, may be attached. For a claim, only a live read tells."""
 
 _NODE_KEYS = frozenset(
     {key.name for key in TABLE}
@@ -109,8 +109,9 @@ def read_pod(document: Mapping[str, Any]) -> PodView:
     bound_at = instant_or_none(condition_in(status, "PodScheduled").get("lastTransitionTime"))
     # The grace period of a deletion that has begun. It can differ from the spec's `grace`.
     deletion_grace = mapping_field(document, "metadata").get("deletionGracePeriodSeconds")
+    may_be_given_up = _may_be_given_up(metadata, owner, spec)
     # A kubelet confirms a deletion by another one with no grace period.
-    given_up = status.get("reason") == names.GIVEN_UP_REASON and phase == "Failed" and bool(deletion_grace)
+    given_up = may_be_given_up and bool(deletion_grace) and _failed_without_kubelet(status)
     return PodView(
         namespace=metadata.namespace,
         name=metadata.name,
@@ -123,7 +124,7 @@ def read_pod(document: Mapping[str, Any]) -> PodView:
         shortened=deletion_grace == CUT_GRACE,  # the controller has cut a long grace period to this value
         unreachable_seconds=_tolerated_seconds(spec, names.UNREACHABLE_TAINT),
         not_ready_seconds=_tolerated_seconds(spec, names.NOT_READY_TAINT),
-        may_be_given_up=_may_be_given_up(metadata, owner, spec),
+        may_be_given_up=may_be_given_up,
         given_up=given_up,
         unacknowledged=(phase == "Pending" or given_up) and not status.get("startTime"),
         kept_by_finalizer=deletion_grace == 0 and bool(metadata.finalizers),
@@ -157,6 +158,13 @@ def _may_be_given_up(metadata: Metadata, owner: OwnerReference | None, spec: Map
         and (owner.api_version, owner.kind) == ("batch/v1", "Job")
         and all(volume.keys() <= _UNATTACHED_VOLUME_FIELDS for volume in entries(spec, "volumes"))
     )
+
+
+def _failed_without_kubelet(status: Mapping[str, Any]) -> bool:
+    # A kubelet that wakes removes our reason, but reports the containers that still run.
+    containers = [*entries(status, "containerStatuses"), *entries(status, "initContainerStatuses")]
+    is_running = any("running" in mapping_field(container, "state") for container in containers)
+    return status.get("phase") == "Failed" and (is_running or status.get("reason") == names.GIVEN_UP_REASON)
 
 
 def _tolerated_seconds(spec: Mapping[str, Any], taint_key: str) -> int | None:

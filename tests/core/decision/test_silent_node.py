@@ -7,12 +7,25 @@ import pytest
 
 from fivespot.core import names
 from fivespot.core.api.machine_status import UnreadyTaint
-from fivespot.core.decision.actions import DeletePod, GiveUpPod, Part
+from fivespot.core.decision.actions import DeletePod, EvictPod, GiveUpPod, Part
 from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.reading.child_cluster import read_pod
 from fivespot.core.decision.reading.volumes import attached_claims
 from fivespot.core.instant import format_instant
-from tests.model.observations import NOW, SECOND, UNREADABLE, actions, look, node, pod, taint, up, with_status
+from tests.model.observations import (
+    NOW,
+    SECOND,
+    UNREADABLE,
+    actions,
+    cordoned,
+    leaving,
+    look,
+    node,
+    pod,
+    taint,
+    up,
+    with_status,
+)
 
 NOT_READY, UNREACHABLE = names.NOT_READY_TAINT, names.UNREACHABLE_TAINT
 DISK = "kubernetes.io/csi/disks^a"
@@ -75,6 +88,11 @@ DELETIONS = {
         silent(9, work(), stored=[(UNREACHABLE, 200), (UNREACHABLE, 190), (UNREACHABLE, 180)], changed=10),
         281,
     ),
+    "a taint that is about to be swapped": (
+        silent(90, work(), stored=[(NOT_READY, 200), (UNREACHABLE, 90)], changed=1),
+        90,
+    ),
+    "two restarts": (silent(100, work(), stored=[(UNREACHABLE, 500), (UNREACHABLE, 300)]), 190),
     "Ready in between, unseen": (silent(9, work(), stored=[(NOT_READY, 5000)]), 281),
 }
 
@@ -183,6 +201,19 @@ def test_only_a_jobs_pod_without_a_disk_can_opt_in():
 def test_given_up_pod_is_finished_only_by_its_kubelet(reason, grace, finished):
     deleted = {"deletionTimestamp": format_instant(NOW), "deletionGracePeriodSeconds": grace}
     assert read(status={"phase": "Failed", "reason": reason}, **deleted).finished == finished
+
+
+def test_given_up_pod_runs_on_when_its_kubelet_drops_our_reason():
+    deleted = {"deletionTimestamp": format_instant(NOW), "deletionGracePeriodSeconds": 2}
+    statuses = [
+        {"phase": "Failed", "containerStatuses": [{"state": {it: {}}}]} for it in ("running", "terminated")
+    ]
+    assert [read(status=it, **deleted).finished for it in statuses] == [False, True]
+
+
+def test_drain_keeps_an_unacknowledged_pod_listed():
+    obs = leaving(pod(unacknowledged=True, grace_seconds=0), node=cordoned(ready=False, reachable=False))
+    assert [it.grace_seconds for it in actions(look(obs)) if isinstance(it, EvictPod)] == [1]
 
 
 def test_pod_in_its_init_containers_is_acknowledged():
