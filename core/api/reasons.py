@@ -69,6 +69,12 @@ def _provider(name: str, meaning: str) -> str:
     return name
 
 
+def how_to_end_grace_period(pod: str = "NAME", namespace: str = "NAMESPACE") -> str:
+    """Return how to end a terminating pod now. Only a kubelet that starts anew reads the shorter period."""
+    command = f"kubectl delete pod {pod} -n {namespace} --grace-period=1 --wait=false"
+    return f"run `{command}`, and then restart the kubelet"
+
+
 def _reason(name: str, *row: Any, **exceptions: Any) -> str:
     """Register a machine's reason in `REASONS`, and return its name.
 
@@ -224,12 +230,9 @@ HOST_UNREACHABLE: Final = _reason("HostUnreachable", _WARNING,
 NODE_RETURNED: Final = _reason("NodeReturned", _WARNING,
     "a Node came back without its Machine; if it is provably ours, it is cordoned, drained and deleted",
     "if the Node stays and is not in use, delete it")
-END_GRACE_PERIOD_REMEDY: Final = (
-    "run `kubectl delete pod NAME -n NAMESPACE --grace-period=1 --wait=false`, and then restart the kubelet")
-"""Only a kubelet that starts anew reads the shorter period."""
 PODS_ON_CLOSED_NODE: Final = _reason("PodsOnClosedNode", _WARNING,
     "a closed plain Node has pods: they have arrived and are evicted, or their grace period still runs",
-    f"to end a terminating pod, {END_GRACE_PERIOD_REMEDY}; "
+    f"to end a terminating pod, {how_to_end_grace_period()}; "
     "remove the toleration or `nodeName` of those that arrive, or label them `cluster.x-k8s.io/drain: skip`")
 CLOSED_TAINT_REMOVED: Final = _reason("ClosedTaintRemoved", _WARNING,
     "another program has removed the taint of a closed plain Node; it is set again, with a cordon",

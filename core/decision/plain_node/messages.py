@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Sequence
 from typing import Final
 
+from fivespot.core.api.reasons import how_to_end_grace_period
 from fivespot.core.decision.observation import PodView
 from fivespot.core.names import (
     CAPI_DRAIN_LABEL,
@@ -131,12 +132,10 @@ def pods_completing(node: str, pods: Sequence[PodView]) -> str:
 
 
 def pods_in_grace(node: str, pods: Sequence[PodView]) -> str:
-    """Report terminating pods on a closed Node, and how to end one sooner (`END_GRACE_PERIOD_REMEDY`)."""
     first = min(pods, key=lambda pod: pod.key)
     return (
         f"Node {node} is closed, but these pods run until their grace period ends: {_named(pods)}. "
-        f"To end one sooner, run `kubectl delete pod {first.name} -n {first.namespace} --grace-period=1 "
-        "--wait=false`, and then restart the kubelet"
+        f"To end one sooner, {how_to_end_grace_period(first.name, first.namespace)}"
     )
 
 

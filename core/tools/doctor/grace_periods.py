@@ -23,7 +23,7 @@ _FIX_RUNNING: Final = (
     "lower terminationGracePeriodSeconds in its workload, also of its probes, or keep it off lent hosts; "
     "to refuse such pods, see docs/reclaim.md#long-grace-periods"
 )
-_FIX_TERMINATING: Final = f"if the owner needs the host, {reasons.END_GRACE_PERIOD_REMEDY}"
+_FIX_TERMINATING: Final = f"if the owner needs the host, {reasons.how_to_end_grace_period()}"
 
 
 def machines_by_node(machines: Iterable[MachineView]) -> dict[str, MachineView]:

@@ -67,7 +67,7 @@ def test_pod_is_named_only_if_it_can_outlast_a_drain(subtests: pytest.Subtests) 
             assert [each.level for each in found] == ([CheckLevel.WARNING] if said else [])
             for each in found:
                 assert each.message.startswith(f"pod ci/runner on Node pc-7 {said}")
-                assert (reasons.END_GRACE_PERIOD_REMEDY in each.fix) is ("terminating" in said)
+                assert (reasons.how_to_end_grace_period() in each.fix) is ("terminating" in said)
 
 
 def test_each_machine_has_its_own_node_and_drain(subtests: pytest.Subtests) -> None:
@@ -96,5 +96,5 @@ def test_long_list_keeps_the_longest_periods() -> None:
 
 
 def test_condition_has_the_same_remedy_for_a_real_pod() -> None:
-    remedy = reasons.END_GRACE_PERIOD_REMEDY.replace("NAME -n NAMESPACE", "runner -n ci")
+    remedy = reasons.how_to_end_grace_period("runner", "ci")
     assert pods_in_grace("pc-7", [read_pod(POD)]).endswith(remedy)
