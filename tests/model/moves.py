@@ -549,7 +549,8 @@ ACTIVE, INACTIVE, NOT_FOUND, NOT_READY = (
 )
 ENDS_SOON, ENDS_LATE = _announces(1.5), _announces(3.5)
 OPENS_SOON = _announces(0.5, "inactive")
-UNREADABLE: Final = {part: _unreadable(part) for part in act.Part}
+UNREADABLE: Final = {part: _unreadable(part) for part in act.Part if part is not act.Part.ATTACHED_CLAIMS}
+"""No pod of the model asks to be given up, so no decision reads the attached claims."""
 LAGS: Final = {part: lags(part) for part in (act.Part.MACHINE, act.Part.INFRASTRUCTURE, act.Part.BOOTSTRAP)}
 
 CLUSTER_API: Final[tuple[Move, ...]] = (provision, join, removal_step, pods_end, volume_detaches)
