@@ -16,8 +16,8 @@ from fivespot.adapters.apiserver.evicting import is_ready
 from fivespot.adapters.apiserver.kinds import BUDGET, NODE, POD
 from fivespot.adapters.apiserver.selectors import matches_label_selector
 from fivespot.adapters.apiserver.store import Key, ObjectStore, Revision
+from fivespot.core.names import NOT_READY_TAINT
 
-_NOT_READY: Final = "node.kubernetes.io/not-ready"
 EVENTS: Final = "events.events.k8s.io"
 _EVENTS_KEPT: Final = 5_000
 _ENDED: Final = ("Succeeded", "Failed")
@@ -69,7 +69,7 @@ class Workloads:
     def _untaint_if_ready(self, name: str, node: Object) -> Object:
         """Remove the not-ready taint from a Ready Node. Return the Node as it is stored now."""
         taints = node["spec"].get("taints") or []
-        other_taints = [taint for taint in taints if taint["key"] != _NOT_READY]
+        other_taints = [taint for taint in taints if taint["key"] != NOT_READY_TAINT]
         if not is_ready(node) or other_taints == taints:
             return node
         spec = {**node["spec"], "taints": other_taints}

@@ -12,7 +12,7 @@ from tests.support.faultyapi.faults import Answer
 from tests.support.heartbeats import THERE, heartbeat
 from tests.support.site.borrowers import OPTS_IN, Borrowers
 from tests.support.site.lab import Lab, story_of_a_lab
-from tests.support.site.node_controllers import NOT_READY, NodeControllers, tolerated_seconds
+from tests.support.site.node_controllers import NOT_READY, NodeControllers, tolerated_seconds, tolerations
 from tests.support.site.plain_node import PlainNode
 from tests.support.site.plain_way import PlainNodeWay
 from tests.support.site.scenario import DESK
@@ -42,13 +42,11 @@ def add_pod(here: Lab, name: str, tolerates: int | None = 300, **labels: str) ->
     here.others.slow_pods.add(name)
     store = here.child.world.store
     pod = store.get("pods", ("default", name))
-    toleration = {"key": UNREACHABLE_TAINT, "operator": "Exists", "effect": "NoExecute"}
-    toleration |= {} if tolerates is None else {"tolerationSeconds": tolerates}
     meta = pod["metadata"] | {"labels": pod["metadata"]["labels"] | labels}
     store.put(
         "pods",
         ("default", name),
-        pod | {"metadata": meta, "spec": pod["spec"] | {"tolerations": [toleration]}},
+        pod | {"metadata": meta, "spec": pod["spec"] | {"tolerations": tolerations(unreachable=tolerates)}},
     )
 
 

@@ -60,8 +60,8 @@ def has_to_go(pod: PodView) -> bool:
     return not (pod.mirror or pod.daemon or pod.finished)
 
 
-def may_not_answer(node: NodeView) -> bool:
-    """Whether the host is silent, or has announced a suspend or a shutdown."""
+def is_stopping_or_silent(node: NodeView) -> bool:
+    """Whether the host has announced a suspend or a shutdown, or is silent, with or without a taint."""
     return not node.reachable or announces_stop(node)
 
 
@@ -166,7 +166,7 @@ def _eviction(pod: PodView, node: NodeView, seconds_left: int | None) -> EvictPo
 
 def _must_stay_listed(pod: PodView, node: NodeView) -> bool:
     """Without a grace period the pod would vanish, and `waiting_replacements.py` needs to see it."""
-    return pod.unacknowledged and may_not_answer(node)
+    return pod.unacknowledged and is_stopping_or_silent(node)
 
 
 def keeps_returning(entry: ReturningPods) -> bool:

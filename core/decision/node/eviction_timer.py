@@ -49,7 +49,8 @@ def unready_taints(context: ReconcileContext) -> tuple[UnreadyTaint, ...]:
     if node.ready or not _may_have_pods(context) or (present := _present_taint(node)) is None:
         return ()
     if stored and present.key == stored[-1].key:
-        if _ready_changed_between(node, stored[-1], present):  # unseen, and the timers were cancelled
+        if _ready_changed_between(node, stored[-1], present):
+            # The Node has recovered since the stored taint, and Kubernetes has cancelled those timers.
             return (present,)
         if present == stored[-1] or len(_repetitions(stored)) > 1:
             return stored
@@ -126,6 +127,7 @@ def _next_possible_end(context: ReconcileContext, pod: PodView, *, missed: datet
     A controller manager that is starting will add its taint before this time. If none does, the host is still
     silent after a whole toleration, and its owner comes first.
     """
+    # Unlike `stop_work.first_seen`, this is on the wall clock, as the times of taints are.
     first_seen = add_clamped(context.now, -context.obs.pod_ages.get(pod.uid, timedelta()))
     start = max(missed, first_seen)
     toleration = timedelta(seconds=max(pod.unreachable_seconds or 0, 1))
@@ -144,7 +146,7 @@ def _end(start: datetime, seconds: int | None) -> datetime | None:
 
 
 def _may_have_pods(context: ReconcileContext) -> bool:
-    """Each new Node is `not-ready` at first, and closed Nodes often sleep: neither needs a status write."""
+    # Each new Node is `not-ready` at first, and closed Nodes often sleep. Neither needs a status write.
     has_joined = context.loan_goes_on and not context.status.failed_joins
     return has_joined or any(map(has_to_go, context.pods))
 

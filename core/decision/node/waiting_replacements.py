@@ -8,7 +8,7 @@ a kubelet acknowledges them, or confirms the earlier deletion (ADR/0070).
 import attrs
 
 from fivespot.core.decision.knowledge import Present, value_of
-from fivespot.core.decision.node.drain import controller_of, has_to_go, may_not_answer
+from fivespot.core.decision.node.drain import controller_of, has_to_go, is_stopping_or_silent
 from fivespot.core.decision.observation import Observation
 
 
@@ -17,7 +17,7 @@ def without_waiting_replacements(obs: Observation) -> Observation:
     if not isinstance(obs.pods, Present):
         return obs
     node = value_of(obs.node) or value_of(obs.last_node)
-    if node is None or not may_not_answer(node):
+    if node is None or not is_stopping_or_silent(node):
         return obs
     unacknowledged = [pod for pod in obs.pods.value if pod.unacknowledged and has_to_go(pod)]
     replacing = {controller_of(pod) for pod in unacknowledged if pod.deleting}

@@ -140,7 +140,7 @@ def pods_in_grace(node: str, pods: Sequence[PodView]) -> str:
 
 
 def pods_ending(node: str, pods: Sequence[PodView]) -> str:
-    """A period that was shortened late looks like a short one, but only a new kubelet heeds it."""
+    # A grace period that was shortened late looks like a short one. Only a restarted kubelet uses it.
     return (
         f"the kubelet of Node {node} has yet to confirm the end of these pods: {_named(pods)}. "
         "If that lasts, restart the kubelet"

@@ -168,7 +168,7 @@ def _failed_without_kubelet(status: Mapping[str, Any]) -> bool:
 
 
 def _tolerated_seconds(spec: Mapping[str, Any], taint_key: str) -> int | None:
-    """Return for how many seconds a pod tolerates a NoExecute taint without a value; None for ever.
+    """Return for how many seconds a pod tolerates the NoExecute taint of this key; None if it has no limit.
 
     As in Kubernetes' taint eviction, the first matching toleration counts. Without one, the result is 0.
     """

@@ -41,7 +41,8 @@ def attached_claims(
 ) -> tuple[str, ...]:
     """Return the claims of these pods whose volumes may be attached to the Node, as `namespace/name`.
 
-    That is all of them if the Node lists a volume whose claim is unknown. `attached` is as above.
+    That is all of them if the Node lists a volume whose claim is unknown. `attached` maps the name of each
+    attached PersistentVolume to its object.
     """
     claims = {claim for pod in pods for claim in pod.claim_keys}
     if not _only_in_node_status(node, attached):

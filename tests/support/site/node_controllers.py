@@ -19,7 +19,7 @@ _TAINT_BY_READY = {"False": NOT_READY, "Unknown": UNREACHABLE}
 
 
 def tolerations(*, unreachable: int | None, not_ready: int | None = 300) -> list[Object]:
-    """Return a pod's tolerations of both taints, for so many seconds; None is for ever."""
+    """Return a pod's tolerations of both taints. Each argument is in seconds; None sets no limit."""
     return [
         {"key": key, "operator": "Exists", "effect": "NoExecute"}
         | ({} if seconds is None else {"tolerationSeconds": seconds})
