@@ -17,6 +17,8 @@ from tests.support.site.plain_node import PlainNode
 from tests.support.site.plain_way import PlainNodeWay
 from tests.support.site.scenario import DESK
 
+pytestmark = pytest.mark.quick(1)
+
 both_ways = pytest.mark.usefixtures("way")
 STOPS = "host-stops"
 GRACE = 120

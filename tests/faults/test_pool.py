@@ -10,7 +10,7 @@ from tests.support.faultyapi.faults import Answer, Silence
 from tests.support.site.lab import Lab, story_of_a_lab
 from tests.support.site.scenario import NAMESPACE, NOON
 
-pytestmark = pytest.mark.usefixtures("way")
+pytestmark = [pytest.mark.usefixtures("way"), pytest.mark.quick(1)]
 BOTH = "2 hosts, 13 cores, 26 GiB, 1 GPU"
 
 
