@@ -52,11 +52,16 @@ part.agent := $(call live-files,agent* ansible everyday after_the_trial node_age
 part.jobs := $(call live-files,job* kueue flux)
 part.kubelet := $(call live-files,dead_desk installation long_grace real_node stopwatch volumes)
 part.desktop := $(call live-files,server stock_desktop)
-part.sleep := $(call live-files,sleeping_desk ending_pods_by_hand)
+part.sleep := $(call live-files,sleeping_desk)
+part.by-hand := $(call live-files,ending_pods_by_hand)
 part.engines := tests/live/engines
+part.spark := tests/live/engines
 part.live := tests/live
 part.rest := tests
-HEAVY := rest walks packaging live cluster-api agent kubelet jobs desktop sleep engines
+# Parts with the same path divide its cases.
+cases.engines := not spark
+cases.spark := spark
+HEAVY := rest walks packaging live cluster-api agent kubelet jobs desktop sleep by-hand engines spark
 PARTS := newest $(HEAVY)
 # Empty while the checkout has changes: then no commit has passed.
 commit = $(shell test -z "$$(git status --porcelain)" && git rev-parse HEAD)
@@ -71,7 +76,7 @@ $(PARTS:%=test-release-%): test-release-%: ## one part, unless it has passed on 
 
 $(HEAVY:%=run-%): export GOGC ?= 400
 $(HEAVY:%=run-%): run-%: crds programs /usr/bin/prometheus-alertmanager /usr/bin/qemu-system-x86_64 /usr/bin/tini /etc/java-17-openjdk
-	FIVESPOT_SIZE=long $(LIVE) -n $(LIVE_WORKERS) --timeout 3600 -m "release or long" $(part.$*) \
+	FIVESPOT_SIZE=long $(LIVE) -n $(LIVE_WORKERS) --timeout 3600 -m "release or long" -k "$(cases.$*)" $(part.$*) \
 	  $(addprefix --ignore=,$(foreach other,$(filter-out $*,$(HEAVY)),$(part.$(other))))
 
 # conda-forge has no Alertmanager, and Debian's does not start if it is only unpacked.
