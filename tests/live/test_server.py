@@ -61,7 +61,7 @@ def test_busy_user_takes_the_server_back_and_pods_do_not(office: Office) -> None
         login = ("systemd-run", "--unit=model", "--uid=owner", "--property=PAMName=desk")
         office.host.run(*login, "sha256sum", "/dev/zero")
         started, load = time.monotonic(), psutil.getloadavg()[0]
-        until("no container runs", lambda: not containers(office))
+        until("no container runs; the login needs half a free core", lambda: not containers(office))
         print(f"no container runs {time.monotonic() - started:.1f} s after the start; load {load:.0f}")
         office.reach("Disabled")
         assert office.status()["reclaim"]["reason"] == BUSY
