@@ -84,6 +84,9 @@ if TYPE_CHECKING:
     class _ListLiteral(Protocol):
         def pop(self) -> _Item: ...
 
+        # Without this, mypy 2.5 infers the items' type from a variable in the list, and checks no key.
+        def append(self, item: _Item, /) -> None: ...
+
     class _GeneratorLiteral(Protocol):
         def __next__(self) -> _Item: ...
 
