@@ -53,7 +53,7 @@ part.jobs := $(call live-files,job* kueue flux)
 part.kubelet := $(call live-files,dead_desk installation long_grace real_node stopwatch volumes)
 part.desktop := $(call live-files,server stock_desktop)
 part.sleep := $(call live-files,sleeping_desk)
-part.by-hand := $(call live-files,ending_pods_by_hand)
+part.no-controller := $(call live-files,ending_pods_by_hand)
 part.engines := tests/live/engines
 part.spark := tests/live/engines
 part.live := tests/live
@@ -61,7 +61,7 @@ part.rest := tests
 # Parts with the same path divide its cases.
 cases.engines := not spark
 cases.spark := spark
-HEAVY := rest walks packaging live cluster-api agent kubelet jobs desktop sleep by-hand engines spark
+HEAVY := rest walks packaging live cluster-api agent kubelet jobs desktop sleep no-controller engines spark
 PARTS := newest $(HEAVY)
 # Empty while the checkout has changes: then no commit has passed.
 commit = $(shell test -z "$$(git status --porcelain)" && git rev-parse HEAD)
