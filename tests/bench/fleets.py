@@ -41,6 +41,8 @@ PROVIDERS = Resource(
 CLUSTERS = Resource("cluster.x-k8s.io", "v1beta2", "clusters", "Cluster", namespaced=True)
 AT_ONCE = 8
 """Requests in flight. More would not make a real API server faster."""
+POOL_SECONDS = 70
+"""The pool has the last change after this time. Until then, an idle or new controller may still write it."""
 _IDLE = 0.03
 """Seconds of processor time that an idle process uses in half a second."""
 _ANNOUNCED = timedelta(seconds=20)

@@ -458,6 +458,7 @@ def test_a_thousand_machines_at_rest(plane: ControlPlane, running: fleets.Runnin
         await crowd.say(active=True)
         await crowd.all_there()
         await asyncio.to_thread(running.at_rest)
+        await asyncio.sleep(fleets.POOL_SECONDS)
         cpu, passes = running.cpu(), running.passes()
         since = datetime.now(UTC)
         await asyncio.sleep(REST_SECONDS)

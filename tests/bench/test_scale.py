@@ -33,8 +33,6 @@ CROWD, CROWD_NAMESPACE = 1000, "crowd"
 INACTIVE = 'fivespot_machines_by_phase{phase="Inactive"}'
 FLIPS = 5
 REST_SECONDS = 60
-POOL_SECONDS = 70
-"""The pool has the last change after this time. Otherwise the next controller would write it."""
 _WRITES = ("create", "patch", "delete")
 
 pytestmark = pytest.mark.timeout(3600)
@@ -113,14 +111,14 @@ def test_ten_thousand_machines(plane: ControlPlane, tmp_path: Path) -> None:
             f"first seen: {took:.0f} s for about {writes} requests, CPU {running.cpu():.0f} s, "
             f"{_memory(running)}"
         )
-        time.sleep(POOL_SECONDS)
+        time.sleep(fleets.POOL_SECONDS)
     _restarted(plane, tmp_path, "all inactive")
     with fleets.controller(plane, tmp_path, "--no-leader-elect") as running:
         running.wait(_all_passed)
         asyncio.run(_with_gateway(plane, _open_all))
         took = running.wait(fleets.in_phase("Pending", FLEET.machines), 1800)
         print(f"opened: {took:.0f} s to {FLEET.machines} Machines, {_memory(running)}")
-        time.sleep(POOL_SECONDS)
+        time.sleep(fleets.POOL_SECONDS)
     _restarted(plane, tmp_path, "all with Machines and hosts")
 
 
