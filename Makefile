@@ -142,6 +142,13 @@ endef
 build/kubernetes-%/.ready:
 	$(call from-conda-forge,kubernetes-server=$* kubernetes-client=$* etcd)
 
+# The wheel is tested on each Python that it promises.
+PYTHONS := $(shell sed -n 's/.*Python :: \(3\.[0-9]*\)".*/\1/p' pyproject.toml)
+run-packaging test-packaging: $(PYTHONS:%=build/python-%/.ready)
+
+build/python-%/.ready:
+	$(call from-conda-forge,python=$*)
+
 tools: build/tools/.ready ## helm, cosign, syft and actionlint, in build/tools/bin
 tools: build/helm3/.ready build/uv/.ready build/ansible/.ready
 

@@ -1,4 +1,4 @@
-"""Each way of installing works, on every Python of this machine and with the lowest declared versions."""
+"""Each way of installing works, on every promised Python and with the lowest declared versions."""
 
 import shlex
 import shutil
@@ -13,6 +13,7 @@ import pytest
 
 from deploy.release.distributions import ROOT, build
 from tests.releases.printed import INPUTS, ORDER, Printed, recorded, results
+from tests.support.gobuild.programs import skip_or_fail
 from tests.support.shipped import copy_sources, install, output_of
 
 VERSIONS = ("3.11", "3.12", "3.13", "3.14")
@@ -40,7 +41,7 @@ def _python(version: str) -> str | None:
     found = shutil.which(f"python{version}")
     candidates = [sys.executable] if sys.version.startswith(f"{version}.") else []
     candidates += [found] if found else []
-    candidates += [str(p) for p in sorted(Path(sys.base_prefix).parent.glob(f"{version}.*/bin/python"))]
+    candidates += [str(it) for it in ROOT.glob(f"build/python-{version}/bin/python")]
     for candidate in candidates:
         probe = subprocess.run([candidate, "-c", "import venv"], check=False, capture_output=True)
         if probe.returncode == 0:
@@ -54,7 +55,7 @@ def test_wheel_installs_and_runs(wheel: Path, tmp_path: Path, version: str) -> N
     """Both console scripts, `python -m fivespot`, and the library, with the versions of constraints.txt."""
     python = _python(version)
     if python is None:
-        pytest.skip(f"this machine has no Python {version}")
+        skip_or_fail(f"this machine has no Python {version}: run `make build/python-{version}/.ready`")
     home = tmp_path / "venv"
     install(python, wheel, home)
     _use(home, tmp_path)
