@@ -89,6 +89,12 @@ def _restarted(plane: ControlPlane, folder: Path, what: str, machines: int = FLE
         assert not Counter(request for request in found if request[0] != "watch")
 
 
+def _finish_writes(running: Running) -> None:
+    """The dry runs of the specs, and then the pool, follow the last change of a phase."""
+    running.at_rest(1800)
+    time.sleep(fleets.POOL_SECONDS)
+
+
 def _memory(running: Running) -> str:
     now, most = running.memory()
     return f"memory {now:.0f} MB, at most {most:.0f} MB"
@@ -104,6 +110,7 @@ def _requests(plane: ControlPlane) -> list[tuple[str, str]]:
 
 def test_ten_thousand_machines(plane: ControlPlane, tmp_path: Path) -> None:
     """The controller starts, starts again, opens all schedules at once, and starts again."""
+    asyncio.run(_with_gateway(plane, lambda gateway: _say_all(gateway, FLEET, active=False)))
     with fleets.controller(plane, tmp_path, "--no-leader-elect") as running:
         took = running.wait(fleets.in_phase("Inactive", FLEET.machines), 1800)
         writes = sum(verb != "watch" for verb, _ in _requests(plane))
@@ -111,14 +118,14 @@ def test_ten_thousand_machines(plane: ControlPlane, tmp_path: Path) -> None:
             f"first seen: {took:.0f} s for about {writes} requests, CPU {running.cpu():.0f} s, "
             f"{_memory(running)}"
         )
-        time.sleep(fleets.POOL_SECONDS)
+        _finish_writes(running)
     _restarted(plane, tmp_path, "all inactive")
     with fleets.controller(plane, tmp_path, "--no-leader-elect") as running:
         running.wait(_all_passed)
-        asyncio.run(_with_gateway(plane, _open_all))
+        asyncio.run(_with_gateway(plane, lambda gateway: _say_all(gateway, FLEET, active=True)))
         took = running.wait(fleets.in_phase("Pending", FLEET.machines), 1800)
         print(f"opened: {took:.0f} s to {FLEET.machines} Machines, {_memory(running)}")
-        time.sleep(fleets.POOL_SECONDS)
+        _finish_writes(running)
     _restarted(plane, tmp_path, "all with Machines and hosts")
 
 
@@ -135,7 +142,7 @@ def test_machines_with_their_nodes(
         asyncio.run(_with_gateway(plane, lambda gateway: fleets.populate(gateway, plane, fleet)))
         keys = [(fleet.namespace(n), f"desk-{n}") for n in range(machines)]
         asyncio.run(_with_gateway(plane, lambda gateway: fleets.fill_records(gateway, keys)))
-        asyncio.run(_with_gateway(plane, lambda gateway: _open_all(gateway, fleet)))
+        asyncio.run(_with_gateway(plane, lambda gateway: _say_all(gateway, fleet, active=True)))
         with fleets.controller(plane, tmp_path, "--no-leader-elect") as running:
             took = running.wait(lambda _: _count_of_machines(plane) == machines, 1800)
             print(f"{machines} new machines have their Machines: {took:.0f} s, CPU {running.cpu():.0f} s")
@@ -156,10 +163,11 @@ def _count_of_machines(plane: ControlPlane) -> int:
     return len(found["items"]) + found["metadata"].get("remainingItemCount", 0)
 
 
-async def _open_all(gateway: Gateway, fleet: Fleet = FLEET) -> None:
+async def _say_all(gateway: Gateway, fleet: Fleet, *, active: bool) -> None:
+    """The answer outlasts the test: an overdue change would be written to each status."""
     names = [(fleet.namespace(n), f"nights-{n // fleet.namespaces}") for n in range(fleet.providers)]
     await in_parallel(
-        [lambda at=at: fleets.say(gateway, *at, active=True, lasts=timedelta(days=1)) for at in names]
+        [lambda at=at: fleets.say(gateway, *at, active=active, lasts=timedelta(days=1)) for at in names]
     )
 
 
