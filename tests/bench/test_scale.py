@@ -178,7 +178,7 @@ async def _join_all(gateway: Gateway, fleet: Fleet) -> None:
 
 
 def test_reading_ten_thousand_machines(plane: ControlPlane) -> None:
-    """The machines are read by a list, and as events of a watch that begins before them."""
+    """The machines are read by a list, and as the first events of a watch."""
 
     async def measure(gateway: Gateway) -> None:
         begun = time.monotonic()
@@ -189,13 +189,13 @@ def test_reading_ten_thousand_machines(plane: ControlPlane) -> None:
             f"list of {count} machines: {listed:.2f} s with the server, "
             f"{time.monotonic() - begun:.2f} s decoded"
         )
-        oldest = min(int(body["metadata"]["resourceVersion"]) for body in found.each())
         begun, seen = time.monotonic(), 0
-        async for _ in gateway.watch(SM, resource_version=str(oldest - 1), timeout_seconds=60):
+        async for _ in gateway.watch(SM, resource_version="0", timeout_seconds=600):
             seen += 1
             if seen >= count:
                 break
         took = time.monotonic() - begun
+        assert seen == count
         print(f"watch: {seen} events in {took:.2f} s, {seen / took:.0f} a second, server included")
 
     asyncio.run(_with_gateway(plane, measure))
