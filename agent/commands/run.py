@@ -27,6 +27,7 @@ from fivespot.agent.config.file import load_armed
 from fivespot.agent.daemon.answers import Answers, open_socket
 from fivespot.agent.daemon.effects.files import StateFiles
 from fivespot.agent.daemon.wiring import Daemon, Surroundings
+from fivespot.agent.kube.access import files_of_join
 from fivespot.agent.telemetry import Telemetry
 from fivespot.core.agent.config.errors import UnusableConfig
 from fivespot.core.agent.config.node_list import COPY_PATH, FLAG
@@ -154,6 +155,7 @@ def command(
     files = _state_files(options, list_copy, socket, telemetry, has_socket=server is not None)
     surroundings = Surroundings(
         new_client=options.client,
+        files_of_join=files_of_join(options.kubeconfig),
         procfs=options.procfs,
         choice=options.detector_choice,
         processor_times=functools.partial(processor_times, options.load_cgroups),

@@ -46,6 +46,7 @@ class Surroundings:
 
     Attributes:
         new_client: returns a client for the Node, with a connection of its own.
+        files_of_join: the paths at which a new file shows that the host joins its cluster.
         choice: which detector to open.
         processor_times: reads the owner's control groups.
         owner_first_dir: the folder of `owner-first`.
@@ -54,6 +55,7 @@ class Surroundings:
     """
 
     new_client: Callable[[], NodeClient]
+    files_of_join: tuple[str, ...]
     procfs: Procfs
     choice: Choice
     processor_times: Callable[[], Mapping[str, float]]
@@ -109,7 +111,7 @@ class Daemon:
         memory = MemoryMonitor(
             self.store, around.new_client(), around.owner_first_dir, around.own_pods, telemetry
         )
-        host = HostMonitor(SessionMonitor(send), memory, around.processor_times)
+        host = HostMonitor(SessionMonitor(send), memory, around.processor_times, around.files_of_join)
         self.watcher = Watcher(self.store, list_file, around.procfs, around.choice, host, telemetry)
 
     def run(self) -> NoReturn:

@@ -16,7 +16,11 @@ from fivespot.adapters.kube.client.service_account import in_cluster
 from fivespot.adapters.node.files import is_missing
 from fivespot.core.agent.install.certificate import node_name_in
 from fivespot.core.errors import FivespotError
-from fivespot.core.kubernetes.distributions import K0S_BALANCER_KUBECONFIG, KUBELET_KUBECONFIGS
+from fivespot.core.kubernetes.distributions import (
+    K0S_BALANCER_KUBECONFIG,
+    K0S_KUBELET_PID_FILE,
+    KUBELET_KUBECONFIGS,
+)
 
 _PLACES: Final = (K0S_BALANCER_KUBECONFIG, *KUBELET_KUBECONFIGS)
 
@@ -70,6 +74,12 @@ def find_access(kubeconfig: str | None, places: Sequence[str] = _PLACES) -> Acce
         raise NoAccess(str(error)) from None
     uses_balancer = not given_paths and len(places) > 1 and access.context.origin == places[0]
     return attrs.evolve(access, fallback=places[1]) if uses_balancer else access
+
+
+def files_of_join(kubeconfig: str | None) -> tuple[str, ...]:
+    """Return the paths at which a new file shows a join. After a missed reset, k0s keeps its kubeconfig."""
+    given_paths = [kubeconfig] if kubeconfig else listed_paths()
+    return (*(given_paths or KUBELET_KUBECONFIGS), K0S_KUBELET_PID_FILE)
 
 
 def _find_context(given_paths: list[str], places: Sequence[str]) -> Context:

@@ -31,15 +31,16 @@ _OPEN_SECONDS: Final = 1.0
 _PATCH_SECONDS: Final = 35.0
 """The timeout for a patch on a new connection. A webhook may take 30 s, and a cancelled patch is lost."""
 _OK: Final = 200
+_NOT_FOUND: Final = 404
 _CONFLICT: Final = 409
 
 
 class ApiClient:
     """Sends requests to the API server.
 
-    After a failure other than a conflict, or a change of the credentials' files, the next request reads them
-    again and opens a new connection. While no server answers, it alternates between the credentials and their
-    fallback.
+    After a failure other than a conflict or a missing object, or a change of the credentials' files, the next
+    request reads them again and opens a new connection. While no server answers, it alternates between the
+    credentials and their fallback.
 
     Args:
         access: reads the credentials.
@@ -81,8 +82,8 @@ class ApiClient:
             response = connection.ask(path, patch)
             if response.status != _OK:
                 content = _error_body(response.read())
-                # After a conflict the server is known to work, and a new connection would delay the retry.
-                keep_connection = response.status == _CONFLICT
+                # After these the server is known to work, and a new connection would delay the retry.
+                keep_connection = response.status in {_CONFLICT, _NOT_FOUND}
                 raise error_of(request, response.status, content, response.headers.get("Retry-After"))
             result = decode(response)
             keep_connection = response.isclosed()  # a response closes itself once it is read to its end

@@ -15,6 +15,7 @@ from fivespot.core.agent.owner.keeping import Keep
 from fivespot.core.agent.rules import (
     heartbeats,
     host_stop,
+    joins,
     keeps,
     lifetime,
     node_sync,
@@ -42,6 +43,7 @@ _HANDLERS: Final[Mapping[type, tuple[Callable[[AgentState, Any, Clocks], StepRes
         watch.on_host_checked,
         requests.on_host_checked,
         scans.on_host_checked,
+        joins.on_host_checked,
         lifetime.on_host_checked,
     ),
     events.Matched: (requests.on_matched,),
@@ -59,12 +61,13 @@ _HANDLERS: Final[Mapping[type, tuple[Callable[[AgentState, Any, Clocks], StepRes
     events.KeepRequested: (keeps.on_keep_requested, requests.on_keep_requested),
     events.NodeRead: (
         node_sync.remember_node,
+        joins.on_node_read,
         scans.on_node_read,
         requests.on_node_read,
         sleep_lock.on_node_read,
         node_sync.on_call_succeeded,
     ),
-    events.NodeMissing: (scans.on_node_missing, node_sync.on_node_missing),
+    events.NodeMissing: (joins.on_node_missing, scans.on_node_missing, node_sync.on_node_missing),
     events.CallFailed: (node_sync.on_call_failed,),
     events.PowerRead: (sleep_lock.on_power_read,),
     events.LockAnswered: (sleep_lock.on_lock_answered,),
@@ -100,7 +103,7 @@ def start(
     if isinstance(listed, str):
         stored_list = scans.read_node_list(listed)
         first_scans = Scans(config=stored_list.config or AgentConfig(), node_config_text=listed)
-        actions.append(SetProblem("configuration", stored_list.problem))
+        actions.append(SetProblem("configuration", stored_list.problem, "error" if listed else "info"))
     else:
         first_scans = Scans(config=listed)
     # Only a Node that stays registered (a plain Node) gets a keep.

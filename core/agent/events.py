@@ -47,6 +47,7 @@ class HostChecked:
         processor_times: the seconds of each of the owner's control groups; None if they were not read.
         load_problem: why that read has failed.
         file_is_missing: whether the file of `--while-exists` is missing.
+        kubelet_files: a stamp of each existing file that a join writes; None if they were not looked at.
     """
 
     program_runs: bool = False
@@ -56,6 +57,7 @@ class HostChecked:
     processor_times: Mapping[str, float] | None = None
     load_problem: str = ""
     file_is_missing: bool = False
+    kubelet_files: frozenset[object] | None = None
 
 
 @attrs.frozen

@@ -78,6 +78,7 @@ class KnownNode:
         identity_problem: why it is not the Node of this host; empty if it is.
         why_no_node: why there is no Node; empty if there is one, or if that is unknown.
         is_deleted: whether the cluster itself has said that there is none.
+        lacks_credentials: whether there is none because the host has no kubeconfig.
         error: why the last sync has failed; empty if it has not.
     """
 
@@ -86,6 +87,7 @@ class KnownNode:
     identity_problem: str = ""
     why_no_node: str = ""
     is_deleted: bool = False
+    lacks_credentials: bool = False
     error: str = ""
 
     @property
@@ -120,6 +122,23 @@ class Sync:
     failures: int = 0
     online_since: float | None = None
     tick_at: float = 0.0
+
+
+@attrs.frozen(kw_only=True)
+class Join:
+    """The signs that the host joins its cluster (`rules/joins.py`).
+
+    Attributes:
+        kubelet_files: those of the last `HostChecked`.
+        attempts: how often the kubelet has had new files since the last Node, or since a reset.
+        expected_until: until when the agent expects a Node, or the list on it.
+        node_uid: the uid of the last Node that the agent has read; empty before the first.
+    """
+
+    kubelet_files: frozenset[object] | None = None
+    attempts: int = 0
+    expected_until: float = 0.0
+    node_uid: str = ""
 
 
 @attrs.frozen(kw_only=True)
@@ -326,6 +345,7 @@ class AgentState:
     settings: Settings
     known_node: KnownNode
     sync: Sync = Sync()
+    join: Join = Join()
     requests: Requests = Requests()
     keep_state: Keeping = Keeping()
     scans: Scans = Scans()

@@ -95,6 +95,9 @@ K0S_BALANCER_KUBECONFIG: Final = "/run/k0s/nllb/kubeconfig.yaml"
 Then kubelet.conf names only one controller, which may be down. The balancer is a pod, and may be down too.
 """
 
+K0S_KUBELET_PID_FILE: Final = "/run/k0s/kubelet.pid"
+"""Written at each start of the kubelet (pkg/supervisor/supervisor.go)."""
+
 K3S_BALANCER_LABEL: Final = "svccontroller.k3s.cattle.io/svcname"
 """Marks the DaemonSets that ServiceLB generates (pkg/cloudprovider/servicelb.go)."""
 K3S_BALANCER_NODE_LABEL: Final = "svccontroller.k3s.cattle.io/enablelb"

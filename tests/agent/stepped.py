@@ -87,6 +87,7 @@ class SteppedAgent:
             settings["list_file"] = str(folder / "own.toml")
         around = Surroundings(
             new_client=self._new_client,
+            files_of_join=(str(folder / "kubeconfig"), str(folder / "kubelet.pid")),
             procfs=Procfs(str(folder / "processes")),
             choice=choice,
             processor_times=lambda: processor_times("user.slice", folder / "cgroups"),

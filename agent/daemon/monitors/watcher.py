@@ -15,11 +15,14 @@ from fivespot.agent.telemetry import Telemetry
 from fivespot.core.agent.actions import BeginScan
 from fivespot.core.agent.events import ExecsLost, HostChecked, Matched, ScanFinished
 from fivespot.core.agent.matching.proc_events import EventsLost
+from fivespot.core.agent.rules.joins import is_joining
 from fivespot.core.agent.rules.requests import expects_request
 from fivespot.core.agent.rules.scans import read_config
 
 _CHECK_INTERVAL: Final = 1.0
 """Seconds between two checks of the host."""
+_CHECK_INTERVAL_IN_JOIN: Final = 0.2
+"""The same during a join. Only a check begins the scan for a new list."""
 _DETECTOR_RETRY: Final = 300.0
 """Seconds between two tries to use the kernel's events instead of polling."""
 
@@ -59,6 +62,7 @@ class Watcher:
         self._config = store.state.scans.config
         self._programs = Programs(procfs, self._config, telemetry, self._report_match)
         self._is_scanning = False
+        self._check_interval = _CHECK_INTERVAL
         self._next_check_at = 0.0
         self._detector = self._open_detector()
 
@@ -69,8 +73,7 @@ class Watcher:
         """
         try:
             while True:
-                if self._store.clocks().awake_seconds >= self._next_check_at:
-                    self.check()
+                self.check_if_due()
                 self.poll()
         finally:
             self.close()
@@ -89,15 +92,22 @@ class Watcher:
         self._begin_requested_scans()
         self.finish_scan()
 
+    def check_if_due(self) -> None:
+        """`check` the host if the last check is old enough."""
+        if self._store.clocks().awake_seconds >= self._next_check_at:
+            self.check()
+
     def check(self) -> None:
         """Send a changed program list and the host's readings, and begin the scans that result."""
-        now = self._store.clocks().awake_seconds
-        self._next_check_at = now + _CHECK_INTERVAL
+        clocks = self._store.clocks()
+        now = clocks.awake_seconds
         polls_as_fallback = self._choice is Choice.AUTO and self._detector.name is Choice.POLL
         if polls_as_fallback and now >= self._retry_kernel_events_at:
             self._replace_detector()
         self._send_list_if_changed()
-        self._store.send(self._host.check(self._store.state, self._programs))
+        state = self._store.send(self._host.check(self._store.state, self._programs))
+        self._check_interval = _CHECK_INTERVAL_IN_JOIN if is_joining(state, clocks) else _CHECK_INTERVAL
+        self._next_check_at = now + self._check_interval
         self._begin_requested_scans()
 
     def poll(self) -> None:
@@ -129,7 +139,7 @@ class Watcher:
         """Return the seconds that `poll` may wait for a new program without delaying the scan."""
         if self._programs.can_read_next:
             return 0
-        return _CHECK_INTERVAL if self._programs.is_done else JOB_WAIT_SECONDS
+        return self._check_interval if self._programs.is_done else JOB_WAIT_SECONDS
 
     def _report_match(self, reason: str, executable: str) -> bool:
         """Return False if the match cannot lead to a request now."""

@@ -8,6 +8,7 @@
 | `requests`   | what requests the host back?                                      |
 | `keeps`      | until when does the owner keep the host?                          |
 | `heartbeats` | when does the Node get a heartbeat, and what does that say?       |
+| `joins`      | is the host joining its cluster?                                  |
 | `node_sync`  | which call of the API server comes next, and when?                |
 | `sleep_lock` | may the host sleep?                                               |
 | `wake_timer` | when does it wake?                                                |

@@ -23,12 +23,14 @@ from fivespot.core.agent.actions import (
 from fivespot.core.agent.events import CallFailed, CallFailure, NodeMissing, NodeRead, StatusAsked
 from fivespot.core.agent.node import identity_problem
 from fivespot.core.agent.owner.delivery import awaits_kubelet
-from fivespot.core.agent.rules import heartbeats, host_stop, keeps, requests
+from fivespot.core.agent.rules import heartbeats, host_stop, joins, keeps, requests
 from fivespot.core.agent.state import AgentState, Clocks, KnownNode, StepResult, with_urgent_sync
 from fivespot.core.times.retry import doubling_delay
 
 _SYNC_INTERVAL: Final = 10.0
 """Seconds between two regular syncs. They also keep the connection open."""
+_WITHOUT_CREDENTIALS: Final = 300.0
+"""Seconds between two syncs of a host without a kubeconfig. A new one begins a sync at once."""
 _BEFORE_LOAN: Final = 0.5
 """Seconds between two syncs while a loan is about to begin."""
 _BEFORE_STOP: Final = 0.2
@@ -52,7 +54,9 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
     if clocks.uptime >= next_sync_at:
         return _begin_sync(state, clocks)
     is_tick_scheduled = next_sync_at == sync.tick_at
-    if is_tick_scheduled:
+    # A distant tick would replace the clock's regular ones, which notice a watcher that hangs.
+    is_distant = next_sync_at > clocks.uptime + _SYNC_INTERVAL
+    if is_tick_scheduled or is_distant:
         return StepResult(state)
     return StepResult(evolve(state, sync=evolve(sync, tick_at=next_sync_at)), (ScheduleTick(next_sync_at),))
 
@@ -123,22 +127,38 @@ def _finish_failed_sync(state: AgentState, event: CallFailed, clocks: Clocks) ->
         known_node=evolve(state.known_node, name=event.name, error=event.message),
         sync=evolve(state.sync, online_since=None, fresh_as_of=fresh_as_of),
     )
-    return StepResult(_end_sync(state, clocks, needs_retry=True), (SetProblem("node", event.message),))
+    # A join writes the credentials file by file, and a reset deletes them so.
+    is_out = state.known_node.is_deleted or joins.is_joining(state, clocks)
+    problem = SetProblem("node", event.message, "warning" if is_out else "error")
+    return StepResult(_end_sync(state, clocks, needs_retry=True), (problem,))
 
 
 def on_node_missing(state: AgentState, event: NodeMissing, clocks: Clocks) -> StepResult:
     """End the sync, and report the missing Node in /readyz. Nothing is lent, so drop this sync's matches."""
-    why = event.why_not_joined or f"there is no Node {event.name}; if it has another name, set --node-name"
+    usual_cause = _usual_cause_of_no_node(state, event, clocks)
+    why = usual_cause or f"there is no Node {event.name}; if it has another name, set --node-name"
     is_host_in_cluster = not event.why_not_joined
     # The Node counts as deleted only once the cluster itself has said that it does not exist.
     is_deleted = state.known_node.is_deleted or is_host_in_cluster
     state = evolve(
         requests.without_handled_matches(state),
-        known_node=KnownNode(name=event.name, why_no_node=why, is_deleted=is_deleted),
+        known_node=KnownNode(
+            name=event.name, why_no_node=why, is_deleted=is_deleted, lacks_credentials=not is_host_in_cluster
+        ),
         sync=evolve(state.sync, fresh_as_of=state.sync.begun_at),
     )
-    problem = SetProblem("node", why, "error" if is_host_in_cluster else "info")
+    problem = SetProblem("node", why, "info" if usual_cause else "error")
     return StepResult(_end_sync(state, clocks, needs_retry=False), (problem,))
+
+
+def _usual_cause_of_no_node(state: AgentState, event: NodeMissing, clocks: Clocks) -> str:
+    if event.why_not_joined:
+        return event.why_not_joined
+    if joins.is_joining(state, clocks):
+        return f"there is no Node {event.name} yet; the host is joining its cluster"
+    if state.join.node_uid and not state.join.attempts:
+        return f"there is no Node {event.name} any more"
+    return ""
 
 
 def _begin_sync(state: AgentState, clocks: Clocks) -> StepResult:
@@ -225,8 +245,10 @@ def _schedule_next_sync(state: AgentState, clocks: Clocks) -> AgentState:
         delay = _BEFORE_STOP
     elif state.sync.failures:
         delay = doubling_delay(state.sync.failures, _FIRST_RETRY, _LAST_RETRY)
-    elif clocks.uptime < state.heartbeats.expects_loan_until:
+    elif clocks.uptime < state.heartbeats.expects_loan_until or joins.is_joining(state, clocks):
         delay = _BEFORE_LOAN
+    elif joins.awaits_credentials(state):
+        delay = _WITHOUT_CREDENTIALS
     else:
         delay = _SYNC_INTERVAL
     return evolve(state, sync=evolve(state.sync, call_in_flight=None, due_at=clocks.uptime + delay))

@@ -15,6 +15,7 @@ from fivespot.core.agent.config.errors import NothingToMatch, UnusableConfig
 from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.config.node_list import SOURCE, parse_listed
 from fivespot.core.agent.events import ConfigRead, ExecsLost, HostChecked, NodeMissing, NodeRead, ScanFinished
+from fivespot.core.agent.rules.joins import is_joining
 from fivespot.core.agent.rules.watch import restart_absence
 from fivespot.core.agent.state import AgentState, Clocks, StepResult
 from fivespot.core.protocol.heartbeat import Heartbeat
@@ -49,12 +50,13 @@ def read_node_list(text: str) -> ConfigRead:
     return read_config(lambda: parse_listed(text))
 
 
-def on_config_read(state: AgentState, event: ConfigRead, _clocks: Clocks) -> StepResult:
+def on_config_read(state: AgentState, event: ConfigRead, clocks: Clocks) -> StepResult:
     """Switch to a changed program list, and restart the count of the owner's absence.
 
     The absence so far says nothing about the programs of the new list.
     """
-    problem = SetProblem("configuration", event.problem)
+    awaits_list = not state.settings.list_file and is_joining(state, clocks)
+    problem = SetProblem("configuration", event.problem, "info" if awaits_list else "error")
     if event.config is None or event.config == state.scans.config:
         return StepResult(state, (problem,))
     state = evolve(state, scans=evolve(state.scans, config=event.config, list_is_new=True))
