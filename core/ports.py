@@ -164,9 +164,11 @@ class ReclaimRequester(Protocol):
 
     Attributes:
         name: the name of the Node.
+        kubeconfig: where the credentials of the last request came from.
     """
 
     name: str
+    kubeconfig: str
 
     def read(self) -> NodeState:
         """Return the Node as it is now."""

@@ -14,16 +14,17 @@ _ENABLED: Final = Path("/etc/systemd/system/multi-user.target.wants")
 
 
 def host_processes(procfs: Procfs) -> list[HostProcess]:
-    """Return the cgroup of each running process, and whether it is a kubelet. This reads no command line."""
+    """Return each running process. This reads no command line."""
 
-    def read(files: ProcessFiles) -> HostProcess | None:
+    def read(pid: int) -> HostProcess | None:
+        files = ProcessFiles(procfs.root, pid)
         stat = files.stat_or_none()
         if stat is None or stat.state in DEAD_STATES:
             return None
-        return HostProcess(files.content("cgroup") or b"", stat.comm in KUBELET_PROCESSES)
+        return HostProcess(files.content("cgroup") or b"", stat.comm in KUBELET_PROCESSES, pid, stat.ppid)
 
     def read_all() -> list[HostProcess]:
-        processes = (read(ProcessFiles(procfs.root, pid)) for pid in procfs.pids())
+        processes = map(read, procfs.pids())
         return [process for process in processes if process]
 
     return call_in_worker(read_all)

@@ -13,6 +13,7 @@ import click
 
 from fivespot.adapters.node.files import read_file, replace_file
 from fivespot.adapters.node.host import host_identity
+from fivespot.adapters.node.loan_file import LoanFile
 from fivespot.adapters.node.processor_time import processor_times
 from fivespot.adapters.node.service import own_unit_text
 from fivespot.adapters.node.state_files import DAMAGE_LOG
@@ -204,11 +205,14 @@ def _file_to_watch(while_exists: str | None, telemetry: Telemetry) -> str:
 def _state_files(
     options: Options, list_copy: Path, socket: Path, telemetry: Telemetry, *, has_socket: bool
 ) -> StateFiles:
-    """Only the agent that has opened `socket` uses the waiting file, so that two agents never share it."""
+    """Only the agent that has opened `socket` uses the files beside it, so that no two agents share them."""
+    if not has_socket:
+        return StateFiles(list_copy, None, None, telemetry)
+    boot_id = host_identity().boot_id
     waiting_path = socket.with_suffix(".waiting")
-    boot_and_node = f"{host_identity().boot_id} {options.client().name}"
+    boot_and_node = f"{boot_id} {options.client().name}"
     waiting_file = WaitingFile(waiting_path, scope=boot_and_node)  # void after a reboot, or for another Node
-    return StateFiles(list_copy, waiting_file if has_socket else None, telemetry)
+    return StateFiles(list_copy, waiting_file, LoanFile(socket.with_suffix(".loan"), boot_id), telemetry)
 
 
 def _copy_from_cluster(options: Options, telemetry: Telemetry) -> None:

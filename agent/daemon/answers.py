@@ -23,7 +23,8 @@ from fivespot.core.agent.owner.by_hand import CommandReply
 from fivespot.core.agent.owner.keeping import CANCELLED_KEEP_END, why_not_until
 from fivespot.core.agent.owner.status import Loan
 from fivespot.core.agent.rules.keeps import owner_keep_end
-from fivespot.core.agent.view import loan_of, status_of
+from fivespot.core.agent.rules.last_loan import has_loan_ended
+from fivespot.core.agent.view import commands_to_end_pods, loan_of, status_of
 from fivespot.core.times.instant import LAST_SECOND, from_unix_seconds
 
 STATUS: Final = b"status"
@@ -78,12 +79,14 @@ class Answers:
 
     def _with_commands_to_end_pods(self, answer: CommandReply, loan: Loan) -> CommandReply:
         """The commands come last, because a script may read the lines of `answer` by position."""
-        if not loan.is_unanswered_too_long:
+        state = self._store.state
+        if not (loan.is_unanswered_too_long or has_loan_ended(state)):
             return answer
         from fivespot.adapters.node import kubelet  # noqa: PLC0415 - saves memory in `run`
-        from fivespot.core.agent.owner.ending_pods import ending_lines  # noqa: PLC0415
 
-        commands = ending_lines(kubelet.host_processes(self._procfs), kubelet.enabled_service())
+        commands = commands_to_end_pods(
+            state, kubelet.host_processes(self._procfs), kubelet.enabled_service()
+        )
         return CommandReply(answer.ok, [*answer.lines, *commands])
 
     def _answer_as_json(self, question: bytes, caller: Caller) -> bytes:

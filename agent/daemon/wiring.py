@@ -91,6 +91,7 @@ class Daemon:
             listed=read_copy(around.files.list_copy) if list_file is None else list_file.load(),
             waiting=around.files.read_matches(),
             keep=None if settings.dry_run else around.files.read_keep(),
+            loan=around.files.read_loan(),
         )
         self.store = StateStore(initial.state, self._enqueue, around.clocks)
         send = self.store.send

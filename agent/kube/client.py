@@ -51,6 +51,8 @@ class ApiClient:
         self._find_access = access
         self._seconds = seconds
         self._access: Access | None = None
+        self.kubeconfig = ""
+        """Where the credentials of the last request came from."""
         self._fallback = ""
         """The kubeconfig to try first, and only once, after a server has not answered."""
         self._connection: _Connection | None = None
@@ -75,6 +77,7 @@ class ApiClient:
             NoAccess: there are no credentials.
         """
         access = self._current_access()
+        self.kubeconfig = access.context.origin
         keep_connection = False
         try:
             connection = self._connection or _Connection(access, self._seconds)

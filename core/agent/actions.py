@@ -8,6 +8,7 @@ from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner.delivery import Match
 from fivespot.core.agent.owner.keeping import Keep
+from fivespot.core.agent.owner.seen_loan import SeenLoan
 from fivespot.core.protocol.heartbeat import Heartbeat
 
 # Calls of the API server. Each ends in `NodeRead`, `NodeMissing` or `CallFailed`.
@@ -122,7 +123,14 @@ class StoreList:
     text: str
 
 
-FileWrite = StoreMatches | StoreKeep | StoreList
+@attrs.frozen
+class StoreLoan:
+    """Store the last loan for the next agent of this boot."""
+
+    loan: SeenLoan
+
+
+FileWrite = StoreMatches | StoreKeep | StoreList | StoreLoan
 
 
 @attrs.frozen

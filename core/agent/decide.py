@@ -12,11 +12,13 @@ from fivespot.core.agent.actions import Action, SetProblem, StoreKeep, StoreMatc
 from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.owner.delivery import Match
 from fivespot.core.agent.owner.keeping import Keep
+from fivespot.core.agent.owner.seen_loan import SeenLoan
 from fivespot.core.agent.rules import (
     heartbeats,
     host_stop,
     joins,
     keeps,
+    last_loan,
     lifetime,
     node_sync,
     requests,
@@ -62,6 +64,7 @@ _HANDLERS: Final[Mapping[type, tuple[Callable[[AgentState, Any, Clocks], StepRes
     events.NodeRead: (
         node_sync.remember_node,
         joins.on_node_read,
+        last_loan.on_node_read,
         scans.on_node_read,
         requests.on_node_read,
         sleep_lock.on_node_read,
@@ -86,6 +89,7 @@ def start(
     listed: AgentConfig | str,
     waiting: tuple[Match, ...] = (),
     keep: Keep | None = None,
+    loan: SeenLoan | None = None,
 ) -> StepResult:
     """Return the state of an agent that starts. Its work begins with the first event.
 
@@ -97,6 +101,7 @@ def start(
             the list from its Node instead, it is the text that the action `StoreList` has last saved.
         waiting: the program matches that have not reached the Node yet, as `StoreMatches` has saved them.
         keep: the owner's last `request --until`, as `StoreKeep` has saved it.
+        loan: the last loan of this boot, as `StoreLoan` has saved it.
     """
     not_read_yet = f"Node {node_name} has not been read yet"
     actions: list[Action] = [] if settings.dry_run else [SetProblem("node", not_read_yet, "info")]
@@ -113,6 +118,7 @@ def start(
         known_node=KnownNode(name=node_name, error=not_read_yet),
         requests=Requests(waiting_matches=waiting, match_for_status=waiting[0] if waiting else None),
         keep_state=Keeping(keep=keep, has_plain_node=keep_was_written_to_node),
+        last_loan=loan,
         scans=first_scans,
         host_watch=Watch(progress_at=clocks.awake_seconds),
     )

@@ -157,7 +157,8 @@ class KeepRequested:
     asker: Asker
 
 
-# The results of `NodeCall`. `name` is the Node's: it may change with the credentials.
+# The results of `NodeCall`. `name` is the Node's: it may change with the credentials, which come from
+# `kubeconfig`.
 
 
 @attrs.frozen
@@ -166,6 +167,7 @@ class NodeRead:
 
     name: str
     node: NodeState
+    kubeconfig: str = ""
 
 
 @attrs.frozen
@@ -174,6 +176,7 @@ class NodeMissing:
 
     name: str
     why_not_joined: str = ""
+    kubeconfig: str = ""
 
 
 class CallFailure(Enum):

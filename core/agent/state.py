@@ -18,6 +18,7 @@ from fivespot.core.agent.owner.keeping import Keep
 from fivespot.core.agent.owner.load import ProcessorUsage
 from fivespot.core.agent.owner.power import Lid
 from fivespot.core.agent.owner.presence import Presence
+from fivespot.core.agent.owner.seen_loan import SeenLoan
 from fivespot.core.agent.owner.sleep import Sleep
 from fivespot.core.agent.owner.waking import SuspendAlarm
 from fivespot.core.protocol.heartbeat import Heartbeat
@@ -75,6 +76,7 @@ class KnownNode:
 
     Attributes:
         node: the Node at its last read; None if there is none, or if it has not been read.
+        kubeconfig: where the credentials for that read came from.
         identity_problem: why it is not the Node of this host; empty if it is.
         why_no_node: why there is no Node; empty if there is one, or if that is unknown.
         is_deleted: whether the cluster itself has said that there is none.
@@ -84,6 +86,7 @@ class KnownNode:
 
     name: str
     node: NodeState | None = None
+    kubeconfig: str = ""
     identity_problem: str = ""
     why_no_node: str = ""
     is_deleted: bool = False
@@ -346,6 +349,7 @@ class AgentState:
     known_node: KnownNode
     sync: Sync = Sync()
     join: Join = Join()
+    last_loan: SeenLoan | None = None
     requests: Requests = Requests()
     keep_state: Keeping = Keeping()
     scans: Scans = Scans()

@@ -1,18 +1,22 @@
 """The agent's state as its owner sees it. `owner/status.py` and `owner/by_hand.py` have the messages."""
 
 import math
+from collections.abc import Sequence
 from datetime import datetime
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 import attrs
 
 from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner.status import Loan, status_lines
 from fivespot.core.agent.owner.waking import loan_alarms
-from fivespot.core.agent.rules import keeps, wake_timer, watch
+from fivespot.core.agent.rules import keeps, last_loan, wake_timer, watch
 from fivespot.core.agent.rules.scans import list_source
 from fivespot.core.agent.rules.triggers import trigger_states
 from fivespot.core.agent.state import AgentState, Clocks
+
+if TYPE_CHECKING:
+    from fivespot.core.agent.owner.ending_pods import HostProcess
 
 _JUST_NOW: Final = 3.0
 """Seconds before a user's command. A request that was written since then counts as that command's."""
@@ -85,6 +89,23 @@ def status_of(state: AgentState, clocks: Clocks, loan: Loan) -> list[str]:
         details=[each.detail for each in triggers.values() if each.detail],
     )
     return list(lines)
+
+
+def commands_to_end_pods(
+    state: AgentState, processes: Sequence["HostProcess"], enabled_service: str
+) -> list[str]:
+    """Return the lines for an owner whose loan has ended, or whose request is unanswered; none in doubt."""
+    from fivespot.core.agent.owner import ending_pods  # noqa: PLC0415 - saves memory in `run`
+
+    loan = state.last_loan
+    if loan is None:
+        node = state.known_node.node
+        may_be_owners_cluster = node is not None and not (node.managed or node.is_plain or node.claimed)
+        return [] if may_be_owners_cluster else ending_pods.ending_lines(processes, enabled_service)
+    if last_loan.has_loan_ended(state):
+        is_deleted = last_loan.is_node_of_loan_deleted(state)
+        return ending_pods.leftover_lines(processes, loan.service, has_credentials=is_deleted)
+    return ending_pods.ending_lines(processes, enabled_service, loan.service)
 
 
 def _shown_node(state: AgentState) -> NodeState | None:

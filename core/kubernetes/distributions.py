@@ -6,6 +6,7 @@ agent imports this module, so it imports nothing.
 
 from typing import Final, NamedTuple
 
+K0S_SERVICE: Final = "k0sworker.service"
 _ROLE: Final = "node-role.kubernetes.io"
 _USUAL_LABELS: Final = (f"{_ROLE}/control-plane", f"{_ROLE}/master")
 
@@ -37,7 +38,7 @@ DISTRIBUTIONS: Final = (
     Distribution(
         name="k0s",
         kubelet_kubeconfig="/var/lib/k0s/kubelet.conf",
-        service="k0sworker.service",
+        service=K0S_SERVICE,
         admin_kubeconfig="/var/lib/k0s/pki/admin.conf",
     ),
     Distribution(

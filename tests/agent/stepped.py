@@ -11,6 +11,7 @@ from pathlib import Path
 from types import SimpleNamespace
 
 from fivespot.adapters.node.detector import Choice
+from fivespot.adapters.node.loan_file import LoanFile
 from fivespot.adapters.node.local_socket import Caller
 from fivespot.adapters.node.processor_time import processor_times
 from fivespot.adapters.node.procfs import Procfs
@@ -57,7 +58,7 @@ class SteppedAgent:
     """An agent whose processes, control groups, kubeconfig and state are in a folder.
 
     A second one in the same folder is the agent after a restart. `listed` is the text of its own list; with
-    None, it follows its Node.
+    None, it follows its Node. `places` replace the usual paths of the kubelets' kubeconfigs.
     """
 
     def __init__(
@@ -66,9 +67,13 @@ class SteppedAgent:
         clock: HostClocks | None = None,
         listed: str | None = STEAM,
         choice: Choice = Choice.POLL,
+        *,
+        boot_id: str = "this boot",
+        places: tuple[str, ...] = (),
         **settings,
     ) -> None:
         self.folder = folder
+        self._access = functools.partial(find_access, None if places else str(folder / "kubeconfig"), places)
         self.clock = clock or HostClocks()
         self.log = io.StringIO()
         self.telemetry = Telemetry(as_json=False, stream=self.log)
@@ -92,7 +97,10 @@ class SteppedAgent:
             choice=choice,
             processor_times=lambda: processor_times("user.slice", folder / "cgroups"),
             files=StateFiles(
-                folder / "state/reclaim.toml", WaitingFile(folder / "agent.waiting", "here"), self.telemetry
+                folder / "state/reclaim.toml",
+                WaitingFile(folder / "agent.waiting", "here"),
+                LoanFile(folder / "agent.loan", boot_id),
+                self.telemetry,
             ),
             owner_first_dir=folder / "owner-first",
             own_pods=folder / "own-pods.json",
@@ -218,7 +226,5 @@ class SteppedAgent:
         )
 
     def _new_client(self) -> NodeClient:
-        self._clients.append(
-            NodeClient("desk-7", functools.partial(find_access, str(self.folder / "kubeconfig")))
-        )
+        self._clients.append(NodeClient("desk-7", self._access))
         return self._clients[-1]

@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from fivespot.adapters.node.loan_file import LoanFile
 from fivespot.adapters.node.memory import MemoryLimits
 from fivespot.adapters.node.originals import Originals
 from fivespot.adapters.node.shared_state import read_own_pods, read_shortage
@@ -52,6 +53,7 @@ DAMAGES: dict[str, Callable[[Path], object]] = {
 }
 READERS: dict[str, Callable[[Path], object]] = {
     "agent.waiting": lambda it: WaitingFile(it, "here").read(),
+    "agent.loan": lambda it: LoanFile(it, "here").read(),
     "kept-until": lambda it: read_keep(it.parent),
     "kept-until.json": lambda it: read_keep(it.parent),
     "reclaim.toml": read_copy,

@@ -5,12 +5,14 @@ from typing import Final
 
 import attrs
 
+from fivespot.adapters.node.loan_file import LoanFile
 from fivespot.adapters.node.state_files import write_state
 from fivespot.adapters.node.waiting import WaitingFile, read_keep, write_keep
 from fivespot.agent.telemetry import Telemetry
-from fivespot.core.agent.actions import FileWrite, StoreKeep, StoreList, StoreMatches
+from fivespot.core.agent.actions import FileWrite, StoreKeep, StoreList, StoreLoan, StoreMatches
 from fivespot.core.agent.owner.delivery import Match
 from fivespot.core.agent.owner.keeping import Keep
+from fivespot.core.agent.owner.seen_loan import SeenLoan
 
 _KEEP_AT_RISK: Final = "a restart of the agent may lose a `request --until`"
 
@@ -21,16 +23,22 @@ class StateFiles:
 
     Attributes:
         list_copy: the copy of the Node's list. The keep is stored beside it.
-        waiting: the file of the waiting matches; None if this agent may not use it.
+        waiting, loan: the files of the waiting matches and of the last loan; None if this agent may not use
+            them.
     """
 
     list_copy: Path
     waiting: WaitingFile | None
+    loan: LoanFile | None
     _telemetry: Telemetry
 
     def read_matches(self) -> tuple[Match, ...]:
         """Return the matches that the agent had not delivered before its restart."""
         return () if self.waiting is None else self.waiting.read()
+
+    def read_loan(self) -> SeenLoan | None:
+        """Return the last loan that an agent has seen in this boot; None without one."""
+        return None if self.loan is None else self.loan.read()
 
     def read_keep(self) -> Keep | None:
         """Return the keep that the agent has stored before its restart; None without one."""
@@ -49,6 +57,17 @@ class StateFiles:
                 self._store_keep(write.keep)
             case StoreList():
                 self._store_list(write.text)
+            case StoreLoan():
+                self._store_loan(write.loan)
+
+    def _store_loan(self, loan: SeenLoan) -> None:
+        if self.loan is None:
+            return
+        try:
+            self.loan.write(loan)
+        except OSError as error:
+            why = f"{self.loan.path}: {error.strerror}"
+            self._telemetry.log("warning", f"after a restart, the agent would not know of this loan: {why}")
 
     def _store_matches(self, matches: tuple[Match, ...]) -> None:
         if self.waiting is None:

@@ -20,9 +20,9 @@ def call_node(client: "ReclaimRequester", call: NodeCall) -> NodeRead | NodeMiss
         return NodeMissing(client.name, why_not_joined=str(error))
     except (ApiError, NoAccess) as error:
         if isinstance(error, NotFound) and not error.kind_not_served:
-            return NodeMissing(client.name)
+            return NodeMissing(client.name, kubeconfig=client.kubeconfig)
         return CallFailed(client.name, _failure_of(error), str(error))
-    return NodeRead(client.name, node)
+    return NodeRead(client.name, node, client.kubeconfig)
 
 
 def _send(client: "ReclaimRequester", call: NodeCall) -> NodeState:

@@ -1,19 +1,24 @@
-"""The commands with which an owner ends the pods if no controller answers. The agent only prints them.
+"""The commands with which an owner ends the pods if no controller answers, or if a reset has left them.
 
-They follow from the control groups of the host's processes. A name goes into a command only if it has no
-character that a shell would interpret.
+The agent only prints them. They follow from the control groups of the host's processes. A name goes into a
+command only if it has no character that a shell would interpret.
 """
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from typing import Final, NamedTuple
 
 from fivespot.core.agent.matching.process import is_pod_cgroup
 
 _SERVICE: Final = re.compile(r"(?:/[\w.-]+\.slice)+/(\w[\w.-]*\.service)(?:/.*)?", re.ASCII)
-_KUBELET_UNIT_PREFIXES: Final = ("kubelet", "k0s", "k3s", "rke2", "snap.microk8s.")
+_MICROK8S: Final = "snap.microk8s."
+_KUBELET_UNIT_PREFIXES: Final = ("kubelet", "k0s", "k3s", "rke2", _MICROK8S)
 """How the name of a kubelet's unit begins. k0s can put its kubelet into the unit of Docker's containerd."""
 _PODS_GROUP: Final = re.compile(r"(?:/\w[\w.-]*)*?/(?:\w[\w.-]*-)?kubepods(?:\.slice)?(?=/)", re.ASCII)
+_POD_GROUP: Final = re.compile(
+    _PODS_GROUP.pattern + r"(?:/\w[\w.-]*)??/(?:\w[\w.-]*-)?pod[0-9a-f_-]{32,36}(?:\.slice)?(?=/)", re.ASCII
+)
+"""The group of one pod. That of a QoS class may be above it."""
 _MOUNT: Final = "/sys/fs/cgroup"
 
 
@@ -22,6 +27,8 @@ class HostProcess(NamedTuple):
 
     cgroup: bytes
     is_kubelet: bool = False
+    pid: int = 0
+    parent_pid: int = 0
 
 
 class _Group(NamedTuple):
@@ -39,13 +46,14 @@ class _Group(NamedTuple):
         return self.path.count("/") == 1
 
 
-def ending_lines(processes: Sequence[HostProcess], enabled_service: str) -> list[str]:
+def ending_lines(processes: Sequence[HostProcess], enabled_service: str, loan_service: str = "") -> list[str]:
     """Return the lines with the commands that end the pods and that undo this; none if they are in doubt.
 
     The commands name the systemd unit of the running kubelet. If no kubelet runs in a unit of its own, they
     name `enabled_service`: the kubelet's unit that starts at a boot, or empty if there is none.
+    `loan_service` is the usual unit of the distribution to which the host is lent; empty if that is unknown.
     """
-    running_services = set(_services_with_kubelets(processes))
+    running_services = {_service_of(process) for process in processes if process.is_kubelet} - {""}
     # A kubelet can also run inside another program's unit, such as containerd's, which must not be stopped.
     kubelet_services = {service for service in running_services if service.startswith(_KUBELET_UNIT_PREFIXES)}
     pod_cgroups = _cgroups_of_pods(processes)
@@ -54,10 +62,11 @@ def ending_lines(processes: Sequence[HostProcess], enabled_service: str) -> list
     if len(kubelet_services) > 1 or len(pod_cgroups) > 1:
         return []
     service = kubelet_services.pop() if kubelet_services else enabled_service
-    if not service:
+    is_of_loan = not loan_service or _distribution_of(service) == _distribution_of(loan_service)
+    if not service or not is_of_loan or _runs_other_kubernetes(processes, service):
         return []
     if pod_cgroups:
-        return _stop_lines(service, pod_cgroups)
+        return [*_stop_lines(service, pod_cgroups), *_undo_lines(service)]
     # Any pod that runs now is in a cgroup that may be the owner's, so no kill command is offered for it.
     has_pods = any(is_pod_cgroup(process.cgroup) for process in processes)
     if not running_services:
@@ -65,15 +74,39 @@ def ending_lines(processes: Sequence[HostProcess], enabled_service: str) -> list
         return [f"{service} {state}", *_undo_lines(service)]
     if has_pods:
         return []  # stopping only the kubelet would end no pod
-    return _stop_lines(service, pod_cgroups=())
+    return [*_stop_lines(service, pod_cgroups=()), *_undo_lines(service)]
+
+
+def leftover_lines(processes: Sequence[HostProcess], service: str, *, has_credentials: bool) -> list[str]:
+    """Return the lines with the commands that end the pods of an ended loan; none if no pod is surely one.
+
+    The owner's k3s or MicroK8s uses the same `kubepods` group, so the command names each pod. A pod is the
+    loan's if its parent is in the unit `service`: a container's shim stays there when the unit is stopped.
+
+    `has_credentials` says that the loan's kubeconfig is still there. Without it, a kubelet of that unit
+    belongs to another cluster.
+    """
+    pids_of_service = {process.pid for process in processes if service and _service_of(process) == service}
+    children = [process for process in processes if process.parent_pid in pids_of_service]
+    runs_kubelet = any(
+        process.is_kubelet and not pids_of_service.isdisjoint((process.pid, process.parent_pid))
+        for process in processes
+    )
+    pods = sorted({pod for process in children if (pod := _pod_of(process))})
+    if not pods or (runs_kubelet and not has_credentials):
+        return []
+    return [
+        "The last loan has ended, but other people's work is left from it.",
+        *_stop_lines(service, pods),
+        "Tell your IT department that this machine was not reset.",
+    ]
 
 
 def _stop_lines(service: str, pod_cgroups: Sequence[_Group]) -> list[str]:
     return [
         "If the other people's work goes on, end it like this. Your own programs and containers stay:",
         f"  sudo systemctl stop {service}",
-        *(f"  {_kill_command(group)}" for group in pod_cgroups),
-        *_undo_lines(service),
+        *([f"  {_kill_command(pod_cgroups)}"] if pod_cgroups else []),
     ]
 
 
@@ -84,25 +117,41 @@ def _undo_lines(service: str) -> list[str]:
     ]
 
 
-def _kill_command(group: _Group) -> str:
-    if group.path.endswith(".slice"):
-        return f"sudo systemctl kill --signal=KILL {group.path.rpartition('/')[2]}"
-    # The group is no systemd slice, so list the PIDs in it and in all groups below it.
-    return f"grep -rh --include=cgroup.procs . {group.mount}{group.path} | xargs sudo kill -KILL"
+def _kill_command(groups: Sequence[_Group]) -> str:
+    if all(group.path.endswith(".slice") for group in groups):
+        slices = " ".join(group.path.rpartition("/")[2] for group in groups)
+        return f"sudo systemctl kill --signal=KILL {slices}"
+    # They are no systemd slices, so list the PIDs in them and in all groups below them.
+    folders = " ".join(f"{group.mount}{group.path}" for group in groups)
+    return f"grep -rh --include=cgroup.procs . {folders} | xargs sudo kill -KILL"
 
 
-def _services_with_kubelets(processes: Sequence[HostProcess]) -> Iterator[str]:
-    """Yield the systemd unit of each kubelet. Skip a kubelet in a container, as with kind or k3d."""
-    for process in processes:
-        if not process.is_kubelet:
-            continue
-        paths = _paths_by_controller(process.cgroup)
-        path = paths.get("name=systemd", "/")  # cgroup v1
-        if path == "/":
-            path = paths.get("", "")  # cgroup v2
-        service = _SERVICE.fullmatch(path)
-        if service:
-            yield service[1]
+def _service_of(process: HostProcess) -> str:
+    """Return the process's systemd unit; empty without one, or in a container, as with kind or k3d."""
+    paths = _paths_by_controller(process.cgroup)
+    path = paths.get("name=systemd", "/")  # cgroup v1
+    if path == "/":
+        path = paths.get("", "")  # cgroup v2
+    service = _SERVICE.fullmatch(path)
+    return service[1] if service else ""
+
+
+def _distribution_of(service: str) -> str:
+    return next((prefix for prefix in _KUBELET_UNIT_PREFIXES if service.startswith(prefix)), "")
+
+
+def _runs_other_kubernetes(processes: Sequence[HostProcess], service: str) -> bool:
+    """A server of k3s has no process with a kubelet's name, and a stopped one has only its shims."""
+    own_units = _MICROK8S if service.startswith(_MICROK8S) else service  # MicroK8s has several
+    return any(
+        _distribution_of(unit) and not unit.startswith(own_units) for unit in map(_service_of, processes)
+    )
+
+
+def _pod_of(process: HostProcess) -> _Group | None:
+    group = _group_of(process.cgroup)
+    pod = _POD_GROUP.match(group.path)
+    return _Group(group.mount, pod.group()) if pod else None
 
 
 def _cgroups_of_pods(processes: Sequence[HostProcess]) -> list[_Group]:

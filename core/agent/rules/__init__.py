@@ -9,6 +9,7 @@
 | `keeps`      | until when does the owner keep the host?                          |
 | `heartbeats` | when does the Node get a heartbeat, and what does that say?       |
 | `joins`      | is the host joining its cluster?                                  |
+| `last_loan`  | which loan may have left pods behind?                             |
 | `node_sync`  | which call of the API server comes next, and when?                |
 | `sleep_lock` | may the host sleep?                                               |
 | `wake_timer` | when does it wake?                                                |

@@ -74,7 +74,11 @@ def remember_node(state: AgentState, event: NodeRead, _clocks: Clocks) -> StepRe
     host = state.settings.expected_identity
     mismatch = "" if host is None else identity_problem(event.name, host, event.node.identity)
     known = KnownNode(
-        name=event.name, node=event.node, identity_problem=mismatch, error=state.known_node.error
+        name=event.name,
+        node=event.node,
+        kubeconfig=event.kubeconfig,
+        identity_problem=mismatch,
+        error=state.known_node.error,
     )
     return StepResult(evolve(state, known_node=known))
 
@@ -143,7 +147,11 @@ def on_node_missing(state: AgentState, event: NodeMissing, clocks: Clocks) -> St
     state = evolve(
         requests.without_handled_matches(state),
         known_node=KnownNode(
-            name=event.name, why_no_node=why, is_deleted=is_deleted, lacks_credentials=not is_host_in_cluster
+            name=event.name,
+            kubeconfig=event.kubeconfig,
+            why_no_node=why,
+            is_deleted=is_deleted,
+            lacks_credentials=not is_host_in_cluster,
         ),
         sync=evolve(state.sync, fresh_as_of=state.sync.begun_at),
     )
@@ -156,7 +164,8 @@ def _usual_cause_of_no_node(state: AgentState, event: NodeMissing, clocks: Clock
         return event.why_not_joined
     if joins.is_joining(state, clocks):
         return f"there is no Node {event.name} yet; the host is joining its cluster"
-    if state.join.node_uid and not state.join.attempts:
+    was_lent = state.last_loan is not None and state.last_loan.node_name == event.name
+    if was_lent or (state.join.node_uid and not state.join.attempts):
         return f"there is no Node {event.name} any more"
     return ""
 

@@ -60,6 +60,7 @@ class _Client(NodeClient):
 
     def __init__(self, cluster: Cluster, link: Link, host_time: datetime) -> None:
         self.name = cluster.name
+        self.kubeconfig = ""
         self.received: Object | None = None
         self._cluster = cluster
         self._link = link

@@ -3,7 +3,7 @@
 import attrs
 import pytest
 
-from fivespot.core.agent.owner.ending_pods import HostProcess, ending_lines
+from fivespot.core.agent.owner.ending_pods import HostProcess, ending_lines, leftover_lines
 from tests.core.agent.corpus import CGROUPFS_POD, CONTAINER, DOCKER, POD_UID, PODMAN, SESSION, SYSTEMD_POD
 from tests.core.agent.owner.test_presence import CLOSED
 from tests.core.agent.owner.test_status import BUSY, JOINED, LENT, loan, requested
@@ -95,6 +95,79 @@ def test_stopped_kubelet_leaves_the_remaining_commands():
 )
 def test_no_command_is_guessed(processes):
     assert ending_lines(processes, "") == []
+
+
+K0S = "k0sworker.service"
+OWN_POD = f"pod{'1' * 32}/{CONTAINER}"
+OWN_CLUSTERS = {
+    "k3s": ("/system.slice/k3s.service", f"/kubepods/{OWN_POD}"),
+    "k3s with systemd": (
+        "/system.slice/k3s.service",
+        f"/kubepods.slice/kubepods-pod{'1' * 32}.slice/c.scope",
+    ),
+    "MicroK8s": ("/system.slice/snap.microk8s.daemon-containerd.service", f"/kubepods/burstable/{OWN_POD}"),
+    "k0s": ("/system.slice/k0scontroller.service", f"/kubepods/{OWN_POD}"),
+    "kind": (
+        f"{KIND}/system.slice/containerd.service",
+        f"{KIND}/kubelet.slice/kubelet-kubepods.slice/{OWN_POD}",
+    ),
+    "k3d": (f"/docker/{CONTAINER}/k3s", f"/docker/{CONTAINER}/kubepods/{OWN_POD}"),
+    "k0s in Docker": (f"{KIND}/system.slice/{K0S}", f"{KIND}/kubepods/{OWN_POD}"),
+}
+"""The groups of a shim and of its container."""
+
+
+def container(shim: str, group: str, pid: int = 20) -> list[HostProcess]:
+    return [inside(shim)._replace(pid=pid), inside(group)._replace(pid=pid + 1, parent_pid=pid)]
+
+
+LEFT = container(f"/system.slice/{K0S}", f"/kubepods/burstable/{POD}", 10)
+
+
+def for_leftovers(*processes: HostProcess, service: str = K0S, has_credentials: bool = True) -> list[str]:
+    lines = leftover_lines(processes, service, has_credentials=has_credentials)
+    return [line.strip() for line in lines if line.startswith("  ")]
+
+
+@pytest.mark.parametrize("cluster", OWN_CLUSTERS)
+def test_only_the_pods_of_the_loan_are_leftovers(cluster):
+    own = [*OWNERS, *container(*OWN_CLUSTERS[cluster])]
+    assert for_leftovers(*own) == for_leftovers(*own, *LEFT, service="") == []
+    assert for_leftovers(*own, *LEFT) == [
+        f"sudo systemctl stop {K0S}",
+        kill_in(f"kubepods/burstable/pod{POD_UID}"),
+    ]
+
+
+def test_leftover_slices_are_killed_by_name():
+    name = f"kubepods-burstable-pod{POD_UID.replace('-', '_')}.slice"
+    left = container(f"/system.slice/{K0S}", f"/kubepods.slice/kubepods-burstable.slice/{name}/c.scope")
+    assert for_leftovers(*left)[1] == f"sudo systemctl kill --signal=KILL {name}"
+
+
+@pytest.mark.parametrize(
+    "group", [f"/$(reboot)/kubepods/{POD}", f"/kubepods/*/{POD}", "/kubepods/burstable/x"]
+)
+def test_strange_group_is_no_leftover(group):
+    assert for_leftovers(*container(f"/system.slice/{K0S}", group)) == []
+
+
+def test_kubelet_without_the_loans_kubeconfig_is_spared():
+    kubelet = inside("/system.slice/containerd.service", is_kubelet=True)._replace(parent_pid=10)
+    assert for_leftovers(*LEFT, kubelet) == for_leftovers(*LEFT, has_credentials=False) != []
+    assert for_leftovers(*LEFT, kubelet, has_credentials=False) == []
+
+
+@pytest.mark.parametrize("cluster", ["k3s", "MicroK8s", "k0s"])
+def test_group_shared_with_the_owner_is_never_killed(cluster):
+    assert kill_in("kubepods") in commands(*LEFT, enabled=K0S)
+    assert commands(*LEFT, *container(*OWN_CLUSTERS[cluster]), enabled=K0S) == []
+
+
+def test_microk8s_is_stopped_only_if_it_has_the_loan():
+    unit = "snap.microk8s.daemon-kubelite.service"
+    processes = [inside(f"/system.slice/{unit}", is_kubelet=True), *container(*OWN_CLUSTERS["MicroK8s"])]
+    assert [bool(ending_lines(processes, "", it)) for it in (unit, K0S)] == [True, False]
 
 
 @pytest.mark.parametrize(
