@@ -41,7 +41,8 @@ def kind_of_user(user: DependentView) -> str:
 def other_installer_name(context: CapiContext) -> str:
     """Return the name of another object that has installed the host of our RemoteMachine; else empty.
 
-    We must not reset that host: it would stop the other object's kubelet.
+    We must not reset that host: it would stop the other object's kubelet. A Node that names our machine does
+    not prove that the kubelet is ours: it may be left from a missed reset, or be on another host.
     """
     ours = value_of(context.infrastructure)
     if ours is None or ours.kind != K0SMOTRON_KIND:
@@ -50,8 +51,6 @@ def other_installer_name(context: CapiContext) -> str:
         return ""  # our own object has installed the host
     if recorded_name := ours.metadata.annotations.get(HOST_IN_USE):
         return recorded_name  # an earlier reconcile has found that object
-    if context.joined_node is not None:
-        return ""  # the kubelet on the host is ours, because our Node has joined; a reset must stop it
     installers = (other for other in _other_objects_with_host(context, ours.host) if other.done)
     return next((installer.metadata.name for installer in installers), "")
 

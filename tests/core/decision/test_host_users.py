@@ -90,6 +90,12 @@ def test_address_is_removed_before_each_deletion(change):
     )
 
 
+@pytest.mark.parametrize("is_up", [True, False])
+def test_stray_node_does_not_let_us_reset_the_host(is_up):
+    obs = _failing(found=node(provider_id="", ready=is_up, reachable=is_up))
+    assert kinds(look(at_rest(told(obs, killSwitch=True))))[0] == "ForgetHost"
+
+
 def _elsewhere():
     spec = machine().spec.infrastructure_spec
     return {"apiVersion": spec.api_version, "kind": spec.kind, "spec": {"address": "192.0.2.99"}}
@@ -97,8 +103,8 @@ def _elsewhere():
 
 @pytest.mark.parametrize(
     "obs",
-    [_failing(done=True), _failing(found=node(provider_id="")), _failing(_users(done=False))],
-    ids=["ours is installed", "ours has a Node", "theirs is not installed"],
+    [_failing(done=True), _failing(Present(()), found=node(provider_id="")), _failing(_users(done=False))],
+    ids=["ours is installed", "our join has failed", "theirs is not installed"],
 )
 def test_our_own_host_keeps_its_reset(obs):
     made = look(at_rest(told(obs, killSwitch=True)))
