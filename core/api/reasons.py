@@ -107,7 +107,7 @@ HOST_UNIQUE: Final = _type("HostUnique",
 SPEC_ACCEPTED: Final = _type("SpecAccepted",
     "whether the API server accepts the three objects of the machine in a strict dry run")
 HOST_RESET: Final = _type("HostReset",
-    "False after the removal of a host that could not be reached, until it joins again")
+    "False if a removed host could not be reached, or has kept its kubelet, until it joins again")
 PROGRESSING: Final = _type("Progressing",
     "only during a wait: True for its first ten minutes, then False with the cause and a command")
 RETURNED_ON_TIME: Final = _type("ReturnedOnTime",
@@ -206,7 +206,7 @@ DRY_RUN_UNANSWERED: Final = _reason("DryRunUnanswered", _WARNING,
     "do the webhooks of Cluster API and its providers run?")
 JOIN_RETRIED: Final = _reason("JoinRetried", _WARNING,
     "only in `status` and `doctor`: the host has failed to join, and its Machine was replaced",
-    "check that the host is switched on, and accepts the SSH key")
+    "the host may be off, refuse the SSH key, or have missed its last reset; k0smotron's log shows which")
 MACHINE_MISSING: Final = _reason("MachineMissing", _WARNING,
     "the Machine was deleted, but not by 5-Spot; it is created again", "the audit log names the user")
 MACHINE_UNHEALTHY: Final = _reason("MachineUnhealthy", _WARNING,
@@ -220,6 +220,9 @@ NODE_DRAIN_TIMED_OUT: Final = _reason("NodeDrainTimedOut", _WARNING,
 HOST_UNREACHABLE: Final = _reason("HostUnreachable", _WARNING,
     "the host did not answer when its Machine was deleted, so it has probably missed its reset",
     "leave the host switched on until its window ends")
+NODE_REGISTERED_AGAIN: Final = _reason("NodeRegisteredAgain", _WARNING,
+    "the host has registered a new Node after its infrastructure object was gone, so its reset has failed",
+    "look for the cause in the log of the infrastructure provider, such as k0smotron")
 NODE_RETURNED: Final = _reason("NodeReturned", _WARNING,
     "a Node came back without its Machine; if it is provably ours, it is cordoned, drained and deleted",
     "if the Node stays and is not in use, delete it")
@@ -346,7 +349,8 @@ KUBECONFIG_REJECTED: Final = _reason("KubeconfigRejected", _FAILURE,
     "correct the kubeconfig in the Secret")
 MACHINE_CREATION_FAILED: Final = _reason("MachineCreationFailed", _FAILURE,
     "an object could not be created, or its provider reports a failure",
-    "correct the cause that the message quotes")
+    "correct the cause that the message quotes; if a command has failed on the host, "
+    "look for a missed reset in k0smotron's log")
 MACHINE_DELETION_FAILED: Final = _reason("MachineDeletionFailed", _FAILURE, "an object could not be deleted",
     "correct the cause that the message quotes")
 NODE_DRAIN_FAILED: Final = _reason("NodeDrainFailed", _FAILURE,

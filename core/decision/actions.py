@@ -400,6 +400,8 @@ class Decision:
         late_at: when the host will be overdue for its return, if nothing changes; None for never.
         check_spec: whether to make a dry run of the spec when no other work waits, and then decide again.
         due_record: the `status.record` to write when no other work waits, although `status` is unchanged.
+        stops_pods: whether the kubelet's time to end deleted pods runs, or is up. `Observation.stopping_for`
+            counts from the first such decision.
     """
 
     status: ScheduledMachineStatus
@@ -411,6 +413,7 @@ class Decision:
     late_at: datetime | None = None
     check_spec: bool = False
     due_record: MachineRecord | None = None
+    stops_pods: bool = False
 
     __repr__ = short_repr()
 

@@ -24,6 +24,7 @@ from fivespot.core.api.reasons import (
     LENT_TOO_LONG,
     NODE_LEFT_CLOSED,
     NODE_LEFT_OPEN,
+    NODE_REGISTERED_AGAIN,
     PODS_WAIT_FOR_HOST,
 )
 from fivespot.core.decision.actions import (
@@ -56,7 +57,13 @@ from fivespot.core.names import FINALIZER, ORPHAN_FINALIZER
 from fivespot.core.public.arguments import require_type
 from fivespot.core.times.instant import add_clamped, require_aware
 
-_LEFT_BEHIND_REASONS: Final = (HOST_UNREACHABLE, NODE_LEFT_CLOSED, NODE_LEFT_OPEN, PODS_WAIT_FOR_HOST)
+_LEFT_BEHIND_REASONS: Final = (
+    HOST_UNREACHABLE,
+    NODE_REGISTERED_AGAIN,
+    NODE_LEFT_CLOSED,
+    NODE_LEFT_OPEN,
+    PODS_WAIT_FOR_HOST,
+)
 _SHORT_LIVED_FINALIZERS: Final = frozenset({FINALIZER, ORPHAN_FINALIZER, "foregroundDeletion"})
 """Our finalizer, and those of the garbage collector."""
 _REPORTING_FIELDS: Final = frozenset(
@@ -218,6 +225,7 @@ def _to_decision(way: Way[Any], context: ReconcileContext, plan: Plan) -> Decisi
         late_at=reported.late_at,
         check_spec=spec_dry_run_at is not None and spec_dry_run_at <= context.now,
         due_record=None if plan.groups else due_record(context, status),
+        stops_pods=plan.stops_pods,
     )
 
 
@@ -241,7 +249,9 @@ def _must_store_status_first(
 ) -> bool:
     """Return `Decision.intent`. A status that only informs users must not delay the actions."""
     last_reconcile_failed = context.obs.failure is not None
-    if not plan.groups or last_reconcile_failed:
+    # The kill switch's wait for the kubelet has to end even if no status can be stored.
+    is_killing_pods = context.machine.intent.kill_switch and plan.stops_pods and context.may_keep_host
+    if (not plan.groups or last_reconcile_failed) and not is_killing_pods:
         return True
     if context.machine.intent.kill_switch:
         # A kill switch is urgent, so its actions wait only for facts that would otherwise be lost. Its own

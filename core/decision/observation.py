@@ -81,7 +81,8 @@ class MachineView:
     `spec` is None if it is invalid; then `problems` says why. `made_of` has digests of the spec fields that a
     CAPI Machine is created from (`manifest.py`). `host` identifies the host by its address and port, or by
     its plain Node. `digest` changes when the spec needs a new dry run. `edited_at` is when a user last wrote
-    spec or annotations, by the API server's clock; None if unknown.
+    spec or annotations, by the API server's clock; None if unknown. `status_stored_at` is the same for the
+    status.
     """
 
     metadata: Metadata
@@ -93,6 +94,7 @@ class MachineView:
     host: str = ""
     digest: str = ""
     edited_at: datetime | None = None
+    status_stored_at: datetime | None = attrs.field(default=None, eq=False)
 
     __repr__ = short_repr()
 
@@ -246,6 +248,14 @@ class NodeView:
     requested_at: datetime | None = None
     ready_changed_at: datetime | None = None
     size: HostSize | None = None
+    created_at: datetime | None = attrs.field(default=None, eq=False)
+
+
+class InfrastructureGone(NamedTuple):
+    """Since when the infrastructure object is known to be gone, and the uids of the Nodes at that time."""
+
+    since: datetime
+    earlier_nodes: tuple[str, ...] = ()
 
 
 class Unseen(NamedTuple):
@@ -494,7 +504,9 @@ class Observation(DeprecatedObservationFields):
             no dry runs.
         pooled_host: the host that a pool has reserved for the machine; None until a decision asks for it.
         pods_cached: whether `pods` come from a cache, which may lack some.
-        pods_stopped_at: when `node/stop_work.py` deleted pods independently of the plan; None if it did not.
+        pods_stopped_at: when this process last deleted pods to end the loan, or first tried to; else None.
+        stopping_for: for how long this process has been doing that, or has waited for the kubelet. None if
+            the caller does not measure it; then the wait counts from the times in status.
         machine_confirmed: whether `capi_machine` was read live for this decision.
         access_lost: why the kubeconfig cannot be read any more, while the existing connection is still used
             to end the loan.
@@ -505,6 +517,7 @@ class Observation(DeprecatedObservationFields):
             heartbeat counts as new.
         taint_arrivals: when this process saw each taint arrive that blocks pods, by key; None for a taint
             that was there at its first look. None as a whole if it has not seen the Node.
+        infrastructure_gone: None while the infrastructure object exists, or if the caller does not keep this.
     """
 
     machine: MachineView
@@ -551,6 +564,8 @@ class Observation(DeprecatedObservationFields):
     unusable_for: timedelta = timedelta()
     attached_claims: Known[tuple[str, ...]] | None = None
     taint_arrivals: Mapping[str, datetime | None] | None = attrs.field(default=None, hash=False)
+    stopping_for: timedelta | None = None
+    infrastructure_gone: InfrastructureGone | None = None
 
     __repr__ = short_repr()
 

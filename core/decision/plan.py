@@ -88,6 +88,7 @@ class Plan:
         scheduled: the message of the Scheduled condition; empty for the target's own sentence.
         taints: the taints to report in status. None keeps the stored taints and their condition.
         closes_node: whether the Node is leaving, or has to stay cordoned. Its upkeep does not open it then.
+        stops_pods: see `Decision`.
         replace: whether the Machine has to be removed now, although it is wanted.
         write_status: whether to write status now. False leaves the write to the next reconcile, which has
             more to report.
@@ -114,6 +115,7 @@ class Plan:
     scheduled: str = ""
     taints: Taints | None = None
     closes_node: bool = False
+    stops_pods: bool = False
     replace: bool = False
     write_status: bool = True
     requeue_times: tuple[datetime, ...] = ()

@@ -22,7 +22,7 @@ class Policy(DeprecatedPolicyFields):
         stalled_after: how long a wait may last before it is reported.
         cleanup_grace: how long after its deadline an unfinished removal is reported.
         error_after: how long the same step must fail before the phase is Error.
-        pod_stop_wait: how long a reclaimed Node's kubelet gets to end the containers of deleted pods.
+        pod_stop_wait: how long a kubelet gets to end the containers of deleted pods, before the loan ends.
         unmount_wait: how long after the deletion of its Machine a kubelet gets to report its unmounts.
             Cluster API looks only every 20 seconds, so the host is reset up to 20 seconds later.
         rapid_reclaim_window: the third reclaim of a machine within this time is reported.

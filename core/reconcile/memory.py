@@ -11,12 +11,19 @@ from fivespot.core.api.common import condition
 from fivespot.core.api.machine_status import ScheduledMachineStatus, SpecCheck
 from fivespot.core.decision.actions import Action, Decision, DeletePod, EvictPod, actions_in
 from fivespot.core.decision.cluster_api.ownership import is_ours
+from fivespot.core.decision.cluster_api.reset_proof import infrastructure_gone
 from fivespot.core.decision.cluster_api.spec_check import is_unstored_result
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
 from fivespot.core.decision.node.drain import DrainHistory, has_to_go
 from fivespot.core.decision.node.stop_work import HEAD_START
 from fivespot.core.decision.node.takes_no_pods import taint_arrivals
-from fivespot.core.decision.observation import BlockedEviction, Failure, Observation, PodView
+from fivespot.core.decision.observation import (
+    BlockedEviction,
+    Failure,
+    InfrastructureGone,
+    Observation,
+    PodView,
+)
 from fivespot.core.decision.recheck import recheck_at
 from fivespot.core.decision.status.pruned import Pruned
 from fivespot.core.reconcile.heartbeat_timer import HeartbeatTimer
@@ -47,6 +54,7 @@ class Memory:
         owner_waits_since: when the kill switch or a reclaim was first seen with a Node.
         stops_work: whether the removal has had its head start, so that `Reconciler.stop_work` now deletes the
             pods (`node/stop_work.py`).
+        stopping_since, pods_stopped_at: the times of the wait for the kubelet (`node/kubelet_wait.py`).
         return_deadline, late_at: `status.returnDeadline` and `late_at` of the last decision.
         spec_check: the last dry run, until status has it.
     """
@@ -64,12 +72,14 @@ class Memory:
     spec_check: SpecCheck | None = None
     owner_waits_since: float | None = None
     stops_work: bool = False
+    stopping_since: float | None = None
     pods_stopped_at: datetime | None = None
     return_deadline: datetime | None = None
     late_at: datetime | None = None
     pruned: Pruned | None = None
     pruned_since: datetime | None = None
     provider_id: str = ""
+    infrastructure_gone: InfrastructureGone | None = None
     clock_origin: datetime | None = None
     drain: DrainHistory = DrainHistory()
     heartbeat: HeartbeatTimer = attrs.Factory(HeartbeatTimer)
@@ -97,9 +107,10 @@ class Memory:
         the first such call, this method sets `stops_work`. A call without `owner_waits` resets both.
         """
         if not owner_waits:
+            if self.owner_waits_since is not None:
+                self._forget_pod_deletions()
             self.owner_waits_since = None
             self.stops_work = False
-            self.pods_stopped_at = None
             return None
         if self.owner_waits_since is None:
             self.owner_waits_since = now
@@ -123,6 +134,9 @@ class Memory:
         self._update_drain_history(obs.pods, now_without_jump)
         pods = self._with_our_evictions(obs.pods)
         self.taint_arrivals = taint_arrivals(self.taint_arrivals, value_of(obs.node), now)
+        self.infrastructure_gone = infrastructure_gone(
+            self.infrastructure_gone, obs, now, has_written_status=self.status_written_at is not None
+        )
         record_lacks_outage = recording.is_on and self.status_written_at is None
         return attrs.evolve(
             obs,
@@ -130,8 +144,12 @@ class Memory:
             heartbeat=self.heartbeat.measure(obs.node, monotonic),
             taint_arrivals=self.taint_arrivals,
             pods_stopped_at=self.pods_stopped_at,
+            stopping_for=timedelta(
+                seconds=0 if self.stopping_since is None else monotonic - self.stopping_since
+            ),
             spec_check=Present(self.spec_check) if self.spec_check is not None else obs.spec_check,
             former_provider_id=self.provider_id,
+            infrastructure_gone=self.infrastructure_gone,
             blocked=self.blocked,
             returning=self.drain.returning,
             had_volumes=self.drain.volumes,
@@ -147,15 +165,30 @@ class Memory:
             pruned_fields=self.pruned.fields if self.pruned is not None else (),
         )
 
-    def remember_decision(self, decision: Decision) -> None:
-        """Remember from a decision when the host is due back, and which pods it deletes at once.
+    def remember_decision(self, decision: Decision, monotonic: float) -> None:
+        """Remember when the host is due back, which pods a decision deletes at once, and its wait for them.
 
-        The time is kept in memory because the write of the status may fail.
+        The times are kept in memory because the write of the status may fail.
         """
         self.return_deadline = decision.status.return_deadline
         self.late_at = decision.late_at
         uids = [action.uid for action in actions_in(decision.groups) if _is_short_deletion(action)]
         self.forcing = frozenset(uids) if uids else _NO_PODS
+        if not decision.stops_pods and self.owner_waits_since is None:
+            self._forget_pod_deletions()
+        elif decision.stops_pods and self.stopping_since is None and not uids:
+            self.stopping_since = monotonic  # with deletions, the wait begins only when they are sent
+
+    def remember_pod_deletions(self, now: datetime, monotonic: float, *, succeeded: bool) -> None:
+        """Remember deletions that end the loan. Attempts count only once, so that failures end the wait."""
+        if self.stopping_since is None:
+            self.stopping_since = monotonic
+        if succeeded or self.pods_stopped_at is None:
+            self.pods_stopped_at = now
+
+    def _forget_pod_deletions(self) -> None:
+        self.stopping_since = None
+        self.pods_stopped_at = None
 
     def remember_outcome(self, outcome: Outcome, now: datetime) -> bool:
         """Store the outcome of the actions for the next observation. Return whether to requeue at once."""

@@ -1,12 +1,12 @@
 """One step of one machine: observe, decide, store the status, act. All I/O goes through the ports."""
 
 from collections.abc import Callable, Mapping
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import Any, Final, NamedTuple
 
 import attrs
 
-from fivespot.core.decision.actions import Decision, DeleteNode, Part, actions_in
+from fivespot.core.decision.actions import Decision, DeleteNode, DeletePod, Group, Part, actions_in
 from fivespot.core.decision.cluster_api.spec_check import current_check, for_full_check, next_dry_run_at
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.decide import decide, node_to_stop
@@ -38,6 +38,7 @@ class _Decided(NamedTuple):
     decision: Decision
     now: datetime
     has_failed_read: bool
+    clock_set_by: timedelta
 
 
 def confirmed(obs: Observation, reads: Mapping[Part, Known[Any]]) -> Observation:
@@ -101,7 +102,7 @@ class Reconciler:
             # No slot yet; the slot allocator enqueues this machine.
             return Result(Progress.WAITING)
         decision = decided.decision
-        memory.remember_decision(decision)
+        memory.remember_decision(decision, self.clock.monotonic())
         requeue_for_metrics = self._count_provider_read(view, decision)
         if decision.check_spec:
             self.check_later(key)
@@ -144,7 +145,7 @@ class Reconciler:
             if not is_stored:
                 return Result(Progress.OUTDATED)
 
-        outcome = await self._perform(view, decision, memory)
+        outcome = await self._perform(view, decided, memory)
         # A write of an unchanged status may cause no watch event, so requeue to act on its response.
         result = self._result_of(outcome, decided, memory, requeue_at, must_requeue=retries_pruned_fields)
         self._notify_of_outcome(key, view, decision, outcome)
@@ -225,10 +226,9 @@ class Reconciler:
         With `is_first_run`, the machine is requeued at once. The watch of the Node's pods may have started
         only now, so `context` may lack pods. If the cache has them already, no event would start another run.
         """
-        outcome = await self.performer.perform(view, (stop_work(context, node),))
-        if outcome.evicted:
-            memory.evicted |= outcome.evicted
-            memory.pods_stopped_at = context.now_without_clock_jumps
+        groups = (stop_work(context, node),)
+        outcome = await self._perform_stop(view, groups, memory, context.obs.clock_set_by)
+        memory.evicted |= outcome.evicted
         # `returning` pods come back after each eviction, so they are deleted with a back-off. No watch event
         # marks the end of the back-off, so poll every `HEAD_START` seconds.
         requeue_at = (self.clock.monotonic() + HEAD_START,) if context.obs.returning else ()
@@ -263,8 +263,25 @@ class Reconciler:
         status = attrs.evolve(view.status, record=decision.due_record)
         return await self.writer.write(view, Decision(status=status), memory)
 
-    async def _perform(self, view: MachineView, decision: Decision, memory: Memory) -> Outcome:
-        outcome = await self.performer.perform(view, decision.groups)
+    async def _perform_stop(
+        self, view: MachineView, groups: tuple[Group, ...], memory: Memory, clock_set_by: timedelta
+    ) -> Outcome:
+        """Perform actions that stop the pods, and remember the time for the wait for the kubelet."""
+        clock = self.clock
+        if any(isinstance(action, DeletePod) for action in actions_in(groups)):
+            # The other worker loop may find the pods gone before the response arrives, or that may be lost.
+            memory.remember_pod_deletions(clock.now() - clock_set_by, clock.monotonic(), succeeded=False)
+        outcome = await self.performer.perform(view, groups)
+        if outcome.evicted:
+            memory.remember_pod_deletions(clock.now() - clock_set_by, clock.monotonic(), succeeded=True)
+        return outcome
+
+    async def _perform(self, view: MachineView, decided: _Decided, memory: Memory) -> Outcome:
+        decision = decided.decision
+        if decision.stops_pods:
+            outcome = await self._perform_stop(view, decision.groups, memory, decided.clock_set_by)
+        else:
+            outcome = await self.performer.perform(view, decision.groups)
         if any(isinstance(action, DeleteNode) for action in actions_in(decision.groups)):
             # Stop the watch of the Node's pods before it opens a connection. The next reconcile would stop
             # it, too, but is not urgent and may come late.
@@ -314,8 +331,10 @@ class Reconciler:
             parts_to_read = decision.confirm
             if not parts_to_read:
                 capped = self._with_caps_applied(view, obs, decision, now)
-                return None if capped is None else _Decided(capped, now, has_failed_read)
+                return None if capped is None else _Decided(capped, now, has_failed_read, obs.clock_set_by)
             obs = await self.observer.confirm(obs, parts_to_read)
+            if obs.pods_stopped_at != memory.pods_stopped_at:  # `stop_work` has run during the read
+                obs = attrs.evolve(obs, pods_stopped_at=memory.pods_stopped_at)
             # A live read may be a dry run of the spec. Remember its result until status has it.
             memory.spec_check = value_of(obs.spec_check) or memory.spec_check
             if any(isinstance(getattr(obs, part.value), Unknown) for part in parts_to_read):

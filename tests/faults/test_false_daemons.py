@@ -67,8 +67,6 @@ async def test_false_daemons_end_and_real_ones_stay(here: Lab, cause: str) -> No
     elif cause == "reclaim":
         ask_for_the_host(here)
     elif cause == "kill switch":
-        # Otherwise Cluster API resets the host at once, and no pod is deleted.
-        here.way.pause(paused=True)
         here.edit(killSwitch=True)
     else:
         here.add_pod("unnamed")

@@ -7,6 +7,7 @@ from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Final
 
 from fivespot.core.decision import actions as act
+from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.names import (
     EXCLUDE_NODE_DRAINING,
@@ -28,7 +29,7 @@ _FORCE: Final = (
     act.PodEndCause.DRAIN_TIMEOUT,
     act.PodEndCause.HOST_STOPS,
 )
-"""The causes of deletions. All others are causes of evictions."""
+"""The causes of deletions. All others are causes of evictions, unless the Cluster is deleted."""
 
 
 # The author learns why
@@ -42,11 +43,12 @@ def every_ended_pod_has_its_true_cause(life: "Life", action: act.Action) -> bool
         return (
             life.fake.node.reachable and not life.cache
         )  # only a sleeping desk needs a shorter grace period
-    if (
-        why is None
-        or why.about.uid != action.uid
-        or (why.cause in _FORCE) != isinstance(action, act.DeletePod)
-    ):
+    if why is None or why.about.uid != action.uid:
+        return True
+    cluster, deletes = value_of(life.fake.cluster), isinstance(action, act.DeletePod)
+    if deletes and why.cause is act.PodEndCause.OPERATOR:
+        return action.grace_seconds < 1 or (cluster is not None and not cluster.deleting)
+    if (why.cause in _FORCE) != deletes:
         return True
     if why.cause is act.PodEndCause.DRAIN_TIMEOUT and action.grace_seconds < 1:
         return True  # a successor could run beside the pod

@@ -304,6 +304,7 @@ class FaultyPorts(FakePorts):
             # An earlier patch of the same decision has changed the resourceVersion.
             stale |= life.fake.node != value_of(self.seen.obs.node)
         self.failed |= stale or bool(fault)
+        life.history.stop_has_failed |= bool(fault) and isinstance(action, act.DeletePod)
         if stale and hasattr(action, "node") and hasattr(action, "resource_version"):
             return Outdated("Conflict")
         for wrong in (*effects.broken(life, action), *rules.broken_by(life, action)):
@@ -339,7 +340,7 @@ class FaultyPorts(FakePorts):
             return False
         if isinstance(action, act.EvictPod | act.DeletePod):
             outcome.evicted.add(action.uid)
-            if isinstance(action, act.EvictPod) or (life.plain and action.grace_seconds):
+            if isinstance(action, act.EvictPod) or action.grace_seconds:
                 return self._terminate(action)
         if isinstance(action, act.UnblockDeletion):
             # With the right key, or without the finalizer, the deletion ends.
@@ -357,7 +358,7 @@ class FaultyPorts(FakePorts):
     def _terminate(self, action: act.EvictPod | act.DeletePod) -> bool:
         """Begin the grace period of a pod, or shorten it. The pod stays until the move `pods_end`."""
         before = self.fake.pods
-        grace = action.grace_seconds if self.life.plain else None
+        grace = action.grace_seconds if self.life.plain or isinstance(action, act.DeletePod) else None
 
         def terminated(pod: PodView) -> PodView:
             forced = pod.forced or grace == 1

@@ -54,6 +54,7 @@ def _machine_mark(life: Life) -> Any:
         (life.history.missed_reset, life.history.restored_hold),
         (life.users_machine is not None, life.reserved, _node_mark(life.stray, capi)),
         _memory_mark(life.memory, now - life.set_by),
+        life.memory.stopping_since and life.monotonic >= life.memory.stopping_since + 3.5,
         (life.child, life.access_lost),
         life.budget,
         life.theirs,
@@ -128,7 +129,8 @@ def _loan_mark(node: NodeView | None, now: datetime) -> Any:
 
 def _memory_mark(memory: Memory, now: datetime) -> Any:
     return (
-        memory.failure is not None, bool(memory.blocked), memory.stops_work, memory.pods_stopped_at is None,
+        memory.failure is not None, bool(memory.blocked), memory.stops_work,
+        _past(memory.pods_stopped_at, now, 3.5),
         memory.spec_check and memory.spec_check.reason, memory.pruned is None, memory.drain.volumes,
         tuple(
             (min(each.times, RETURNS_COUNTED_AS_ENDLESS), _past(each.evicted_at, now))

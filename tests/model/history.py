@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final
 import attrs
 
 from fivespot.core.api.common import condition
-from fivespot.core.api.machine_status import ScheduledMachineStatus
+from fivespot.core.api.machine_status import Manner, ScheduledMachineStatus
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.lending import is_lent
@@ -51,6 +51,9 @@ class History:
         clock_was_set: whether the controller's wall clock was ever set.
         causes: the reasons to end a pod that the world has had since the stored removal began, else now.
         deleted_at: when the last Machine was deleted, if a reconcile has seen that.
+        stopped_at: when the controller first deleted a pod in the present removal, by the monotonic clock.
+        was_forced: whether that deletion was forced, so that no kubelet confirms the end.
+        stop_has_failed: whether a pod's deletion has failed in the present removal.
         arrivals: when each pod has arrived on the closed plain Node, by its uid.
         needs_cordon: whether the controller has ended a pod there whose creator heeds only a cordon.
         may_stay_cordoned: whether the taint has failed to keep pods out since the Node was last opened.
@@ -78,6 +81,9 @@ class History:
     clock_was_set: bool = False
     causes: frozenset[act.PodEndCause] = frozenset()
     deleted_at: datetime | None = None
+    stopped_at: float | None = None
+    was_forced: bool = False
+    stop_has_failed: bool = False
     arrivals: Mapping[str, datetime] = attrs.field(factory=dict)
     needs_cordon: bool = False
     may_stay_cordoned: bool = False
@@ -100,7 +106,9 @@ class History:
         )
 
     def note_restart(self, life: "Life") -> None:
-        """Record that the controller has forgotten the pods of a plain Node, unless status has them."""
+        """Record that the controller has forgotten the pods, unless status has them."""
+        shutdown = life.view.status.shutdown
+        self.was_forced &= bool(shutdown and shutdown.remaining_pods)
         if life.plain:
             self.needs_cordon &= not life.lent
             found = condition(life.view.status.conditions, "NodeUndisturbed")
@@ -125,6 +133,8 @@ class History:
         """Record an action that is about to take effect."""
         if isinstance(action, act.EvictPod | act.DeletePod):
             self.needs_cordon |= any(pod.uid == action.uid and pod.placed for pod in life.fake.pods)
+        if isinstance(action, act.DeletePod) and self.stopped_at is None and not life.plain:
+            self.stopped_at, self.was_forced = life.monotonic, action.grace_seconds == 0
         if states.ends_loan(action):
             record = life.view.status.reclaim
             self.held_on = life.fake.node.uid if record is not None and record.state is not None else ""
@@ -145,6 +155,11 @@ class History:
         """Record what the controller is about to see."""
         earlier = self.causes if life.view.status.shutdown is not None else frozenset()
         self.causes = (earlier - {act.PodEndCause.DRAIN_TIMEOUT}) | _causes(life)
+        shutdown, node = life.view.status.shutdown, life.fake.node
+        is_stored = shutdown is not None and (shutdown.manner is Manner.NOW or not self.was_forced)
+        is_asked = life.host_is_killed or (node is not None and states.is_asked_back(node))
+        if life.fake.capi is None or not (is_stored or is_asked):  # the removal is over, or was withdrawn
+            self.stopped_at, self.was_forced, self.stop_has_failed = None, False, False
         if "disabled" in life.edits:
             self.restored_hold = False  # `enabled: false` releases a hold
         if (record := life.view.status.reclaim) is not None and record.owner_done_at is not None:

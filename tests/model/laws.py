@@ -334,16 +334,31 @@ def kill_switch_wins(seen: Seen) -> str | None:
 
 
 def a_killed_machine_is_deleted_at_once(seen: Seen) -> str | None:
-    """The kill switch deletes the Machine at once, whatever else was observed."""
+    """The kill switch deletes the Machine at once, unless a kubelet gets seconds to end its pods."""
     capi = value_of(seen.obs.capi_machine)
     if not seen.killed or capi is None or _waits_for_first_things(seen):
         return None
     if capi.metadata.deleting or _foreign(seen, seen.obs.capi_machine, seen.stored.machine_ref) is not None:
         return None
+    if waits_for_kubelet(seen):
+        return None
     before = itertools.takewhile(lambda action: not isinstance(action, act.Delete), seen.actions)
     if any(isinstance(action, (act.Cordon, *_POD_ACTIONS)) for action in before):
         return "touches the node first"
     return None if [*seen.deleted(act.Role.MACHINE)] else "is not deleted"
+
+
+def waits_for_kubelet(seen: Seen) -> bool:
+    """Whether a reachable Node has or had pods, and the decision looks again within the kubelet's time."""
+    obs, node, wake = seen.obs, value_of(seen.obs.node), seen.decision.wake_at
+    if node is None or not node.reachable or [*seen.deleted(act.Role.MACHINE)]:
+        return False
+    if seen.decision.confirm == (act.Part.PODS,):
+        return True
+    had_pods = obs.pods_stopped_at or (seen.stored.shutdown and seen.stored.shutdown.remaining_pods)
+    has_pods = any(not pod.daemon for pod in value_of(obs.pods) or ())
+    in_time = not obs.stopping_for or obs.stopping_for < 2 * seen.policy.pod_stop_wait
+    return bool((had_pods or has_pods) and in_time and wake and wake <= seen.now + seen.policy.pod_stop_wait)
 
 
 def nothing_foreign_is_touched(seen: Seen) -> str | None:

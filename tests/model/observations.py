@@ -58,6 +58,7 @@ UNREADABLE: Final = Unknown("PermissionDenied", "403")
 UNREACHABLE: Final = Unknown("ChildClusterUnreachable", "connection refused")
 HOUR: Final = timedelta(hours=1)
 SECOND: Final = timedelta(seconds=1)
+KUBELET_WAIT: Final = timedelta(seconds=3.5)
 
 
 def machine(

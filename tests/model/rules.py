@@ -30,6 +30,8 @@ LASTS: Final = timedelta(minutes=10)
 """After this time, a fault has been checked again, and a wait is reported."""
 FIRST_BACK_OFF, LONGEST_BACK_OFF = timedelta(minutes=5), timedelta(hours=1)
 
+KUBELET: Final = timedelta(seconds=3.2)
+"""How long a kubelet takes to end the containers of deleted pods."""
 _ROUNDING: Final = timedelta(seconds=2)
 
 
@@ -120,7 +122,10 @@ def no_killed_host_is_installed(life: "Life", action: act.Action) -> bool:
 
 def no_killed_host_stays_lent(life: "Life") -> bool:
     capi = life.fake.capi
-    leaves = capi.metadata.deleting if capi is not None else life.fake.node and _is_being_stopped(life)
+    if capi is not None:
+        leaves = capi.metadata.deleting or (life.wake is not None and life.wake < life.now + 2 * KUBELET)
+    else:
+        leaves = life.fake.node and _is_being_stopped(life)
     return life.host_is_killed and life.lent and not leaves and life.sees_everything
 
 
@@ -242,6 +247,21 @@ def no_work_is_stopped_without_a_drain(life: "Life", action: act.Action) -> bool
     return began is None or (life.now < began + DRAIN and not life.history.clock_was_set)
 
 
+def the_pods_end_before_the_machine_is_deleted(life: "Life", action: act.Action) -> bool:
+    """The provider stops the kubelet at once, and may fail to reset the host. Then containers run on."""
+    node, history = life.fake.node, life.history
+    if not deletes_machine(life, action) or node is None or not node.reachable or not life.sees_everything:
+        return False
+    if node.provider_id not in ("", life.fake.capi.provider_id):
+        return False  # a user has taken over the Node of an earlier Machine
+    if history.stop_has_failed or history.clock_was_set:
+        return False  # the owner does not wait for ever
+    if history.stopped_at is None:
+        return any(not pod.daemon and not pod.deleting for pod in life.fake.pods)
+    is_unconfirmed = history.was_forced or any(pod.forced for pod in life.fake.pods)
+    return is_unconfirmed and life.monotonic < history.stopped_at + KUBELET.total_seconds()
+
+
 def no_drain_outlasts_its_time_out(life: "Life") -> bool:
     """With `onDrainTimeout: Force`. An invalid spec, too, keeps its time-outs."""
     since = life.history.refused_since if "hold" not in life.edits else None
@@ -332,6 +352,7 @@ OF_ACTIONS: Final = (
     no_killed_host_is_installed,
     a_hold_outlasts_its_status,
     no_work_is_stopped_without_a_drain,
+    the_pods_end_before_the_machine_is_deleted,
     failed_joins_are_retried_ever_later,
     *borrower_laws.OF_ACTIONS,
     *owner_laws.OF_ACTIONS,

@@ -204,6 +204,18 @@ WORLDS = {
         starts=("busy",),
         limit=NEAR,
     ),
+    "pods that end before their Machine": World(
+        (
+            moves.toggle_kill,
+            moves.request_reclaim,
+            moves.delete_cluster,
+            mishaps.OUTAGE,
+            moves.controller_restarts,
+        ),
+        starts=("busy", "draining"),
+        crashes=True,
+        limit=NEAR,
+    ),
     "unknown fields": World(
         (ACTIVE, INACTIVE, moves.toggle_typo, UNREADABLE[Part.SPEC_CHECK], moves.cluster_api_is_older),
         limit=NEAR,

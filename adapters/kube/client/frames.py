@@ -11,7 +11,12 @@ import attrs
 import msgspec
 
 from fivespot.adapters.kube.client.resources import Object, Resource
-from fivespot.core.decision.reading.managed_fields import bypassed_scheduler, edits, has_request
+from fivespot.core.decision.reading.managed_fields import (
+    bypassed_scheduler,
+    edits,
+    has_request,
+    status_writes,
+)
 from fivespot.core.names import MACHINE_KIND
 
 FRAME_BYTES = 64 * 1024 * 1024
@@ -148,15 +153,15 @@ def _trim_managed_fields(body: Object) -> Object:
     """Remove managedFields from an object in place, because they are half of its size. Return the object.
 
     Decisions and commands need some entries. So an object with a reclaim request keeps all entries. A
-    ScheduledMachine keeps the entries that users wrote. A pod whose creator set `nodeName`, bypassing the
-    scheduler, keeps one entry that names this field.
+    ScheduledMachine keeps the entries that users wrote, and the time of its status. A pod whose creator set
+    `nodeName`, bypassing the scheduler, keeps one entry that names this field.
     """
     metadata = body.get("metadata")
     if not isinstance(metadata, dict) or "managedFields" not in metadata or has_request(metadata):
         return body
     kind = body.get("kind", "Pod")  # in a list of a built-in kind, the items have no `kind` and may be pods
-    if kind == MACHINE_KIND and (user_entries := edits(metadata)):
-        metadata["managedFields"] = user_entries
+    if kind == MACHINE_KIND and (kept := edits(metadata) + status_writes(metadata)):
+        metadata["managedFields"] = kept
     elif kind == "Pod" and bypassed_scheduler(metadata):
         metadata["managedFields"] = [{"fieldsV1": {"f:spec": {"f:nodeName": {}}}}]
     else:

@@ -1,9 +1,9 @@
 """The condition HostReset, which warns that a host may still have its kubelet.
 
-Cluster API's infrastructure provider tries the reset once, when the Machine is deleted, and reports no error
-if the host is off. So the condition appears when a Machine is deleted while its Node is unreachable. It stays
-until a Node of this machine is Ready. The next join resets the host, but a deleted ScheduledMachine has no
-next join, and gets another message.
+Cluster API's infrastructure provider tries the reset once, when the Machine is deleted, and reports no error.
+So the condition appears when a Machine is deleted while its Node is unreachable, or with the proof of
+`reset_proof.py`. It stays until the host has joined again. The next join resets the host, but a deleted
+ScheduledMachine has no next join, and gets another message.
 """
 
 from datetime import datetime, timedelta
@@ -15,6 +15,7 @@ from fivespot.core.decision.actions import Delete, actions_in
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.leftovers.orphaned_node import is_left_behind
+from fivespot.core.decision.cluster_api.reset_proof import node_registered_after_reset
 from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.lending import must_leave_now
 from fivespot.core.decision.observation import NodeView
@@ -28,6 +29,8 @@ _UNREACHABLE_AFTER: Final = timedelta(seconds=40)
 
 def reset_condition(context: CapiContext, plan: Plan) -> ConditionState | None:
     """Return the condition HostReset; None if there is nothing to warn of."""
+    if (new_node := node_registered_after_reset(context)) is not None:
+        return _reset_missed(context, new_node.name, reasons.NODE_REGISTERED_AGAIN)
     node = context.joined_node
     capi = value_of(context.capi)
     plan_deletes = any(isinstance(action, Delete) for action in actions_in(plan.groups))
@@ -60,7 +63,9 @@ def _carried_over(context: CapiContext, stored: Condition) -> ConditionState:
     """Keep the stored condition, but do not promise a next join to a deleted ScheduledMachine."""
     if context.machine.metadata.deleting and stored.status == "False":
         last = context.status.last_node
-        return _reset_missed(context, last.name if last is not None else context.machine.metadata.name)
+        return _reset_missed(
+            context, last.name if last is not None else context.machine.metadata.name, stored.reason
+        )
     return ConditionState(stored.status, stored.reason, stored.message)
 
 
@@ -103,12 +108,16 @@ def _reset_in_doubt(context: CapiContext) -> ConditionState | None:
     return ConditionState("Unknown", reasons.HOST_UNREACHABLE, text)
 
 
-def _reset_missed(context: CapiContext, node_name: str) -> ConditionState:
+def _reset_missed(
+    context: CapiContext, node_name: str, reason: str = reasons.HOST_UNREACHABLE
+) -> ConditionState:
     if context.machine.metadata.deleting:
         text = messages.host_left_alone(node_name, _bootstrap_kind(context))
+    elif reason == reasons.NODE_REGISTERED_AGAIN:
+        text = messages.registered_again(node_name, _bootstrap_kind(context))
     else:
         text = messages.host_unreachable(node_name, _bootstrap_kind(context))
-    return ConditionState("False", reasons.HOST_UNREACHABLE, text)
+    return ConditionState("False", reason, text)
 
 
 def _bootstrap_kind(context: CapiContext) -> str:

@@ -45,7 +45,14 @@ def cluster_unreadable(cluster: str, why: str) -> str:
 
 
 def machine_failed(machine: str, failure: str) -> str:
-    return f"Machine {machine} has failed: {failure}"
+    text = f"Machine {machine} has failed: {failure}"
+    # With these words, k0smotron reports any command that fails on the host, and does not name it.
+    if "Process exited with status" not in failure:
+        return text
+    return (
+        f"{text}; the host may have missed its last reset. k0smotron's log names the command: "
+        "kubectl logs -n k0smotron deployment/k0smotron-controller-manager-infrastructure"
+    )
 
 
 def provider_error(kind: str, error: str) -> str:
@@ -157,6 +164,7 @@ NO_NODE_TO_DRAIN: Final = "it has no Node to drain"
 NO_PODS_TO_STOP: Final = "its Node has no pods to stop"
 NODE_OUT_OF_REACH: Final = "its Node cannot be reached to stop the pods first"
 UNMOUNTING: Final = "its kubelet is unmounting the volumes"
+CLUSTER_API_DRAIN_TIMED_OUT: Final = "the drain by Cluster API has timed out"
 OWNER_WANTS_HOST: Final = "the owner wants the host back"
 
 
@@ -249,12 +257,17 @@ def host_has_user(host: str, kind: str, name: str) -> str:
 
 _RESETS: Final = {
     "K0sWorkerConfig": "sudo systemctl stop k0sworker && sudo /usr/local/bin/k0s reset",
-    "KubeadmConfig": "sudo kubeadm reset",
+    "KubeadmConfig": 'sudo "$(command -v kubeadm)" reset',
 }
 """The command that resets a host, by its bootstrap kind. RHEL's sudo does not search /usr/local/bin."""
+_CHECK_FIRST: Final = "(check its address first: this wipes any worker)"
 
 
 def _how_to_reset(bootstrap_kind: str) -> str:
+    return f"{_reset_step(bootstrap_kind)} {_CHECK_FIRST}"
+
+
+def _reset_step(bootstrap_kind: str) -> str:
     command = _RESETS.get(bootstrap_kind)
     return f"run `{command}` on the host" if command else "uninstall the kubelet on the host"
 
@@ -262,6 +275,13 @@ def _how_to_reset(bootstrap_kind: str) -> str:
 def host_unreachable(node: str, bootstrap_kind: str) -> str:
     effect = "its kubelet may start again until the next join resets the host"
     return f"Node {node} was unreachable at its removal, so {effect}, or you {_how_to_reset(bootstrap_kind)}"
+
+
+def registered_again(node: str, bootstrap_kind: str) -> str:
+    return (
+        f"Node {node} has registered again, so the reset of its host has failed, and pods of DaemonSets may "
+        f"run there. The next join tries the reset again, or you can {_how_to_reset(bootstrap_kind)}"
+    )
 
 
 def host_left_alone(node: str, bootstrap_kind: str) -> str:
@@ -276,9 +296,11 @@ def reset_missed(reported: str, bootstrap_kind: str) -> str:
     """Warn that a removed host still has its kubelet, and that no later join will reset the host.
 
     `reported` is the stored message of the condition HostReset. Earlier releases wrote it without the reset
-    command, so the command is added if it is missing.
+    command, or without the check of the address, so the missing part is added.
     """
     remedy = _how_to_reset(bootstrap_kind)
+    if remedy not in reported:
+        reported = reported.replace(_reset_step(bootstrap_kind), remedy)
     text = f"{reported}; no next join follows"
     return text if remedy in reported else f"{text}, so {remedy}"
 

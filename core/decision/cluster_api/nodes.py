@@ -10,7 +10,6 @@ machine. So a lookup has two steps: `find_nodes` chooses the Nodes of the observ
 
 from fivespot.core.api import reasons
 from fivespot.core.api.common import Metadata
-from fivespot.core.api.machine_status import Manner
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
 from fivespot.core.decision.lending import is_lent, is_reclaimed
 from fivespot.core.decision.node.absent_host import is_absent
@@ -175,16 +174,7 @@ def joined_node(
 
 def needs_pods(machine: MachineView, node: NodeView) -> bool:
     """Whether the controller has to list the pods of this Node."""
-    if is_absent(node):
-        return True
     status = machine.status
-    shutdown = machine.status.shutdown
-    reclaimed = is_reclaimed(machine, node)
-    if reclaimed:
-        # The kill switch deletes the Machine first, so it must not wait for the list of pods.
-        return not machine.intent.kill_switch
-    skips_drain = shutdown is not None and shutdown.manner is Manner.NOW
-    if skips_drain:
-        return False
-    is_draining = shutdown is not None
-    return is_draining or asks_to_end_pods(node) or (status.last_node is not None and not is_lent(status))
+    is_leaving = status.shutdown is not None or machine.intent.kill_switch or is_reclaimed(machine, node)
+    may_be_orphaned = status.last_node is not None and not is_lent(status)
+    return is_leaving or may_be_orphaned or is_absent(node) or asks_to_end_pods(node)

@@ -78,6 +78,11 @@ def _is_ending(pod: PodView) -> bool:
     return pod.finished and pod.deleting and not (pod.mirror or pod.daemon or pod.kept_by_finalizer)
 
 
+def is_awaited_by_drain(pod: PodView) -> bool:
+    """Whether a Node is not drained while it has this pod."""
+    return not pod.skips_drain and (has_to_go(pod) or _is_ending(pod))
+
+
 def drain_of(
     node: NodeView,
     pods: Sequence[PodView],
@@ -94,7 +99,7 @@ def drain_of(
     PodDisruptionBudget has refused. A restart of 5-Spot forgets them, so `known_blocked` has the `blocked_by`
     that status has stored.
     """
-    leaving = [pod for pod in pods if not pod.skips_drain and (has_to_go(pod) or _is_ending(pod))]
+    leaving = [pod for pod in pods if is_awaited_by_drain(pod)]
     # Do not wait for a terminating pod on an unreachable Node: no kubelet would confirm its end.
     remaining = tuple([pod for pod in leaving if node.reachable or not pod.deleting])
     grace_limit = _grace_limit_seconds(node, deadline, now)
@@ -144,7 +149,8 @@ def _blocked_by_entries(
 def _eviction(pod: PodView, node: NodeView, seconds_left: int | None) -> EvictPod:
     capped = seconds_left is not None and seconds_left < pod.grace_seconds
     grace = seconds_left if capped else None
-    if _must_stay_listed(pod, node):
+    # With a grace period of 0, the pod would vanish before its containers have ended.
+    if pod.grace_seconds < 1 or _must_stay_listed(pod, node):
         grace = 1
     return EvictPod(namespace=pod.namespace, name=pod.name, uid=pod.uid, grace_seconds=grace)
 

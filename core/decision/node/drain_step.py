@@ -7,7 +7,7 @@ from typing import Final
 import attrs
 
 from fivespot.core.api import reasons
-from fivespot.core.api.machine_status import Shutdown
+from fivespot.core.api.machine_status import Shutdown, reason_of
 from fivespot.core.decision.actions import DeletePod, Event, EvictPod, Group, PodEndCause
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Present, Unknown, value_of
@@ -90,6 +90,16 @@ def drain_step(context: ReconcileContext, shutdown: Shutdown, node: NodeView) ->
     if shutdown.drain_deadline is None or now < shutdown.drain_deadline:
         return DrainStep(DrainState.DRAINING, shutdown, drain)
     return DrainStep(DrainState.HELD if goes_on_after_timeout else DrainState.TIMED_OUT, shutdown, drain)
+
+
+def emptied_after_timeout(context: ReconcileContext, step: DrainStep) -> Shutdown | None:
+    """Return `status.shutdown` for an empty Node if status reports its drain as timed out; else None.
+
+    It has no `drained_at`, so that the metrics do not also count the drain as completed.
+    """
+    if reason_of(context.status) != reasons.NODE_DRAIN_TIMED_OUT:
+        return None
+    return attrs.evolve(step.shutdown, drained_at=None)
 
 
 def with_volumes(context: ReconcileContext, drain: Drain, node: NodeView) -> Drain | None:

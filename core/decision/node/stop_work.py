@@ -6,15 +6,12 @@ apart from the removal, whatever that waits for.
 """
 
 from datetime import datetime, timedelta
-from enum import Enum, auto
 from typing import Final
 
 import attrs
 
-from fivespot.core.api.machine_status import Reclaim, Shutdown
 from fivespot.core.decision.actions import DeletePod, Group
 from fivespot.core.decision.context import ReconcileContext
-from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, Unknown, value_of
 from fivespot.core.decision.node.cordon import cordon
 from fivespot.core.decision.node.disruption import cause_of_stop, with_disruption_cause
 from fivespot.core.decision.node.drain import (
@@ -24,9 +21,8 @@ from fivespot.core.decision.node.drain import (
     forced_deletions,
     has_to_go,
     keeps_returning,
-    unstoppable_pods,
 )
-from fivespot.core.decision.observation import Failure, NodeView, Observation, PodView, ReturningPods
+from fivespot.core.decision.observation import NodeView, PodView, ReturningPods
 from fivespot.core.decision.plan import best_effort
 from fivespot.core.times.instant import add_clamped
 
@@ -89,87 +85,3 @@ def back_off(context: ReconcileContext, pod: PodView, longest: timedelta) -> lis
     owner = controller_of(pod)
     entries = [entry for entry in context.obs.returning if entry.owner == owner]
     return [attrs.evolve(entry, evicted_at=min(entry.next_eviction_at, latest_end)) for entry in entries]
-
-
-class StopState(Enum):
-    """How far a reclaim has stopped the pods."""
-
-    OUT_OF_REACH = auto()
-    UNCONFIRMED = auto()
-    """The cache shows no running pod. Only a live list proves that."""
-    STOPPING = auto()
-    """Only a running kubelet ends containers, up to 3.2 s after their pods are deleted: keep it running."""
-    NOTHING_TO_STOP = auto()
-    TIME_IS_UP = auto()
-
-
-@attrs.frozen
-class StopStep:
-    """The state of a reclaim, with the new `status.shutdown` and `status.reclaim`.
-
-    `until` is when the state STOPPING ends. `empty` is true if no pod is left that has to go.
-    """
-
-    state: StopState
-    shutdown: Shutdown
-    reclaim_record: Reclaim
-    until: datetime | None = None
-    empty: bool = False
-
-
-def stop_step(context: ReconcileContext, shutdown: Shutdown, record: Reclaim) -> StopStep:
-    """Return how far a reclaim has come in stopping the pods of its Node.
-
-    The caller must not end the loan during the state STOPPING.
-    """
-    if _is_cluster_out_of_reach(context.obs):
-        return StopStep(StopState.OUT_OF_REACH, shutdown, record)
-    pods = value_of(context.obs.pods)
-    if pods is None:
-        return _wait_for_kubelet(context, shutdown, record, empty=False)
-    pods_to_go = [pod for pod in pods if has_to_go(pod)]
-    if not all(pod.deleting for pod in pods_to_go):
-        if not shutdown.remaining_pods:  # record the number of pods only once
-            shutdown = attrs.evolve(shutdown, remaining_pods=len(pods_to_go))
-        return _wait_for_kubelet(context, shutdown, record, empty=False)
-    empty = not pods_to_go
-    if record.pods_deleted_at is None:
-        # No pod is left to delete. Record that, but only from a live list.
-        if context.obs.pods_cached:
-            return StopStep(StopState.UNCONFIRMED, shutdown, record)
-        deleted_at = _deletion_time(context, shutdown)
-        record = attrs.evolve(record, pods_deleted_at=deleted_at, running_pods=unstoppable_pods(pods) or None)
-        if deleted_at is None:
-            return StopStep(StopState.NOTHING_TO_STOP, shutdown, record, empty=empty)
-    return _wait_for_kubelet(context, shutdown, record, empty=empty)
-
-
-def _deletion_time(context: ReconcileContext, shutdown: Shutdown) -> datetime | None:
-    """Return when a reclaim's pods count as deleted; None if the reclaim has deleted no pod.
-
-    Call this when no pod is left to delete. Deleted pods may have left the list of pods by then.
-    """
-    if shutdown.remaining_pods:  # an earlier reconcile has found pods to delete
-        return context.now_without_clock_jumps
-    # If the removal is slow, the controller deletes the pods without waiting for it, and records this time.
-    return context.obs.pods_stopped_at
-
-
-def _is_cluster_out_of_reach(obs: Observation) -> bool:
-    return any(
-        isinstance(why, Failure | Unknown) and why.reason in CHILD_OUT_OF_REACH
-        for why in (obs.failure, obs.pods)
-    )
-
-
-def _wait_for_kubelet(
-    context: ReconcileContext, shutdown: Shutdown, record: Reclaim, *, empty: bool
-) -> StopStep:
-    now = context.now_without_clock_jumps
-    since = record.pods_deleted_at or record.observed_at or now
-    until = add_clamped(since, context.policy.pod_stop_wait)
-    # `now` is before `since` if the clock was set back. Do not wait then: the owner needs the host.
-    if since <= now < until:
-        return StopStep(StopState.STOPPING, shutdown, record, until)
-    state = StopState.UNCONFIRMED if empty and context.obs.pods_cached else StopState.TIME_IS_UP
-    return StopStep(state, shutdown, record, empty=empty)

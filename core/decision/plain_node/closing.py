@@ -9,16 +9,23 @@ from typing import Final
 import attrs
 
 from fivespot.core.api import reasons
-from fivespot.core.api.common import condition
 from fivespot.core.api.machine_status import Decider, Manner, Shutdown
 from fivespot.core.decision import messages as shared
 from fivespot.core.decision.actions import Action, Part
 from fivespot.core.decision.knowledge import Present, Unknown
 from fivespot.core.decision.node.deadlines import current_removal
-from fivespot.core.decision.node.drain_step import DrainState, DrainStep, drain_step, evict, overdue_deletions
+from fivespot.core.decision.node.drain_step import (
+    DrainState,
+    DrainStep,
+    drain_step,
+    emptied_after_timeout,
+    evict,
+    overdue_deletions,
+)
+from fivespot.core.decision.node.kubelet_wait import stop_step
 from fivespot.core.decision.node.leaving import leaving, wait_to_begin_removal
 from fivespot.core.decision.node.messages import NODE_EMPTY, drain_timed_out
-from fivespot.core.decision.node.stop_work import pod_deletions, stop_step, stop_times
+from fivespot.core.decision.node.stop_work import pod_deletions, stop_times
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plain_node import messages, steps
 from fivespot.core.decision.plain_node.context import PlainContext
@@ -122,16 +129,13 @@ def _wait_for_pod_list(context: PlainContext, shutdown: Shutdown, node: NodeView
 
 
 def _end_drained_loan(context: PlainContext, step: DrainStep, node: NodeView) -> Plan:
-    ready = condition(context.status.conditions, reasons.READY)
     if grace_cuts := grace_period_cuts(context, node):
         next_actions = required(*grace_cuts)
     else:
         next_actions = required(*steps.give_back(context, node, reclaim_record(context)))
-    if ready is not None and ready.reason == reasons.NODE_DRAIN_TIMED_OUT:
-        # The metrics have counted this drain as timed out. Keep that reason, and record no `drained_at`, so
-        # that the metrics do not also count the drain as completed.
-        shutdown = attrs.evolve(step.shutdown, drained_at=None)
-        return leaving(context, shutdown, ready.reason, context.status.message or "", next_actions)
+    if shutdown := emptied_after_timeout(context, step):
+        text = context.status.message or ""
+        return leaving(context, shutdown, reasons.NODE_DRAIN_TIMED_OUT, text, next_actions)
     return leaving(
         context, step.shutdown, reasons.NODE_DRAINED, messages.closing(node.name, NODE_EMPTY), next_actions
     )
@@ -161,12 +165,14 @@ def _stop_pods_at_once(context: PlainContext, shutdown: Shutdown, node: NodeView
     # `record` becomes `status.reclaim`. It is None if no reclaim is recorded, as under the kill switch alone.
     record = new_reclaim(context, new_request, node) if new_request is not None else reclaim_record(context)
     kubelet_wait_ends: datetime | None = None  # None: the plan does not wait for the kubelet
+    stops_pods = False
     if record is not None and reclaims.in_progress(record):
+        text = reclaim_in_progress(record.reason)
         step = stop_step(context, shutdown, record)
         shutdown = step.shutdown
         record = step.reclaim_record
         kubelet_wait_ends = step.until
-        text = reclaim_in_progress(record.reason)
+        stops_pods = step.has_begun
     stop_actions: tuple[Action, ...] = (
         *steps.close(context, node),
         *pod_deletions(context, node),
@@ -187,4 +193,5 @@ def _stop_pods_at_once(context: PlainContext, shutdown: Shutdown, node: NodeView
         events=reclaim_events(context, record) if new_request is not None and record is not None else (),
         reclaim=record,
     )
-    return attrs.evolve(plan, remedy_if_stalled=shared.RUN_DOCTOR if isinstance(pods, Unknown) else "")
+    remedy = shared.RUN_DOCTOR if isinstance(pods, Unknown) else ""
+    return attrs.evolve(plan, remedy_if_stalled=remedy, stops_pods=stops_pods)

@@ -56,6 +56,7 @@ def read_node(document: Mapping[str, Any]) -> NodeView:
         provider_id=text_of(spec, "providerID"),
         system_uuid=text_of(mapping_field(status, "nodeInfo"), "systemUUID"),
         kubelet_version=text_of(mapping_field(status, "nodeInfo"), "kubeletVersion"),
+        created_at=metadata.created_at,
         deleting=metadata.deleting,
         requested_at=requested_at(mapping_field(document, "metadata")),
         ready=ready == "True",

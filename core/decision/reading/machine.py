@@ -25,7 +25,7 @@ from fivespot.core.api.validate import problems_of
 from fivespot.core.decision.cluster_api.manifest import host_of, made_of, spec_digest
 from fivespot.core.decision.observation import Intent, MachineView, ProviderView
 from fivespot.core.decision.reading.fields import mapping_field
-from fivespot.core.decision.reading.managed_fields import edited_at
+from fivespot.core.decision.reading.managed_fields import edited_at, status_stored_at
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import group_of
 
@@ -54,9 +54,12 @@ def read_machine(
     status = read_status(document.get("status"), require_valid_reclaim=not must_leave)
     status = _with_allowed_kinds(status, kind.allowed)
     last_edit = edited_at(mapping_field(document, "metadata"))
+    stored_at = status_stored_at(mapping_field(document, "metadata"))
     has_generation = bool(metadata.generation)  # a manifest from a file has none
     if before is not None and _spec_version(before.metadata) == _spec_version(metadata) and has_generation:
-        return attrs.evolve(before, metadata=metadata, status=status, edited_at=last_edit)
+        return attrs.evolve(
+            before, metadata=metadata, status=status, edited_at=last_edit, status_stored_at=stored_at
+        )
     raw_spec = document.get("spec")
     problems = () if admitted else problems_of(kind.schema.properties["spec"], raw_spec, "spec")
     spec = None if problems else decode(raw_spec, ScheduledMachineSpec)
@@ -67,6 +70,7 @@ def read_machine(
         spec=spec,
         status=status,
         edited_at=last_edit,
+        status_stored_at=stored_at,
         problems=problems,
         made_of=field_digests,
         digest=spec_digest(spec, field_digests) if spec is not None else "",

@@ -29,6 +29,20 @@ def edited_at(metadata: Mapping[str, Any]) -> datetime | None:
     return _latest_time(edits(metadata))
 
 
+def status_writes(metadata: Mapping[str, Any]) -> list[Mapping[str, Any]]:
+    """Return the entries of `managedFields` for the status, with only their times."""
+    return [
+        {"subresource": "status", "time": entry.get("time")}
+        for entry in entries(metadata, "managedFields")
+        if entry.get("subresource") == "status"
+    ]
+
+
+def status_stored_at(metadata: Mapping[str, Any]) -> datetime | None:
+    """Return when an object's status was last written; None if unknown."""
+    return _latest_time(status_writes(metadata))
+
+
 def has_request(metadata: Mapping[str, Any]) -> bool:
     """Whether an object has the annotation of a reclaim request."""
     return text_of(mapping_field(metadata, "annotations"), names.RECLAIM_REQUESTED) == "true"

@@ -13,6 +13,7 @@ from fivespot.adapters.kube.client.frames import (
     encode,
 )
 from fivespot.adapters.kube.client.resources import CONFIG_MAPS
+from fivespot.core.decision.reading import read_machine
 
 
 @pytest.mark.quick(0)
@@ -65,6 +66,13 @@ def test_managed_fields_are_dropped() -> None:
     assert decode_object(encode({"metadata": metadata})) == {"metadata": {"name": "a"}}
     event = decode_event(encode({"type": "ADDED", "object": {"metadata": metadata}}))
     assert event.object == {"metadata": {"name": "a"}}
+
+
+def test_machine_keeps_the_time_of_its_status() -> None:
+    entry = {"manager": "5spot", "subresource": "status", "time": "2027-01-01T07:00:00Z", "fieldsV1": {}}
+    body = {"kind": "ScheduledMachine", "metadata": {"name": "a", "managedFields": [entry]}}
+    view = read_machine(decode_object(encode(body)))
+    assert (str(view.status_stored_at), view.edited_at) == ("2027-01-01 07:00:00+00:00", None)
 
 
 def test_list_items_get_their_api_version_and_kind() -> None:

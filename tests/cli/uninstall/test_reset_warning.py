@@ -11,6 +11,7 @@ from tests.support.desks import desks, nights, stored
 
 _, LENT = stored([nights(), *desks(1)])
 OUT = {"status.phase": "Inactive", "status.machineRef": None}
+WITHOUT_CHECK = "you run `sudo systemctl stop k0sworker && sudo /usr/local/bin/k0s reset` on the host"
 
 
 def false(of_type: str, reason: str, message: str = "") -> dict[str, Any]:
@@ -21,6 +22,7 @@ def test_host_that_may_keep_its_kubelet_gets_the_command(subtests: pytest.Subtes
     rows: list[tuple[dict[str, Any], str]] = [
         (OUT | false("HostReset", "HostUnreachable", host_unreachable("a", "K0sWorkerConfig")), "Node a"),
         (OUT | false("HostReset", "HostUnreachable", "of an earlier release"), "of an earlier release"),
+        (OUT | false("HostReset", "HostUnreachable", WITHOUT_CHECK), "you run"),
         (false("Ready", "NodeNotReady"), "its Node is not Ready"),
         ({"status.shutdown": {"cause": "Provider"}}, "its removal has not finished"),
         ({"metadata.deletionTimestamp": "2026-03-02T18:00:00Z"}, "its removal has not finished"),
@@ -30,6 +32,7 @@ def test_host_that_may_keep_its_kubelet_gets_the_command(subtests: pytest.Subtes
         with subtests.test(str(changes)):
             found = reset_warning(changed(LENT, changes))
             assert (found.startswith(words), found.count("k0s reset")) == (True, 1)
+            assert found.count("check its address first") == 1
 
 
 def test_other_hosts_get_no_warning() -> None:

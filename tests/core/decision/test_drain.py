@@ -85,7 +85,8 @@ def test_attached_volumes_are_awaited() -> None:
         (timedelta(0), 30, 1),
         (timedelta(seconds=-60), 30, 1),
         (None, 6000, None),
-        (timedelta(0), 0, None),
+        (timedelta(0), 0, 1),
+        (None, 0, 1),
     ],
 )
 def test_grace_period_is_capped_at_the_deadline(left: timedelta | None, own: int, asked: int | None) -> None:

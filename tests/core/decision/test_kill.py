@@ -1,4 +1,4 @@
-"""The kill switch: the Machine is deleted at once, without a drain."""
+"""The kill switch: the Machine is deleted without a drain. `faults/test_pods_first.py` has its wait."""
 
 from typing import Any
 
@@ -74,13 +74,13 @@ def test_killed_machine_with_unreadable_parts_does_not_count_as_inactive() -> No
     ],
 )
 def test_kill_switch_deletes_the_machine_without_waiting(parts: dict[str, Any]) -> None:
-    made = look(leaving_now(pod(), **parts))
+    made = look(leaving_now(pod(daemon=True), **parts))
     assert kinds(made) == ["AnnotateMachine", "Delete machine"]
 
 
 def test_kill_switch_makes_a_graceful_removal_urgent() -> None:
     made = look(told(leaving(pod()), killSwitch=True))
-    assert kinds(made) == ["AnnotateMachine", "Delete machine"]
+    assert kinds(made) == ["DeletePod"]
     assert (made.status.shutdown.manner, made.status.shutdown.cause) == (Manner.NOW, "KillSwitch")  # type: ignore[union-attr]
 
 

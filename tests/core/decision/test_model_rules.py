@@ -138,7 +138,10 @@ CASES: dict[str, tuple[str, Sequence[Step]]] = {
     ),
     "volumes: a reclaim": ("with a volume", [happens(moves.request_reclaim, time_passes, time_passes)]),
     "volumes: a time-out": ("protecting a volume", [happens(time_passes, time_passes)]),
-    "volumes: wanted again": ("with a volume", [happens(moves.toggle_kill, moves.toggle_kill, time_passes)]),
+    "volumes: wanted again": (
+        "with a volume",
+        [happens(moves.toggle_kill, time_passes, moves.toggle_kill, time_passes)],
+    ),
     "volumes: the Cluster goes": ("with a volume", [happens(moves.delete_cluster, time_passes)]),
 }
 """By the number of the rule, or the subject in `borrower_laws.py`: the start, and the steps from there."""

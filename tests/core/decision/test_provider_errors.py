@@ -38,6 +38,13 @@ def test_failure_of_either_k0smotron_reaches_status(status):
     assert made.status.message.endswith("ProvisionFailed: ssh: no route")
 
 
+def test_failed_command_names_the_reset_and_the_log():
+    status = _FAILURE | {"failureMessage": "failed to run command: Process exited with status 1"}
+    made = look(standing(capi_machine=young_capi(), infrastructure=_reported(status), node=GONE))
+    assert "may have missed its last reset" in made.status.message
+    assert "kubectl logs -n k0smotron" in made.status.message
+
+
 def test_error_in_a_condition_is_shown_and_replaces_nothing():
     failed = {"status": "False", "reason": "DataSecretGenerationFailed", "message": "no Secret ca"}
     obs = at_rest(

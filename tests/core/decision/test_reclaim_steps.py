@@ -3,7 +3,7 @@
 import attrs
 
 from fivespot.core.decision.actions import Part
-from fivespot.core.decision.knowledge import Present
+from fivespot.core.decision.knowledge import Present, Unknown
 from fivespot.core.decision.observation import Failure, StepKind
 from tests.model.observations import (
     CACHED,
@@ -62,8 +62,8 @@ def test_only_a_silent_cluster_ends_the_wait_for_pods():
         assert _waits(attrs.evolve(_begun(pod()), failure=failure), pod()) is waits
 
 
-def test_kill_switch_ends_the_wait_for_pods():
-    assert not _waits(told(_begun(pod()), reclaim={}, killSwitch=True), pod())
+def test_kill_switch_keeps_the_wait_for_pods():
+    assert _waits(told(_begun(pod()), reclaim={}, killSwitch=True), pod())
 
 
 def test_cached_list_does_not_prove_that_pods_are_stopped():
@@ -72,7 +72,7 @@ def test_cached_list_does_not_prove_that_pods_are_stopped():
 
 
 def test_node_that_may_have_pods_is_not_deleted():
-    for pods in (CACHED, Present((pod(),))):
+    for pods in (Unknown("NodeDraining"), Present((pod(),))):
         done = kinds(look(attrs.evolve(_begun(pod()), pods=pods, pods_cached=True), NOW + 4 * SECOND))
         assert ("Delete machine" in done, "DeleteNode" in done) == (True, False)
 

@@ -26,6 +26,7 @@ from tests.model.observations import (
     CACHED,
     GONE,
     HOUR,
+    KUBELET_WAIT,
     MARK,
     NOW,
     SECOND,
@@ -182,7 +183,7 @@ def test_pods_that_came_back_are_evicted_again() -> None:
 
 def test_force_deletes_the_machine_after_the_drain_timeout() -> None:
     assert "Delete machine" not in kinds(look(leaving(pod()), _LATE - SECOND))
-    made = look(leaving(pod()), _LATE)
+    made = look(leaving(pod()), _LATE + KUBELET_WAIT)
     assert (kinds(made), reason(made)) == (
         ["AnnotateMachine", "Delete machine", "DeletePod"],
         "NodeDrainTimedOut",
@@ -206,7 +207,8 @@ def test_drain_timeout_of_zero_skips_the_drain() -> None:
         up(machine(nodeDrainTimeout="0s"), provider=provider(active=False), pods=Present((pod(),)))
     )
     assert made.status.shutdown.drain_deadline == NOW  # type: ignore[union-attr]
-    assert "Delete machine" in kinds(look(obs))
+    assert kinds(look(obs)) == ["Cordon", "DeletePod"]
+    assert "Delete machine" in kinds(look(obs, NOW + KUBELET_WAIT))
 
 
 @pytest.mark.parametrize("step", [-2 * HOUR, 2 * HOUR])
@@ -214,7 +216,8 @@ def test_deadlines_do_not_follow_the_wall_clock(step: timedelta) -> None:
     obs = leaving(pod(), clock_set_by=step)
     made = look(obs, NOW + step)
     assert (kinds(made), made.wake_at) == (["AnnotateMachine", "EvictPod"], _LATE + step)
-    assert "Delete machine" in kinds(look(obs, _LATE + step))
+    assert look(obs, _LATE + step).wake_at == _LATE + step + KUBELET_WAIT
+    assert "Delete machine" in kinds(look(obs, _LATE + step + KUBELET_WAIT))
 
 
 def test_deadlines_begin_anew_if_the_clock_was_set_back() -> None:
@@ -283,7 +286,7 @@ def test_node_missing_only_in_our_cache_is_awaited(seen: Any) -> None:
 @pytest.mark.parametrize("place", [GONE, cluster(deleting=True)])
 def test_deleted_cluster_skips_the_drain_with_an_event(place: Any) -> None:
     made = look(leaving(pod(), cluster=place))
-    assert kinds(made) == ["AnnotateMachine", "Delete machine"]
+    assert kinds(made) == ["DeletePod"]
     assert events(made) == ["ChildClusterUnreachable"]
     assert "without a drain" in made.events[0].message
 
@@ -304,7 +307,7 @@ def test_unreadable_cluster_does_not_skip_the_drain() -> None:
 
 
 def test_deletion_of_the_cluster_deletes_its_machines_at_once() -> None:
-    obs, made = follow(up(cluster=cluster(deleting=True), pods=Present((pod(),))))
+    obs, made = follow(up(cluster=cluster(deleting=True), pods=Present(())))
     assert (made.status.decided_by, made.groups) == ("ClusterDeleting", ())
     assert kinds(look(obs)) == ["AnnotateMachine", "Delete machine"]
 
@@ -343,7 +346,8 @@ def test_drain_by_cluster_api_ends_at_our_deadline() -> None:
     """A user has deleted the Machine before the removal began."""
     obs = leaving(pod(), capi_machine=capi(deleting=True))
     assert kinds(look(obs)) == []
-    assert kinds(look(obs, NOW + timedelta(minutes=5))) == ["AnnotateMachine", "DeletePod"]
+    assert kinds(look(obs, _LATE)) == ["DeletePod"]
+    assert kinds(look(obs, _LATE + KUBELET_WAIT)) == ["AnnotateMachine", "DeletePod"]
     assert kinds(look(leaving(pod(), view=_HOLD, capi_machine=capi(deleting=True)), NOW + HOUR)) == []
 
 

@@ -94,7 +94,7 @@ def test_drain_goes_on_after_a_stale_request():
 
 
 def test_withdrawn_kill_switch_is_no_reclaim():
-    obs = with_status(told(leaving_now(pod()), reclaim={}), reclaim=Reclaim())
+    obs = with_status(told(leaving_now(), reclaim={}), reclaim=Reclaim())
     assert kinds(look(obs)) == ["AnnotateMachine", "Delete machine"]
     asked = attrs.evolve(obs, node=node(annotations=requested()))
     assert look(asked).status.reclaim.state is ReclaimState.IN_PROGRESS

@@ -15,6 +15,7 @@ from tests.model.observations import (
     CACHED,
     GONE,
     HOUR,
+    KUBELET_WAIT,
     NOW,
     SECOND,
     at_rest,
@@ -53,7 +54,8 @@ def _unhealthy_with_work(**spec):
 def test_replacement_evicts_until_the_drain_times_out(replaced):
     obs = replaced()
     assert (kinds(look(obs))[-1], look(obs).wake_at) == ("EvictPod", NOW + FIVE)
-    assert kinds(look(obs, NOW + FIVE))[-2:] == ["Delete machine", "DeletePod"]
+    assert kinds(look(obs, NOW + FIVE)) == ["DeletePod"]
+    assert kinds(look(obs, NOW + FIVE + KUBELET_WAIT))[-2:] == ["Delete machine", "DeletePod"]
     assert "Delete machine" not in kinds(look(replaced(onDrainTimeout="Hold"), NOW + HOUR))
 
 

@@ -18,6 +18,7 @@ from tests.model.observations import (
     CACHED,
     GONE,
     HOUR,
+    KUBELET_WAIT,
     NOW,
     SECOND,
     at_rest,
@@ -56,7 +57,7 @@ def test_reclaim_goes_on_in_a_deletion_by_others():
 
 
 def test_kill_switch_ends_the_drain_of_cluster_api():
-    assert kinds(look(leaving_now(pod(), capi_machine=capi(deleting=True)))) == [
+    assert kinds(look(leaving_now(pod(), capi_machine=capi(deleting=True)), NOW + KUBELET_WAIT)) == [
         "AnnotateMachine",
         "Cordon",
         "DeletePod",

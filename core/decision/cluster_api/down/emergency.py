@@ -1,15 +1,16 @@
-"""An urgent removal. The kill switch deletes the Machine at once; a reclaim first deletes the pods.
+"""An urgent removal: a reclaim or the kill switch deletes the pods by force, and then the Machine.
 
 All steps on the Node are best effort: if one fails, the Machine is deleted nevertheless.
 """
+
+from functools import partial
 
 import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.api.common import ObjectReference
-from fivespot.core.api.machine_status import Reclaim, Shutdown
-from fivespot.core.decision import messages as shared
-from fivespot.core.decision.actions import Delete, DeleteNode, Group, Part, Role
+from fivespot.core.api.machine_status import Shutdown
+from fivespot.core.decision.actions import Delete, DeleteNode, Group, Role
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.down.common import (
@@ -19,12 +20,15 @@ from fivespot.core.decision.cluster_api.down.common import (
     wait_until_gone,
     wait_until_readable,
 )
+from fivespot.core.decision.cluster_api.down.pods_first import end_pods_first
 from fivespot.core.decision.cluster_api.machine_annotations import REMOVAL_ANNOTATIONS
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, value_of
+from fivespot.core.decision.node.drain import has_to_go
+from fivespot.core.decision.node.kubelet_wait import StopState, StopStep, is_cluster_out_of_reach
 from fivespot.core.decision.node.leaving import URGENT_REASON_PLACEHOLDER, leaving
-from fivespot.core.decision.node.stop_work import StopState, stop_step, stop_work
-from fivespot.core.decision.observation import CapiMachineView, NodeView
-from fivespot.core.decision.plan import Plan, best_effort, groups_of, read_live_first, required
+from fivespot.core.decision.node.stop_work import stop_work
+from fivespot.core.decision.observation import NodeView
+from fivespot.core.decision.plan import Plan, best_effort, groups_of, required
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.reclaim.messages import reclaim_in_progress
 from fivespot.core.names import CAPI_GROUP, CAPI_MACHINE_KIND
@@ -37,52 +41,45 @@ def plan_urgent_removal(context: CapiContext, shutdown: Shutdown) -> Plan:
     """
     if isinstance(context.capi, Absent):
         return wait_until_gone(context, shutdown)
-    record = context.status.reclaim
-    capi = value_of(context.capi)
+    is_reclaim = reclaims.in_progress(context.status.reclaim) and not context.machine.intent.kill_switch
+    record = context.status.reclaim if is_reclaim else None
     node = value_of(context.node)
-    if record is not None and reclaims.in_progress(record) and not context.machine.intent.kill_switch:
-        return _stop_pods_then_delete(context, shutdown, record)
-    was_deleted_without_annotations = (
-        capi is not None and capi.metadata.deleting and _lacks_removal_annotations(capi)
+    stop = stop_work(context, node) if node is not None else None
+    return end_pods_first(
+        context,
+        shutdown,
+        URGENT_REASON_PLACEHOLDER,
+        reclaim_in_progress(record.reason) if record is not None else context.target.why,
+        stop=stop,
+        then=partial(_end_reclaim if is_reclaim else _end_kill_switch, context, stop),
+        record=record,
     )
-    # Stop the pods ourselves if Cluster API will not stop the host soon. During a pause, Cluster API does
-    # nothing. Without our annotations, Cluster API drains the Node, and waits for the pods' volumes.
-    if node is not None and (context.paused_by or was_deleted_without_annotations):
-        return _delete_at_once(context, shutdown, context.target.why, stop_pods=stop_work(context, node))
-    return _delete_at_once(context, shutdown, context.target.why)
 
 
-def _lacks_removal_annotations(capi: CapiMachineView) -> bool:
-    action_to_add_missing = annotate(capi, *REMOVAL_ANNOTATIONS)
-    return action_to_add_missing is not None
-
-
-def _stop_pods_then_delete(context: CapiContext, shutdown: Shutdown, record: Reclaim) -> Plan:
+def _end_reclaim(context: CapiContext, stop: Group | None, step: StopStep) -> Plan:
     node = value_of(context.node)
-    step = stop_step(context, shutdown, record)
     if node is None or step.state is StopState.OUT_OF_REACH:
-        return _delete_at_once(context, shutdown, messages.NODE_OUT_OF_REACH)
-    if step.state is StopState.UNCONFIRMED:
-        return read_live_first(Part.PODS)
-    if step.state is StopState.STOPPING:
-        text = shared.leaving(reclaim_in_progress(record.reason))
-        stop = stop_work(context, node)
-        return leaving(
-            context,
-            step.shutdown,
-            URGENT_REASON_PLACEHOLDER,
-            text,
-            stop,
-            wakes=(step.until,),
-            reclaim=step.reclaim_record,
-        )
+        stop = stop if _has_pods_to_delete(context) else None
+        return _delete_at_once(context, step.shutdown, messages.NODE_OUT_OF_REACH, stop_pods=stop)
     why = messages.NO_PODS_TO_STOP if step.state is StopState.NOTHING_TO_STOP else messages.OWNER_WANTS_HOST
-    is_node_empty = step.empty and not node.volumes_attached
-    if is_node_empty:
-        plan = _delete_at_once(context, step.shutdown, why, empty_node=node)
-    else:
-        plan = _delete_at_once(context, step.shutdown, why, stop_pods=stop_work(context, node))
-    return attrs.evolve(plan, reclaim=step.reclaim_record)
+    if step.empty and not node.volumes_attached:
+        return _delete_at_once(context, step.shutdown, why, empty_node=node)
+    return _delete_at_once(context, step.shutdown, why, stop_pods=stop)
+
+
+def _end_kill_switch(context: CapiContext, stop: Group | None, step: StopStep) -> Plan:
+    # An empty Node needs no cordon if Cluster API stops its host soon. During a pause, Cluster API does
+    # nothing. Without our annotations, it drains the Node, and waits for the pods' volumes.
+    capi = value_of(context.capi)
+    is_drained_by_cluster_api = capi and capi.metadata.deleting and annotate(capi, *REMOVAL_ANNOTATIONS)
+    needs_stop = context.paused_by or is_drained_by_cluster_api or _has_pods_to_delete(context)
+    return _delete_at_once(context, step.shutdown, context.target.why, stop_pods=stop if needs_stop else None)
+
+
+def _has_pods_to_delete(context: CapiContext) -> bool:
+    """If the child cluster does not answer, the removal leaves the pods to `Reconciler.stop_work`."""
+    has_pods = any(has_to_go(pod) and not pod.deleting for pod in context.pods)
+    return has_pods and not is_cluster_out_of_reach(context.obs)
 
 
 def _delete_at_once(

@@ -1,10 +1,12 @@
 """A graceful removal: drain the Node, then delete the Machine. The first step that returns a plan decides."""
 
+from collections.abc import Callable
+
 import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_status import Shutdown
-from fivespot.core.decision.actions import Group, Part
+from fivespot.core.decision.actions import Group, Part, PodEndCause
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.down.common import (
@@ -14,16 +16,19 @@ from fivespot.core.decision.cluster_api.down.common import (
     wait_until_gone,
     wait_until_readable,
 )
+from fivespot.core.decision.cluster_api.down.pods_first import end_pods_first
 from fivespot.core.decision.cluster_api.ownership import is_in_other_cluster
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, gone, value_of
-from fivespot.core.decision.node.deadlines import drain_ignores_deadlines, forced_end
-from fivespot.core.decision.node.drain import drain_of
+from fivespot.core.decision.node.cordon import cordon
+from fivespot.core.decision.node.deadlines import drain_ignores_deadlines, forced_end, has_timed_out
+from fivespot.core.decision.node.disruption import with_disruption_cause
+from fivespot.core.decision.node.drain import drain_of, is_awaited_by_drain
 from fivespot.core.decision.node.drain_step import (
     DrainState,
     drain_step,
+    emptied_after_timeout,
     evict,
     overdue_deletions,
-    timeout_deletions,
 )
 from fivespot.core.decision.node.labels import withdraw_hours
 from fivespot.core.decision.node.leaving import leaving, wait_to_begin_removal
@@ -65,33 +70,70 @@ def _await_cluster_api(context: CapiContext, shutdown: Shutdown, capi: CapiMachi
     if context.paused_by is not None or drain_ignores_deadlines(context, shutdown):
         return plan
     skip_drain = annotate_to_skip_drain(context, capi)
+    has_our_annotations = skip_drain is None  # then Cluster API runs no drain that we would have to end
     if context.now_without_clock_jumps >= deadline:
-        return attrs.evolve(
-            plan, groups=groups_of(skip_drain, _delete_remaining_pods(context, shutdown), *plan.groups)
+
+        def end_drain(stopped: Shutdown, deletions: Group | None) -> Plan:
+            return attrs.evolve(plan, shutdown=stopped, groups=groups_of(skip_drain, deletions, *plan.groups))
+
+        if has_our_annotations:
+            return end_drain(shutdown, _pod_deletions(context, shutdown, PodEndCause.DRAIN_TIMEOUT))
+        return _cut_drain_short(
+            context, shutdown, plan.reason, messages.CLUSTER_API_DRAIN_TIMED_OUT, end_drain
         )
-    has_our_annotations = skip_drain is None
     if has_our_annotations:
-        return plan  # Cluster API runs no drain that we would have to end
+        return plan
     # `deadline` ignores changes of the wall clock since the removal began, but requeue times do not.
     deadline_by_wall_clock = add_clamped(deadline, context.obs.clock_set_by)
     return attrs.evolve(plan, requeue_times=(*plan.requeue_times, deadline_by_wall_clock))
 
 
-def _delete_remaining_pods(context: CapiContext, shutdown: Shutdown) -> Group | None:
-    """Delete the pods that outlast the deadline: their deletion has failed, or Cluster API did the drain."""
+def _cut_drain_short(
+    context: CapiContext,
+    shutdown: Shutdown,
+    reason: str,
+    why: str,
+    then: Callable[[Shutdown, Group | None], Plan],
+    cause: PodEndCause = PodEndCause.DRAIN_TIMEOUT,
+) -> Plan:
+    """Delete the pods that a drain would await. After their end, `then` gets any further deletions."""
     node = value_of(context.node)
-    pods = value_of(context.obs.pods)
-    if node is None or not pods or shutdown.drained_at:
-        return None
+    deletions = _pod_deletions(context, shutdown, cause)
+    return end_pods_first(
+        context,
+        shutdown,
+        reason,
+        why,
+        stop=best_effort(*cordon(context, node), *deletions.actions) if node is not None else None,
+        then=lambda step: then(step.shutdown, deletions),
+        must_end=is_awaited_by_drain,
+    )
+
+
+def _pod_deletions(context: CapiContext, shutdown: Shutdown, cause: PodEndCause) -> Group:
+    node = value_of(context.node)
+    if node is None or shutdown.drained_at:
+        return best_effort()
+    # The first deletions ignore the back-off of returning pods, which may be longer than the kubelet's time.
+    is_first = context.loan_goes_on and context.obs.pods_stopped_at is None
     drain = drain_of(
         node,
-        pods,
+        context.pods,
         blocked=(),
         deadline=None,
         now=context.now_without_clock_jumps,
-        returning=context.obs.returning,
+        returning=() if is_first else context.obs.returning,
     )
-    return best_effort(*overdue_deletions(drain, node))
+    return best_effort(*with_disruption_cause(overdue_deletions(drain, node), cause, node, context.pods))
+
+
+def _delete_undrained(
+    context: CapiContext, shutdown: Shutdown, capi: CapiMachineView, why: str, reason: str, cause: PodEndCause
+) -> Plan:
+    def delete(stopped: Shutdown, deletions: Group | None) -> Plan:
+        return delete_machine(context, stopped, capi, why, reason, after=deletions)
+
+    return _cut_drain_short(context, shutdown, reason, why, delete, cause)
 
 
 def _delete_if_cluster_is_gone(
@@ -105,7 +147,9 @@ def _delete_if_cluster_is_gone(
     if not is_absent_or_deleting or is_in_other_cluster(capi, context.machine):
         return None
     why = messages.cluster_going(context.machine.intent.cluster_name)
-    return delete_machine(context, shutdown, capi, why, reasons.CHILD_CLUSTER_UNREACHABLE)
+    return _delete_undrained(
+        context, shutdown, capi, why, reasons.CHILD_CLUSTER_UNREACHABLE, PodEndCause.OPERATOR
+    )
 
 
 def _delete_if_node_is_gone(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView) -> Plan | None:
@@ -132,14 +176,14 @@ def _drain(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView) -> P
     # A drained Node may stay a little longer, so that its agent can uninstall itself.
     if until := agent_wait_ends(context, step.shutdown):
         return leaving(context, step.shutdown, reasons.NODE_DRAINED, WAITING_FOR_AGENT, wakes=(until,))
+    timed_out = reasons.NODE_DRAIN_TIMED_OUT
     if step.state is DrainState.EMPTY:
+        if has_timed_out(context, shutdown) and (undrained := emptied_after_timeout(context, step)):
+            return delete_machine(context, undrained, capi, NODE_EMPTY, timed_out)
         return delete_machine(context, step.shutdown, capi, NODE_EMPTY, reasons.NODE_DRAINED)
     if step.state is DrainState.TIMED_OUT:
         why = drain_timed_out(step.left)
-        pod_deletions = best_effort(*timeout_deletions(step.drain, node))
-        return delete_machine(
-            context, step.shutdown, capi, why, reasons.NODE_DRAIN_TIMED_OUT, after=pod_deletions
-        )
+        return _delete_undrained(context, step.shutdown, capi, why, timed_out, PodEndCause.DRAIN_TIMEOUT)
     # Keep a MachineHealthCheck from remediating the Machine during the drain. If no pods remain, skip that
     # write: `delete_machine` follows soon, and sets this annotation together with the others.
     skip_remediation = annotate(capi, SKIP_REMEDIATION) if step.drain.remaining_pods else None

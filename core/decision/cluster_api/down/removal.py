@@ -30,6 +30,7 @@ from fivespot.core.decision.node.cordon import cordon
 from fivespot.core.decision.node.deadlines import current_removal, must_be_stored
 from fivespot.core.decision.node.disruption import REPLACEMENT
 from fivespot.core.decision.node.drain import has_to_go, unstoppable_pods
+from fivespot.core.decision.node.kubelet_wait import with_pod_count
 from fivespot.core.decision.node.leaving import URGENT_REASON_PLACEHOLDER, leaving, wait_to_begin_removal
 from fivespot.core.decision.phase import Existence
 from fivespot.core.decision.plan import ConditionState, Plan, best_effort, groups_of
@@ -121,7 +122,7 @@ def _plan_to_store_reclaim(context: CapiContext, shutdown: Shutdown) -> Plan | N
         return None
     # Later reconciles of this reclaim use the same text, so they need no status write before they end pods.
     why = reclaim_in_progress(context.facts.requested.reason)
-    shutdown = _with_pod_count(context, shutdown)
+    shutdown = with_pod_count(shutdown, [pod for pod in context.pods if has_to_go(pod)])
     # Without pods to stop, the next step is to delete the Machine, so prepare that deletion now.
     preparation = None if shutdown.remaining_pods else _prepare_deletion(context)
     message = shared.leaving(why)
@@ -185,13 +186,6 @@ def _with_reclaim_record(context: CapiContext, plan: Plan) -> Plan:
     if not pods_were_deleted_early:
         record = attrs.evolve(record, running_pods=unstoppable_pods(pods or ()) or None)
     return attrs.evolve(plan, reclaim=record, events=plan.events + reclaim_events(context, record))
-
-
-def _with_pod_count(context: CapiContext, shutdown: Shutdown) -> Shutdown:
-    """Store the number of pods to stop: a reclaim waits for the kubelet only if there were such pods."""
-    pods = [pod for pod in context.pods if has_to_go(pod)]
-    has_pods_to_delete = any(not pod.deleting for pod in pods)
-    return attrs.evolve(shutdown, remaining_pods=len(pods)) if has_pods_to_delete else shutdown
 
 
 def _adoption_events(context: CapiContext) -> tuple[Event, ...]:

@@ -1,0 +1,130 @@
+"""The whole controller deletes a Machine only when the kubelet has had time to end the deleted pods."""
+
+import pytest
+
+from tests.crashes.stories import ask_for_the_host, going, has_pod, up
+from tests.faults.test_memory_shortage import news
+from tests.support.faultyapi.faults import Answer, Cut, Silence
+from tests.support.site.lab import Lab, story_of_a_lab
+from tests.support.site.scenario import DESK
+from tests.support.site.site import CAPI, MACHINES
+
+pytestmark = pytest.mark.one_way("the kubelet of a plain Node runs on after the loan")
+
+WAYS_OUT = {
+    "reclaim": ask_for_the_host,
+    "kill switch": lambda here: here.edit(killSwitch=True),
+    "time-out": lambda here: here.schedule(active=False),
+    "deleted Cluster": Lab.hold_cluster,
+}
+each_way_out = pytest.mark.parametrize("way_out", WAYS_OUT)
+THE_WAIT = pytest.approx(3.5, abs=0.3)
+
+
+async def lend(here: Lab, *, is_confirmed: bool = False) -> None:
+    """Lend a host to a pod that a budget protects. `is_confirmed`: whether a kubelet reports its end."""
+    await here.live()
+    await up(here, reclaim={}, nodeDrainTimeout="10s")
+    here.budget("web", 0)
+    here.pod("web-0")
+    if not is_confirmed:
+        here.others.asleep.add(DESK)
+    await here.rest(5)
+
+
+def requests(server, verb: str, resource: str) -> list:
+    return [it.instant for it in server.audit if (it.asked.verb, it.asked.resource) == (verb, resource)]
+
+
+async def seconds_from_pod_to_machine(here: Lab, attempt: int = 0) -> float:
+    await here.until(lambda: going(here.get(CAPI)))
+    await here.rest(1)
+    machine = requests(here.management, "delete", "machines")[0]
+    return (machine - requests(here.child, "delete", "pods")[attempt]).total_seconds()
+
+
+@each_way_out
+@story_of_a_lab
+async def test_kubelet_gets_its_time(here: Lab, way_out: str) -> None:
+    await lend(here)
+    WAYS_OUT[way_out](here)
+    assert await seconds_from_pod_to_machine(here) == THE_WAIT
+
+
+@pytest.mark.quick(1)
+@each_way_out
+@story_of_a_lab
+async def test_refused_deletions_do_not_prolong_the_wait(here: Lab, way_out: str) -> None:
+    await lend(here)
+    here.child.faults.add(Answer(500), verb="delete", resource="pods", times=None)
+    WAYS_OUT[way_out](here)
+    assert await seconds_from_pod_to_machine(here) == THE_WAIT
+
+
+@pytest.mark.quick(1)
+@each_way_out
+@story_of_a_lab
+async def test_late_successor_gives_the_kubelet_its_time(here: Lab, way_out: str) -> None:
+    await lend(here)
+    lost = here.child.faults.add(Silence(), verb="delete", resource="pods")
+    WAYS_OUT[way_out](here)
+    await lost.hit()
+    await here.die()
+    await here.rest(60)
+    await here.live()
+    assert await seconds_from_pod_to_machine(here, attempt=-1) == THE_WAIT
+
+
+@pytest.mark.quick(1)
+@each_way_out
+@story_of_a_lab
+async def test_silent_node_gets_no_wait(here: Lab, way_out: str) -> None:
+    await lend(here)
+    here.node_is_silent()
+    await here.rest(1)
+    WAYS_OUT[way_out](here)
+    assert await seconds_from_pod_to_machine(here) <= 0
+
+
+@pytest.mark.parametrize("loses_response", [False, True])
+@story_of_a_lab
+async def test_kill_switch_counts_without_a_status(here: Lab, loses_response: bool) -> None:
+    await lend(here)
+    here.management.faults.add(Answer(500), subresource="status", times=None)
+    if loses_response:
+        here.child.faults.add(Cut(after=True), verb="delete", resource="pods")
+    here.edit(killSwitch=True)
+    assert await seconds_from_pod_to_machine(here) == THE_WAIT
+
+
+@story_of_a_lab
+async def test_second_kill_switch_gets_a_new_wait(here: Lab) -> None:
+    await lend(here)
+    here.edit(killSwitch=True)
+    await here.until(lambda: not has_pod(here, "web-0"))
+    here.edit(killSwitch=False)
+    await here.rest(60)
+    here.pod("web-1")
+    here.edit(killSwitch=True)
+    assert await seconds_from_pod_to_machine(here, attempt=-1) == THE_WAIT
+
+
+@story_of_a_lab
+async def test_confirmed_end_shortens_the_wait_of_a_time_out(here: Lab) -> None:
+    await lend(here, is_confirmed=True)
+    here.schedule(active=False)
+    assert 0 < await seconds_from_pod_to_machine(here) < 3
+    statuses = [str(it.get("status")) for it in news(here, MACHINES)]
+    assert any("NodeDrainTimedOut" in it for it in statuses)
+    assert not any("drainedAt" in it for it in statuses)
+
+
+@story_of_a_lab
+async def test_kill_switch_of_an_empty_node_costs_one_list(here: Lab) -> None:
+    await here.live()
+    await up(here)
+    here.pod("agent-0", owner="DaemonSet")
+    here.edit(killSwitch=True)
+    await here.rest(0.1)
+    assert going(here.get(CAPI))
+    assert len(requests(here.child, "list", "pods")) == 1
