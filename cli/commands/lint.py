@@ -10,11 +10,12 @@ from fivespot.cli.fleets import defer_skip_notes, load_fleet, path_arguments, re
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.options.instants import TIME, instant_of
 from fivespot.cli.options.selection import selection_options
-from fivespot.cli.output import echo_json, output_option
+from fivespot.cli.output import echo_json, echo_remarks, output_option
 from fivespot.cli.terminal import progress
 from fivespot.core.errors import as_json_scalar
 from fivespot.core.library.linting import Finding, Level, lint
 from fivespot.core.library.linting.repeats import as_lines
+from fivespot.core.library.linting.sudo_reset import sudo_reset_notes
 from fivespot.core.library.selection import Selection
 from fivespot.core.texts.phrases import count_with_noun
 from fivespot.core.times.typed_time import TypedTime
@@ -53,7 +54,8 @@ def command(
     reads a value, and needs no action.
 
     A finding that more than three objects have is printed once, with a count and some of their places.
-    In a pipe, each error and warning has its own line. -o json lists each finding.
+    In a pipe, each error and warning has its own line. -o json lists each finding. Advice on resets with
+    useSudo goes to standard error.
 
     Exit status: 0 without errors, 1 with errors or if PATH has no object of 5-Spot.
     """
@@ -73,7 +75,10 @@ def command(
         else:
             for line in as_lines(findings, piped=not sys.stdout.isatty()):
                 click.echo(line)
+    notes = sudo_reset_notes(machine.view for machine in fleet.machines)
+    echo_remarks(f"Note: {note}" for note in notes)
     counts = Counter(finding.level for finding in findings)
+    counts[Level.NOTE] += len(notes)
     finding_counts = ", ".join(count_with_noun(counts[level], level.value) for level in Level)
     accepted = (
         f"{count_with_noun(len(fleet.machines), 'machine')} and "

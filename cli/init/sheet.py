@@ -40,7 +40,9 @@ from fivespot.cli.init.rules.update import output_with_apply_notes
 from fivespot.cli.options.cluster import ClusterAccess
 from fivespot.cli.output import echo_manifests, echo_remarks
 from fivespot.cli.terminal import progress
+from fivespot.core.decision.reading import read_machine
 from fivespot.core.library.linting.reservation import reserves_memory
+from fivespot.core.library.linting.sudo_reset import sudo_reset_notes
 from fivespot.core.library.remarks import grouped
 from fivespot.core.names import MACHINE_KIND
 from fivespot.core.texts.phrases import count_with_noun, join_first_names, warning
@@ -70,6 +72,8 @@ def print_rows(
     if options.pattern.is_plain:
         output = _in_namespaces(output, reading.namespace)
         notes += _node_notes(output.machines, reading, options.pattern)
+    else:
+        notes += sudo_reset_notes(map(read_machine, output.machines))
     heading = count_with_noun(len(output.machines), "machine")
     with progress(f"writing {heading}"):
         echo_manifests([*output.providers, *output.machines], options.output)

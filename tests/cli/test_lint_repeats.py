@@ -17,7 +17,7 @@ def test_note_of_many_desks_is_printed_once(tmp_path: Path) -> None:
     first, others = done.out.splitlines()
     assert "note: ScheduledMachine default/desk-01: " in first
     assert others.startswith("  the same 8 more times, such as ScheduledMachine default/desk-02 (")
-    assert (done.status, "9 notes" in done.err) == (0, True)
+    assert (done.status, "10 notes" in done.err) == (0, True)  # one is about useSudo
     assert len(json.loads(run("lint", path, "-o", "json").out)) == 9
 
 

@@ -98,12 +98,16 @@ def _login_pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
         )
 
 
+def clean_up_field(spec: ScheduledMachineSpec) -> str:
+    """Return the name of the clean-up commands in the API version of the machine's RemoteMachine."""
+    is_old = spec.infrastructure_spec.api_version.endswith("/v1beta1")
+    return "customCleanUpCommands" if is_old else "cleanUpCommands"
+
+
 def _clean_up_pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
     infrastructure = spec.infrastructure_spec
     bootstrap = spec.bootstrap_spec.kind
-    commands = (
-        "customCleanUpCommands" if infrastructure.api_version.endswith("/v1beta1") else "cleanUpCommands"
-    )
+    commands = clean_up_field(spec)
     if infrastructure.spec.get("provisionJob"):
         yield Pitfall(
             f"{_HOST}.provisionJob",

@@ -47,8 +47,8 @@ spec:
       port: 22
       user: k0s
       useSudo: true
-      sshKeyRef:
-        name: floor-2-ssh
+      cleanUpCommands: [systemctl stop k0sworker, /usr/local/bin/k0s reset]  # sudo may not find a bare k0s
+      sshKeyRef: {name: floor-2-ssh}
   killIfCommands: [java, excel]
   reclaim:
     ownerFirst: true    # the owner's programs get the processor before the pods
@@ -86,8 +86,8 @@ spec:
       port: 22
       user: k0s
       useSudo: true
-      sshKeyRef:
-        name: floor-2-ssh
+      cleanUpCommands: [systemctl stop k0sworker, /usr/local/bin/k0s reset]  # sudo may not find a bare k0s
+      sshKeyRef: {name: floor-2-ssh}
   nodeTaints:
     - key: node.5spot.finos.org/lent
       value: "true"

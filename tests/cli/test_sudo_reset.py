@@ -1,0 +1,76 @@
+"""`lint` and `init` name the commands with which a reset works, whatever sudo's `secure_path` is."""
+
+import yaml
+
+from tests.cli.running import EXAMPLES, run, written
+from tests.support.builders import ABSENT, changed, scheduled_machine
+
+HOST = "spec.infrastructureSpec.spec"
+K0S = "spec.bootstrapSpec.spec"
+OLD = "customCleanUpCommands"
+V1BETA2 = {"spec.infrastructureSpec.apiVersion": "infrastructure.cluster.x-k8s.io/v1beta2"}
+STOP = "systemctl stop k0sworker"
+RESET = "/usr/local/bin/k0s reset"
+
+
+def lint(folder, changes, *flags):
+    done = run("lint", written(folder, changed(scheduled_machine(), changes)), *flags)
+    assert done.status == 0, done.out
+    return done
+
+
+def advised(done):
+    return yaml.safe_load(done.err.partition(f"add to {HOST}:\n")[2].partition("\n")[0])
+
+
+def test_advised_line_ends_the_note(tmp_path, subtests):
+    folders = ["--debug", "--data-dir=/d", "--kubelet-root-dir", "/k"]
+    for changes, field, reset in [
+        ({}, OLD, RESET),
+        (V1BETA2, "cleanUpCommands", RESET),
+        (V1BETA2 | {f"{HOST}.{OLD}": [RESET]}, "cleanUpCommands", RESET),
+        ({f"{HOST}.{OLD}": [], f"{K0S}.args": 7}, OLD, RESET),
+        ({f"{K0S}.k0sInstallDir": "/opt/bin/"}, OLD, "/opt/bin/k0s reset"),
+        ({f"{K0S}.args": folders}, OLD, f"{RESET} --data-dir=/d --kubelet-root-dir /k"),
+    ]:
+        with subtests.test(str(changes)):
+            assert advised(lint(tmp_path, changes)) == {field: [STOP, reset]}
+            assert "secure_path" not in lint(tmp_path, changes | {f"{HOST}.{field}": [STOP, reset]}).err
+
+
+def test_own_bare_reset_gets_the_full_path(tmp_path):
+    for commands in ([STOP, "k0s reset"], [f"{STOP} && sudo k0s reset"]):
+        assert f"write `{RESET}` in {HOST}.{OLD}" in lint(tmp_path, {f"{HOST}.{OLD}": commands}).err
+
+
+def test_other_hosts_get_no_note(tmp_path, subtests):
+    for changes in [
+        {f"{HOST}.useSudo": False},
+        {f"{HOST}.user": "root"},
+        {f"{HOST}.user": ABSENT},
+        {f"{HOST}.pool": "desks"},
+        {f"{HOST}.provisionJob": {"sshCommand": "ssh"}},
+        {f"{HOST}.{OLD}": ["/opt/clean-up"]},
+        {f"{HOST}.{OLD}": ["PATH=/usr/local/bin:$PATH k0s reset"]},
+        {f"{K0S}.k0sInstallDir": "/usr/bin/"},
+        {"spec.bootstrapSpec.kind": "KubeadmConfig"},
+        {"spec.infrastructureSpec.kind": "DockerMachine"},
+    ]:
+        with subtests.test(str(changes)):
+            assert "secure_path" not in lint(tmp_path, changes).err
+
+
+def test_shipped_examples_get_no_note():
+    assert "secure_path" not in run("lint", EXAMPLES).err
+
+
+def test_init_has_one_note_and_strict_lint_passes(tmp_path):
+    sheet = tmp_path / "hosts.csv"
+    sheet.write_text("name,address,ssh_user\na,10.0.0.1,ops\nb,10.0.0.2,root\nc,10.0.0.3,ops\n")
+    done = run("init", sheet, "--cluster", "night")
+    assert "\na, c: with useSudo" in done.err
+    assert advised(done) == {"cleanUpCommands": [STOP, RESET]}
+    assert RESET not in done.out
+    linted = run("lint", "--strict", written(tmp_path, *yaml.safe_load_all(done.out)))
+    assert (linted.status, advised(linted)) == (0, advised(done))
+    assert RESET not in linted.out
