@@ -57,7 +57,8 @@ def check_enforcement(
     warnings = []
     for policy in shipped:
         names.append(policy.name)
-        fix = f"apply {policy.file} again; until then, {policy.risk}"
+        again = " again" if partly_installed([policy], [*policies, *bindings]) else ""
+        fix = f"apply {policy.file}{again}; until then, {policy.risk}"
         warnings += [
             warning(subject, gap, fix) for gap in _why_not_enforced(policy.name, installed, bindings)
         ]

@@ -42,6 +42,11 @@ def test_every_shipped_policy_is_checked() -> None:
     assert warnings(OBJECTS) == []
 
 
+def test_policy_that_was_never_applied_has_no_again() -> None:
+    fixes = [each.fix.partition(";")[0] for each in check_enforcement(SHIPPED, [], [])]
+    assert fixes == [f"apply {each.file}" for each in SHIPPED]
+
+
 def test_policy_that_refuses_nothing_is_one_warning(subtests: pytest.Subtests) -> None:
     for name in (each.name for each in SHIPPED):
         policy, binding = (POLICY, name), (BINDING, name)
