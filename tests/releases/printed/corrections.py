@@ -214,4 +214,11 @@ CORRECTIONS = (
         for dash, tick in (("", ""), ("- ", "`"))
     ),
     *_daemon_sets(),
+    Correction(
+        "At a mistyped address, the advised reset would wipe another worker.",
+        "a92d013 02f304d 18803d0 21da6ba 1bd286f",
+        "uninstall",
+        "k0s reset` on the host",
+        r"\g<0> (check its address first: this wipes any worker)",
+    ),
 )
