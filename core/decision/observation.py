@@ -505,8 +505,8 @@ class Observation(DeprecatedObservationFields):
         pooled_host: the host that a pool has reserved for the machine; None until a decision asks for it.
         pods_cached: whether `pods` come from a cache, which may lack some.
         pods_stopped_at: when this process last deleted pods to end the loan, or first tried to; else None.
-        stopping_for: for how long this process has been doing that, or has waited for the kubelet. None if
-            the caller does not measure it; then the wait counts from the times in status.
+        stopping_for: the time since this process began to delete these pods, or to wait for the kubelet. None
+            if the caller does not measure it; then the wait counts from the times in status.
         machine_confirmed: whether `capi_machine` was read live for this decision.
         access_lost: why the kubeconfig cannot be read any more, while the existing connection is still used
             to end the loan.

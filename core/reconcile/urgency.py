@@ -1,5 +1,6 @@
 """The order in which waiting machines are reconciled."""
 
+from datetime import datetime
 from enum import IntEnum
 from typing import Final
 
@@ -107,6 +108,16 @@ def sync_timeout(machines: int) -> float:
     objects of 10,000 machines at the start takes half a minute.
     """
     return max(_LEAST_SYNC_TIMEOUT, machines * _SYNC_TIMEOUT_PER_MACHINE)
+
+
+def seconds_for_report(decision: Decision, now: datetime) -> float | None:
+    """Return how long the write of a decision's status may take; None for the client's own limit.
+
+    A status that only reports must not prolong the wait for the kubelet.
+    """
+    if decision.intent or not decision.stops_pods or decision.wake_at is None:
+        return None
+    return (decision.wake_at - now).total_seconds()
 
 
 def leaves_without_drain(capi: CapiMachineView) -> bool:

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.crashes.stories import ask_for_the_host, going, has_pod, up
+from tests.crashes.stories import ask_for_the_host, going, has_pod, runs, up
 from tests.faults.test_memory_shortage import news
 from tests.support.faultyapi.faults import Answer, Cut, Silence
 from tests.support.site.lab import Lab, story_of_a_lab
@@ -86,15 +86,29 @@ async def test_silent_node_gets_no_wait(here: Lab, way_out: str) -> None:
     assert await seconds_from_pod_to_machine(here) <= 0
 
 
-@pytest.mark.parametrize("loses_response", [False, True])
+@pytest.mark.parametrize(
+    ("fault", "loses_response"), [(Answer(500), False), (Answer(500), True), (Silence(), False)]
+)
 @story_of_a_lab
-async def test_kill_switch_counts_without_a_status(here: Lab, loses_response: bool) -> None:
+async def test_kill_switch_counts_without_a_status(here: Lab, fault, loses_response: bool) -> None:
     await lend(here)
-    here.management.faults.add(Answer(500), subresource="status", times=None)
+    here.management.faults.add(fault, subresource="status", times=None)
     if loses_response:
         here.child.faults.add(Cut(after=True), verb="delete", resource="pods")
     here.edit(killSwitch=True)
     assert await seconds_from_pod_to_machine(here) == THE_WAIT
+
+
+@pytest.mark.quick(1)
+@each_way_out
+@story_of_a_lab
+async def test_late_pod_gets_its_own_time(here: Lab, way_out: str) -> None:
+    await lend(here)
+    WAYS_OUT[way_out](here)
+    await here.until(lambda: not runs(here, "web-0"))
+    await here.rest(3)
+    here.add_pod("late", owner="late")
+    assert await seconds_from_pod_to_machine(here, attempt=-1) == THE_WAIT
 
 
 @story_of_a_lab

@@ -53,7 +53,9 @@ def _last_warning(context: CapiContext, plan: Plan, *, plan_deletes: bool) -> Co
     `plan_deletes` says that `plan` deletes a Cluster API object.
     """
     if plan.nothing_exists and (new_node := _reregistered_node(context)):
-        return _reset_missed(context, new_node.name)  # only a kubelet that still runs registers a Node
+        # Without a proof, the Node may have registered just before a reset that has worked.
+        text = messages.registered_in_removal(new_node.name, _bootstrap_kind(context))
+        return ConditionState("Unknown", reasons.HOST_UNREACHABLE, text)
     if plan_deletes and context.joined_node is None:
         return _reset_in_doubt(context)  # without a Node, nothing shows whether the host is on
     return None

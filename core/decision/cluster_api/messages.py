@@ -284,6 +284,13 @@ def registered_again(node: str, bootstrap_kind: str) -> str:
     )
 
 
+def registered_in_removal(node: str, bootstrap_kind: str) -> str:
+    return (
+        f"Node {node} has registered again, and this machine is deleted. If its kubelet still runs, "
+        f"{_how_to_reset(bootstrap_kind)}, then `kubectl delete node {node}` in the child cluster"
+    )
+
+
 def host_left_alone(node: str, bootstrap_kind: str) -> str:
     return (
         f"the host of Node {node} has missed its reset, and this machine is deleted: after each boot, the "

@@ -108,7 +108,7 @@ def _wait_for_kubelet(
         # `now` is before `since` if the clock was set back. Do not wait then: the owner needs the host.
         if since <= context.now_without_clock_jumps < until:
             return StopStep(StopState.STOPPING, shutdown, record, until)
-    # A reclaim deletes an empty Node, too.
+    # After a reclaim, an empty Node may be deleted. Only a live list proves that it is empty.
     needs_proof = empty and record is not None and context.obs.pods_cached
     state = StopState.UNCONFIRMED if needs_proof else StopState.TIME_IS_UP
     return StopStep(state, shutdown, record, empty=empty)
@@ -116,14 +116,13 @@ def _wait_for_kubelet(
 
 def _start_of_wait(context: ReconcileContext, shutdown: Shutdown, record: Reclaim | None) -> datetime | None:
     obs = context.obs
-    if record is not None and record.pods_deleted_at is not None:
-        return record.pods_deleted_at
+    recorded = record.pods_deleted_at if record is not None else None
     if obs.stopping_for is None:
-        return obs.pods_stopped_at or _start_in_status(context, shutdown, record)
+        return recorded or obs.pods_stopped_at or _start_in_status(context, shutdown, record)
     began_at = add_clamped(context.now_without_clock_jumps, -obs.stopping_for)
     # Pods that keep returning would only prolong the wait.
     if obs.pods_stopped_at is None or any(map(keeps_returning, obs.returning)):
-        return began_at
+        return recorded or began_at
     return min(obs.pods_stopped_at, add_clamped(began_at, context.policy.pod_stop_wait))
 
 

@@ -1,5 +1,6 @@
 """The port `StatusWriter`. It also reports the changes of a status as metrics, Events and log lines."""
 
+import asyncio
 import logging
 from collections.abc import Iterable, Mapping
 from typing import Any, Final
@@ -24,6 +25,7 @@ from fivespot.core.decision.status.metrics import tally
 from fivespot.core.decision.status.pruned import Pruned, pruned_of, status_refused
 from fivespot.core.ports import Clock
 from fivespot.core.reconcile.memory import Memory
+from fivespot.core.reconcile.urgency import seconds_for_report
 
 _LOG: Final = logging.getLogger(__name__)
 
@@ -56,7 +58,7 @@ class KubeStatusWriter:
         If the server drops fields or refuses the status, keep the sent status in `memory.pruned`. The next
         reconcile restores the lost fields from there, because a removal cannot proceed without them.
 
-        Return False if the machine is gone, or has changed since `view` was read; else True.
+        Return False if the machine is gone or has changed since `view` was read, or if its next step is due.
         """
         meta = view.metadata
         patch: Mapping[str, Any] = {
@@ -67,8 +69,13 @@ class KubeStatusWriter:
         resource = self._resource
         events = decision.events
         try:
-            body = await gateway.merge_patch(resource, meta.namespace, meta.name, patch, subresource="status")
+            async with asyncio.timeout(seconds_for_report(decision, self._clock.now())):
+                body = await gateway.merge_patch(
+                    resource, meta.namespace, meta.name, patch, subresource="status"
+                )
             memory.pruned = pruned_of(decision.status, patch["status"], body.get("status"))
+        except TimeoutError:
+            return False
         except Conflict:
             # Another writer has changed the machine. Read it into the cache now, as the watch may be late.
             self._router.watches.feed(MACHINES, await gateway.get(resource, meta.namespace, meta.name))

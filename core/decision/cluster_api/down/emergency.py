@@ -77,8 +77,8 @@ def _end_kill_switch(context: CapiContext, stop: Group | None, step: StopStep) -
 
 
 def _has_pods_to_delete(context: CapiContext) -> bool:
-    """If the child cluster does not answer, the removal leaves the pods to `Reconciler.stop_work`."""
     has_pods = any(has_to_go(pod) and not pod.deleting for pod in context.pods)
+    # If the child cluster does not answer, the removal leaves the pods to `Reconciler.stop_work`.
     return has_pods and not is_cluster_out_of_reach(context.obs)
 
 

@@ -34,7 +34,7 @@ def end_pods_first(
 ) -> Plan:
     """Return the plan that performs `stop` and waits for the kubelet; after the wait, the plan of `then`.
 
-    `reason` and `why` are for the condition Ready during the wait. For the last two, see `stop_step`.
+    `reason` and `why` are for the condition Ready during the wait. `stop_step` gets the other arguments.
     """
     node = value_of(context.node)
     if node is None or not node.reachable:
