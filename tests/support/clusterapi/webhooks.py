@@ -70,13 +70,16 @@ class WebhookManager(StoppedAtTheEnd):
         raise NotImplementedError
 
     def _command(self) -> list[str]:
-        plane = self._plane
+        kubeconfig = self._plane.kubeconfig(f"test:{self._name}", ["system:masters"])
+        return [*self._confinement(), *self._program(), f"--kubeconfig={kubeconfig}"]
+
+    def _confinement(self) -> list[str]:
+        """Return the command prefix that keeps other machines from reaching the manager."""
         return [
             *LOOPBACK,
             *("--inward", str(self._webhooks), str(self._health)),
             *("--outward", *map(str, self._reaches)),
-            *("--", *self._program()),
-            f"--kubeconfig={plane.kubeconfig('test:' + self._name, ['system:masters'])}",
+            "--",
         ]
 
     def _install(self, definitions: list[dict[str, Any]]) -> None:

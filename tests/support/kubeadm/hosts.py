@@ -20,7 +20,7 @@ CGROUP_V1 = not Path("/sys/fs/cgroup/cgroup.controllers").exists()
 WITH_CONTROLLERS = "/usr/local/bin/with-controllers"
 """A script on each host. It runs a command that needs the controllers of cgroups."""
 
-_NSPAWN_OPTIONS = (
+NSPAWN_OPTIONS = (
     "--private-network",
     "--resolv-conf=off",
     # runc gives each container a keyring, and filters its devices with BPF.
@@ -50,7 +50,8 @@ exec "$@"' sh "$@"
 """
 
 
-def _files(name: str, number: int) -> dict[str, str]:
+def node_files(name: str, number: int) -> dict[str, str]:
+    """Return the files that a host needs for any kubelet, by their paths below its root folder."""
     pods = {"type": "host-local", "ranges": [[{"subnet": f"10.244.{number}.0/24"}]]}
     network = {"cniVersion": "1.0.0", "name": "pods", "plugins": [{"type": "ptp", "ipam": pods}]}
     return {
@@ -60,6 +61,11 @@ def _files(name: str, number: int) -> dict[str, str]:
         "etc/resolv.conf": "",
         "etc/cni/net.d/pods.conflist": json.dumps(network),
         WITH_CONTROLLERS.lstrip("/"): _with_controllers(),
+    }
+
+
+def _files(name: str, number: int) -> dict[str, str]:
+    return node_files(name, number) | {
         "etc/containerd/config.toml": f"""\
 version = 3
 [{_CRI}.images'.pinned_images]
@@ -101,6 +107,14 @@ def address(number: int) -> str:
     return f"192.0.2.{number}"
 
 
+def hide_kernel(host: SystemdHost) -> None:
+    """Keep the host's kubelet from reading the log of this machine's kernel, and from its settings."""
+    (host.root / "dev/kmsg").symlink_to("null")
+    for name in (name for name in OWN_SETTINGS if not name.startswith("net/")):
+        copy = f"/run/{name.replace('/', '.')}"
+        host.run("sh", "-c", f"cat /proc/sys/{name} >{copy} && mount --bind {copy} /proc/sys/{name}")
+
+
 class KubeadmHost(SystemdHost):
     """A host that has its own network, with the address of its `number` after `connect`."""
 
@@ -121,11 +135,7 @@ class KubeadmHost(SystemdHost):
 
     def start_runtime(self) -> None:
         """Start containerd with the image for pause containers, and enable the kubelet."""
-        # The kubelet must neither read the log of this machine's kernel nor change its settings.
-        (self.root / "dev/kmsg").symlink_to("null")
-        for name in (name for name in OWN_SETTINGS if not name.startswith("net/")):
-            copy = f"/run/{name.replace('/', '.')}"
-            self.run("sh", "-c", f"cat /proc/sys/{name} >{copy} && mount --bind {copy} /proc/sys/{name}")
+        hide_kernel(self)
         self.run("sysctl", "net.ipv4.ip_forward=1")
         self.run("systemctl", "start", "containerd")
         self.run("systemctl", "enable", "kubelet")
@@ -146,7 +156,7 @@ def _prepare(files: dict[str, str], programs: Sequence[Path], more: Prepare, roo
     write_files(root, files)
     for program in programs:
         shutil.copy(program, root / "usr/bin")
-    return [*_NSPAWN_OPTIONS, *more(root)]
+    return [*NSPAWN_OPTIONS, *more(root)]
 
 
 def connect(first: KubeadmHost, second: KubeadmHost) -> None:
