@@ -44,6 +44,7 @@ HEADINGS = {
     "02f304d": ("../CHANGELOG.md", "Back to 0.4.0"),
     "18803d0": ("../CHANGELOG.md", "Back to 0.5.0"),
     "21da6ba": ("../CHANGELOG.md", "Back to 0.6.0"),
+    "1bd286f": ("../CHANGELOG.md", "Back to 0.7.0"),
 }
 """Page and heading of the steps that lead from the successor of a release back to it."""
 

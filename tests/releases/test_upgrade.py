@@ -31,7 +31,7 @@ from fivespot.core.names import (
 )
 from fivespot.core.provider.kinds import PROVIDER_KINDS
 from tests.releases.printed import ORDER
-from tests.releases.stored import AGE, FIRST, RELEASES, objects_of, restore
+from tests.releases.stored import AGE, FIRST, RELEASES, install_lock, objects_of, restore
 from tests.releases.stored.story import (
     KEPT_END,
     PLAIN_NODES,
@@ -97,6 +97,7 @@ SINCE_21DA6BA = {
     "plain-skipped": "Inactive",
     "plain-ending": "Disabled",
 }
+SINCE_1BD286F = {"plain-off": "Active", "plain-tainted": "Active", "plain-overdue": "Inactive"}
 IN_THE_NEXT_RELEASE: dict[str, str] = {}
 ADDED = {
     FIRST: PHASES,
@@ -105,6 +106,7 @@ ADDED = {
     "02f304d": SINCE_02F304D,
     "18803d0": SINCE_18803D0,
     "21da6ba": SINCE_21DA6BA,
+    "1bd286f": SINCE_1BD286F,
 }
 """The machines that each release has added to the story, with their phases."""
 
@@ -163,6 +165,7 @@ def _gets_list(change: Any) -> bool:
 def test_stored_objects_lose_no_field(release: str) -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
+            install_lock(here.management)
             for item in ours:
                 group, version = item["apiVersion"].split("/")
                 kind = here.management.world.kinds.find(group, version, f"{item['kind'].lower()}s")
@@ -275,7 +278,8 @@ def test_plain_nodes_go_on_after_an_upgrade(release: str) -> None:
             await here.rest(120)
             nodes = _plain_nodes(here)
             opened = {"plain-closed", "plain-draining", "plain-cordoned", "plain-visited"}
-            assert _open(nodes) == opened | ({"plain-waking", "plain-occupied", "plain-skipped"} & recorded)
+            opened |= {"plain-waking", "plain-occupied", "plain-skipped", "plain-overdue"} & recorded
+            assert _open(nodes) == opened
             cordoned = {name for name in _open(nodes) if nodes[name]["spec"].get("unschedulable")}
             assert (cordoned, "job-1" in here.evicted()) == ({"plain-cordoned"}, True)
             release_at = here.status("plain-held")["reclaim"]["observedAt"]
@@ -352,6 +356,21 @@ def test_record_continues_and_new_marks_stay(release: str) -> None:
 
     machines = {it["metadata"]["name"]: it for it in objects_of(release) if it["kind"] == "ScheduledMachine"}
     (before,) = machines["plain-full"]["status"]["record"]["windows"]
+    run_virtually(story)
+
+
+@pytest.mark.quick(0)
+@pytest.mark.parametrize("release", _since("1bd286f"))
+def test_size_unready_taints_and_their_fault_stay(release: str) -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with upgraded(release, clock) as here:
+            for name, field in (("held", "lastSize"), ("plain-off", "unreadyTaints")):
+                assert here.status(name)[field] == machines[name]["status"][field]
+            assert here.condition("AsWanted", "plain-tainted")["reason"] == "NotReadyTaint"
+            pod = here.child.world.store.get("pods", ("default", "job-5")) or {}
+            assert pod["status"]["reason"] == "GivenUpBy5Spot"
+
+    machines = {it["metadata"]["name"]: it for it in objects_of(release) if it["kind"] == "ScheduledMachine"}
     run_virtually(story)
 
 

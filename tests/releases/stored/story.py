@@ -17,9 +17,11 @@ from fivespot.core.protocol.features import KEEP_AWAKE, LOAD, WAKE_UP
 from fivespot.core.protocol.request import KEEP_REASON, request_annotations
 from fivespot.core.provider.kinds import PROVIDER_KINDS
 from fivespot.core.times.instant import format_instant
-from tests.releases.stored import OWN, put
+from tests.releases.stored import LOCK, OWN, install_lock, put
 from tests.support.heartbeats import AWAY, THERE, heartbeat
+from tests.support.site.borrowers import OPTS_IN
 from tests.support.site.lab import Lab, lab
+from tests.support.site.node_controllers import UNREACHABLE, tolerations
 from tests.support.site.plain_node import CLOSED, PROGRAM, PlainNode
 from tests.support.site.scenario import NAMESPACE, NOON, gateway_to
 from tests.support.site.site import SCHEDULES
@@ -33,11 +35,13 @@ DAILY = {
     name: {"timezone": "UTC", "windows": [{"days": ["mon-sun"], "start": start, "end": end}]}
     for name, (start, end) in WINDOWS.items()
 }
+FREEZE = {"apiVersion": "spotschedules.5spot.finos.org/v1", "kind": LOCK, "name": "freeze"}
 PROVIDERS = {
     "open": ("ManualSpotSchedule", {"active": True}),
     "closing": ("ManualSpotSchedule", {"active": True}),
     "closed": ("ManualSpotSchedule", {"active": False}),
     "idle": ("PrometheusSpotSchedule", {"query": "sum(load) < bool 1", "for": "0s"}),
+    "unfrozen": ("CompositeSpotSchedule", {"allOf": [FREEZE]}),
     **{name: ("TimeBasedSpotSchedule", spec) for name, spec in DAILY.items()},
 }
 TAINT = {"key": "lent", "value": "yes", "effect": "NoSchedule"}
@@ -89,6 +93,9 @@ PLAIN_NODES = {
     "plain-full": ("open", {}),
     "plain-skipped": ("closed", GAME),
     "plain-ending": ("open", GAME),
+    "plain-off": ("open", {}),
+    "plain-tainted": ("open", {}),
+    "plain-overdue": ("unfrozen", {}),
     "plain-opening": ("open", GAME),
 }
 
@@ -105,7 +112,7 @@ def refer_to(here: Lab, name: str, provider: str) -> None:
 def take_over(here: Lab, objects: list[Object]) -> None:
     """Continue the story in another lab, from its stored objects."""
     here.others.joins = False
-    here.others.asleep.add("plain-ending")
+    here.others.asleep.update(("plain-ending", "plain-off"))
     here.child.create("v1", "namespaces", {"metadata": {"name": SYSTEM_NAMESPACE}})
     put(objects, here.management, here.child)
     # The invariants are about the controller's changes, not about the order of the objects.
@@ -200,6 +207,28 @@ def _disturb_nodes(here: Lab, plain: dict[str, PlainNode]) -> None:
     plain["plain-skipped"].add_pod("cache-1", **{CAPI_DRAIN_LABEL: "skip"})
 
 
+def _switch_off(here: Lab, node: PlainNode) -> None:
+    """Silence a Node with two pods of a Job. One asks to be given up after 30 seconds."""
+    store = here.child.world.store
+    job = {"apiVersion": "batch/v1", "kind": "Job", "name": "job", "uid": "job", "controller": True}
+    for name, labels, seconds in (("job-5", OPTS_IN, 30), ("job-6", {}, 900)):
+        _add_pod(here, name, node.name)
+        pod = store.get("pods", ("default", name)) or {}
+        metadata = pod["metadata"] | {"labels": pod["metadata"]["labels"] | labels, "ownerReferences": [job]}
+        spec = pod["spec"] | {"tolerations": tolerations(unreachable=seconds)}
+        store.put("pods", ("default", name), pod | {"metadata": metadata, "spec": spec})
+    here.node_is_silent(node.name)
+    node.change(taints=[{"key": UNREACHABLE, "effect": "NoExecute", "timeAdded": here.child.world.now()}])
+
+
+def _add_overdue_member(here: Lab) -> None:
+    install_lock(here.management)
+    body = {"metadata": {"name": "freeze"}, "spec": {"path": "/lock"}}
+    made = here.management.create(FREEZE["apiVersion"], "lockspotschedules", body, NAMESPACE)
+    status = {"active": True, "observedGeneration": 1, "nextTransitionTime": "2026-03-02T11:00:00Z"}
+    put([made | {"status": status}], here.management, here.child)
+
+
 async def _kill_despite_manifest(here: Lab, name: str) -> None:
     """Set the kill switch as the command does if Helm has applied `killSwitch: false`."""
     entry = {"manager": "helm", "operation": "Apply", "fieldsV1": {"f:spec": {"f:killSwitch": {}}}}
@@ -213,7 +242,10 @@ async def _use(here: Lab) -> None:
     for name in [*MACHINES][:-1]:
         _add(here, name)
     plain = {name: _add_plain(here, name) for name in [*PLAIN_NODES][:-1]}
-    await here.rest(60)
+    await here.rest(10)
+    plain["plain-tainted"].change(taints=[{"key": "node.cilium.io/agent-not-ready", "effect": "NoSchedule"}])
+    await here.rest(50)
+    _switch_off(here, plain["plain-off"])
     plain["plain-cordoned"].cordon()
     plain["plain-held"].request()
     # The record gets the seconds of this fault when the next one replaces it.
@@ -260,6 +292,7 @@ async def stored(clock: VirtualClock) -> list[Object]:
     async with lab(clock) as here, gateway_to(here.management) as gateway, asyncio.TaskGroup() as group:
         here.management.world.store.remove(SCHEDULES, (NAMESPACE, "nights"))
         here.child.create("v1", "namespaces", {"metadata": {"name": SYSTEM_NAMESPACE}})
+        _add_overdue_member(here)
         for name, (kind, spec) in PROVIDERS.items():
             here.management.create(
                 GROUP, f"{kind.lower()}s", {"metadata": {"name": name}, "spec": spec}, NAMESPACE
