@@ -1,7 +1,6 @@
 """Single mistakes and failures, with k0smotron 1.x and 2.x. The cases mostly wait, so they run together."""
 
-from collections.abc import Iterator, Mapping
-from concurrent.futures import ThreadPoolExecutor
+from collections.abc import Iterator
 
 import pytest
 
@@ -9,7 +8,7 @@ from tests.live import managed
 from tests.live.k0smotron import admission
 from tests.live.k0smotron.cases import corrections, dry_runs, failures, other_machines
 from tests.live.k0smotron.floor import NAMESPACE, Floor, running
-from tests.live.k0smotron.workstation import Case, Workstation, bootstrap
+from tests.live.k0smotron.workstation import Workstation, bootstrap, run_side_by_side
 from tests.support import provider_crds
 from tests.support.clusterapi.pytest_plugin import MakeClusterApi
 from tests.support.controlplane.pytest_plugin import StartControlPlane
@@ -33,18 +32,6 @@ def floor(
         provider_crds.install(made.world.plane, provider_crds.METAL3)
         with admission.enforced(made.world):
             yield made
-
-
-def run_side_by_side(floor: Floor, cases: Mapping[str, Case], subtests: pytest.Subtests) -> None:
-    """Run each case in a thread, on a workstation with its name."""
-    with ThreadPoolExecutor(len(cases)) as pool:
-        started = {
-            name: pool.submit(case, Workstation(floor, name.replace("_", "-")))
-            for name, case in cases.items()
-        }
-    for name, outcome in started.items():
-        with subtests.test(name):
-            outcome.result()
 
 
 def test_mistakes_and_failures_block_no_machine(floor: Floor, subtests: pytest.Subtests) -> None:

@@ -2,8 +2,11 @@
 
 import json
 import uuid
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
+from concurrent.futures import ThreadPoolExecutor
 from typing import Final
+
+import pytest
 
 from fivespot.adapters.kube.client.resources import EVENTS, NODES, PODS, Object, Resource
 from fivespot.cli.sandbox.local_cluster.clusterapi import MACHINES
@@ -71,10 +74,11 @@ class Workstation:
         self.wait_until_out()
         assert self.host.is_reset, self.report()
 
-    def run_pod(self) -> None:
-        """Bind a pod to the Node, and wait until it runs."""
+    def run_pod(self, changes: Object | None = None) -> None:
+        """Bind a pod to the Node, with a merge patch, and wait until it runs."""
         name, floor = f"work-{uuid.uuid4()}", self.floor
-        floor.call(floor.child.create(PODS, "default", managed.pod("default", name, self.name)))
+        pod = merged(managed.pod("default", name, self.name), changes or {})
+        floor.call(floor.child.create(PODS, "default", pod))
         self.wait("a pod runs", lambda: condition_of(floor.cache.get(PODS, "default", name), "Ready"))
 
     def get(self, kind: Resource) -> Object:
@@ -135,10 +139,10 @@ class Workstation:
 
         self.wait("has joined", joined)
 
-    def wait_until_out(self) -> None:
-        """Wait until the machine is Inactive, and its three objects and its Node are gone."""
+    def wait_until_out(self, phase: str = "Inactive") -> None:
+        """Wait until the machine has this phase, and its three objects and its Node are gone."""
         kinds = (*self.floor.created, NODES)
-        self.wait("is out", lambda: self.status.get("phase") == "Inactive" and not any(map(self.get, kinds)))
+        self.wait("is out", lambda: self.status.get("phase") == phase and not any(map(self.get, kinds)))
 
     def wait_until_kept_out(self, text: str) -> None:
         """Wait until the machine is in its window, and its status gives this text as why it does not join."""
@@ -165,6 +169,18 @@ class Workstation:
 
 Case = Callable[[Workstation], None]
 """A test on one workstation."""
+
+
+def run_side_by_side(floor: Floor, cases: Mapping[str, Case], subtests: pytest.Subtests) -> None:
+    """Run each case in a thread, on a workstation with its name."""
+    with ThreadPoolExecutor(len(cases)) as pool:
+        started = {
+            name: pool.submit(case, Workstation(floor, name.replace("_", "-")))
+            for name, case in cases.items()
+        }
+    for name, outcome in started.items():
+        with subtests.test(name):
+            outcome.result()
 
 
 def named(*cases: Case) -> dict[str, Case]:

@@ -22,6 +22,9 @@ from tests.support.standins.working import Job
 DOMAIN: Final = ".desks.invalid"
 """Every address with this ending has a host."""
 SSH_KEY: Final = "the key that all hosts accept"
+COMMAND_FAILED: Final = "ssh session wait: Process exited with status 1"
+"""The end of the error of any command. Only k0smotron's log names the command and its output."""
+_CONNECT_SECONDS: Final = 2.0
 
 
 class Ssh(enum.Enum):
@@ -49,6 +52,7 @@ class Host:
 
     Attributes:
         join: seconds from the provisioning until the kubelet registers.
+        finds_k0s: whether a command finds `k0s` without its folder, which sudo's `secure_path` may lack.
         service: exists from `k0s install` until `k0s reset`, as does `kubelet.conf`. So the kubelet registers
             at each boot.
         running: whether k0s runs, or will continue when the host wakes up.
@@ -58,6 +62,7 @@ class Host:
     _network: Network = attrs.field(repr=False)
     ssh: Ssh = Ssh.WORKS
     join: float = JOIN
+    finds_k0s: bool = True
     on: bool = True
     service: Service | None = None
     running: bool = False
@@ -67,6 +72,11 @@ class Host:
     def is_reset(self) -> bool:
         """Whether the host has no service, no `kubelet.conf` and no images."""
         return self.service is None and not self._network.kubelets.images.get(self.name)
+
+    @property
+    def containers(self) -> int:
+        """How many simulated containers run, whatever the API says."""
+        return len(self._network.kubelets.containers[self.name])
 
     def sleep(self) -> None:
         """Suspend the host. Its Node becomes Unknown at once; in a real cluster, that takes 50 seconds."""
@@ -79,6 +89,7 @@ class Host:
     def switch_off(self) -> None:
         """Shut the host down."""
         self.sleep()
+        self._network.kubelets.containers[self.name].clear()
         self.running = False
 
     def switch_on(self) -> None:
@@ -94,7 +105,7 @@ class Host:
     def provision(self, machine: str, *, system_hostname: bool, force: bool) -> None:
         """Install and start k0s. This fails on a host that has missed its reset."""
         if self.service is not None and not force:
-            raise ReconcileError("failed to run command: k0s install worker: the service k0sworker exists")
+            raise ReconcileError(f"failed to run command: command failed: client exec: {COMMAND_FAILED}")
         self.service = Service(self.name if system_hostname else machine, machine)
         if not self.running:
             self.running, self._starting = True, self._network.submit(self._start(self.service))
@@ -105,7 +116,8 @@ class Host:
     async def execute(self, command: str) -> None:
         """Run a clean-up command.
 
-        Only stopping and resetting k0s have an effect, and a running k0s refuses the reset.
+        Only stopping and resetting k0s have an effect, and a running k0s refuses the reset. The stop ends
+        the kubelet, but no simulated container.
         """
         if self.service is None or self._starting is None:
             return
@@ -114,7 +126,9 @@ class Host:
             await asyncio.wrap_future(self._starting)
             await asyncio.wrap_future(self._network.submit(kubelets.stop(self.service.node)))
             self.running = False
-        if "k0s reset" in command and not self.running:
+        reset = "k0s reset" if self.finds_k0s else "/usr/local/bin/k0s reset"
+        if reset in command and not self.running:
+            kubelets.containers[self.service.node].clear()
             kubelets.images.pop(self.service.node, None)
             self.service = None
 
@@ -149,6 +163,7 @@ class Network(InThread):
         while host.ssh is Ssh.HANGS:  # noqa: ASYNC110 - another thread sets the attribute
             await asyncio.sleep(0.05)
         if not host.on:
+            await asyncio.sleep(_CONNECT_SECONDS)
             raise ReconcileError(f"{failed}: no route to host")
         if host.ssh is Ssh.REFUSES:
             raise ReconcileError(f"{failed}: connection refused")

@@ -10,7 +10,7 @@ from tests.live.k0smotron.admission import REFUSAL, REFUSED_LABEL
 from tests.live.k0smotron.floor import NAMESPACE
 from tests.live.k0smotron.mishaps import MISSING_FILE, WRONG_KEY
 from tests.live.k0smotron.workstation import Case, Workstation, infrastructure, named
-from tests.support.k0smotron.hosts import DOMAIN, SSH_KEY, Ssh
+from tests.support.k0smotron.hosts import COMMAND_FAILED, DOMAIN, SSH_KEY, Ssh
 from tests.support.k0smotron.releases import V1
 from tests.support.k0smotron.remote_machines import FINALIZER
 
@@ -91,7 +91,7 @@ def half_installed_host_with_a_lost_key_is_reset(at: Workstation) -> None:
     at.host.ssh = Ssh.DROPS_ONCE
     at.describe(infrastructure(sshKeyRef={"name": "old-key"}))
     at.open_window()
-    at.wait_for_message("the service k0sworker exists")
+    at.wait_for_message(COMMAND_FAILED)
     floor.call(floor.gateway.delete(SECRETS, NAMESPACE, "old-key"))
     at.close_window()
     at.wait("is being deleted", lambda: "deletionTimestamp" in _metadata(at))

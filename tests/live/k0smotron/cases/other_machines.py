@@ -7,7 +7,7 @@ from fivespot.cli.sandbox.local_cluster.clusterapi import MACHINES
 from fivespot.core.names import HOST_IN_USE, MACHINE_LABEL
 from tests.live.k0smotron.floor import NAMESPACE
 from tests.live.k0smotron.workstation import Workstation, infrastructure, named
-from tests.support.k0smotron.hosts import DOMAIN
+from tests.support.k0smotron.hosts import COMMAND_FAILED, DOMAIN
 
 
 def _permanent_worker(at: Workstation) -> Workstation:
@@ -39,7 +39,7 @@ def failed_join_resets_no_worker(at: Workstation) -> None:
     _patch_host(worker, {"spec": {"address": f"hidden{DOMAIN}"}})
     at.describe(infrastructure(address=worker.name + DOMAIN))
     at.open_window()
-    at.wait_for_message("the service k0sworker exists")
+    at.wait_for_message(COMMAND_FAILED)
     _patch_host(worker, {"spec": {"address": worker.name + DOMAIN}})
     at.wait_until_kept_out(f"RemoteMachine {worker.name} still has it")
     # Each kind has its own watch.
