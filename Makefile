@@ -6,7 +6,7 @@ VENV := .venv
 comma := ,
 VERSION = $(shell sed -n 's/^VERSION = "\(.*\)"/\1/p' src/fivespot/_version.py)
 BIN := $(VENV)/bin
-PYTEST := $(BIN)/python -m pytest -p no:cacheprovider --durations=10 --ignore=tests/bench
+PYTEST := $(BIN)/python -m pytest -p no:cacheprovider --durations=10 --ignore=tests/bench --ignore=tests/k0s
 FAST := -n logical --dist loadgroup -m "not slow and not release"
 LIVE := $(PYTEST) --dist loadgroup
 # On two cores, more workers gain nothing. Each worker starts its own control plane: 700 MB.
@@ -21,7 +21,7 @@ export FIVESPOT_PROVIDER_CRDS ?= $(abspath ../shared/crds)
 # With this, Go's compiler and the API servers need a third less processor time, and a third more memory.
 programs test-slow test-oldest: export GOGC ?= 400
 
-.PHONY: demo test test-fast crds programs test-slow test-oldest test-release run-newest test-packaging test-memory
+.PHONY: demo test test-fast crds programs test-slow test-oldest test-release run-newest test-packaging test-memory test-k0s
 .PHONY: lint bench format generate install agent image tag release tools clean
 .DELETE_ON_ERROR:
 
@@ -107,6 +107,10 @@ OLDEST := 1.30
 
 test-oldest: $(VENV)/.installed build/kubernetes-$(OLDEST)/.ready ## installation, admission, a day and a reclaim on that Kubernetes
 	FIVESPOT_CONTROL_PLANE=build/kubernetes-$(OLDEST)/bin $(LIVE) -n 2 --timeout 1200 -m oldest tests/live
+
+test-k0s: $(VENV)/.installed ## loans with the real k0smotron and k0s, whose paths tests/README.md asks for; in no tier
+	@$(BIN)/python -m tests.support.k0s.programs
+	FIVESPOT_REQUIRE_LIVE=1 $(filter-out --ignore=%,$(PYTEST)) --verbose --timeout 1800 tests/k0s
 
 # `group` is a limited control group of this machine. `v1` and `v2` are guests in qemu.
 PLACES ?= group v1 v2

@@ -26,6 +26,7 @@ pytest_plugins = [
     "tests.support.node.pytest_plugin",
     "tests.support.nodeagent.pytest_plugin",
     "tests.support.kubeadm.pytest_plugin",
+    "tests.support.k0s.pytest_plugin",
     "tests.support.guest.pytest_plugin",
     "tests.support.kueue.pytest_plugin",
     "tests.support.engines.pytest_plugin",
@@ -37,7 +38,7 @@ pytest_plugins = [
 
 pytest.register_assert_rewrite("tests.live.k0smotron.cases")
 
-SLOW_FOLDERS = {"crashes", "live", "packaging", "models"}
+SLOW_FOLDERS = {"crashes", "k0s", "live", "packaging", "models"}
 FIRST_GROUPS = ("node", "test_thirty_nights", "test_cases", "walks", "contract", "test_objects")
 """These long groups start first. `test_objects` is short: xdist queues it behind the real nodes."""
 

@@ -84,7 +84,7 @@ class WebhookManager(StoppedAtTheEnd):
 
     def _install(self, definitions: list[dict[str, Any]]) -> None:
         """Install these CRDs and the webhooks, with URLs on this machine. Wait until the kinds are served."""
-        for document in definitions:
+        for document in filter(self._converts, definitions):
             document["spec"]["conversion"] = {
                 "strategy": "Webhook",
                 "webhook": {"conversionReviewVersions": ["v1"], "clientConfig": self._client("/convert")},
@@ -93,6 +93,10 @@ class WebhookManager(StoppedAtTheEnd):
         names = [f"crd/{definition['metadata']['name']}" for definition in definitions]
         self._plane.wait_for_definitions(*names)
         self._apply([self._configuration(document) for document in documents_in(self._found.webhooks)])
+
+    def _converts(self, definition: dict[str, Any]) -> bool:
+        """Whether the manager converts between the versions of this CRD."""
+        return True
 
     def _configuration(self, document: dict[str, Any]) -> dict[str, Any]:
         for webhook in document["webhooks"]:
