@@ -134,12 +134,14 @@ class Join:
     Attributes:
         kubelet_files: those of the last `HostChecked`.
         attempts: how often the kubelet has had new files since the last Node, or since a reset.
+        attempted_at: when it last had one.
         expected_until: until when the agent expects a Node, or the list on it.
         node_uid: the uid of the last Node that the agent has read; empty before the first.
     """
 
     kubelet_files: frozenset[object] | None = None
     attempts: int = 0
+    attempted_at: float = 0.0
     expected_until: float = 0.0
     node_uid: str = ""
 

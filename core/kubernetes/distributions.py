@@ -1,6 +1,6 @@
 """What 5-Spot knows of each distribution of Kubernetes. No other module names their files and labels.
 
-The values are the defaults in their sources and manuals; none of these distributions has been run. The node
+The values are the defaults in their sources and manuals; only k0s and kubeadm have been run. The node
 agent imports this module, so it imports nothing.
 """
 

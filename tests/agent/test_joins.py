@@ -36,6 +36,12 @@ def register(scene: Scene) -> None:
     scene.set_age(0)
 
 
+def come_back_cordoned(scene: Scene) -> None:
+    delete_node(scene)
+    scene.api.create("v1", "nodes", node() | {"spec": {"unschedulable": True}})
+    scene.set_age(0)
+
+
 def start_kubelet(scene: Scene) -> None:
     with scene.kubeconfig.with_name("kubelet.pid").open("a") as file:
         file.write("1")
@@ -90,8 +96,9 @@ def test_agent_that_starts_in_a_join_awaits_the_list(tmp_path: Path) -> None:
         (delete_node, 6),
         (close, 6),
         (lambda it: it.set_age(3600), 6),
+        (come_back_cordoned, 6),
     ],
-    ids=["no credentials", "stale credentials", "closed Node", "old Node without a list"],
+    ids=["no credentials", "stale credentials", "closed Node", "old Node without a list", "stray Node"],
 )
 def test_host_that_is_out_asks_every_ten_seconds(tmp_path: Path, leave, requests: int) -> None:
     async def story(scene: Scene) -> None:
@@ -119,6 +126,9 @@ def test_crashing_kubelet_is_no_endless_join(tmp_path: Path) -> None:
             requests = await requests_in(scene, 10)
         assert requests == 1
         assert "error there is no Node desk-7; if" in scene.stepped.log.getvalue().splitlines()[-1]
+        scene.stepped.clock.advance(600)
+        start_kubelet(scene)
+        assert await requests_in(scene, 5) > 5  # a later join counts again
 
     run(story, tmp_path, listed=None)
 

@@ -141,7 +141,7 @@ def _distribution_of(service: str) -> str:
 
 
 def _runs_other_kubernetes(processes: Sequence[HostProcess], service: str) -> bool:
-    """A server of k3s has no process with a kubelet's name, and a stopped one has only its shims."""
+    # A server of k3s has no process with a kubelet's name, and a stopped one has only its shims.
     own_units = _MICROK8S if service.startswith(_MICROK8S) else service  # MicroK8s has several
     return any(
         _distribution_of(unit) and not unit.startswith(own_units) for unit in map(_service_of, processes)

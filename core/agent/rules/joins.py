@@ -1,7 +1,8 @@
 """Whether the host is joining its cluster. The owner may be at work already, and pods come within seconds.
 
 A join writes the kubelet's files, registers a Node, and ends when the controller has put the list on that
-Node. Only in this time does the agent read its Node often, so a host that is out sends no further request.
+Node. Only in this time does the agent read its Node often. A kubelet that starts after a missed reset looks
+like a join, too.
 """
 
 from typing import Final
@@ -15,6 +16,8 @@ _JOIN_TIMEOUT: Final = 120.0
 """Seconds from a new file of the kubelet to the Node, and again from the Node to its list."""
 _MOST_ATTEMPTS: Final = 5
 """New files in a row that count although no Node follows. A kubelet may crash and restart all day."""
+_ATTEMPTS_EXPIRE_AFTER: Final = 600.0
+"""Seconds without a new file, after which the kubelet no longer counts as crashing."""
 
 
 def is_joining(state: AgentState, clocks: Clocks) -> bool:
@@ -42,17 +45,21 @@ def on_host_checked(state: AgentState, event: HostChecked, clocks: Clocks) -> St
     join = evolve(state.join, kubelet_files=files)
     if not files:
         return StepResult(evolve(state, join=evolve(join, expected_until=0.0, attempts=0)))
-    if before is None or files <= before or join.attempts >= _MOST_ATTEMPTS:
+    if before is None or files <= before:
         return StepResult(evolve(state, join=join))
-    join = evolve(join, expected_until=clocks.uptime + _JOIN_TIMEOUT, attempts=join.attempts + 1)
+    attempts = join.attempts if clocks.uptime < join.attempted_at + _ATTEMPTS_EXPIRE_AFTER else 0
+    join = evolve(join, attempted_at=clocks.uptime)
+    if attempts >= _MOST_ATTEMPTS:
+        return StepResult(evolve(state, join=join))
+    join = evolve(join, expected_until=clocks.uptime + _JOIN_TIMEOUT, attempts=attempts + 1)
     return StepResult(with_urgent_sync(evolve(state, join=join)))
 
 
 def on_node_read(state: AgentState, event: NodeRead, clocks: Clocks) -> StepResult:
-    """Expect the list on a young Node that lacks it. The age also serves an agent that starts in a join."""
+    """Expect the list on a young, uncordoned Node. The age also serves an agent that starts in a join."""
     node = event.node
     join = state.join
-    if node.config_text or node.is_plain or state.settings.list_file:
+    if node.config_text or node.is_plain or node.cordoned or state.settings.list_file:
         expected_until = 0.0
     elif node.uid != join.node_uid:
         expected_until = clocks.uptime + _JOIN_TIMEOUT - node.age
