@@ -6,11 +6,11 @@ released (ADR/0040).
 """
 
 import json
+import posixpath
 import re
 import shlex
 from collections import defaultdict
 from collections.abc import Iterable
-from pathlib import PurePosixPath
 from typing import Final
 
 from fivespot.core.decision.observation import MachineView
@@ -42,11 +42,11 @@ def _advice(machine: MachineView) -> str:
         return ""
     # For root, k0smotron leaves sudo out despite `useSudo`.
     uses_sudo = host.get("useSudo") and (host.get("user") or "root") != "root"
-    folder = PurePosixPath(str(spec.bootstrap_spec.spec.get("k0sInstallDir") or "/usr/local/bin"))
-    if not uses_sudo or str(folder) in _ALWAYS_SEARCHED:
+    folder = posixpath.normpath(str(spec.bootstrap_spec.spec.get("k0sInstallDir") or "/usr/local/bin"))
+    if not uses_sudo or folder in _ALWAYS_SEARCHED:
         return ""
     risk = f"with useSudo, each reset fails if sudo's secure_path lacks {folder}"
-    reset = f"{shlex.quote(str(folder / 'k0s'))} reset"
+    reset = f"{shlex.quote(posixpath.join(folder, 'k0s'))} reset"
     field = clean_up_field(spec)
     if commands := _texts(host.get(field)):
         is_bare = any(map(_BARE_RESET.search, commands))
