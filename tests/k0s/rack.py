@@ -4,6 +4,7 @@ import contextlib
 import subprocess
 import time
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import attrs
@@ -99,13 +100,15 @@ class Rack:
     k0smotron: K0smotron
     server: Server
     workers: dict[int, Worker]
+    _lasting_thread: ThreadPoolExecutor
 
     def crash_controller(self) -> None:
         """Kill the controller, and start another. Delete the Leases, so that it leads at once."""
         self.controller.kill()
         before = self._times_led()
         self.terminal.type(f"kubectl delete leases --all -n {SYSTEM_NAMESPACE}")
-        self.controller.start()
+        # The kernel kills a `Process` when the thread that has started it ends.
+        self._lasting_thread.submit(self.controller.start).result()
         wait_until(lambda: self._times_led() > before, seconds=60, what="the controller leads again")
 
     def _times_led(self) -> int:
@@ -138,10 +141,11 @@ def running(
         terminal.type(create_cluster)
         page.publish_control_plane(plane, server)
         terminal.type(*use_cluster)
-        for number in workers:
-            terminal.type(*page.commands(page.HOST, number))
+        # Type the command that packs the agent only once.
+        terminal.type(*dict.fromkeys(line for number in workers for line in page.commands(page.HOST, number)))
         *install, run = page.commands(page.MACHINE)
         terminal.type(*(line for line in install if f"desk-{page.DESK}" not in line))
+        thread = start(ThreadPoolExecutor(1))
         controller = start(terminal.keep_running(run, "controller.log"))
         clusters = start(Clusters(plane.admin_kubeconfig, home / CHILD_KUBECONFIG))
-        yield Rack(k0s.version, terminal, clusters, controller, k0smotron, server, workers)
+        yield Rack(k0s.version, terminal, clusters, controller, k0smotron, server, workers, thread)

@@ -65,7 +65,6 @@ def test_failed_join_names_the_missed_reset(desk: Desk) -> None:
 def test_owner_ends_the_pod_that_a_failed_reset_left(desk: Desk) -> None:
     def advised() -> list[str]:
         answer = desk.host.shell("runuser --user owner 5spot-agent status || true")
-        print(answer)
         return [line.strip() for line in answer.splitlines() if line.startswith("  ")]
 
     desk.host.hide_k0s_from_sudo()
