@@ -16,7 +16,7 @@ import pytest
 from fivespot.cli.sandbox.local_cluster.crds import crd
 from fivespot.core import names
 from tests.cli.running import ROOT
-from tests.docs import pages, sections
+from tests.docs import sections
 from tests.live import product
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.pytest_plugin import StartControlPlane
@@ -56,7 +56,7 @@ def test_host_of_the_page_is_lent_and_reclaimed(
     for name, text in SCRIPTS.items():
         (tmp_path / name).write_text(f"#!/bin/sh\n{text}\n")
         (tmp_path / name).chmod(0o755)
-    for name, text in zip(re.findall(r"Save this as `(.*?)`", PAGE), pages.blocks(PAGE, "yaml"), strict=True):
+    for name, text in re.findall(r"Save this as `(.*?)`.*?```yaml\n(.*?)```", PAGE, re.DOTALL):
         (tmp_path / name).write_text(text)
     environment = sections.environment_with(tmp_path, control_plane_programs.resolve())
     environment |= {"KUBECONFIG": str(plane.admin_kubeconfig), "FIVESPOT_ALLOW_LOCAL_CHILD": "true"}

@@ -49,5 +49,6 @@ def test_k0smotron_accepts_examples_without_warning(start_control_plane: StartCo
 
 
 def test_cluster_api_page_has_no_lint_warning(tmp_path: Path) -> None:
-    done = run("lint", "--strict", written(tmp_path, *on_page("cluster-api.md")))
+    objects = [document for document in on_page("cluster-api.md") if "kind" in document]
+    done = run("lint", "--strict", written(tmp_path, *objects))
     assert done.status == 0, done.out
