@@ -116,7 +116,7 @@ def _only_the_machine_was_deleted_after_the_drain(world: World, begun: datetime)
     assert shown.index(("create", "eviction")) < shown.index(("delete", "machines"))
 
 
-def test_killed_machine_is_deleted_at_once_with_its_pods(world: World) -> None:
+def test_killed_machine_is_deleted_without_a_drain(world: World) -> None:
     namespace = "killed"
     name = managed.active(world, namespace)
     world.apply(managed.pod(namespace, "work", name))
@@ -125,7 +125,9 @@ def test_killed_machine_is_deleted_at_once_with_its_pods(world: World) -> None:
     managed.wait_until_out(world, namespace, name)
     assert world.phases(namespace) == {name: "Terminated"}
     managed.require_nothing_left(world, namespace, name)
-    assert not [e for e in world.writes(IN_CHILD, since=begun) if e["verb"] == "create"], "nothing is evicted"
+    writes = [(e["verb"], e["objectRef"]["resource"]) for e in world.writes(IN_CHILD, since=begun)]
+    assert ("delete", "pods") in writes
+    assert ("create", "pods") not in writes, "nothing is evicted"
 
 
 # Deleted and paused Clusters

@@ -243,7 +243,7 @@ def _set_of_pods(kind: str, name: str, where: Mapping[str, str], **spec: Any) ->
     }
 
 
-def test_killed_host_leaves_without_waiting_for_its_pods(lab: Lab) -> None:
+def test_killed_host_ends_its_pods_without_a_drain(lab: Lab) -> None:
     lab.up("back")
     first = lab.world.get("back", "node", "back")["metadata"]["uid"]
     lab.close("back")
@@ -258,15 +258,14 @@ def test_killed_host_leaves_without_waiting_for_its_pods(lab: Lab) -> None:
     wait_until(
         lambda: lab.world.get("back", MACHINES, "back") is None, seconds=30, what="the Machine is gone"
     )
-    # If the Node outlasts the head start of the Machine's deletion, the controller stops its pods.
     asked = lab.world.writes(IN_CHILD, since=begun)
     deleted = next(
         parse_instant(write["requestReceivedTimestamp"])
         for write in lab.world.writes(CONTROLLER, since=begun)
         if (write["verb"], write["objectRef"]["resource"]) == ("delete", "machines")
     )
-    earliest = min(deleted, begun + timedelta(seconds=HEAD_START))
-    assert all(parse_instant(write["requestReceivedTimestamp"]) > earliest for write in asked)
+    stopped = next(it for it in asked if (it["verb"], it["objectRef"]["resource"]) == ("delete", "pods"))
+    assert deleted - parse_instant(stopped["requestReceivedTimestamp"]) > timedelta(seconds=2)
     assert not [write for write in asked if write["objectRef"].get("subresource") == "eviction"]
     lab.is_gone("back", "back")
 

@@ -19,7 +19,7 @@ SITUATIONS: dict[str, tuple[str, str, tuple[Step, ...]]] = {
     "second attempt": ("Unknown", "WaitingForPrevious", (happens(ACTIVE, moves.fail, moves.time_passes),)),
     "draining": ("Unknown", "NodeDraining", (*UP, happens(moves.pods_appear, INACTIVE))),
     "drain blocked": ("Unknown", "NodeDraining", _BLOCKED),
-    "drain forced": ("Unknown", "MachineDeleted", (*_BLOCKED, happens(moves.time_passes))),
+    "drain forced": ("Unknown", "MachineDeleted", (*_BLOCKED, happens(moves.time_passes, moves.pods_end))),
     "paused": ("Unknown", "Paused", (happens(moves.toggle_cluster_pause, ACTIVE),)),
     "in, schedule misspelt": ("False", "ProviderNotFound", (*UP, happens(NOT_FOUND))),
     "out, schedule misspelt": ("False", "ProviderNotFound", (goes_on, happens(NOT_FOUND))),
