@@ -56,6 +56,7 @@ class Host:
         service: exists from `k0s install` until `k0s reset`, as does `kubelet.conf`. So the kubelet registers
             at each boot.
         running: whether k0s runs, or will continue when the host wakes up.
+        containers_at_login: how many containers ran when k0smotron last tried to connect.
     """
 
     name: str
@@ -66,6 +67,7 @@ class Host:
     on: bool = True
     service: Service | None = None
     running: bool = False
+    containers_at_login: int = 0
     _starting: Future[None] | None = attrs.field(default=None, repr=False)
 
     @property
@@ -160,6 +162,7 @@ class Network(InThread):
         if not address.endswith(DOMAIN):
             raise ReconcileError(f"{failed}: no such host")
         host = self.host(address.removesuffix(DOMAIN))
+        host.containers_at_login = host.containers
         while host.ssh is Ssh.HANGS:  # noqa: ASYNC110 - another thread sets the attribute
             await asyncio.sleep(0.05)
         if not host.on:

@@ -3,7 +3,7 @@
 from functools import partial
 from typing import Final
 
-from fivespot.adapters.kube.client.resources import NODES, PODS
+from fivespot.adapters.kube.client.resources import NODES
 from fivespot.core.names import RECLAIM_REQUESTED
 from tests.bench.fleets import SM
 from tests.live.k0smotron.workstation import Case, Workstation, named
@@ -35,11 +35,8 @@ def refused_ssh(end: Case, at: Workstation) -> None:
     _lend(at)
     at.host.ssh = Ssh.REFUSES
     end(at)
-    # Do not wait for this: Kubernetes itself deletes the pods of a missing Node after a minute.
-    left = [pod for pod in at.floor.cache.all(PODS) if pod["spec"].get("nodeName") == at.name]
-    assert all("deletionTimestamp" in pod["metadata"] for pod in left)
-    at.wait("its kubelet has ended the container", lambda: not at.host.containers)
-    assert at.host.running
+    # The kubelet runs on, so a later look would pass: Kubernetes deletes the pods of a missing Node.
+    assert (at.host.containers_at_login, at.host.containers, at.host.running) == (0, 0, True)
 
 
 def failed_reset(end: Case, at: Workstation) -> None:
