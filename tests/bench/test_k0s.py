@@ -45,7 +45,7 @@ def test_ways_out_of_k0s(desk: Desk) -> None:
     print(f"\nseconds, with {PODS} pods on k0s {desk.rack.version}")
     for step, values in seconds.items():
         runs = " ".join(f"{it:.2f}" for it in values)
-        print(f"{step:40} median {statistics.median(values):5.2f}  of {runs}")
+        print(f"{step:45} median {statistics.median(values):5.2f}  of {runs}")
 
 
 def reclaim(desk: Desk) -> dict[str, float]:
