@@ -1,7 +1,8 @@
 """Reclaims and kill switches by this checkout and by the commit in $FIVESPOT_BENCH_COMMIT, which take turns.
 
-Without the variable, this measures what the condition DisruptionTarget, the records and the pool cost. Each
-turn has a new controller process. The times are from the audit log.
+Without the variable, this measures what the condition DisruptionTarget, the records, the pool and the wait
+for pods cost. Each turn has a new controller process, and the versions alternate in going first. The times
+are from the audit log.
 """
 
 import os
@@ -10,6 +11,7 @@ import subprocess
 from contextlib import nullcontext
 from datetime import datetime
 from functools import partial
+from itertools import chain
 
 import pytest
 
@@ -23,12 +25,16 @@ UNMARKED = "16b439c"
 UNRECORDED = "18803d0"
 """A commit that keeps no `status.record`."""
 WITHOUT_POOL = "21da6ba"
+WITHOUT_WAIT = "1bd286f"
+"""A commit whose kill switch deletes the Machine before the pods."""
 PODS = 40
+RECLAIM_TURNS = 12
+"""Twenty reclaims share one burst, so they are only one sample."""
 
 pytestmark = pytest.mark.timeout(1800)
 
 
-def take_turns(plane, folder, commit, name, machines, story):  # noqa: F811 - the fixture
+def take_turns(plane, folder, commit, name, machines, story, turns=TURNS):  # noqa: F811 - the fixture
     """Tell a story with both versions. Return the namespaces of this checkout, and of the commit."""
     old = folder / "old"
     old.mkdir()
@@ -39,8 +45,8 @@ def take_turns(plane, folder, commit, name, machines, story):  # noqa: F811 - th
         if not (link := old / "src/fivespot" / package).exists():
             link.symlink_to(old / package)
     used = {ROOT: [], old: []}
-    for turn in range(TURNS):
-        for number, (checkout, namespaces) in enumerate(used.items()):
+    for turn in range(turns):
+        for number, (checkout, namespaces) in sorted(enumerate(used.items()), reverse=bool(turn % 2)):
             namespaces.append(f"{name}-{number}-{turn}")
             with fleets.controller(
                 plane, folder, "--no-leader-elect", PYTHONPATH=str(checkout / "src")
@@ -51,29 +57,27 @@ def take_turns(plane, folder, commit, name, machines, story):  # noqa: F811 - th
     return used.values()
 
 
-@pytest.mark.skipif(not COMMIT, reason="set FIVESPOT_BENCH_COMMIT")
-def test_reclaims_by_two_versions(plane, tmp_path):  # noqa: F811 - the fixture
-    ours, theirs = (
-        shown(took for namespace in namespaces for took in until_deleted(plane, namespace, "nodes"))
-        for namespaces in take_turns(
-            plane, tmp_path, COMMIT, "version", 20, partial(reclaim_all, pods=0, soon=True)
-        )
-    )
-    print(f"\n20 reclaims soon after the joins: {ours}; by {COMMIT}: {theirs}")
+def compared(plane, commit, versions, asked=""):  # noqa: F811 - the fixture
+    """Return both versions' times until the Machines' deletions, their ratio, and the ratios of the turns."""
+    ours, theirs = ([[*until_deleted(plane, each, asked)] for each in namespaces] for namespaces in versions)
+    median = statistics.median
+    ratios = sorted(round(median(new) / median(old), 2) for new, old in zip(ours, theirs, strict=True))
+    new, old = [*chain(*ours)], [*chain(*theirs)]
+    ratio = median(new) / median(old)
+    return f"{shown(new)}; by {commit}: {shown(old)}; {ratio:.2f} times (target 1.15); by turn: {ratios}"
 
 
-@pytest.mark.parametrize("commit", [COMMIT] if COMMIT else [UNRECORDED, WITHOUT_POOL])
+@pytest.mark.parametrize("when", ["soon", "later"])
+def test_reclaims_by_two_versions(plane, tmp_path, when):  # noqa: F811 - the fixture
+    commit, story = COMMIT or WITHOUT_POOL, partial(reclaim_all, pods=0, soon=when == "soon")
+    versions = take_turns(plane, tmp_path, commit, f"version-{when}", 20, story, RECLAIM_TURNS)
+    print(f"\n20 reclaims {when} after the joins: {compared(plane, commit, versions, 'nodes')}")
+
+
+@pytest.mark.parametrize("commit", [COMMIT] if COMMIT else [UNRECORDED, WITHOUT_POOL, WITHOUT_WAIT])
 def test_kill_switches_by_two_versions(plane, tmp_path, commit):  # noqa: F811 - the fixture
-    ours, theirs = (
-        [took for namespace in namespaces for took in until_deleted(plane, namespace)]
-        for namespaces in take_turns(
-            plane, tmp_path, commit, f"switches-{int(commit == UNRECORDED)}", 100, kill_all
-        )
-    )
-    ratio = statistics.median(ours) / statistics.median(theirs)
-    print(
-        f"\n100 kill switches: {shown(ours)}; by {commit}: {shown(theirs)}; {ratio:.2f} times (target 1.15)"
-    )
+    versions = take_turns(plane, tmp_path, commit, f"switches-{'other' if COMMIT else commit}", 100, kill_all)
+    print(f"\n100 kill switches: {compared(plane, commit, versions)}")
 
 
 def test_reclaim_of_forty_pods_by_two_versions(plane, tmp_path):  # noqa: F811 - the fixture

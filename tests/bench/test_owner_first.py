@@ -1,7 +1,8 @@
 """How long `java Hello.java` takes beside busy pods on a real Node, with and without `ownerFirst`.
 
 Four control groups stand for the pods, `user.slice`, `system.slice` (kubelet, containerd, agent), and the
-computers of the control planes. $FIVESPOT_BENCH_PODS changes the number of pods.
+computers of the control planes. $FIVESPOT_BENCH_PODS changes the number of pods, and $FIVESPOT_BENCH_TURNS
+how often 5-Spot and a bare client each end them.
 """
 
 import contextlib
@@ -11,6 +12,7 @@ import statistics
 import subprocess
 import sys
 import time
+from collections import defaultdict
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -21,6 +23,7 @@ import pytest
 
 from fivespot.adapters.node.weights import is_owner_first_in_force
 from tests.adapters.node.started import unique
+from tests.bench.bare_reclaim import bare_client
 from tests.live.desk import NAME, Desk, desk
 from tests.support.clusterapi.pytest_plugin import MakeClusterApi
 from tests.support.controlplane.pytest_plugin import StartControlPlane
@@ -32,6 +35,7 @@ pytestmark = pytest.mark.skipif(not shutil.which("javac"), reason="no JDK on thi
 
 PODS = int(os.environ.get("FIVESPOT_BENCH_PODS", "40"))
 RUNS = 7
+TURNS = int(os.environ.get("FIVESPOT_BENCH_TURNS", "5"))
 HELLO = 'class Hello { public static void main(String[] all) { System.out.println("hello"); } }'
 IS_V2 = Path("/sys/fs/cgroup/cgroup.controllers").exists()
 CPU, WEIGHT = (Path("/sys/fs/cgroup"), "cpu.weight") if IS_V2 else (Path("/sys/fs/cgroup/cpu"), "cpu.shares")
@@ -111,23 +115,44 @@ def host(
             yield Workstation(at, tmp_path, *groups)
 
 
-@pytest.mark.timeout(0)
-def test_owners_program_beside_busy_pods(host: Workstation) -> None:
-    for first in (True, False):
+def _take_turn(host: Workstation, bare_reclaim, *, first: bool, times_java: bool) -> dict[str, float]:
+    """Let the bare client end the pods while Java starts, and then 5-Spot. Return seconds by subject."""
+    seconds = {}
+    for is_bare in (True, False):
         pods = host.join()
         with host.owner_first(pods) if first else contextlib.nullcontext(), ThreadPoolExecutor() as pool:
-            idle = statistics.median(host.java() for _ in range(RUNS))
+            if times_java and is_bare:
+                seconds["idle"] = statistics.median(host.java() for _ in range(RUNS))
             containers = host.at.burn()
-            busy = statistics.median(host.java() for _ in range(RUNS))
-            reclaiming = pool.submit(host.java)
-            with host.at.reclaim(containers) as line:
-                seconds = line.seconds()
+            if times_java and is_bare:
+                seconds["busy"] = statistics.median(host.java() for _ in range(RUNS))
+            java = pool.submit(host.java)
+            if is_bare:
+                seconds["bare"] = bare_reclaim(containers)
+            else:
+                with host.at.reclaim(containers) as line:
+                    seconds |= line.seconds() | {"java": java.result()}
+    host.at.release()
+    return seconds
+
+
+@pytest.mark.timeout(0)
+def test_owners_program_beside_busy_pods(host: Workstation) -> None:
+    found = {True: defaultdict(list), False: defaultdict(list)}
+    with bare_client(host.at) as bare_reclaim:
+        for turn in range(TURNS):
+            for first, values in found.items():
+                seconds = _take_turn(host, bare_reclaim, first=first, times_java=turn == 0)
+                print(f"ownerFirst {first}:", {name: round(took, 2) for name, took in seconds.items()})
+                for name, took in seconds.items():
+                    values[name].append(took)
+    for first, values in found.items():
+        median = {name: statistics.median(each) for name, each in values.items()}
+        idle, ours, bare = median["idle"], median["containers_stopped"], median["bare"]
         print(
-            f"\nownerFirst {first}: {idle:.2f} s on the idle node, "
-            f"{busy / idle:.2f} times that beside {PODS} busy pods, "
-            f"{reclaiming.result() / idle:.2f} times in a reclaim (target 1.2); "
-            f"Node deleted after {seconds['node_deleted']:.2f} s, "
-            f"containers stopped after {seconds['containers_stopped']:.2f} s"
+            f"\nownerFirst {first}, medians of {TURNS}: {idle:.2f} s on the idle node, "
+            f"{median['busy'] / idle:.2f} times that beside {PODS} busy pods, "
+            f"{median['java'] / idle:.2f} times in a reclaim (target 1.2); "
+            f"Node deleted after {median['node_deleted']:.2f} s, containers stopped after {ours:.2f} s, "
+            f"by a bare client after {bare:.2f} s: {ours / bare:.2f} times as long (target 1.15)"
         )
-        if first:
-            host.at.release()
