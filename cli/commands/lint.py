@@ -75,9 +75,10 @@ def command(
         else:
             for line in as_lines(findings, piped=not sys.stdout.isatty()):
                 click.echo(line)
-    notes = sudo_reset_notes(machine.view for machine in fleet.machines)
-    echo_remarks(f"Note: {note}" for note in notes)
     counts = Counter(finding.level for finding in findings)
+    # After errors, standard error begins with their number.
+    notes = [] if counts[Level.ERROR] else sudo_reset_notes(machine.view for machine in fleet.machines)
+    echo_remarks(f"Note: {note}" for note in notes)
     counts[Level.NOTE] += len(notes)
     finding_counts = ", ".join(count_with_noun(counts[level], level.value) for level in Level)
     accepted = (
