@@ -32,7 +32,7 @@ def test_findings_are_sorted_by_level_and_have_a_place(tmp_path: Path) -> None:
         found, ["priority", "name: unused", "US/Eastern", "name: missing", "- 9-17"], strict=True
     ):
         assert line.startswith(f"{path}:{line_number(text, needle)}: "), line
-    assert done.err.endswith("\n1 error, 3 warnings, 2 notes; a cluster accepts 1 machine and 1 provider\n")
+    assert done.err == "1 error, 3 warnings, 1 note; a cluster accepts 1 machine and 1 provider\n"
 
 
 def test_schedule_that_is_never_active_is_a_warning(tmp_path: Path) -> None:
