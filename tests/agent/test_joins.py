@@ -1,4 +1,4 @@
-"""An owner who works during a join is heard at once, and a host that is out pays nothing for that."""
+"""The agent reads its Node often during a join, and every ten seconds while its host is out."""
 
 import asyncio
 from pathlib import Path

@@ -255,7 +255,7 @@ def the_pods_end_before_the_machine_is_deleted(life: "Life", action: act.Action)
     if node.provider_id not in ("", life.fake.capi.provider_id):
         return False  # a user has taken over the Node of an earlier Machine
     if history.stop_has_failed or history.clock_was_set:
-        return False  # the owner does not wait for ever
+        return False  # a failed deletion or a clock jump must not prolong the loan
     if history.stopped_at is None:
         return any(not pod.daemon and not pod.deleting for pod in life.fake.pods)
     is_unconfirmed = history.was_forced or any(pod.forced for pod in life.fake.pods)
