@@ -52,8 +52,7 @@ class Memory:
         provider_stale_since: when the provider's answer was first seen to be about an older spec.
         provider_id: the provider id of our last CAPI Machine.
         owner_waits_since: when the kill switch or a reclaim was first seen with a Node.
-        stops_work: whether the removal has had its head start, so that `Reconciler.stop_work` now deletes the
-            pods (`node/stop_work.py`).
+        head_start_is_over: whether `Reconciler.stop_work` now deletes the pods (`node/stop_work.py`).
         stopping_since, pods_stopped_at: the times of the wait for the kubelet (`node/kubelet_wait.py`).
         return_deadline, late_at: `status.returnDeadline` and `late_at` of the last decision.
         spec_check: the last dry run, until status has it.
@@ -71,7 +70,7 @@ class Memory:
     sync_wait_since: float | None = None
     spec_check: SpecCheck | None = None
     owner_waits_since: float | None = None
-    stops_work: bool = False
+    head_start_is_over: bool = False
     stopping_since: float | None = None
     pods_stopped_at: datetime | None = None
     return_deadline: datetime | None = None
@@ -104,21 +103,21 @@ class Memory:
         """Return when the normal removal's head start ends; None if it has ended, or no owner waits.
 
         `owner_waits` says that a reclaim or the kill switch wants the host back. `HEAD_START` seconds after
-        the first such call, this method sets `stops_work`. A call without `owner_waits` resets both.
+        the first such call, this method sets `head_start_is_over`. A call without `owner_waits` resets both.
         """
         if not owner_waits:
             if self.owner_waits_since is not None:
                 self._forget_pod_deletions()
             self.owner_waits_since = None
-            self.stops_work = False
+            self.head_start_is_over = False
             return None
         if self.owner_waits_since is None:
             self.owner_waits_since = now
             # `returning` delays the eviction of pods that keep coming back. The owner must not wait for that.
             self.drain = attrs.evolve(self.drain, returning=())
         head_start_ends = self.owner_waits_since + HEAD_START
-        self.stops_work = now >= head_start_ends
-        return None if self.stops_work else head_start_ends
+        self.head_start_is_over = now >= head_start_ends
+        return None if self.head_start_is_over else head_start_ends
 
     def update_and_fill_in(
         self, obs: Observation, now: datetime, monotonic: float, recording: Recording = _NO_RECORDING

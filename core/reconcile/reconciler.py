@@ -200,13 +200,13 @@ class Reconciler:
             obs = await self.observer.confirm(context.obs, [Part.MACHINE])
             context = way.context_of(obs, self.clock.now(), self.policy)
         node = node_to_stop(context)
-        was_stopping_work = memory.stops_work
-        # This call updates `memory.stops_work`.
+        was_stopping_work = memory.head_start_is_over
+        # This call updates `memory.head_start_is_over`.
         head_start_ends = memory.head_start_until(self.clock.monotonic(), owner_waits=node is not None)
         if head_start_ends is not None:
             return Result(Progress.WAITING, requeue_times=(head_start_ends,))
-        # The Node's pods are watched while `memory.stops_work` is set, so start or stop that watch.
-        if was_stopping_work or memory.stops_work:
+        # The Node's pods are watched while `memory.head_start_is_over` is set, so start or stop that watch.
+        if was_stopping_work or memory.head_start_is_over:
             self.observer.follow(view, memory)
         if node is None:
             return Result()

@@ -10,6 +10,7 @@ from fivespot.core.decision.lending import is_lent, must_leave_now
 from fivespot.core.decision.node.agent_features import announces_stop
 from fivespot.core.decision.observation import CapiMachineView, MachineView, NodeView, ProviderView
 from fivespot.core.decision.phase import Phase
+from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.want.override import Override, override_of
 from fivespot.core.decision.ways import way_of
@@ -108,6 +109,15 @@ def sync_timeout(machines: int) -> float:
     objects of 10,000 machines at the start takes half a minute.
     """
     return max(_LEAST_SYNC_TIMEOUT, machines * _SYNC_TIMEOUT_PER_MACHINE)
+
+
+def timeout_after_deletion(seconds: float, policy: Policy) -> float:
+    """Return what replaces `URGENT_TIMEOUT` for a group of writes that has deleted a pod after `seconds`.
+
+    That cluster is slow, but in reach. A time-out would end the kubelet's time (`node/kubelet_wait.py`).
+    """
+    wait = policy.pod_stop_wait.total_seconds()
+    return max(URGENT_TIMEOUT, min(seconds, wait) + wait)
 
 
 def seconds_for_report(decision: Decision, now: datetime) -> float | None:

@@ -4,7 +4,7 @@ import pytest
 
 from tests.crashes.stories import ask_for_the_host, going, has_pod, runs, up
 from tests.faults.test_memory_shortage import news
-from tests.support.faultyapi.faults import Answer, Cut, Silence
+from tests.support.faultyapi.faults import Answer, Cut, Delay, Silence
 from tests.support.site.lab import Lab, story_of_a_lab
 from tests.support.site.scenario import DESK
 from tests.support.site.site import CAPI, MACHINES
@@ -109,6 +109,23 @@ async def test_late_pod_gets_its_own_time(here: Lab, way_out: str) -> None:
     await here.rest(3)
     here.add_pod("late", owner="late")
     assert await seconds_from_pod_to_machine(here, attempt=-1) == THE_WAIT
+
+
+@pytest.mark.quick(1)
+@pytest.mark.parametrize("way_out", ["reclaim", "kill switch"])
+@pytest.mark.parametrize(
+    ("delays", "seconds"),
+    [((2, 3.2), 6.7), ((2, 5, 8, 11), 7), ((2, 30), 5.5), ((30,), 3.5)],
+    ids=["slow", "twice the wait at most", "slow, then silent", "one hangs"],
+)
+@story_of_a_lab
+async def test_cluster_that_deletes_pods_is_in_reach(here: Lab, way_out: str, delays, seconds: float) -> None:
+    await lend(here)
+    for number, delay in enumerate(delays):
+        here.pod(f"slow-{number}")
+        here.child.faults.add(Delay(delay), verb="delete", name=f"slow-{number}", times=None)
+    WAYS_OUT[way_out](here)
+    assert await seconds_from_pod_to_machine(here) == pytest.approx(seconds, abs=0.3)
 
 
 @story_of_a_lab

@@ -168,7 +168,7 @@ class FaultyPorts(FakePorts):
         way, config = way_of(machine), self.fake.agent_config
         node, _ = way.find_nodes(machine, None, self, "")
         found = value_of(node)
-        has_pods = found is not None and (memory.stops_work or way.needs_pods(machine, found))
+        has_pods = found is not None and (memory.head_start_is_over or way.needs_pods(machine, found))
         has_config = found is not None and needs_agent_config(machine, way.recorded_node(machine, self))
         return attrs.evolve(
             obs,
@@ -189,7 +189,9 @@ class FaultyPorts(FakePorts):
         last = nodes.find_last_node(machine, capi, self, memory.provider_id)
         found, config, ours = value_of(node) or value_of(last), self.fake.agent_config, self.cached_machine()
         claimed = {effects.CLAIMED, ours.provider_id if ours else ""} - {""}
-        has_pods = found is not None and (memory.stops_work or way_of(machine).needs_pods(machine, found))
+        has_pods = found is not None and (
+            memory.head_start_is_over or way_of(machine).needs_pods(machine, found)
+        )
         has_config = value_of(node) and needs_agent_config(machine, nodes.recorded_node(machine, self))
         named = self.matching(*names_of(machine.metadata))
         return {

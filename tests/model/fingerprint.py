@@ -129,7 +129,7 @@ def _loan_mark(node: NodeView | None, now: datetime) -> Any:
 
 def _memory_mark(memory: Memory, now: datetime) -> Any:
     return (
-        memory.failure is not None, bool(memory.blocked), memory.stops_work,
+        memory.failure is not None, bool(memory.blocked), memory.head_start_is_over,
         _past(memory.pods_stopped_at, now, 3.5),
         memory.spec_check and memory.spec_check.reason, memory.pruned is None, memory.drain.volumes,
         tuple(

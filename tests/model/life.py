@@ -370,7 +370,7 @@ class Life:
 
     def stop_work(self) -> bool:
         """Run `stop_work` with no reconcile in its head start. Return whether anything changed."""
-        ports, before = self._ports(), self.memory.stops_work
+        ports, before = self._ports(), self.memory.head_start_is_over
         result = self._run(ports, lambda r: r.stop_work(self.view, self.memory))
         if result.progress is Progress.WAITING:
             self.now += timedelta(seconds=result.requeue_times[0] - ports.monotonic())
@@ -380,7 +380,7 @@ class Life:
         elif result.error is None and not ports.touched:
             for wrong in rules.broken_after_stop(self):
                 raise LawBroken(wrong)
-        return ports.touched or self.memory.stops_work != before
+        return ports.touched or self.memory.head_start_is_over != before
 
     def _ports(self, crash_after: int | None = None) -> FaultyPorts:
         provider, hosts = self.provider, self.process.hosts

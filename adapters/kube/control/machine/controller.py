@@ -206,8 +206,8 @@ class MachineController:
         memory = self._memory.get(key)
         if memory is not None and memory.owner_waits_since is not None:
             # The request or kill switch is already known. The ordinary reconcile first has `HEAD_START`
-            # seconds to end the pods. After that, a timer enqueues the key, and `stops_work` becomes true.
-            must_stop_pods = memory.stops_work
+            # seconds to end the pods. After that, a timer enqueues the key.
+            must_stop_pods = memory.head_start_is_over
         else:
             must_stop_pods = self._may_have_to_leave_now(view)
         if must_stop_pods:
@@ -236,7 +236,9 @@ class MachineController:
                 clock=clock,
                 same_host=self._router.hosts.other_with_same_host,
             ),
-            performer=KubePerformer(gateway, self._watches, self._children, resource, metrics, urgent=urgent),
+            performer=KubePerformer(
+                gateway, self._watches, self._children, resource, metrics, urgent=urgent, policy=self._policy
+            ),
             writer=KubeStatusWriter(
                 gateway,
                 clock,

@@ -232,16 +232,15 @@ def _pods_stream(
 ) -> WatchSpec[Known[PodView]] | None:
     """Return the watch for the pods of the machine's Node; None while no decision needs the pods.
 
-    `memory.stops_work` means that the owner has waited too long for the removal of the machine, so that the
-    controller now deletes the pods directly. That always needs a watch.
+    After the removal's head start, the controller deletes the pods directly. That always needs a watch.
     """
     way = way_of(machine)
-    if node is None or not (memory.stops_work or way.needs_pods(machine, node)):
+    if node is None or not (memory.head_start_is_over or way.needs_pods(machine, node)):
         return None
     if way.is_idle(machine, node):
         return streams.closed_pods_stream(node.name)
     # During a reclaim, the Node may be gone before a watch is of any use.
-    node_may_vanish_soon = is_reclaimed(machine, node) and not memory.stops_work
+    node_may_vanish_soon = is_reclaimed(machine, node) and not memory.head_start_is_over
     return streams.pods_stream(node.name, brief=node_may_vanish_soon)
 
 

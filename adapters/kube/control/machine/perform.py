@@ -18,12 +18,14 @@ from fivespot.adapters.kube.control.machine.child_writes import ChildWrites
 from fivespot.adapters.kube.control.machine.children import Child, Children, child_key
 from fivespot.adapters.kube.control.machine.management_writes import ManagementWrites
 from fivespot.adapters.kube.control.machine.running_writes import Send
+from fivespot.adapters.kube.control.machine.urgent_deadline import UrgentDeadline
 from fivespot.adapters.kube.runtime.watches import Watches
 from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.api import reasons
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.knowledge import Unknown, value_of
 from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
 from fivespot.core.reconcile.outcome import Outcome, StepFailed
 from fivespot.core.reconcile.repeats import NodeWrite, changes_of
 from fivespot.core.reconcile.urgency import BORROWER_WRITE_TIMEOUT, URGENT_TIMEOUT, Urgency, urgency_of
@@ -42,6 +44,7 @@ class KubePerformer:
     _machines: Resource
     _metrics: Metrics = attrs.field(factory=Metrics)
     _urgent: bool = False
+    _policy: Policy = DEFAULT_POLICY
 
     async def perform(self, machine: MachineView, groups: tuple[act.Group, ...]) -> Outcome:
         """Perform the groups in order until a required one fails, and the actions of each in parallel.
@@ -51,8 +54,9 @@ class KubePerformer:
         """
         outcome = Outcome()
         for group in groups:
+            deadline = UrgentDeadline(self._policy)
             results = await asyncio.gather(
-                *(self._perform_action(machine, action, outcome) for action in group.actions),
+                *(self._perform_action(machine, action, outcome, deadline) for action in group.actions),
                 return_exceptions=True,
             )
             may_continue = outcome.add(group, results)
@@ -67,7 +71,9 @@ class KubePerformer:
     def _is_urgent(self, machine: MachineView) -> bool:
         return self._urgent or urgency_of(machine) is Urgency.NOW
 
-    async def _perform_action(self, machine: MachineView, action: act.Action, outcome: Outcome) -> None:
+    async def _perform_action(
+        self, machine: MachineView, action: act.Action, outcome: Outcome, deadline: UrgentDeadline
+    ) -> None:
         """Send one action to its cluster. Turn each failure except a Conflict into StepFailed."""
         child = None  # the connection to the child cluster, if the action goes there
         try:
@@ -78,7 +84,7 @@ class KubePerformer:
                 child = self._children.get(child_key(machine))
                 if isinstance(child, Unknown):
                     raise StepFailed(action, child.reason, child.why)
-                await self._write_to_child(machine, action, child, outcome)
+                await self._write_to_child(machine, action, child, outcome, deadline)
         except Conflict:
             raise
         except TimeoutError as error:
@@ -91,9 +97,14 @@ class KubePerformer:
             raise StepFailed(action, reason or type(error).__name__, message, retry_after) from error
 
     async def _write_to_child(
-        self, machine: MachineView, action: act.Action, child: Child, outcome: Outcome
+        self,
+        machine: MachineView,
+        action: act.Action,
+        child: Child,
+        outcome: Outcome,
+        deadline: UrgentDeadline,
     ) -> None:
-        """For an urgent machine, raise TimeoutError after `URGENT_TIMEOUT` seconds. The write goes on."""
+        """For an urgent machine, raise TimeoutError at the deadline. The write goes on."""
         send = self._sender_unless_delayed(machine, action, child)
         if send is None:
             return  # the write is not due yet; a timer requeues the machine
@@ -101,8 +112,10 @@ class KubePerformer:
             await self._set_labels(machine, action, send, outcome)
         elif self._is_urgent(machine):
             # The timeout also keeps the clean-up after a reclaim from hanging on an unreachable cluster.
-            async with asyncio.timeout(URGENT_TIMEOUT):
+            async with deadline.enforced():
                 write_outcome = await self._children.writes.perform(child_key(machine), action, send)
+            if write_outcome.evicted:
+                deadline.extend_for_deletion()
             outcome.evicted |= write_outcome.evicted
             outcome.blocked += write_outcome.blocked
         else:
