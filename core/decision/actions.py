@@ -271,13 +271,17 @@ class EvictPod:
 
 @attrs.frozen(kw_only=True)
 class DeletePod:
-    """Give a pod the condition DisruptionTarget, as an eviction does, and delete it despite its budget."""
+    """Give a pod the condition DisruptionTarget, as an eviction does, and delete it despite its budget.
+
+    `stays_listed` says that the pod outlasts the request, so that a late condition can still be read.
+    """
 
     namespace: str
     name: str
     uid: str
     grace_seconds: int = 0
     why: Disruption | None = attrs.field(default=None, eq=False)
+    stays_listed: bool = attrs.field(default=True, eq=False)
 
 
 @attrs.frozen(kw_only=True)

@@ -347,6 +347,7 @@ class PodView:
     unacknowledged: bool = False
     may_be_given_up: bool = False
     given_up: bool = False
+    has_finalizers: bool = False
 
     @property
     def key(self) -> str:

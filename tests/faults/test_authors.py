@@ -52,6 +52,24 @@ def test_pods_are_marked_and_their_owner_gets_one_event() -> None:
     run_virtually(story)
 
 
+@pytest.mark.one_way("on a plain Node, each pod stays until its kubelet confirms the end")
+@pytest.mark.parametrize(("finalizers", "marks"), [(["batch.kubernetes.io/job-tracking"], 12), ([], 8)])
+def test_only_a_pod_that_stays_gets_a_late_mark(finalizers: list[str], marks: int) -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock) as here:
+            await here.live()
+            await up(here, reclaim={})
+            for number in range(12):
+                here.add_pod(f"web-{number}", finalizers=finalizers)
+            slow = here.child.faults.add(Delay(0.3), verb="patch", resource="pods", when=_is_mark, times=None)
+            ask_for_the_host(here)
+            await here.rest(3)
+            assert slow.hits == marks
+            await here.end()
+
+    run_virtually(story)
+
+
 @pytest.mark.quick(0)
 @pytest.mark.parametrize(
     "fault", [Delay(3600), Answer(403), Answer(500)], ids=["hangs", "forbidden", "fails"]

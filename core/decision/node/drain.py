@@ -216,7 +216,13 @@ def forced_deletion(pod: PodView, node: NodeView) -> DeletePod:
     accepts_zero_grace = version is not None and (int(version[1]), int(version[2])) >= (1, 31)
     # Every kubelet reports a version, so a Node without one runs no containers.
     grace = 0 if accepts_zero_grace or not node.kubelet_version else 1
-    return DeletePod(namespace=pod.namespace, name=pod.name, uid=pod.uid, grace_seconds=grace)
+    return DeletePod(
+        namespace=pod.namespace,
+        name=pod.name,
+        uid=pod.uid,
+        grace_seconds=grace,
+        stays_listed=grace > 0 or pod.has_finalizers,
+    )
 
 
 def confirmed_deletion(pod: PodView) -> DeletePod:

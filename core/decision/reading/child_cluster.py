@@ -130,6 +130,7 @@ def read_pod(document: Mapping[str, Any]) -> PodView:
         may_be_given_up=may_be_given_up,
         given_up=given_up,
         unacknowledged=(phase == "Pending" or given_up) and not status.get("startTime"),
+        has_finalizers=bool(metadata.finalizers),
         kept_by_finalizer=deletion_grace == 0 and bool(metadata.finalizers),
         skips_drain=drain_label == "skip",
         may_complete=drain_label.replace("-", "", 1) == "waitcompleted",

@@ -107,6 +107,8 @@ class Authors:
         try:
             async with self._slots:
                 if self._clock.monotonic() >= late_at:
+                    if not pod.stays_listed:
+                        return  # the patch would only delay the deletions
                     await self._yield_to_deletions()
                 # `aside` bypasses the client's slots, so a hanging patch cannot delay a deletion.
                 await self._gateway.aside.merge_status(PODS, pod.namespace, pod.name, pod.uid, status)
