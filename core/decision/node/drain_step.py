@@ -127,15 +127,19 @@ def evictions(context: ReconcileContext, drain: Drain, node: NodeView) -> list[E
     return with_disruption_cause(drain.evictions, cause_of_drain(context), node, context.pods)
 
 
-def timeout_deletions(drain: Drain, node: NodeView) -> list[DeletePod]:
+def timeout_deletions(
+    drain: Drain, node: NodeView, cause: PodEndCause = PodEndCause.DRAIN_TIMEOUT
+) -> list[DeletePod]:
     """Return the deletions of the pods that are left when a drain times out. This frees their volumes."""
     left = [pod for pod in drain.remaining_pods if not pod.deleting]
-    return with_disruption_cause(map(confirmed_deletion, left), PodEndCause.DRAIN_TIMEOUT, node, left)
+    return with_disruption_cause(map(confirmed_deletion, left), cause, node, left)
 
 
-def overdue_deletions(drain: Drain, node: NodeView) -> list[DeletePod]:
+def overdue_deletions(
+    drain: Drain, node: NodeView, cause: PodEndCause = PodEndCause.DRAIN_TIMEOUT
+) -> list[DeletePod]:
     """Return the deletions of the pods that are left after a drain's deadline, except those in a back-off."""
-    return [deletion for deletion in timeout_deletions(drain, node) if deletion.uid in drain.due]
+    return [deletion for deletion in timeout_deletions(drain, node, cause) if deletion.uid in drain.due]
 
 
 def evict(context: ReconcileContext, step: DrainStep, node: NodeView, before_evictions: Group | None) -> Plan:

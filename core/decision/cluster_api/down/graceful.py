@@ -1,7 +1,5 @@
 """A graceful removal: drain the Node, then delete the Machine. The first step that returns a plan decides."""
 
-from collections.abc import Callable
-
 import attrs
 
 from fivespot.core.api import reasons
@@ -21,7 +19,6 @@ from fivespot.core.decision.cluster_api.ownership import is_in_other_cluster
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, gone, value_of
 from fivespot.core.decision.node.cordon import cordon
 from fivespot.core.decision.node.deadlines import drain_ignores_deadlines, forced_end, has_timed_out
-from fivespot.core.decision.node.disruption import with_disruption_cause
 from fivespot.core.decision.node.drain import drain_of, is_awaited_by_drain
 from fivespot.core.decision.node.drain_step import (
     DrainState,
@@ -72,15 +69,11 @@ def _await_cluster_api(context: CapiContext, shutdown: Shutdown, capi: CapiMachi
     skip_drain = annotate_to_skip_drain(context, capi)
     has_our_annotations = skip_drain is None  # then Cluster API runs no drain that we would have to end
     if context.now_without_clock_jumps >= deadline:
-
-        def end_drain(stopped: Shutdown, deletions: Group | None) -> Plan:
-            return attrs.evolve(plan, shutdown=stopped, groups=groups_of(skip_drain, deletions, *plan.groups))
-
+        deletions = _pod_deletions(context, shutdown, PodEndCause.DRAIN_TIMEOUT)
+        ending = attrs.evolve(plan, groups=groups_of(skip_drain, deletions, *plan.groups))
         if has_our_annotations:
-            return end_drain(shutdown, _pod_deletions(context, shutdown, PodEndCause.DRAIN_TIMEOUT))
-        return _cut_drain_short(
-            context, shutdown, plan.reason, messages.CLUSTER_API_DRAIN_TIMED_OUT, end_drain
-        )
+            return ending
+        return _cut_drain_short(context, shutdown, messages.CLUSTER_API_DRAIN_TIMED_OUT, deletions, ending)
     if has_our_annotations:
         return plan
     # `deadline` ignores changes of the wall clock since the removal began, but requeue times do not.
@@ -89,23 +82,17 @@ def _await_cluster_api(context: CapiContext, shutdown: Shutdown, capi: CapiMachi
 
 
 def _cut_drain_short(
-    context: CapiContext,
-    shutdown: Shutdown,
-    reason: str,
-    why: str,
-    then: Callable[[Shutdown, Group | None], Plan],
-    cause: PodEndCause = PodEndCause.DRAIN_TIMEOUT,
+    context: CapiContext, shutdown: Shutdown, why: str, deletions: Group, ending: Plan
 ) -> Plan:
-    """Delete the pods that a drain would await. After their end, `then` gets any further deletions."""
+    """Delete the pods that a drain would await. After the wait for the kubelet, return `ending`."""
     node = value_of(context.node)
-    deletions = _pod_deletions(context, shutdown, cause)
     return end_pods_first(
         context,
         shutdown,
-        reason,
+        ending.reason,
         why,
         stop=best_effort(*cordon(context, node), *deletions.actions) if node is not None else None,
-        then=lambda step: then(step.shutdown, deletions),
+        then=lambda step: attrs.evolve(ending, shutdown=step.shutdown),
         must_end=is_awaited_by_drain,
     )
 
@@ -124,16 +111,15 @@ def _pod_deletions(context: CapiContext, shutdown: Shutdown, cause: PodEndCause)
         now=context.now_without_clock_jumps,
         returning=() if is_first else context.obs.returning,
     )
-    return best_effort(*with_disruption_cause(overdue_deletions(drain, node), cause, node, context.pods))
+    return best_effort(*overdue_deletions(drain, node, cause))
 
 
 def _delete_undrained(
     context: CapiContext, shutdown: Shutdown, capi: CapiMachineView, why: str, reason: str, cause: PodEndCause
 ) -> Plan:
-    def delete(stopped: Shutdown, deletions: Group | None) -> Plan:
-        return delete_machine(context, stopped, capi, why, reason, after=deletions)
-
-    return _cut_drain_short(context, shutdown, reason, why, delete, cause)
+    deletions = _pod_deletions(context, shutdown, cause)
+    ending = delete_machine(context, shutdown, capi, why, reason, after=deletions)
+    return _cut_drain_short(context, shutdown, why, deletions, ending)
 
 
 def _delete_if_cluster_is_gone(
