@@ -1,5 +1,7 @@
 """The files that an agent leaves for the next one. It also works without them."""
 
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Final
 
@@ -51,32 +53,27 @@ class StateFiles:
     def perform(self, write: FileWrite) -> None:
         """Write or delete one of the files."""
         match write:
-            case StoreMatches():
-                self._store_matches(write.matches)
+            case StoreMatches() if self.waiting is not None:
+                with self._logging_failure(
+                    self.waiting.path, "a restart of the agent would lose a waiting request"
+                ):
+                    self.waiting.write(write.matches)
+            case StoreLoan() if self.loan is not None:
+                with self._logging_failure(
+                    self.loan.path, "after a restart, the agent would not know of this loan"
+                ):
+                    self.loan.write(write.loan)
             case StoreKeep():
                 self._store_keep(write.keep)
             case StoreList():
                 self._store_list(write.text)
-            case StoreLoan():
-                self._store_loan(write.loan)
 
-    def _store_loan(self, loan: SeenLoan) -> None:
-        if self.loan is None:
-            return
+    @contextmanager
+    def _logging_failure(self, path: Path, consequence: str) -> Iterator[None]:
         try:
-            self.loan.write(loan)
+            yield
         except OSError as error:
-            why = f"{self.loan.path}: {error.strerror}"
-            self._telemetry.log("warning", f"after a restart, the agent would not know of this loan: {why}")
-
-    def _store_matches(self, matches: tuple[Match, ...]) -> None:
-        if self.waiting is None:
-            return
-        try:
-            self.waiting.write(matches)
-        except OSError as error:
-            why = f"{self.waiting.path}: {error.strerror}"
-            self._telemetry.log("warning", f"a restart of the agent would lose a waiting request: {why}")
+            self._telemetry.log("warning", f"{consequence}: {path}: {error.strerror}")
 
     def _store_keep(self, keep: Keep | None) -> None:
         try:
