@@ -16,6 +16,7 @@ from fivespot.adapters.kube.client.resources import PODS
 from tests.bench.fleets import in_parallel
 from tests.live.desk import NAMESPACE, Desk
 from tests.live.product import DIES_WITH_US, ROOT
+from tests.support.controlplane.waiting import wait_for_exits
 
 
 @contextmanager
@@ -31,8 +32,7 @@ def bare_client(at: Desk) -> Iterator[Callable[[list[psutil.Process]], float]]:
         def reclaim(containers: list[psutil.Process]) -> float:
             begun = time.monotonic()
             print(file=client.stdin, flush=True)
-            _, alive = psutil.wait_procs(containers, timeout=60)
-            assert not alive
+            wait_for_exits(container.pid for container in containers)
             return time.monotonic() - begun
 
         yield reclaim

@@ -1,7 +1,5 @@
 """The time from a password or a suspend to the end of a container, with GNOME and kubeadm."""
 
-import os
-import select
 import statistics
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -11,6 +9,7 @@ import pytest
 from fivespot.adapters.node.service import AGENT_UNIT_PATH
 from tests.live.gnome_office import gnome_office, run_first_pod, trial  # noqa: F401 - a fixture
 from tests.live.office import Office, until
+from tests.support.controlplane.waiting import wait_for_exits
 from tests.support.nodeagent import sleeping
 
 _ROUNDS = 10
@@ -18,9 +17,8 @@ _ROUNDS = 10
 
 def _end_of(pid: int) -> float:
     """Wait for the end of a process, and return its time."""
-    with os.fdopen(os.pidfd_open(pid)) as process:
-        assert select.select([process], [], [], 240)[0]
-        return time.time()
+    wait_for_exits([pid])
+    return time.time()
 
 
 def _report(what: str, seconds: list[float]) -> None:

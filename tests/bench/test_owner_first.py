@@ -118,19 +118,22 @@ def host(
 def _take_turn(host: Workstation, bare_reclaim, *, first: bool, times_java: bool) -> dict[str, float]:
     """Let the bare client end the pods while Java starts, and then 5-Spot. Return seconds by subject."""
     seconds = {}
+    provider = host.at.world.stand_in
     for is_bare in (True, False):
         pods = host.join()
         with host.owner_first(pods) if first else contextlib.nullcontext(), ThreadPoolExecutor() as pool:
             if times_java and is_bare:
                 seconds["idle"] = statistics.median(host.java() for _ in range(RUNS))
+            provider.stop()  # its reset would end containers, too
             containers = host.at.burn()
             if times_java and is_bare:
                 seconds["busy"] = statistics.median(host.java() for _ in range(RUNS))
             java = pool.submit(host.java)
             if is_bare:
                 seconds["bare"] = bare_reclaim(containers)
+                provider.start()
             else:
-                with host.at.reclaim(containers) as line:
+                with host.at.reclaim(containers, on_stopped=provider.start) as line:
                     seconds |= line.seconds() | {"java": java.result()}
     host.at.release()
     return seconds

@@ -6,13 +6,10 @@ containers of ten busy pods should end no later than with Cluster API.
 
 import asyncio
 import json
-import os
-import select
 import statistics
 import time
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
-from contextlib import ExitStack
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
@@ -30,7 +27,7 @@ from tests.support import builders
 from tests.support.clusterapi.pytest_plugin import MakeClusterApi
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.pytest_plugin import StartControlPlane
-from tests.support.controlplane.waiting import wait_until
+from tests.support.controlplane.waiting import wait_for_exits, wait_until
 from tests.support.node.binaries import NodePrograms
 
 COUNT, ROUNDS = 100, 3
@@ -250,15 +247,11 @@ def forget_pods(child: ControlPlane) -> None:
 def reclaim(at: Desk) -> float:
     """Fill the desk with busy pods, and start the owner's program. Return the seconds until they end."""
     at.join(PODS)
-    with ExitStack() as stack:
-        containers = [os.pidfd_open(process.pid) for process in at.burn()]
-        for container in containers:
-            stack.callback(os.close, container)
-        assert len(containers) == PODS
-        begun = time.monotonic()
-        stack.enter_context(running([at.program, "600"]))
-        for container in containers:
-            assert select.select([container], [], [], 600)[0], "a container still runs"
+    containers = at.burn()
+    assert len(containers) == PODS
+    begun = time.monotonic()
+    with running([at.program, "600"]):
+        wait_for_exits(container.pid for container in containers)
         took = time.monotonic() - begun
         at.world.wait_for_phases(NAMESPACE, {NAME: "Disabled"})
     return took

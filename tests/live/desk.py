@@ -11,7 +11,7 @@ import json
 import os
 import subprocess
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any, Final, TextIO
@@ -26,7 +26,7 @@ from tests.live import managed, product
 from tests.live.product import CONTROLLER, IN_CHILD, World
 from tests.support.clusterapi.pytest_plugin import MakeClusterApi
 from tests.support.controlplane.pytest_plugin import StartControlPlane
-from tests.support.controlplane.waiting import wait_until
+from tests.support.controlplane.waiting import wait_for_exits, wait_until
 from tests.support.node.binaries import NodePrograms
 from tests.support.node.hosts import RealHosts
 from tests.support.node.pods import pod
@@ -100,13 +100,16 @@ class Desk:
         return containers
 
     @contextlib.contextmanager
-    def reclaim(self, burning: list[psutil.Process] | None = None) -> Iterator[TimeLine]:
+    def reclaim(
+        self, burning: list[psutil.Process] | None = None, on_stopped: Callable[[], None] = lambda: None
+    ) -> Iterator[TimeLine]:
         """Start the owner's program, and wait until the machine has left. It runs until the block ends."""
         containers = burning or self.burn()
         start = datetime.now(UTC)
         with self._agent_log() as log, running([self.program, "600"]) as pid:
-            psutil.wait_procs(containers, timeout=60)
+            wait_for_exits(container.pid for container in containers)
             stopped = datetime.now(UTC)
+            on_stopped()
             self.world.wait_for_phases(NAMESPACE, {NAME: "Disabled"})
             # containerd writes the time and the stream before each line of the agent.
             logged = [json.loads(line[line.index("{") :]) for line in log]

@@ -1,9 +1,12 @@
-"""Poll for a condition, with a deadline."""
+"""Wait for a condition, or for the end of processes, with a deadline."""
 
 from __future__ import annotations
 
+import contextlib
+import os
+import select
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from typing import TypeVar
 
 T = TypeVar("T")
@@ -33,3 +36,10 @@ def wait_until(check: Callable[[], T], *, seconds: float, what: str, every: floa
         time.sleep(max(every, min(4 * (now - asked), (now - begun) / 5, _LONGEST_PAUSE)))
         asked = time.monotonic()
     return answer
+
+
+def wait_for_exits(pids: Iterable[int]) -> None:
+    """Wait until these processes have ended. Polling would take the processor from them."""
+    for pid in pids:
+        with contextlib.suppress(ProcessLookupError), os.fdopen(os.pidfd_open(pid)) as process:
+            assert select.select([process], [], [], AT_LEAST)[0], f"process {pid} still runs"
