@@ -5,7 +5,7 @@ harm if it is performed late, twice, or after a change.
 """
 
 from collections.abc import Iterable, Mapping
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import Any, Final, TypeAlias
 
 import attrs
@@ -356,10 +356,15 @@ UPKEEP_ACTION_TYPES: Final = (
 
 @attrs.frozen(kw_only=True)
 class Group:
-    """Actions that may run in parallel. A required group must succeed before the next starts."""
+    """Actions that may run in parallel. A required group must succeed before the next starts.
+
+    `longest_wait` is set while a Machine's deletion waits for these pods: the time until the latest end of
+    that wait. A child cluster that accepts deletions may take so long for the other actions.
+    """
 
     actions: tuple[Action, ...]
     required: bool = True
+    longest_wait: timedelta = attrs.field(default=timedelta(), eq=False)
 
     __repr__ = short_repr()
 

@@ -5,7 +5,7 @@ from enum import IntEnum
 from typing import Final
 
 from fivespot.core.api.machine_status import ScheduledMachineStatus
-from fivespot.core.decision.actions import Decision, EventType
+from fivespot.core.decision.actions import Decision, EventType, Group
 from fivespot.core.decision.lending import is_lent, must_leave_now
 from fivespot.core.decision.node.agent_features import announces_stop
 from fivespot.core.decision.observation import CapiMachineView, MachineView, NodeView, ProviderView
@@ -93,7 +93,7 @@ def only_reports_creation(stored: ScheduledMachineStatus, decision: Decision) ->
 
 
 URGENT_TIMEOUT: Final = 3.0
-"""Seconds for which an urgent machine waits for its child cluster. The owner needs the host now."""
+"""Seconds for which an urgent machine waits for a silent child cluster. The owner needs the host now."""
 
 
 BORROWER_WRITE_TIMEOUT: Final = 0.15
@@ -111,13 +111,13 @@ def sync_timeout(machines: int) -> float:
     return max(_LEAST_SYNC_TIMEOUT, machines * _SYNC_TIMEOUT_PER_MACHINE)
 
 
-def timeout_after_deletion(seconds: float, policy: Policy) -> float:
+def timeout_after_deletion(group: Group, seconds: float, policy: Policy) -> float:
     """Return what replaces `URGENT_TIMEOUT` for a group of writes that has deleted a pod after `seconds`.
 
     That cluster is slow, but in reach. A time-out would end the kubelet's time (`node/kubelet_wait.py`).
     """
-    wait = policy.pod_stop_wait.total_seconds()
-    return max(URGENT_TIMEOUT, min(seconds, wait) + wait)
+    kubelet_time_ends = seconds + policy.pod_stop_wait.total_seconds()
+    return max(URGENT_TIMEOUT, min(kubelet_time_ends, group.longest_wait.total_seconds()))
 
 
 def seconds_for_report(decision: Decision, now: datetime) -> float | None:

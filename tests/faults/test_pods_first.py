@@ -129,6 +129,17 @@ async def test_cluster_that_deletes_pods_is_in_reach(here: Lab, way_out: str, de
 
 
 @story_of_a_lab
+async def test_late_slow_pods_do_not_restart_the_longest_wait(here: Lab) -> None:
+    await lend(here)
+    here.edit(killSwitch=True)
+    await here.rest(3.3)
+    for delay in (2, 3.5, 30):
+        here.child.faults.add(Delay(delay), verb="delete", name=f"late-{delay}", times=None)
+        here.add_pod(f"late-{delay}")
+    assert await seconds_from_pod_to_machine(here) == pytest.approx(7, abs=0.3)
+
+
+@story_of_a_lab
 async def test_second_kill_switch_gets_a_new_wait(here: Lab) -> None:
     await lend(here)
     here.edit(killSwitch=True)

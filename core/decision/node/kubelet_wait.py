@@ -7,7 +7,7 @@ status, and a restart may repeat it. Only a reclaim also records its deletions i
 """
 
 from collections.abc import Callable, Sequence
-from datetime import datetime
+from datetime import datetime, timedelta
 from enum import Enum, auto
 
 import attrs
@@ -90,6 +90,11 @@ def with_pod_count(shutdown: Shutdown, pods: Sequence[PodView]) -> Shutdown:
     if shutdown.remaining_pods or all(pod.deleting and not pod.forced for pod in pods):
         return shutdown
     return attrs.evolve(shutdown, remaining_pods=len(pods))
+
+
+def longest_wait(context: ReconcileContext) -> timedelta:
+    """Return the time until the wait ends, however many pods are deleted meanwhile."""
+    return 2 * context.policy.pod_stop_wait - (context.obs.stopping_for or timedelta())
 
 
 def is_cluster_out_of_reach(obs: Observation) -> bool:

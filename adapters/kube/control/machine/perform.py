@@ -54,7 +54,7 @@ class KubePerformer:
         """
         outcome = Outcome()
         for group in groups:
-            deadline = UrgentDeadline(self._policy)
+            deadline = UrgentDeadline(group, self._policy)
             results = await asyncio.gather(
                 *(self._perform_action(machine, action, outcome, deadline) for action in group.actions),
                 return_exceptions=True,

@@ -4,6 +4,7 @@ import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
+from fivespot.core.decision.actions import Group
 from fivespot.core.decision.policy import Policy
 from fivespot.core.reconcile.urgency import URGENT_TIMEOUT, timeout_after_deletion
 
@@ -11,7 +12,8 @@ from fivespot.core.reconcile.urgency import URGENT_TIMEOUT, timeout_after_deleti
 class UrgentDeadline:
     """When a child cluster that has not answered all writes of a group counts as out of reach."""
 
-    def __init__(self, policy: Policy) -> None:
+    def __init__(self, group: Group, policy: Policy) -> None:
+        self._group = group
         self._policy = policy
         self._now = asyncio.get_running_loop().time
         self._begun = self._now()
@@ -30,7 +32,7 @@ class UrgentDeadline:
 
     def extend_for_deletion(self) -> None:
         """Move the deadline, because the cluster has just accepted the deletion of a pod."""
-        self._at = self._begun + timeout_after_deletion(self._now() - self._begun, self._policy)
+        self._at = self._begun + timeout_after_deletion(self._group, self._now() - self._begun, self._policy)
         for timeout in self._timeouts:
             if not timeout.expired():
                 timeout.reschedule(self._at)

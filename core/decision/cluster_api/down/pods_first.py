@@ -15,7 +15,7 @@ from fivespot.core.decision.actions import Group, Part
 from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.node.drain import has_to_go
-from fivespot.core.decision.node.kubelet_wait import StopState, StopStep, stop_step
+from fivespot.core.decision.node.kubelet_wait import StopState, StopStep, longest_wait, stop_step
 from fivespot.core.decision.node.leaving import leaving
 from fivespot.core.decision.observation import PodView
 from fivespot.core.decision.plan import Plan, read_live_first
@@ -44,6 +44,8 @@ def end_pods_first(
     if step.state is StopState.UNCONFIRMED:
         return read_live_first(Part.PODS)
     if step.state is StopState.STOPPING:
+        if stop is not None:
+            stop = attrs.evolve(stop, longest_wait=longest_wait(context))
         plan = leaving(context, step.shutdown, reason, messages.leaving(why), stop, wakes=(step.until,))
     else:
         plan = then(step)
