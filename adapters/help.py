@@ -1,7 +1,7 @@
-"""The help of both commands. Click ends a line at any hyphen, also in `--dry-run`; this module does not."""
+"""The help of both commands: lines that do not break inside `--dry-run`, and hints for unknown commands."""
 
-from collections.abc import Iterable
-from typing import Final
+from collections.abc import Iterable, Mapping
+from typing import Any, Final
 
 import click
 
@@ -29,3 +29,39 @@ class _WholeWords(click.HelpFormatter):
 def keep_words_whole() -> None:
     """Make the help of every command in this process keep words such as `--dry-run` on one line."""
     click.Context.formatter_class = _WholeWords
+
+
+class HintingGroup(click.Group):
+    """A click group that refuses an unknown command with the next step.
+
+    `guesses` maps commands that other tools have, separated by blanks, to a sentence with ours.
+    """
+
+    def __init__(self, *args: Any, guesses: Mapping[str, str], **kwargs: Any) -> None:
+        super().__init__(*args, **kwargs)
+        self.hints = {word: hint for words, hint in guesses.items() for word in words.split()}
+
+    def resolve_command(
+        self, ctx: click.Context, args: list[str]
+    ) -> tuple[str | None, click.Command | None, list[str]]:
+        """Find the command as click does. Click's own suggestions know only the imported commands."""
+        names = self.list_commands(ctx)
+        if (
+            args[0] not in names
+            and not ctx.resilient_parsing
+            and (hint := self._hint(args[0].lower(), names))
+        ):
+            ctx.fail(f"No such command {args[0]!r}. {hint}")
+        return super().resolve_command(ctx, args)
+
+    def _hint(self, typed: str, names: list[str]) -> str:
+        import difflib  # noqa: PLC0415 - only after a typo
+
+        if not typed or typed.startswith("-"):
+            return ""
+        # The guesses compete with the commands, so that `instal` does not lead to `uninstall`.
+        completions = [name for name in names if name.startswith(typed)]
+        similar = completions or difflib.get_close_matches(typed, [*names, *self.hints], n=1)
+        if not similar:
+            return ""
+        return self.hints.get(similar[0]) or f"Did you mean {' or '.join(map(repr, similar))}?"

@@ -10,17 +10,29 @@ if sys.platform == "win32":
     sys.exit("Error: the agent runs only on Linux, and `5spot-agent pack` only on Linux and macOS")
 
 from fivespot._version import VERSION
-from fivespot.adapters.help import keep_words_whole
+from fivespot.adapters.help import HintingGroup, keep_words_whole
 from fivespot.agent.commands import match, owner_first, pack, run, status_and_request
 from fivespot.agent.commands.check import command as check
 from fivespot.agent.commands.install import command as install
 from fivespot.agent.exits import SETTINGS, execute
 from fivespot.core.errors import FivespotError
 
+GUESSES = {
+    "version": "Run `5spot-agent --version`.",
+    "help": "Run `5spot-agent --help`, or add --help to a command.",
+    "get list ls": "Run `5spot-agent status` for this host, or `5spot-agent match` for its programs.",
+    "validate verify lint doctor": "Run `5spot-agent check`.",
+    "start": "Run `5spot-agent run`. For a service, see `5spot-agent install --help`.",
+    "reclaim": "Run `5spot-agent request` to take this host back.",
+    "completion": 'In bash, run `eval "$(_5SPOT_AGENT_COMPLETE=bash_source 5spot-agent)"`. '
+    "In zsh, use zsh_source.",
+}
+"""The next step for commands that users expect, and that do not exist."""
+
 keep_words_whole()
 
 
-@click.group(context_settings=SETTINGS)
+@click.group(cls=HintingGroup, guesses=GUESSES, context_settings=SETTINGS)
 @click.version_option(VERSION, prog_name="5spot-agent", message="%(prog)s %(version)s")
 @click.pass_context
 def cli(context: click.Context) -> None:

@@ -6,6 +6,7 @@ from typing import Any, NamedTuple
 
 import click
 
+from fivespot.adapters.help import HintingGroup
 from fivespot.cli.terminal import echo_warning
 from fivespot.core.texts.phrases import warning
 
@@ -54,7 +55,7 @@ def _repeated_options(parent: click.Context, command: click.Command, args: list[
     ]
 
 
-class LazyGroup(click.Group):
+class LazyGroup(HintingGroup):
     """A click group that imports its commands on demand.
 
     `jobs` maps each heading of the help to its commands. The help lists them in that order.
@@ -79,25 +80,12 @@ class LazyGroup(click.Group):
     def resolve_command(
         self, ctx: click.Context, args: list[str]
     ) -> tuple[str | None, click.Command | None, list[str]]:
-        """Find the command as click does, but suggest one for a mistyped name, and warn of repeated options.
-
-        Click's own suggestions know only the commands that are imported.
-        """
-        if args[0] not in self.lazy and not ctx.resilient_parsing:
-            similar = self._similar_commands(args[0])
-            if similar:
-                ctx.fail(f"No such command {args[0]!r}. Did you mean {' or '.join(map(repr, similar))}?")
+        """Find the command, and warn of repeated options."""
         name, command, rest = super().resolve_command(ctx, args)
         if command is not None and not ctx.resilient_parsing:
             for option in _repeated_options(ctx, command, rest):
                 echo_warning(warning(f"{option} takes one value; only the last one applies"))
         return name, command, rest
-
-    def _similar_commands(self, typed: str) -> list[str]:
-        import difflib  # noqa: PLC0415 - only after a typo
-
-        completions = [name for name in self.lazy if typed and name.startswith(typed.lower())]
-        return completions or difflib.get_close_matches(typed.lower(), self.lazy, n=1)
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """List the commands in `--help`, under their headings; click's own method would import them all."""

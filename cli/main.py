@@ -62,6 +62,23 @@ JOBS = {
 }
 """To add a command, add a line here and a module to `fivespot.cli.commands`."""
 
+GUESSES = {
+    "install setup deploy": "Run `5spot manifests --trial | kubectl apply -f -` for a controller in your "
+    "terminal. For one in the cluster, see `5spot manifests --help`.",
+    "version": "Run `5spot --version`.",
+    "help": "Run `5spot --help`, or add --help to a command.",
+    "get list ls": "Run `5spot status` to list the ScheduledMachines.",
+    "describe why": "Run `5spot explain MACHINE`.",
+    "validate check verify": "Run `5spot lint PATH` for manifests, or `5spot doctor` for a cluster.",
+    "dry-run verdict plan": "Run `5spot simulate PATH --at now` for the verdicts, without a cluster.",
+    "apply create": "Run `kubectl apply -f PATH`. To write manifests, see `5spot init --help`.",
+    "run start": "Run `5spot controller run --with-providers`, or `5spot sandbox` without a cluster.",
+    "demo": "Run `5spot sandbox`.",
+    "agent": "The node agent is a program of its own: see `5spot-agent --help`.",
+    "completion": f'In bash, run `eval "$({_COMPLETION}=bash_source 5spot)"`. In zsh, use zsh_source.',
+}
+"""The next step for commands that users expect, and that do not exist."""
+
 keep_words_whole()
 
 
@@ -75,7 +92,9 @@ def _print_version(ctx: click.Context, param: click.Parameter, value: bool) -> N
     ctx.exit()
 
 
-@click.group(cls=LazyGroup, jobs=JOBS, context_settings={"help_option_names": ["-h", "--help"]})
+@click.group(
+    cls=LazyGroup, jobs=JOBS, guesses=GUESSES, context_settings={"help_option_names": ["-h", "--help"]}
+)
 @click.option(
     "--version",
     is_flag=True,
