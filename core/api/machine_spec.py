@@ -324,6 +324,7 @@ def _required_without_node(field: str) -> Rule:
         remedy=f"set {field}; only a machine with spec.node has none",
         field=field,
         requires=True,
+        alternative="set spec.node to lend an existing Node without Cluster API",
     )
 
 

@@ -40,6 +40,7 @@ class Rule:
         field: path below the value that the message should name, empty for the value itself.
         transition: whether the rule compares with the stored object. Files are not checked against these.
         requires: whether the rule demands `field`. Its absence is reported like that of a required field.
+        alternative: with `requires`, what to write in place of `field`.
     """
 
     cel: str
@@ -49,6 +50,7 @@ class Rule:
     field: str = ""
     transition: bool = False
     requires: bool = False
+    alternative: str = ""
 
 
 @attrs.frozen(kw_only=True)

@@ -76,11 +76,17 @@ def _problems_of_fields(
     schema: Schema, children: Mapping[str, _Check], value: Mapping[str, Any], path: str
 ) -> list[InvalidSpec]:
     errors = []
-    required_by_rule = [rule.field for rule in schema.bounds.rules if rule.requires and not rule.holds(value)]
+    required_by_rule = {
+        rule.field: rule.alternative
+        for rule in schema.bounds.rules
+        if rule.requires and not rule.holds(value)
+    }
     for name in (*schema.required, *required_by_rule):
         # The server fills in defaults before it checks for missing fields.
         if value.get(name) is None and schema.properties[name].default is None:
             remedy = advice.for_missing(schema.properties[name])
+            if alternative := required_by_rule.get(name):
+                remedy += f"; or {alternative}"
             errors.append(InvalidSpec(json_path(path, name), None, remedy))
     for name, item in value.items():
         check = children.get(name)

@@ -25,6 +25,7 @@ def messages(document: Any) -> list[str]:
         ("spec.priority", 256, ["256", "0 to 255"]),
         ("spec.nodeDrainTimeout", "25h", ["'25h'", "at most 24h"]),
         ("spec.clusterName", ABSENT, ["missing", "name of the Cluster"]),
+        ("spec.bootstrapSpec", ABSENT, ["missing", "or set spec.node"]),
         ("spec.schedule.apiVersion", "apps/v1", ["'apps/v1'", "spotschedules.5spot.finos.org/v1alpha1"]),
         ("spec.bootstrapSpec.apiVersion", "v1", ["bootstrap.cluster.x-k8s.io or k0smotron.io"]),
         ("spec.bootstrapSpec.metadata.name", "x", ["'x'", "leave `name` out"]),
