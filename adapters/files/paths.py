@@ -20,6 +20,8 @@ from fivespot.core.texts.encodings import is_marked_utf16
 
 MAX_BYTES: Final = 256 * 2**20
 """A larger file is refused. `kubectl get -o json` prints 160 MB for 10,000 machines with full records."""
+_EXAMPLES: Final = ("deploy/examples", "deploy/quickstart.yaml")
+"""The manual names these paths, which only a clone has."""
 
 
 @attrs.frozen
@@ -159,8 +161,17 @@ def _printable_path(path: str) -> str:
     return os.fsencode(path).decode("utf-8", "backslashreplace")
 
 
+def _is_example_outside_clone(path: str) -> bool:
+    return any(Path(path).is_relative_to(each) and not Path(each).exists() for each in _EXAMPLES)
+
+
 def _read_problem(path: str, error: OSError | ValueError) -> Problem:
     match error:
+        case FileNotFoundError() if _is_example_outside_clone(path):
+            remedy = (
+                "there is no such file or folder; this example is in 5-Spot's repository: "
+                "change to the top folder of a clone, or give the path of your own manifests"
+            )
         case FileNotFoundError():
             remedy = "there is no such file or folder; check the path"
         case PermissionError():

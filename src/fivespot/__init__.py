@@ -38,20 +38,43 @@ if not TYPE_CHECKING:  # for mypy, a `__getattr__` would make each misspelt name
         return sorted({*globals(), *__all__})
 
 
-def load(paths: Iterable[str | PathLike[str]] | str | PathLike[str], *, kustomize: bool = False) -> Fleet:
+def load(
+    paths: Iterable[str | PathLike[str]] | str | PathLike[str],
+    *,
+    kustomize: bool = False,
+    strict: bool = False,
+) -> Fleet:
     """Read a fleet from files, folders and `-` (standard input), as kubectl would read them.
 
-    What cannot be read, or would be refused by a cluster, is in `Fleet.problems`. With `kustomize`, a folder
-    with a kustomization is built by the program kustomize or kubectl.
+    Write `load("fleet.yaml", strict=True)`. Without `strict`, what cannot be read, or would be refused by a
+    cluster, is left out and listed in `Fleet.problems`; an unreadable path is also logged as a warning.
+    With `kustomize`, a folder with a kustomization is built by the program kustomize or kubectl.
+
+    Raises:
+        FivespotError: with `strict`, if there is any problem, or neither a machine nor a provider.
     """
+    import logging
     import os
 
     from fivespot.adapters.files.fleet import load as load_files
+    from fivespot.core.errors import FivespotError
     from fivespot.core.public.arguments import one_or_many, require_flag
 
     require_flag("kustomize", kustomize)
+    require_flag("strict", strict)
     named = one_or_many("paths", paths, str | bytes | os.PathLike, "a path")
-    return load_files([os.fsdecode(path) for path in named], kustomize=kustomize)
+    files = [os.fsdecode(path) for path in named]
+    fleet = load_files(files, kustomize=kustomize)
+    if strict and fleet.problems:
+        raise FivespotError("\n".join(map(str, fleet.problems)))
+    if strict and not fleet.machines and not fleet.providers:
+        raise FivespotError(f"no ScheduledMachine and no provider in {files}; check the path")
+    for problem in fleet.problems:
+        is_about_whole_path = not problem.line and not problem.object
+        if is_about_whole_path:
+            # `warnings.warn` would raise in a program that treats warnings as errors (ADR/0040).
+            logging.getLogger(__name__).warning("%s", problem)
+    return fleet
 
 
 def show(run: Run, *, timezone: str | None = None) -> Page:
