@@ -46,7 +46,7 @@ if TYPE_CHECKING:
     "kubeconfig",
     type=click.Path(dir_okay=False, path_type=Path),
     metavar="FILE",
-    help="Write the kubeconfig for kubectl to this new file. It is deleted at the end.  "
+    help="Write the kubeconfig for kubectl and the agent to this new file. It is deleted at the end.  "
     "[default: a temporary file]",
 )
 @group_options
@@ -68,7 +68,7 @@ def command(
     Without PATH, it runs the examples of the package: a day with a reclaim and the outage of a provider.
 
     On a terminal, the command shows a live table until you quit. Otherwise it runs one day in a few seconds,
-    and tells what happened.
+    and tells what happened. With --speed 1, it prints the command that connects a real `5spot-agent run`.
 
     Exit status: 0 if the command succeeds, 1 if a cluster would refuse an object in PATH or if a machine did
     not do what its schedule says, 2 if the command line is wrong.

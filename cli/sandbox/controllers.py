@@ -147,7 +147,10 @@ def _private_file(file: Path | None, text: str) -> Iterator[Path]:
         try:
             handle = os.open(file, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
         except FileExistsError as error:
-            raise click.ClickException(f"{file} exists; name a new file with --write-kubeconfig") from error
+            raise click.ClickException(
+                f"{file} exists; name a new file with --write-kubeconfig, "
+                "or delete it if a killed sandbox left it"
+            ) from error
         except OSError as error:
             raise click.FileError(str(file), error.strerror or str(error)) from error
         stack.callback(file.unlink, missing_ok=True)

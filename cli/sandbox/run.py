@@ -12,12 +12,13 @@ import attrs
 import click
 
 from fivespot.adapters.node.stop_signals import STOP_SIGNALS
-from fivespot.cli.output import hours
+from fivespot.cli.output import echo_remarks, hours
 from fivespot.cli.sandbox.actions import Actions
 from fivespot.cli.sandbox.controllers import Manifests, Sandbox, sandbox
 from fivespot.cli.sandbox.demo import play
 from fivespot.cli.sandbox.local_cluster.virtual_time import IdleSelector, VirtualClock
 from fivespot.cli.sandbox.local_cluster.virtual_time import run as run_loop
+from fivespot.cli.sandbox.paste import agent_command, export_command
 from fivespot.cli.sandbox.phases import Phases
 from fivespot.cli.sandbox.screen import Screen
 from fivespot.cli.sandbox.story import Story, names_by_kind
@@ -99,7 +100,7 @@ async def _run_with_log(
     story = Story(_timezones(manifests.fleet))
     phases = Phases(clock.now, story.add)
     async with sandbox(clock, manifests, options.kubeconfig, _DELAYS) as running:
-        _print_introduction(running, options)
+        _print_introduction(running, options, manifests.fleet)
         phases.follow(running.cluster.server.world.store)
         stop = _stop_on_signals()
         playing = play(
@@ -117,7 +118,7 @@ async def _run_with_log(
     return _report_deviations(expected, phases) if options.speed is None else 0
 
 
-def _print_introduction(running: Sandbox, options: SandboxOptions) -> None:
+def _print_introduction(running: Sandbox, options: SandboxOptions, fleet: Fleet) -> None:
     click.echo(
         "5-Spot's controllers run on a cluster in this process. Cluster API and the hosts are simulated."
     )
@@ -127,8 +128,20 @@ def _print_introduction(running: Sandbox, options: SandboxOptions) -> None:
         click.echo(f"The sandbox does not have these kinds, and skipped: {names_by_kind(running.skipped)}")
     if options.speed is not None or options.kubeconfig is not None:
         click.echo(f"In another terminal: kubectl --kubeconfig {running.kubeconfig} get sm -A -w")
+        export = " ".join(export_command(running.kubeconfig))
+        echo_remarks([f"For kubectl and 5spot:\n  {export}", _agent_step(running, options, fleet)])
     click.echo()
     sys.stdout.flush()
+
+
+def _agent_step(running: Sandbox, options: SandboxOptions, fleet: Fleet) -> str:
+    """Return the command for the first machine that needs a node agent, or the step that comes first."""
+    if options.speed != 1:
+        return "For a real node agent, use --speed 1."
+    for machine in fleet.machines:
+        if command := agent_command(running.kubeconfig, machine.view):
+            return f"For a real node agent, once {machine.key} is Active:\n  {' '.join(command)}"
+    return "For a real node agent, give a machine spec.killIfCommands."
 
 
 def _stop_on_signals() -> asyncio.Event:

@@ -10,7 +10,9 @@ import tty
 from collections.abc import Awaitable, Callable, Iterator, Mapping
 from typing import Final
 
-from rich.live import Live
+from rich.console import Console
+from rich.control import Control
+from rich.segment import Segment, Segments
 
 from fivespot.adapters.kube.runtime.watch_state import Key
 from fivespot.cli.sandbox.actions import Actions
@@ -45,6 +47,7 @@ class Screen:
         self._speed = selector.speed or 1.0
         self._store = sandbox.cluster.server.world.store
         self._view = View(self._store, sandbox.kubeconfig, self._speed, timezones)
+        self._drawn: list[list[Segment]] = []
         self.actions = Actions(sandbox.gateway, clock)
         self._action_tasks: set[asyncio.Task[None]] = set()
         self._action_by_key: dict[bytes, Callable[[Key], Awaitable[str]]] = {
@@ -61,11 +64,11 @@ class Screen:
         with (
             _redirected_warnings(self.report),
             _single_keys(self._on_key),
-            Live(console=screen, screen=True, auto_refresh=False) as live,
+            screen.screen(),
         ):
             try:
                 while True:
-                    live.update(self._view.render(self._clock.now(), *screen.size), refresh=True)
+                    self._draw(screen)
                     await asyncio.sleep(_FRAME_SECONDS)
             finally:
                 unsubscribe()
@@ -74,6 +77,18 @@ class Screen:
         """Add a line below the table."""
         self._view.recent_events.append(f"{self._clock.now():%H:%M}  {text}")
 
+    def _draw(self, screen: Console) -> None:
+        """Write only the rows that have changed: a terminal may drop the selection in a rewritten row."""
+        width, height = screen.size
+        view = self._view.render(self._clock.now(), width, height)
+        rows = screen.render_lines(view, screen.options.update_dimensions(width, height))
+        with screen:  # one write for the whole frame
+            for number, row in enumerate(rows):
+                if len(rows) != len(self._drawn) or row != self._drawn[number]:
+                    screen.control(Control.move_to(0, number))
+                    screen.print(Segments(row), end="")
+        self._drawn = rows
+
     def _on_store_change(self, change: Revision) -> None:
         if change.resource == EVENTS and change.new is not None:
             regarding = change.new.get("regarding") or {}
@@ -81,6 +96,7 @@ class Screen:
             self.report(f"{regarding.get('name')} {change.new.get('reason')}: {note}")
 
     def _on_key(self, key: bytes) -> None:
+        self._drawn = []  # any key repairs a screen on which another program has written
         if key == b"q":
             self._quit()
         elif key in (_UP, _DOWN):

@@ -1,4 +1,4 @@
-"""The live table of a sandbox: its machines, the last Events, and the keys."""
+"""The live table of a sandbox: its machines, the last Events, the commands to paste, and the keys."""
 
 from collections import Counter, deque
 from collections.abc import Mapping, Sequence
@@ -15,10 +15,12 @@ from fivespot.adapters.kube.runtime.watch_state import Key
 from fivespot.cli.output import format_duration
 from fivespot.cli.sandbox.apiserver.errors import Object
 from fivespot.cli.sandbox.apiserver.store import ObjectStore
+from fivespot.cli.sandbox.paste import agent_command, export_command, screen_rows
 from fivespot.cli.sandbox.phases import MACHINES
 from fivespot.core.api.kinds import kind_of
 from fivespot.core.api.reasons import SPOT_SCHEDULE_RESOLVED
 from fivespot.core.decision.phase import Phase
+from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.reading.fields import condition_in, mapping_field
 from fivespot.core.decision.want.messages import answer
 from fivespot.core.texts.phrases import count_with_noun, natural_order, one_line
@@ -40,8 +42,8 @@ _MINUTE: Final = timedelta(minutes=1)
 _MAX_EVENT_ROWS: Final = 8
 _WIDE: Final = 110
 """The least width of a terminal, in columns, at which the table shows time zones."""
-_FRAME_ROWS: Final = 8
-"""The number of lines on the screen that show neither a machine nor an Event."""
+_FRAME_ROWS: Final = 7
+"""The number of lines on the screen that show no machine, no Event and nothing to paste."""
 
 
 @attrs.frozen
@@ -100,11 +102,13 @@ class View:
         """
         machines = self.machines()
         self.selected = min(self.selected, max(0, len(machines) - 1))
+        to_paste = self._rows_to_paste(machines[self.selected][1] if machines else None, width)
+        free_rows = height - _FRAME_ROWS - len(to_paste)
         # Events get the rows that the machines leave free, but at least half of their maximum.
-        event_rows = max(_MAX_EVENT_ROWS // 2, min(_MAX_EVENT_ROWS, height - _FRAME_ROWS - len(machines)))
-        machine_rows = max(1, height - _FRAME_ROWS - event_rows)
+        event_rows = max(_MAX_EVENT_ROWS // 2, min(_MAX_EVENT_ROWS, free_rows - len(machines)))
+        machine_rows = max(1, free_rows - event_rows)
         first = max(0, min(self.selected - machine_rows // 2, len(machines) - machine_rows))
-        rate = "paused" if not self.speed else f"{self.speed:g} times as fast as real time"
+        rate = {0.0: "paused", 1.0: "real time"}.get(self.speed, f"{self.speed:g} times as fast as real time")
         clock_text = f"{now:%a} {format_instant(now.replace(microsecond=0))}"
         rows = machines[first : first + machine_rows]
         visible = f"; rows {first + 1}-{first + len(rows)}" if len(rows) < len(machines) else ""
@@ -117,9 +121,32 @@ class View:
             "",
             *(_Shortened(Text(one_line(line), style="dim")) for line in event_lines),
             "",
-            Text(f"kubectl --kubeconfig {self.kubeconfig} get sm -A -w", style="cyan"),
+            *to_paste,
             *map(_key_help, _KEYS),
         )
+
+    def _rows_to_paste(self, selected: Object | None, width: int) -> list[RenderableType]:
+        steps = [("For kubectl and 5spot in another terminal:", export_command(self.kubeconfig))]
+        if selected is not None:
+            steps.append(self._agent_step(selected))
+        rows: list[RenderableType] = []
+        for heading, command in steps:
+            rows.append(_Shortened(Text(heading)))
+            if command:
+                rows += [Text(row, style="cyan") for row in screen_rows(command, width)]
+        return rows
+
+    def _agent_step(self, item: Object) -> tuple[str, list[str]]:
+        """Return a heading and the command for a real agent; or the step that comes first, and no command."""
+        machine = read_machine(item)
+        command = agent_command(self.kubeconfig, machine)
+        if not command:
+            return "For a real node agent, select a machine with spec.killIfCommands.", []
+        if not (machine.intent.node_name or mapping_field(item, "status").get("nodeRef")):
+            return "For a real node agent, wait until this machine has a Node.", []
+        if self.speed > 1:
+            return "For a real node agent, press - until the clock runs in real time.", []
+        return "For a real node agent, which watches the programs of this computer:", command
 
     def _table(
         self,

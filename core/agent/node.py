@@ -17,6 +17,7 @@ from fivespot.core.protocol.pods import ClosedPods
 from fivespot.core.protocol.request import RequestCause, cause_in, read_request
 from fivespot.core.times.instant import add_clamped, instant_or_none
 
+SANDBOX_REMEDY: Final = "with `5spot sandbox`, paste the command that it prints"
 _SAME_TIME: Final = timedelta(seconds=5)
 """The API server's time has whole seconds, and its answer takes time. A smaller difference may be none."""
 
@@ -207,18 +208,23 @@ def identity_problem(name: str, host: HostIdentity, node: HostIdentity) -> str:
     The machine id and the system UUID are compared only if both `host` and `node` have them. The boot id is
     always compared, because cloned hosts may differ in nothing else.
     """
+    # Each real kubelet reports a boot id.
+    if_simulated = "" if node.boot_id else f"; {SANDBOX_REMEDY}"
     for field, host_id, node_id in (
         ("machineID", host.machine_id, node.machine_id),
         ("systemUUID", host.system_uuid, node.system_uuid),
     ):
         if host_id and node_id and host_id.lower() != node_id.lower():
-            return f"Node {name} is not this host: {_difference(field, host_id, node_id)}; set --node-name"
+            return (
+                f"Node {name} is not this host: {_difference(field, host_id, node_id)}; "
+                f"set --node-name to this host's own Node{if_simulated}"
+            )
     if host.boot_id.lower() == node.boot_id.lower():
         return ""
     return (
         f"the kubelet has not reported to Node {name} since this host's boot "
         f"({_difference('bootID', host.boot_id, node.boot_id)}); "
-        "if this lasts, check the kubelet, and that --node-name is not another host's"
+        f"if this lasts, check the kubelet, and that --node-name is not another host's{if_simulated}"
     )
 
 

@@ -48,7 +48,7 @@ def test_existing_file_is_not_replaced_by_the_kubeconfig(tmp_path: Path) -> None
     fleet = written(tmp_path, builders.time_based())
     done = run("sandbox", fleet, "--write-kubeconfig", file)
     assert done.status == 1
-    assert done.err == f"Error: {file} exists; name a new file with --write-kubeconfig\n"
+    assert done.err.startswith(f"Error: {file} exists; name a new file with --write-kubeconfig, or delete")
     assert file.read_text() == "mine"
 
 
@@ -78,14 +78,14 @@ def test_table_of_sixty_desks_fits_a_small_terminal() -> None:
             here.apply(desks)
             view = View(here.server.world.store, Path("kubeconfig"), 600, {})
             broken = {"type": "SpotScheduleResolved", "status": "False", "reason": "ProviderNotFound"}
-            view.machines()[11][1]["status"] = {"phase": "Active", "conditions": [broken]}
+            view.machines()[9][1]["status"] = {"phase": "Active", "conditions": [broken]}
             console(file=out, width=80).print(view.render(START, 80, 24))
         return out.getvalue()
 
     shown = asyncio.run(screen())
     assert len(shown.splitlines()) == 24
     assert one_line(shown, "60 machines", "1 with a broken provider")
-    assert one_line(shown, "desk-11 ", "Active", "ProviderNotFound")
+    assert one_line(shown, "desk-9 ", "Active", "ProviderNotFound")
 
 
 def test_run_without_a_length_is_refused() -> None:

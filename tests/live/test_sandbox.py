@@ -32,7 +32,7 @@ def speed(request: pytest.FixtureRequest) -> str:
 @pytest.fixture
 def kubeconfig(tmp_path: Path, speed: str) -> Iterator[Path]:
     """A sandbox with the examples. At its end, it must leave no file."""
-    file = tmp_path / "kubeconfig"
+    file = tmp_path / "sandbox.conf"
     command = [*DIES_WITH_US, sys.executable, "-m", "fivespot", "sandbox", str(EXAMPLES)]
     options = ["--start", START, "--for", "7d", "--speed", speed, "--write-kubeconfig", str(file)]
     with (tmp_path / "log").open("w") as log:
@@ -140,5 +140,5 @@ def test_commands_of_the_page_run(
     wait_until(lambda: "Until " in output_of("5spot", "pool", **shell), seconds=60, what="the pool has hosts")
     assert "Stale" not in output_of("5spot", "pool", **shell)
 
-    (tmp_path / "fleet.yaml").symlink_to(EXAMPLES / "trading-floor.yaml")
+    (tmp_path / "deploy").symlink_to(EXAMPLES.parent)
     assert "desk-7" in output_of(*sections.script("sandbox.md", "Your own manifests"), **shell)

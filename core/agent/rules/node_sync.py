@@ -21,7 +21,7 @@ from fivespot.core.agent.actions import (
     WriteRequest,
 )
 from fivespot.core.agent.events import CallFailed, CallFailure, NodeMissing, NodeRead, StatusAsked
-from fivespot.core.agent.node import identity_problem
+from fivespot.core.agent.node import SANDBOX_REMEDY, identity_problem
 from fivespot.core.agent.owner.delivery import awaits_kubelet
 from fivespot.core.agent.rules import heartbeats, host_stop, joins, keeps, requests
 from fivespot.core.agent.state import AgentState, Clocks, KnownNode, StepResult, with_urgent_sync
@@ -155,6 +155,11 @@ def on_node_missing(state: AgentState, event: NodeMissing, clocks: Clocks) -> St
         ),
         sync=evolve(state.sync, fresh_as_of=state.sync.begun_at),
     )
+    # Only the log gets these remedies: `status` shows `why` to the owner, who has not started the agent.
+    if not is_host_in_cluster:
+        why += "; without a cluster, try --dry-run with --config, or `5spot sandbox`"
+    elif not usual_cause:
+        why += f" to a name from `kubectl get nodes`; {SANDBOX_REMEDY}"
     problem = SetProblem("node", why, "info" if usual_cause else "error")
     return StepResult(_end_sync(state, clocks, needs_retry=False), (problem,))
 

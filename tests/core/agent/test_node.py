@@ -31,6 +31,12 @@ def test_difference_names_the_field_and_both_values(node: HostIdentity, field: s
     )
 
 
+def test_only_a_node_without_a_kubelet_suggests_the_sandbox() -> None:
+    assert "5spot sandbox" in identity_problem("desk-7", HOST, HostIdentity(machine_id="m2"))
+    assert "5spot sandbox" in identity_problem("desk-7", HOST, HostIdentity())
+    assert "sandbox" not in identity_problem("desk-7", HOST, HostIdentity(machine_id="m2", boot_id="b2"))
+
+
 def test_node_is_read_by_the_clock_of_the_host() -> None:
     now = datetime(2027, 1, 1, tzinfo=UTC)
     server = now + timedelta(hours=1)

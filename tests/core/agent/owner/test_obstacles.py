@@ -19,7 +19,7 @@ STOCK = {
     "org.gnome.settings-daemon.plugins.power sleep-inactive-ac-timeout": "900",
 }
 """As `gsettings` of GNOME 48 prints them."""
-README = Desk(
+QUICK_START = Desk(
     now=NOW,
     node=WANTED,
     on_unlock=True,
@@ -59,7 +59,7 @@ def test_each_obstacle_gets_one_warning(subtests: pytest.Subtests) -> None:
     vnc = {"remote_desktops": [("Xtigervnc", 1000)]}
     console = {"sessions": [attrs.evolve(DESKTOP, type="tty")]}
     for name, changes, words in (
-        ("the README's desk", {}, []),
+        ("the quick start's desk", {}, []),
         ("no timer asked for", node(wake_at=None), ["set spec.reclaim.wakeUp"]),
         ("asleep first", late, ["wakeUp", "after 15 minutes without input, but it is lent only after 15"]),
         ("the greeter has no time to the lock", late | {"sessions": [GREETER]}, ["wakeUp"]),
@@ -124,7 +124,7 @@ def test_each_obstacle_gets_one_warning(subtests: pytest.Subtests) -> None:
         ("no timer", {"has_timer": False}, ["systemd has no timer"]),
     ):
         with subtests.test(name):
-            found = obstacles(attrs.evolve(README, **changes))
+            found = obstacles(attrs.evolve(QUICK_START, **changes))
             assert len(found) == len(words), found
             assert all(word in it for word, it in zip(words, found, strict=True)), found
 

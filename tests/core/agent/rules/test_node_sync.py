@@ -230,3 +230,8 @@ def test_agent_searches_for_kubernetes_every_five_seconds() -> None:
 
 def test_dry_run_never_ends_for_a_hang() -> None:
     assert [bool(Steps(dry_run=it).wait(40).wait(6).take(Exit)) for it in (False, True)] == [True, False]
+
+
+def test_log_names_the_next_step_without_a_node() -> None:
+    assert "--dry-run" in Steps().answer(NodeMissing("desk-7", "no kubeconfig")).problems("node")[-1]
+    assert "`kubectl get nodes`" in Steps().answer(NodeMissing("desk-7")).problems("node")[-1]
