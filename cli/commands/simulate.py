@@ -18,7 +18,7 @@ from fivespot.cli.options.time_range import range_options, time_range
 from fivespot.cli.output import echo_remarks, output_option
 from fivespot.cli.simulation.spreadsheet import print_records
 from fivespot.cli.simulation.timelines import print_run, remarks_of
-from fivespot.cli.simulation.verdicts import print_verdicts
+from fivespot.cli.simulation.verdicts import print_verdicts, summary_lines
 from fivespot.cli.terminal import progress
 from fivespot.core.library.explanation import answers, verdicts
 from fivespot.core.library.fleet import Fleet
@@ -32,6 +32,7 @@ from fivespot.core.library.simulation.results import Run
 from fivespot.core.library.simulation.run import simulate
 from fivespot.core.library.simulation.script.events import ScriptEvent
 from fivespot.core.library.simulation.script.reading import read_script
+from fivespot.core.library.simulation.stored_verdicts import stored_verdict_warnings
 from fivespot.core.library.simulation.unknown_answers import paused_machine_warnings, unknown_answers
 from fivespot.core.texts.phrases import count_with_noun, join_first_names, warning
 from fivespot.core.times.typed_time import TypedTime
@@ -44,12 +45,11 @@ _GRAPHIC_FORMATS = ("calendar", "html")
 _NOT_WITH_AT = {
     "start": "--from",
     "end": "--to",
-    "script": "--script",
     "provision_delay": "--provision-delay",
     "join_delay": "--join-delay",
     "remove_delay": "--remove-delay",
 }
-"""The options that cannot be combined with --at, by the name of their parameter."""
+"""The options of a time range, which --at excludes, by the name of their parameter."""
 
 
 @click.command("simulate")
@@ -58,8 +58,8 @@ _NOT_WITH_AT = {
 @click.option(
     "--at",
     type=TIME,
-    help="Show only this instant: whether each machine should be up, what each provider answers, and until "
-    "when.  [default: simulate from --from to --to]",
+    help="Show only this instant: each machine's decision, each provider's verdict, and until when they "
+    "apply.  [default: simulate from --from to --to]",
 )
 @click.option(
     "--script",
@@ -70,7 +70,12 @@ _NOT_WITH_AT = {
 )
 @click.option("--display-tz", type=ZONE, help="Time zone of the local times.  [default: each provider's]")
 @output_option(
-    "table", *_GRAPHIC_FORMATS, "json", "yaml", "csv", default_help="calendar on a terminal, else table"
+    "table",
+    *_GRAPHIC_FORMATS,
+    "json",
+    "yaml",
+    "csv",
+    default_help="table; on a terminal, calendar, or a summary with --at",
 )
 @click.option(
     "--only",
@@ -169,9 +174,13 @@ def command(
         echo_remarks(
             warnings=(*past_warnings(fleet, begin, current_time()), *holiday_warnings(fleet, begin, until))
         )
-    if not is_given("output") and sys.stdout and sys.stdout.isatty():
+    if _uses_terminal_format():
         output = "calendar"
     _print_in_format(run, output, display_tz)
+
+
+def _uses_terminal_format() -> bool:
+    return not is_given("output") and sys.stdout is not None and sys.stdout.isatty()
 
 
 def _print_instant(fleet: Fleet, at: TypedTime, output: str, display_tz: str | None) -> None:
@@ -183,8 +192,14 @@ def _print_instant(fleet: Fleet, at: TypedTime, output: str, display_tz: str | N
     echo_remarks(
         warnings=(*calendar_warnings(fleet, instant, instant), *holiday_warnings(fleet, instant, instant))
     )
+    echo_remarks(warnings=stored_verdict_warnings(fleet, instant, current_time()))
     with progress("simulating"):
-        print_verdicts(verdicts(fleet, instant), answers(fleet, instant), output, display_tz)
+        machines = verdicts(fleet, instant)
+        providers = answers(fleet, instant)
+        if _uses_terminal_format():
+            click.echo("\n".join(summary_lines(machines, providers, display_tz)))
+        else:
+            print_verdicts(machines, providers, output, display_tz)
 
 
 def _print_in_format(run: Run, output: str, display_tz: str | None) -> None:
@@ -206,6 +221,11 @@ def _print_in_format(run: Run, output: str, display_tz: str | None) -> None:
 def _refuse_beside_at(output: str) -> None:
     if output in (*_GRAPHIC_FORMATS, "csv"):
         raise click.UsageError(f"-o {output} and --at exclude each other; use --from")
+    if is_given("script"):
+        raise click.UsageError(
+            "--script and --at exclude each other; replace `--at TIME` with "
+            "`--from START --to TIME -o table`: the last row of each machine is its state just before TIME"
+        )
     for name, option in _NOT_WITH_AT.items():
         if is_given(name):
             raise click.UsageError(f"{option} and --at exclude each other; remove one of them")
