@@ -122,7 +122,7 @@ class PrometheusSpec(DeprecatedServerFields):
     )
     on_empty: OnEmpty = prop(
         "If the query returns no sample, as when scraping fails: machines leave (Inactive, the default), "
-        "or stay as they are (Hold).",
+        "or the last known state holds (Hold).",
         default=OnEmpty.INACTIVE,
     )
 

@@ -115,7 +115,7 @@ def _with_announced_change(
     if now >= overdue_at:
         overdue = (*member.overdue, (member.name, due_at))
         member = attrs.evolve(member, overdue=overdue, is_unconfirmed=True, has_other_fault=False)
-        text = messages.provider_overdue(member.verdict.message)
+        text = messages.provider_overdue(reference.label, member.verdict.message)
         return _without_answer(member, text) if announces_exact_ends(reference) else member
     member = attrs.evolve(member, overdue_at=overdue_at)
     if now < due_at or member.active is None:

@@ -133,7 +133,7 @@ spec:
                   message: write a whole number and one of s, m, h, at most 24h, such as 90s, 5m or 2h
                 default: 0s
               onEmpty:
-                description: 'If the query returns no sample, as when scraping fails: machines leave (Inactive, the default), or stay as they are (Hold).'
+                description: 'If the query returns no sample, as when scraping fails: machines leave (Inactive, the default), or the last known state holds (Hold).'
                 type: string
                 enum:
                 - Inactive

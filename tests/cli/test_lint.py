@@ -99,7 +99,7 @@ def test_kind_of_others_is_a_note_about_its_status(tmp_path: Path) -> None:
     moon = builders.provider("MoonPhase", "full")
     machine = builders.scheduled_machine(schedule=builders.reference("full", kind="MoonPhase"))
     bare = one_line(run("lint", written(tmp_path, machine, moon)).out, ": note: ")
-    assert bare.endswith("simulations use its status: without status.active, its machines stay as they are")
+    assert "simulations use its status: without status.active, the last known state holds" in bare
     moon["status"] = {"active": False}
     assert run("lint", written(tmp_path, machine, moon)).out.endswith("status.active: false\n")
 

@@ -54,7 +54,7 @@ def test_each_report_names_why_there_is_no_answer(tmp_path, providers, cause) ->
     for command in (("simulate", "--from"), ("simulate", "--at"), ("explain", "desk-1", "--at")):
         done = run(*command, NOON, path)
         assert done.err == f"Warning: {warning}\n"
-        assert "is its controller running" not in done.out
+        assert "controller running" not in done.out
     assert warning in run("diff", path, path, "--from", NOON, "-o", "json").out
 
 

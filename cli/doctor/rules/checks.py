@@ -335,7 +335,7 @@ def providers(found: Providers, now: datetime, *, by_kind: bool = False) -> list
         elif not verdict.resolved and not has_only_overdue_members(verdict):
             row = row_of(verdict.reason)
             subject = f"{reference.kind} {namespace}/{reference.name}"
-            fix = f"{row.remedy}; until then, its machines stay as they are"
+            fix = f"{row.remedy}; until then, {messages.FAIL_SAFE}"
             problems.append(CheckResult(level_of(row.severity), subject, verdict.message, fix))
     healthy = (
         ok(kind, f"{count} in use, {'with an answer' if count == 1 else 'all with an answer'}")
@@ -350,7 +350,7 @@ def _overdue_result(group: Sequence[OverdueProvider]) -> CheckResult:
     text = messages.missed_change(first.due_at)
     if others := [each.key for each in group if each is not first]:
         text += f" (also overdue: {join_first_names(others, _MAX_LISTED)})"
-    fix = f"is the controller of {first.kind} running?"
+    fix = f"is the controller of {first.kind} running{messages.provider_commands(first.kind)}?"
     if first.is_failure:
         return failed(subject, text, fix)
     return remark(subject, f"{text}; no loan begins that depends on this member", fix)

@@ -20,6 +20,7 @@ from fivespot.core.decision.lending import is_lent, unreachable
 from fivespot.core.decision.observation import MachineView, NodeView
 from fivespot.core.decision.plain_node.consent import NODE_LEFT_ALONE_REASONS
 from fivespot.core.decision.reclaim.request import held, may_be_handled, request_on
+from fivespot.core.decision.want.messages import provider_commands
 from fivespot.core.deprecated.conditions import reports_kept_connection
 from fivespot.core.names import PROVIDER_LEASE
 from fivespot.core.protocol.request import Request
@@ -231,11 +232,12 @@ def stopped_providers(
     }
     for lease, result in leases:
         affected = _providers_affected(lease, stopped)
-        if keys := tuple(each.metadata.key for each in machines if provider_of(each) in affected):
+        if needing := [each for each in machines if provider_of(each) in affected]:
             message = f"{result.message}; without a provider, no window opens or closes"
-            yield CheckResult(
-                CheckLevel.WARNING, result.subject, message, f"{result.fix}; {_OLD_PROVIDER_LEASE}", keys
-            )
+            kinds = {each.intent.schedule.kind for each in needing if each.intent.schedule}
+            fix = f"{result.fix}, or start it{provider_commands(*kinds)}; {_OLD_PROVIDER_LEASE}"
+            keys = tuple(each.metadata.key for each in needing)
+            yield CheckResult(CheckLevel.WARNING, result.subject, message, fix, keys)
 
 
 def _providers_affected(lease: str, stopped: set[str]) -> set[str]:

@@ -35,7 +35,7 @@ function periodsOf(group) {
     end += length;
     return { start: end - length, end, style, cause: data.shared[cause] };
   });
-  const cause = (end) => `its schedule cannot be read until ${moment(end)}, so the machines stay as they are`;
+  const cause = (end) => `its schedule cannot be read until ${moment(end)}, so the last known state holds; without one, it counts as inactive`;
   return periods.concat(group.unanswered.map(([start, end]) => ({ start, end, style: "unanswered", cause: cause(end) })));
 }
 

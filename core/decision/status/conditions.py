@@ -190,7 +190,8 @@ def _resolved(sources: Sources) -> ConditionState | None:
         return None
     verdict = context.verdict
     if missed_change(verdict, context.now) is not None:
-        return ConditionState("True", reasons.PROVIDER_STALE, provider_overdue(schedule_status.message or ""))
+        text = provider_overdue(schedule_status.held_from or "", schedule_status.message or "")
+        return ConditionState("True", reasons.PROVIDER_STALE, text)
     if verdict.resolved and verdict.overdue_members.due_at:
         return ConditionState("True", reasons.PROVIDER_STALE, verdict.overdue_members.text)
     return ConditionState(

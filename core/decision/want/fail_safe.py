@@ -5,7 +5,7 @@ The loss of an answer neither begins nor ends a loan.
 | the provider                             | what counts                                                    |
 | ---------------------------------------- | -------------------------------------------------------------- |
 | has no answer now                        | its last answer, the held answer (ADR/0003)                    |
-| has never had an answer                  | the present state: a lent host stays lent, another stays out   |
+| has never had an answer                  | inactive, but a running loan goes on, as after a restore       |
 | is active only through an overdue member | active for a host that is lent, and else inactive (ADR/0078)   |
 | flaps                                    | its answer can end a loan, but cannot begin one (ADR/0034)     |
 
@@ -54,7 +54,7 @@ def spot_schedule(
     """
     stored = stored or _NO_STORED_ANSWER
     if verdict.active is None:
-        return _status_without_answer(verdict, stored, now, begun=begun)
+        return _status_without_answer(verdict, stored, now, begun=begun, stays_lent=stays_lent)
     is_loan_running = stays_lent and (begun or stored.active is not False)
     if verdict.active and verdict.overdue_members.unconfirmed_since is not None and not is_loan_running:
         # Store the answer as inactive, so that no loan begins even if the composite becomes unreadable.
@@ -68,7 +68,7 @@ def spot_schedule(
 
 
 def _status_without_answer(
-    verdict: Verdict, stored: SpotScheduleStatus, now: datetime, *, begun: bool
+    verdict: Verdict, stored: SpotScheduleStatus, now: datetime, *, begun: bool, stays_lent: bool
 ) -> SpotScheduleStatus:
     if begun and stored.active is False:
         stored = attrs.evolve(stored, active=True)
@@ -76,7 +76,7 @@ def _status_without_answer(
     if is_briefly_stale:
         return stored
     if stored.active is None:
-        message = messages.never_answered(verdict.message)
+        message = messages.never_answered(verdict.message, stays_lent=stays_lent)
     else:
         message = messages.last_answer_counts(verdict.message, stored.active, stored.held_from)
     return attrs.evolve(stored, resolved=False, reason=verdict.reason, message=message)

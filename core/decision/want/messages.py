@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from datetime import datetime
 from typing import Final
 
+from fivespot.core.api.kinds import KINDS, PROMETHEUS
 from fivespot.core.texts.phrases import count_with_noun, join_first_names
 from fivespot.core.times.instant import format_instant
 
@@ -33,6 +34,26 @@ def override(text: str, *, ended: bool) -> str:
 # The provider's answer
 
 NO_REFERENCE: Final = "spec.schedule is missing or invalid"
+FAIL_SAFE: Final = "the last known state holds, and for a new machine the schedule counts as inactive"
+"""What a missing answer means, for a text that does not know the machine's status."""
+
+
+def provider_commands(*providers: str) -> str:
+    """Return, in parentheses, the commands that answer for these providers; empty unless all are built in.
+
+    Each provider is given as `kind` or `kind/name`.
+    """
+    kinds = {provider.partition("/")[0] for provider in providers}
+    if not kinds or not kinds <= {kind.name for kind in KINDS}:
+        return ""
+    if PROMETHEUS.name in kinds:
+        return " (`5spot provider run --prometheus-url URL`; --with-providers queries no Prometheus)"
+    return " (`5spot provider run`, or `5spot controller run --with-providers`)"
+
+
+def _ask_for_controller(provider: str) -> str:
+    commands = provider_commands(provider)
+    return f"is its provider controller running{commands}?" if commands else "is its controller running?"
 
 
 def answer(provider: str, active: bool) -> str:  # noqa: FBT001 - a value, not a flag
@@ -52,7 +73,7 @@ def provider_unreadable(provider: str, why: str) -> str:
 
 
 def provider_without_answer(provider: str) -> str:
-    return f"status.active of {provider} is neither true nor false: is its controller running?"
+    return f"status.active of {provider} is neither true nor false: {_ask_for_controller(provider)}"
 
 
 def provider_not_ready(provider: str, why: str) -> str:
@@ -62,12 +83,12 @@ def provider_not_ready(provider: str, why: str) -> str:
 def provider_stale(provider: str, observed: int, generation: int) -> str:
     return (
         f"{provider} has not answered for the latest change of its spec (generation {generation}, "
-        f"answered {observed}): is its controller running?"
+        f"answered {observed}): {_ask_for_controller(provider)}"
     )
 
 
-def provider_overdue(text: str) -> str:
-    return f"{text}, but its announced change is overdue: is its controller running?"
+def provider_overdue(provider: str, text: str) -> str:
+    return f"{text}, but its announced change is overdue: {_ask_for_controller(provider)}"
 
 
 def missed_change(due_at: datetime) -> str:
@@ -79,9 +100,12 @@ def members_overdue(members: Sequence[tuple[str, datetime]]) -> str:
     """Name the overdue members of a composite, each given as its `kind/name` and the time that it missed."""
     if len(members) == 1:
         ((label, due_at),) = members
-        return f"the member {label} {missed_change(due_at)}: is its controller running?"
-    labels = join_first_names([label for label, _ in members])
-    return f"the members {labels} have missed the changes that they announced: are their controllers running?"
+        return f"the member {label} {missed_change(due_at)}: {_ask_for_controller(label)}"
+    labels = [label for label, _ in members]
+    return (
+        f"the members {join_first_names(labels)} have missed the changes that they announced: "
+        f"are their controllers running{provider_commands(*labels)}?"
+    )
 
 
 ANSWER_UNCONFIRMED: Final = "no loan begins, because the answer depends on an overdue member"
@@ -103,5 +127,6 @@ def last_answer_counts(why: str, active: bool, provider: str | None) -> str:  # 
     return f"{why}; the last answer still counts: {'active' if active else 'inactive'}{source}"
 
 
-def never_answered(why: str) -> str:
-    return f"{why}; without any answer yet, the machine stays as it is"
+def never_answered(why: str, *, stays_lent: bool) -> str:
+    effect = "does not end a running loan" if stays_lent else "counts as inactive"
+    return f"{why}; a schedule that has never resolved {effect}"

@@ -5,6 +5,7 @@ from datetime import datetime, timedelta
 from itertools import takewhile
 from typing import Final
 
+from fivespot.core.decision.want.messages import FAIL_SAFE
 from fivespot.core.library.fleet import Fleet, Provider
 from fivespot.core.library.simulation.periods import periods
 from fivespot.core.library.simulation.schedules import Providers
@@ -30,7 +31,7 @@ def composite_pitfalls(
             continue
         field = f"spec.{logic.operator}"
         if fault := nesting_fault(providers, provider.key):
-            yield provider, field, f"it never has an answer, and its machines stay as they are: {fault}"
+            yield provider, field, f"it never has an answer: {fault}; {FAIL_SAFE}"
         elif at is not None and provider.key in used and (text := _first_gap(providers, provider, at)):
             yield provider, field, text
 

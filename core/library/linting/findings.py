@@ -11,6 +11,7 @@ import attrs
 from fivespot.core.agent.config.mistakes import mistakes
 from fivespot.core.api.kinds import COMPOSITE, MANUAL, PROMETHEUS, SCHEDULE_KINDS, SCHEDULED_MACHINE
 from fivespot.core.api.providers import OnEmpty
+from fivespot.core.decision.want.messages import FAIL_SAFE
 from fivespot.core.decision.want.override import FIELD, override_of
 from fivespot.core.errors import InvalidSpec, short_repr_for_message
 from fivespot.core.library.fleet import Fleet, Machine, Problem, Provider, located, omits_value, require_fleet
@@ -237,7 +238,7 @@ def _lint_references(fleet: Fleet) -> Iterator[Finding]:
         text = missing(key)
         if key in providers and _abstains(providers[key]):
             text = (
-                "it has no answer after `until`, and then the machine stays as it is; "
+                f"it has no answer after `until`: then {FAIL_SAFE}; "
                 "refer to a CompositeSpotSchedule that has it in firstOf, before another schedule"
             )
         if text:
@@ -323,10 +324,7 @@ def _lint_switches(fleet: Fleet) -> Iterator[Finding]:
 
 def _missing_provider_text(key: tuple[str, str, str], providers: Iterable[tuple[str, str, str]]) -> str:
     kind, namespace, name = key
-    text = (
-        f"{kind} {name} is not in these files for namespace {namespace}; until it exists, "
-        "the machine stays as it is"
-    )
+    text = f"{kind} {name} is not in these files for namespace {namespace}; until it exists, {FAIL_SAFE}"
     same_name = [
         (its_kind, its_namespace) for its_kind, its_namespace, its_name in providers if its_name == name
     ]
@@ -372,7 +370,7 @@ def _lint_providers(fleet: Fleet) -> Iterator[Finding]:
             status_text = (
                 f"status.active: {str(active).lower()}"
                 if active is not None
-                else "without status.active, its machines stay as they are"
+                else f"without status.active, {FAIL_SAFE}"
             )
             text = f"5-Spot cannot compute this kind, so simulations use its status: {status_text}"
             yield _finding(provider, "kind", provider.kind, text, Level.NOTE)

@@ -375,3 +375,27 @@ def test_next_is_empty_while_a_stronger_rule_decides() -> None:
     for out in (told(obs, killSwitch=True), told(obs, enabled=False), held):
         status = look(out).status
         assert (status.next_transition, status.next_activation) == (None, NOW + MINUTE)
+
+
+def test_never_resolved_message_agrees_with_the_decision() -> None:
+    for seen, effect in ((down, "counts as inactive"), (standing, "does not end a running loan")):
+        assert condition(look(seen(provider=GONE)).status, "SpotScheduleResolved").message.endswith(effect)
+
+
+@pytest.mark.parametrize(
+    ("kind", "question"),
+    [
+        ("TimeBasedSpotSchedule", "`5spot provider run`, or `5spot controller run --with-providers`"),
+        ("PrometheusSpotSchedule", "`5spot provider run --prometheus-url URL`"),
+        ("LockSpotSchedule", "is its controller running?"),
+    ],
+)
+def test_silent_provider_names_the_command_of_its_kind(kind: str, question: str) -> None:
+    for silent in (Present(ProviderView()), _stale(60)):
+        assert question in verdict_of(silent, attrs.evolve(_REFERENCE, kind=kind)).message
+
+
+def test_overdue_built_in_provider_names_its_command() -> None:
+    status = {"active": True, "nextTransitionTime": format_instant(NOW - timedelta(hours=1))}
+    made = look(up(provider=Present(ProviderView(status=status))))
+    assert "--with-providers" in condition(made.status, "SpotScheduleResolved").message

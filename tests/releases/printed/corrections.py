@@ -221,4 +221,18 @@ CORRECTIONS = (
         "k0s reset` on the host",
         r"\g<0> (check its address first: this wipes any worker)",
     ),
+    Correction(
+        "A new machine's Node is tainted and drained if its schedule has never resolved.",
+        "3cd6df6 16b439c a92d013 02f304d 18803d0 21da6ba 1bd286f",
+        "dangling.yaml",
+        "without any answer yet, the machine stays as it is",
+        "a schedule that has never resolved counts as inactive",
+    ),
+    Correction(
+        "A new machine's Node is tainted and drained if its schedule is missing.",
+        "3cd6df6 16b439c a92d013 02f304d 18803d0 21da6ba 1bd286f",
+        "dangling.yaml",
+        "until it exists, the machine stays as it is",
+        "until it exists, the last known state holds, and for a new machine the schedule counts as inactive",
+    ),
 )

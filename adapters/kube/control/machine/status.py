@@ -16,7 +16,9 @@ from fivespot.adapters.kube.control.streams import MACHINES
 from fivespot.adapters.kube.runtime.recorder import EventRecorder
 from fivespot.adapters.kube.runtime.watch_state import version_of
 from fivespot.adapters.telemetry.metrics import Metrics
+from fivespot.core.api import reasons
 from fivespot.core.api.codec import encode
+from fivespot.core.api.common import condition
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
 from fivespot.core.decision.actions import Decision, Event
 from fivespot.core.decision.observation import MachineView
@@ -123,8 +125,21 @@ class KubeStatusWriter:
         self._metrics.status_written(view, tally(view.status, decision.status, decision.events))
         for event in events:
             self._events.record(meta, SCHEDULED_MACHINE.api_version, SCHEDULED_MACHINE.name, event)
+        _log_provider_trouble(view, decision)
         before = view.status.phase
         after = decision.status.phase
         if before != after:
             fields = {"machine": meta.key, "phase": after, "decided_by": decision.status.decided_by}
-            _LOG.info("%s -> %s: %s", before, after, decision.status.message, extra=fields)
+            change = f"{before} -> {after}" if before else f"first phase {after}"
+            _LOG.info("%s: %s", change, decision.status.message, extra=fields)
+
+
+def _log_provider_trouble(view: MachineView, decision: Decision) -> None:
+    """Log each new trouble in SpotScheduleResolved: a held answer changes no phase, and so has no line."""
+    before = condition(view.status.conditions, reasons.SPOT_SCHEDULE_RESOLVED)
+    after = condition(decision.status.conditions, reasons.SPOT_SCHEDULE_RESOLVED)
+    if after is None or after.reason == reasons.RESOLVED or (before and before.reason == after.reason):
+        return
+    # A provider that is created together with its machine needs a moment for its first answer.
+    level = logging.WARNING if before and before.status == "True" else logging.INFO
+    _LOG.log(level, "%s: %s", after.reason, after.message, extra={"machine": view.metadata.key})
