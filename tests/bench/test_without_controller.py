@@ -1,4 +1,4 @@
-"""The owner's program on the README's desk, beside busy pods that no controller ends.
+"""The owner's program on the quick start's desk, beside busy pods that no controller ends.
 
 The desk is the guest of `tests/live/guest_desk.py`. The speed of its emulated processor drifts by more than
 the target allows. So each run's time is divided by its own processor time, which drifts with it.

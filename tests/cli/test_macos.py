@@ -1,4 +1,4 @@
-"""The administrator's commands of the README need nothing that only Linux has."""
+"""The administrator's commands of the quick start need nothing that only Linux has."""
 
 import signal
 import socket

@@ -53,8 +53,8 @@ def test_deployments_opt_out_of_kube_downscaler(folder: str) -> None:
 
 
 @pytest.mark.parametrize(
-    ("page", "loan"), [("README.md", "$ 5spot init"), ("docs/trial.md", "$ 5spot override")]
+    ("page", "loan"), [("README.md", "$ kubectl apply"), ("docs/trial.md", "$ 5spot init")]
 )
 def test_warning_of_defaults_precedes_the_first_loan(page: str, loan: str) -> None:
     text = (ROOT / page).read_text(encoding="utf-8")
-    assert text.index("plain-nodes.md#before-the-first-loan") < text.index(loan)
+    assert text.index("plain-nodes.md#secure-k3s-rke2-and-microk8s") < text.index(loan)

@@ -24,6 +24,10 @@ def blocks(text, language):
     ]
 
 
+def anchor_of(heading):
+    return re.sub(r"[^\w -]", "", heading.lower()).strip().replace(" ", "-")
+
+
 def prose(text):
     return _BLOCK.sub("", text)
 

@@ -9,7 +9,9 @@ from tests.cli.running import ROOT
 from tests.docs import sections
 
 
-@pytest.mark.parametrize(("heading", "file"), [("A Job", "job.yaml"), ("A CronJob", "cronjob.yaml")])
+@pytest.mark.parametrize(
+    ("heading", "file"), [("Example Job", "job.yaml"), ("Example CronJob", "cronjob.yaml")]
+)
 def test_page_shows_the_shipped_file(heading, file):
     assert sections.blocks("borrowers.md", heading, "yaml") == [(ROOT / "deploy/jobs" / file).read_text()]
 

@@ -27,7 +27,7 @@ def program_and_worker(engine):
 @each_engine
 def test_example_has_the_settings_of_the_page(engine):
     row = rf"(?mi)^\|[^|]*{engine}.*\| `([^`]*)` \|$"
-    settings = re.findall(row, sections.section("engines.md", "Keep the settings"))
+    settings = re.findall(row, sections.section("engines.md", "Retry settings"))
     assert settings
     assert [it for it in settings if it not in EXAMPLES[engine]] == []
 

@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 import yaml
 
+from fivespot.core import FivespotError
 from fivespot.core.names import FINALIZER
 from tests.cli.running import EXAMPLES, ROOT, manifests, run
 from tests.docs import pages
@@ -16,15 +17,15 @@ from tests.docs.sections import blocks, commands, section
 
 UNIT_TEST, FREEZE = "A unit test of a schedule", "A unit test of a freeze"
 RUNS = [
-    ("README.md", "5-Spot"),
-    ("library.md", "Python"),
-    ("library.md", "A report"),
+    ("README.md", "Dry run"),  # in test_readme.py
+    ("library.md", "Python library"),
+    ("library.md", "Report with pandas"),
     ("library.md", "A typed script"),
     ("library.md", "Calendars"),
     ("library.md", "A live fleet"),  # in test_kr8s_examples.py
     ("library.md", UNIT_TEST),
     ("library.md", FREEZE),
-    ("library.md", "Deciding"),
+    ("library.md", "One reconcile with decide"),
     *[("CONTRIBUTING.md", "A new provider kind")] * 3,  # in tests/core/provider/test_page.py
 ]
 """Page and heading of each example that a test runs."""
@@ -45,7 +46,8 @@ def _run(program: str) -> dict[str, Any]:
 def _named_by(heading: str) -> tuple[str, str]:
     """Return page and heading of the first link in a section of the library's page."""
     page, anchor = re.findall(r"\]\(([\w-]+\.md)#([\w-]+)\)", section("library.md", heading))[0]
-    return page, anchor.replace("-", " ").capitalize()
+    headings = re.findall(r"(?m)^##+ (.*)", (ROOT / "docs" / page).read_text())
+    return page, next(heading for heading in headings if pages.anchor_of(heading) == anchor)
 
 
 def _yaml_of(*headings: str) -> str:
@@ -89,13 +91,6 @@ def test_each_python_example_has_a_run() -> None:
     assert sorted(found) == sorted(RUNS), "write a test that runs the example, and add it to RUNS"
 
 
-def test_python_of_the_readme_prints_its_last_line(monkeypatch, capsys) -> None:
-    monkeypatch.chdir(ROOT)
-    (program,) = pages.blocks(Path("README.md").read_text(), "python")
-    _run(program)
-    assert program.endswith(f"\n# {capsys.readouterr().out}")
-
-
 @pytest.mark.quick(0)
 def test_calendar_keeps_the_desk_out_during_a_class() -> None:
     lecture = "BEGIN:VEVENT\nDTSTART:20260303T080000Z\nDURATION:PT8H\nEND:VEVENT"
@@ -122,7 +117,7 @@ def test_typed_script_reclaims_the_desk() -> None:
 
 
 def _report(capsys) -> dict[str, float]:
-    _run(*blocks("library.md", "A report", "python"))
+    _run(*blocks("library.md", "Report with pandas", "python"))
     rows = map(str.split, capsys.readouterr().out.splitlines()[1:-1])
     return {floor: round(float(hours)) for floor, hours in rows}
 
@@ -130,7 +125,7 @@ def _report(capsys) -> dict[str, float]:
 @pytest.mark.quick(0)
 @with_and_without_deletion
 def test_report_has_the_hours_of_each_floor(capsys, deleting) -> None:
-    source = _named_by("A report")
+    source = _named_by("Report with pandas")
     Path("hosts.csv").write_text(blocks(*source, "csv")[0])
     command, _, file = commands(*source)[0].partition(" > ")
     _save(run(*shlex.split(command)[1:]).out, deleting=deleting, path=Path(file))
@@ -160,7 +155,6 @@ def test_unit_tests_pass_on_their_files(deleting) -> None:
     [
         ([UNIT_TEST], "Schedule, name: nights", "Schedule, name: night", 2),
         ([UNIT_TEST], '"19:00", end: "07:00"', '"19:00", end: "13:00"', 2),
-        ([UNIT_TEST], '"19:00"', '"25:61"', 3),
         ([UNIT_TEST, FREEZE], "Schedule, name: no-freeze", "Schedule, name: no-frieze", 1),
         ([UNIT_TEST, FREEZE], "2027-12-20/", "2027-12-21/", 1),
     ],
@@ -170,5 +164,11 @@ def test_unit_tests_fail_for_a_mistake(headings, right, wrong, failures) -> None
     assert _failures(headings[-1]) == failures
 
 
+def test_unit_tests_refuse_an_invalid_manifest() -> None:
+    _save(_yaml_of(UNIT_TEST).replace('"19:00"', '"25:61"'))
+    with pytest.raises(FivespotError, match="25:61"):
+        _failures(UNIT_TEST)
+
+
 def test_decisions_are_those_that_the_page_asserts() -> None:
-    assert _run(*blocks("library.md", "Deciding", "python"))["held"].decided_by == "Held"
+    assert _run(*blocks("library.md", "One reconcile with decide", "python"))["held"].decided_by == "Held"

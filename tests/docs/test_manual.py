@@ -14,8 +14,9 @@ from fivespot.cli.main import cli
 from fivespot.core import Fleet
 from tests.cli.running import EXAMPLES, ROOT, run
 from tests.docs.command_reference import command_reference
-from tests.docs.pages import PAGES, blocks, commands, prose
+from tests.docs.pages import PAGES, anchor_of, blocks, commands, prose
 
+INDEX = ROOT / "docs" / "README.md"
 PROGRAMS = {"5spot": cli, "5spot-agent": agent}
 IN_RELEASED_MESSAGES = {
     "agent", "api", "borrowers", "migrating", "owner-first", "owners", "runbook", "simulating",
@@ -29,10 +30,6 @@ def links(page):
         if "://" not in target:
             path, _, anchor = target.partition("#")
             yield (page.parent / path).resolve() if path else page, anchor
-
-
-def anchor_of(heading):
-    return re.sub(r"[^\w -]", "", heading.lower()).strip().replace(" ", "-")
 
 
 def anchors(page):
@@ -127,10 +124,22 @@ def test_pages_in_messages_of_releases_keep_their_paths():
         ("roll back", "helm rollback"),
     ],
 )
-def test_readme_links_a_task_to_its_answer(task, answer):
-    (target,) = re.findall(rf"\[{task}\]\((.*?)\)", (ROOT / "README.md").read_text())
+def test_index_links_a_task_to_its_answer(task, answer):
+    (target,) = re.findall(rf"\[{task}\]\((.*?)\)", INDEX.read_text())
     path, _, anchor = target.partition("#")
-    assert answer in section_at(ROOT / (path or "README.md"), anchor)
+    assert answer in section_at(INDEX.parent / path, anchor)
+
+
+@pytest.mark.parametrize(
+    ("term", "page"),
+    [
+        ("quick start", "trial"), ("dry run", "simulating"), ("rbac", "roles"),
+        ("prerequisites", "installing"), ("high availability", "installing"), ("precedence", "concepts"),
+        ("emergency reclaim", "reclaim"), ("provider contract", "schedules"), ("troubleshooting", "runbook"),
+    ],
+)  # fmt: skip
+def test_term_of_the_field_is_a_heading(term, page):
+    assert any(anchor_of(term) in anchor for anchor in anchors(ROOT / "docs" / f"{page}.md"))
 
 
 def test_manual_calls_a_host_a_host():
@@ -139,8 +148,8 @@ def test_manual_calls_a_host_a_host():
         assert re.findall(r".{0,30}(?<![=\w])[Dd]esks?\b(?!-).{0,30}", words) == [], page.name
 
 
-def test_readme_leads_to_every_page():
-    assert set(ROOT.glob("docs/*.md")) <= {to for to, _ in links(ROOT / "README.md")}
+def test_index_leads_to_every_page():
+    assert set(ROOT.glob("docs/*.md")) - {INDEX} <= {to for to, _ in links(INDEX)}
 
 
 def test_reference_of_commands_is_up_to_date():

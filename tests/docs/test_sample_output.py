@@ -7,16 +7,16 @@ import subprocess
 import pytest
 
 from tests.cli.floors import provider, reference
-from tests.cli.running import EXAMPLES, FIVESPOT, ROOT, run, written
-from tests.docs import pages, sections
+from tests.cli.running import FIVESPOT, run, written
+from tests.docs import sections
 from tests.support import builders
 from tests.support.controlplane.waiting import wait_until
 
 SAMPLES = [
-    ("reclaim.md", "A reclaim"),
-    ("runbook.md", "What needs attention?"),
-    ("runbook.md", "Why is a host out?"),
-    ("reclaim.md", "Release"),
+    ("reclaim.md", "Request a reclaim"),
+    ("runbook.md", "Check the status"),
+    ("runbook.md", "A host is not lent"),
+    ("reclaim.md", "Release a hold"),
 ]
 """In the order of the story: desk-7 is reclaimed, looked at, and released."""
 _KIND = "TimeBasedSpotSchedule"
@@ -68,9 +68,3 @@ def test_commands_print_what_the_manual_shows(subtests):
                 wait_until(
                     lambda: "1 reclaimed" in run("status").out, seconds=120, what="the hold", every=0.5
                 )
-
-
-def test_simulate_draws_the_days_of_the_readme():
-    (shown,) = pages.blocks((ROOT / "README.md").read_text(), "text")
-    printed = run("simulate", str(EXAMPLES), "-o", "calendar", "--from", "2027-03-01T00:00Z").out
-    assert set(shown.splitlines()) <= set(printed.splitlines())

@@ -1,4 +1,4 @@
-"""A permanent worker of k0s is lent as a plain Node, with the commands of the README."""
+"""A permanent worker of k0s is lent as a plain Node, with the commands of the quick start."""
 
 import re
 from collections.abc import Iterator
@@ -33,7 +33,7 @@ def test_plain_node_is_reclaimed_and_drained(worker: Desk) -> None:
     terminal = worker.rack.terminal.in_child
     uid = worker.get(NODES)["metadata"]["uid"]
     wait_for = "kubectl wait sm/desk-7 --timeout=5m --for=jsonpath={.status.phase}="
-    *install, run = sections.commands("../README.md", "Lend one host")
+    *install, run = sections.commands("trial.md", "Lend one host")
     terminal.type(*(_for_the_host(line, worker.host.address) for line in install))
     with terminal.keep_running(run, "plain-node.log"):
         terminal.type("5spot override desk-7 on --until 1h", f"{wait_for}Active")

@@ -16,7 +16,7 @@ import pytest
 import yaml
 
 from tests.docs import sections
-from tests.live.office import NAME, README, Office, add_owner, open_office, until
+from tests.live.office import NAME, QUICK_START, Office, add_owner, open_office, until
 from tests.support import gnome
 from tests.support.kubeadm.binaries import KubeadmPrograms
 from tests.support.kubeadm.cluster import KubeadmCluster
@@ -35,7 +35,7 @@ def gnome_office(
     kubeadm_programs: KubeadmPrograms,
     tmp_path: Path,
 ) -> Iterator[Office]:
-    """What the README assumes. The owner is logged in, and GNOME has its stock settings."""
+    """What the quick start assumes. The owner is logged in, and GNOME has its stock settings."""
     programs = (node_programs, kubeadm_programs.kubeadm)
     with (
         KubeadmHost(kubeadm_programs.server, *programs, name="server", number=1) as server,
@@ -51,8 +51,8 @@ def gnome_office(
 
 @contextlib.contextmanager
 def trial(office: Office) -> Iterator[None]:
-    """Type the commands of the README, two hours before a window. The controller runs during the block."""
-    install, *commands, run = README
+    """Type the quick start's commands, two hours before a window. The controller runs during the block."""
+    install, *commands, run = QUICK_START
     # pipx needs the network of this machine.
     attrs.evolve(office, inside=()).type(install)
     for command in commands:

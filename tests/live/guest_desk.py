@@ -1,4 +1,4 @@
-"""The README's desk as a guest in qemu, with NetworkManager, cgroup v2 and a real kubelet as a service.
+"""The quick start's desk as a guest in qemu, with NetworkManager, cgroup v2 and a real kubelet as a service.
 
 These things are not as a user has them:
 
@@ -24,7 +24,7 @@ import pytest
 
 from fivespot.adapters.node.service import AGENT_UNIT_PATH
 from tests.live import product
-from tests.live.office import README, is_closed
+from tests.live.office import QUICK_START, is_closed
 from tests.live.shipped_jobs import STEP, has_condition, right_sums, short_job
 from tests.support.controlplane.commands import DEFAULT_CONTROLLERS
 from tests.support.controlplane.controlplane import ControlPlane
@@ -160,7 +160,7 @@ def cgroup_driver() -> str:
 def desk(
     start_control_plane, control_plane_programs, node_programs, guest_system, cgroup_driver, tmp_path
 ) -> Iterator[Desk]:
-    """The desk after the README's commands. Its owner is logged in, and has locked the screen."""
+    """The desk after the quick start's commands. Its owner is logged in, and has locked the screen."""
     with (
         start_control_plane(controllers=(*DEFAULT_CONTROLLERS, "job-controller")) as plane,
         Scheduler(plane, node_programs),
@@ -171,7 +171,7 @@ def desk(
             (tmp_path / name).chmod(0o755)
         path = f"{tmp_path}:{control_plane_programs}:{Path(sys.executable).parent}:/usr/bin:/bin"
         variables = {"PATH": path, "KUBECONFIG": str(plane.admin_kubeconfig), "KUBECACHEDIR": str(tmp_path)}
-        _pipx, *commands, run = README
+        _pipx, *commands, run = QUICK_START
         controller = product.Process(["bash", "-c", f"exec {run}"], tmp_path / "controller.log", variables)
         desk = Desk(plane, guest, tmp_path, os.environ | variables, controller)
         for file, text in _PATIENT.items():

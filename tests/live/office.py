@@ -26,7 +26,7 @@ from typing import Any
 import attrs
 
 from fivespot.core.names import CLOSED_TAINT, LENT_SINCE
-from tests.docs import pages, sections
+from tests.docs import sections
 from tests.live import product
 from tests.live.product import Process
 from tests.support.controlplane.controlplane import ControlPlane
@@ -42,8 +42,10 @@ NAME = "desk-7"
 _REAPER = "/usr/games/reaper"
 _GAME = (_REAPER, "-c", "sleep infinity; :", "SteamLaunch", "AppId=440", "--", "game")
 """A shell, with the name and the arguments of the parent that Steam gives each game."""
-_INSTALL = pages.commands((product.ROOT / "README.md").read_text())[0]
-README = [_INSTALL, *sections.commands("../README.md", "Lend one host")]
+QUICK_START = [
+    *sections.commands("trial.md", "Prerequisites"),
+    *sections.commands("trial.md", "Lend one host"),
+]
 Object = dict[str, Any]
 Plane = ControlPlane | KubeadmCluster
 

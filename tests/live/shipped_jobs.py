@@ -77,7 +77,7 @@ def short_job(completions: int, parallelism: int, step: str = STEP, steps: int =
     """Return the Job with the claim `work`, and with other work, which needs no whole core."""
     job = shipped("job.yaml", (f"-lt {SHIPPED_STEPS}", f"-lt {steps}"), ("sleep 1", step))
     job["spec"] |= {"completions": completions, "parallelism": parallelism}
-    return extended(with_cpu_request(job, "100m"), "Keep checkpoints and results")
+    return extended(with_cpu_request(job, "100m"), "Checkpoints and results")
 
 
 def right_sums(count: int, steps: int = STEPS) -> list[int]:

@@ -69,7 +69,7 @@ class Trial:
         return output_of(*sections.bash(script), cwd=self.folder, env=self.environment)
 
     def begin(self) -> None:
-        """Do what the README does to the cluster, by day. The consent is left to the test."""
+        """Do what the quick start does to the cluster, by day. The consent is left to the test."""
         self.type(TRIAL)
         self.plane.wait_for_definitions()
         objects = yaml.safe_dump_all([product.closed_now("default"), MACHINE])
@@ -183,7 +183,7 @@ def check_confinement(trial: Trial, server: SystemdHost) -> None:
 def check_metrics(trial: Trial, server: SystemdHost) -> int:
     """Check that the manual's drop-in gives the series of both leaders. Return its port, one of loopback."""
     (port,) = free_ports(1)
-    steps = "\n".join(commands("monitoring.md", "A systemd service"))
+    steps = "\n".join(commands("monitoring.md", "Scrape a systemd service"))
     trial.type(steps.replace("=9580", f"={port} FIVESPOT_BIND_ADDRESS=127.0.0.1"))
     client = "from urllib.request import *; client = build_opener(ProxyHandler({}))"
     fetch = f"{client}; print(client.open('http://127.0.0.1:{port}/metrics').read())"
@@ -224,7 +224,7 @@ def test_service_takes_over_and_leaves_nothing(trial: Trial, server: SystemdHost
     *first_pod, clear, release = commands("trial.md", "Run a first pod")
     trial.type(*first_pod)
     trial.reach("Active")
-    status, explain, doctor, *_on_the_host = commands("trial.md", "See that it works")
+    status, explain, doctor, *_on_the_host = commands("trial.md", "Verify")
     assert "1 lent" in trial.type(status)
     assert "should be up" in trial.type(explain)
     trial.type(doctor)

@@ -143,16 +143,16 @@ def test_each_task_changes_only_what_it_is_for(trial: Trial, server: SystemdHost
 
     lab.edit("fleet.sh", "matlab", "matlab --program rstudio")
     with lab.changes(*(f"{name}: killIfCommands" for name in DESKS)):
-        assert "rstudio" in lab.type("Change the programs")[1]
+        assert "rstudio" in lab.type("Change killIfCommands")[1]
     assert lab.state()["desk-01: killIfCommands"] == ["matlab", "rstudio", "blender"]
 
     with lab.changes(*(f"{name}: {names.OVERRIDE}" for name in ROOM)):
-        assert "15 machines" in lab.type("Select a room")[0]
+        assert "15 machines" in lab.type("Select hosts by label")[0]
 
     lab.add_nodes(["desk-31"])
     lab.edit("lab.csv", "desk-30,", "desk-31,b202,\ndesk-30,")
     with lab.changes("node/desk-31: consent", new=("desk-31",)):
-        assert "hosts (1):" in lab.type("Add a host")[-1]
+        assert "hosts (1):" in lab.type("Add or remove a host")[-1]
 
     lab.edit("exams.yaml", "holidays: []", f'holidays: ["{MONDAY}/{MONDAY + timedelta(days=4)}"]')
     with lab.changes("no-exam: holidays"):
@@ -173,11 +173,11 @@ def test_each_task_changes_only_what_it_is_for(trial: Trial, server: SystemdHost
         every=1,
     )
     with lab.changes():
-        last_night, _ = lab.type("What happened last night?")
+        last_night, _ = lab.type("Usage reports")
         log, metrics = lab.type(
             "Logs and metrics", {"http://localhost:9580": f"--noproxy '*' http://127.0.0.1:{port}"}
         )
-        *_, hosts = lab.type("The agent on all hosts")
+        *_, hosts = lab.type("Install or upgrade all agents")
     assert set(re.findall(r"desk-\d+", last_night)) == {*DESKS, "desk-31"}
     assert ("leading" in log, "fivespot_machines" in metrics, "hosts (31):" in hosts) == (True, True, True)
     assert lab.state()["desk-05: killSwitch"] is True

@@ -28,12 +28,10 @@ pytestmark = pytest.mark.ci(0)
 NAME = "desk-7"
 NODE = {"apiVersion": "v1", "kind": "Node", "metadata": {"name": NAME, "labels": {CONSENT_LABEL: "default"}}}
 PATCH = f"""kubectl patch sm {NAME} --type merge -p '{{"spec": {{"killSwitch": true}}}}'"""
-KILL, KILL_FLOOR, CLEAR_FLOOR = sections.commands("keeping-out.md", "The kill switch")
-OVERRIDE_FLOOR, *_, ANNOTATE = sections.commands("keeping-out.md", "Keep hosts out for a while")
-(DISABLE,) = sections.commands("keeping-out.md", "If the machines are in Git")
-(LABEL,) = re.findall(
-    "`(kubectl label .*?)`", sections.section("keeping-out.md", "Keep hosts out for a while")
-)
+KILL, KILL_FLOOR, CLEAR_FLOOR = sections.commands("keeping-out.md", "Kill switch")
+OVERRIDE_FLOOR, *_, ANNOTATE = sections.commands("keeping-out.md", "Override the schedule")
+(DISABLE,) = sections.commands("keeping-out.md", "GitOps with Flux or Argo CD")
+(LABEL,) = re.findall("`(kubectl label .*?)`", sections.section("keeping-out.md", "Override the schedule"))
 
 
 def manifest(**spec: Any) -> dict[str, Any]:

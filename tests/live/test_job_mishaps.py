@@ -160,7 +160,7 @@ def suspension(desk: Desk) -> None:
 def test_unchanged_job_meets_every_mishap_and_completes(desk: Desk) -> None:
     """A run of the CronJob, which has asked for four hours, meets the same."""
     desk.plane.kubectl("apply", "--warnings-as-errors", "-f", str(FOLDER / "job.yaml"))
-    desk.create(extended(run_of_cronjob("report", LONG_WORK), "Ask for hours"))
+    desk.create(extended(run_of_cronjob("report", LONG_WORK), "Require remaining hours"))
     pods = desk.await_successors(set())
     for mishap in (morning, reclaim, power_cut):
         assert desk.tries_used(*SURVIVORS) == [0, 0]

@@ -254,7 +254,7 @@ def test_cronjob_takes_only_a_desk_with_enough_hours(floor: Floor) -> None:
         return node["metadata"]["labels"].items() >= {(HOURS_LEFT_LABEL, "3"), (LENT_LABEL_AND_TAINT, "true")}
 
     floor.until("the desk is ready, with three hours", has_three_hours)
-    floor.kubectl("create", "-f", "-", manifest=extended(shipped("cronjob.yaml"), "Ask for hours"))
+    floor.kubectl("create", "-f", "-", manifest=extended(shipped("cronjob.yaml"), "Require remaining hours"))
     # The CronJob controller starts a missed run at once.
     missed = {"status": {"lastScheduleTime": format_instant(datetime.now(UTC) - timedelta(days=2))}}
     floor.kubectl("patch", "cronjob/report", "--subresource=status", "--type=merge", "-p", json.dumps(missed))

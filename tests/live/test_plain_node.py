@@ -1,4 +1,4 @@
-"""The commands of the README on an existing cluster, the days and nights of its desk, and the removal.
+"""The commands of the quick start on an existing cluster, the days and nights of its desk, and the removal.
 
 There is no Cluster API. `office.py` says how the desk differs from a user's. Besides:
 
@@ -30,7 +30,7 @@ from fivespot.core.names import (
 from tests.docs import sections
 from tests.live.office import (
     NAME,
-    README,
+    QUICK_START,
     Object,
     Office,
     annotations,
@@ -75,7 +75,7 @@ def office(
     debian_13: Path,
     tmp_path: Path,
 ) -> Iterator[Office]:
-    """What the README assumes: a cluster with an ordinary Node, and a shell with pipx and kubectl."""
+    """What the quick start assumes: a cluster with an ordinary Node, and a shell with pipx and kubectl."""
     with (
         start_control_plane(controllers=("*", *DEFAULT_CONTROLLERS)) as plane,
         Scheduler(plane, node_programs),
@@ -96,8 +96,8 @@ def office(
 
 @contextlib.contextmanager
 def trial(office: Office) -> Iterator[None]:
-    """Type the commands of the README. The controller runs during the block, and ends with Ctrl-C."""
-    install, definitions, describe, consent, *agent, run = README
+    """Type the commands of the quick start. The controller runs during the block, and ends with Ctrl-C."""
+    install, definitions, describe, consent, *agent, run = QUICK_START
     office.type(install)
     office.type(definitions)
     assert consent in office.type(describe).stderr.replace(" --overwrite", "").splitlines()
@@ -245,7 +245,7 @@ def upgrade_agent(office: Office) -> None:
     (file,) = office.folder.glob("pipx/venvs/*/lib/*/site-packages/fivespot/_version.py")
     file.write_text(file.read_text().replace(VERSION, f"{VERSION}.post1"))
     agent, job = office.host.agent_pid(), office.job_process()
-    for command in README[4:7]:
+    for command in QUICK_START[4:7]:
         office.type(command)
     assert f"{VERSION}.post1" in office.type(f"ssh {NAME} 5spot-agent --version").stdout
     assert office.host.agent_pid() not in {0, agent}
@@ -308,8 +308,8 @@ def start_unchanged_jobs(office: Office) -> None:
     """`test_job_mishaps.py` runs the unchanged Job to its end."""
     office.node.load_busybox(IMAGE)
     office.type("kubectl delete job sums")
-    apply_job, *_ = sections.commands("borrowers.md", "A Job")
-    for command in (*sections.commands("borrowers.md", "A CronJob"), apply_job):
+    apply_job, *_ = sections.commands("borrowers.md", "Example Job")
+    for command in (*sections.commands("borrowers.md", "Example CronJob"), apply_job):
         office.type(command)
     until("the report is done", lambda: has_condition(office.plane.get("job", "report-now"), "Complete"))
     until("the indexes run", lambda: office.plane.get("job", "sums")["status"].get("ready") == PODS_AT_ONCE)
@@ -338,8 +338,8 @@ def _condition(status: Object, name: str) -> Object:
 
 
 @pytest.mark.timeout(1200)
-def test_readme_lends_a_desk_night_after_night(office: Office) -> None:
-    assert len(README) <= 8
+def test_quick_start_lends_a_desk_night_after_night(office: Office) -> None:
+    assert len(QUICK_START) <= 8
     *leave, delete = sections.commands("trial.md", "End the trial")
     session = office.desktop.log_in(user="owner", seat="seat0")
     with trial(office):
@@ -365,3 +365,27 @@ def test_readme_lends_a_desk_night_after_night(office: Office) -> None:
     office.type(delete)
     assert_nothing_is_left(office)
     assert len({node["metadata"]["uid"] for node in office.versions()}) == 1
+
+
+@pytest.mark.ci(0)
+@pytest.mark.timeout(1200)
+def test_readme_lends_a_node_until_java_starts(office: Office) -> None:
+    *commands, run = sections.commands("../README.md", "On a real cluster")
+    *leave, delete = sections.commands("trial.md", "End the trial")
+    for command in (*sections.commands("trial.md", "Prerequisites"), *commands):
+        office.type(command)
+    office.set_schedule(night=False)
+    with office.controller(run):
+        office.reach("Inactive")
+        office.set_schedule(night=True)
+        office.reach("Active")
+        office.create(pod("default", "web"))
+        office.plane.kubectl("wait", "--for=condition=Ready", "pod/web", "--timeout=300s")
+        office.host.run("install", "/usr/bin/sleep", "/usr/bin/java")
+        office.host.run("systemd-run", "--service-type=exec", "--uid=owner", "java", "600")
+        office.reach("Disabled")
+        until("the pod has ended", lambda: not office.plane.get("pods"))
+        assert "process-match: java" in office.type(f"5spot explain {NAME}").stdout
+        for command in leave:
+            office.type(command)
+    office.type(delete)

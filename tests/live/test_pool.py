@@ -56,7 +56,7 @@ def test_borrower_sees_two_namespaces_in_one_pool(
         await_pool("Now: no host is lent.")
         world.wait_for_phases("rates", {"desk-1": "Inactive"})
         await_pool(": up to 1 host, 8 cores, 32 GiB, 0 GPUs")
-        shown = shell(sections.script("borrowers.md", "What is lent, and when"), borrower)
+        shown = shell(sections.script("borrowers.md", "Pool capacity"), borrower)
         assert shown.count("Now: no host is lent.") == 2
 
         world.controller.stop()

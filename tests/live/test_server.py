@@ -12,7 +12,7 @@ import pytest
 from fivespot.core.agent.owner.load import BUSY, WINDOW
 from fivespot.core.names import LENT_LABEL_AND_TAINT
 from tests.docs import sections
-from tests.live.office import NAME, README, Office, is_open, until
+from tests.live.office import NAME, QUICK_START, Office, is_open, until
 from tests.live.test_plain_node import office  # noqa: F401 - a fixture
 from tests.support.node.pods import pod
 
@@ -28,8 +28,8 @@ def containers(office: Office) -> list[str]:  # noqa: F811
 
 @pytest.mark.timeout(1200)
 def test_busy_user_takes_the_server_back_and_pods_do_not(office: Office) -> None:  # noqa: F811
-    install, definitions, _, consent, pack, copy, _, run = README
-    recipe = sections.commands("reclaim.md", "A server without a screen")
+    install, definitions, _, consent, pack, copy, _, run = QUICK_START
+    recipe = sections.commands("reclaim.md", "Reclaim on CPU load")
     describe, service = (it.replace("lab-1", NAME) for it in recipe)
     for command in (install, definitions, describe, consent, pack, copy, service):
         office.type(command)

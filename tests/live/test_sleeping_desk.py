@@ -1,4 +1,4 @@
-"""The README's desk really sleeps, wakes by its clock, and reboots, while the manual's Job runs on it."""
+"""The quick start's desk really sleeps, wakes by its clock, and reboots, while the manual's Job runs."""
 
 # ruff: noqa: F811 - the arguments have the name of the fixture
 

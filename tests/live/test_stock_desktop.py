@@ -1,8 +1,8 @@
-"""The commands of the README in a cluster made by kubeadm, and a day and a night of a desk with GNOME.
+"""The commands of the quick start in a cluster made by kubeadm, and a day and a night of a desk with GNOME.
 
 `gnome_office.py` says how they differ from a user's. Besides:
 
-* GNOME's idle times and `awayFor` are a tenth of the stock values and of the README's.
+* GNOME's idle times and `awayFor` are a tenth of the stock values and of the quick start's.
 * The evening is an edit of the schedule. The desk is awake when its timer elapses: the suspend has ended.
 """
 
@@ -170,7 +170,7 @@ def morning(office: Office) -> None:
 
 
 @pytest.mark.timeout(2400)
-def test_readme_lends_a_stock_gnome_desk(gnome_office: Office) -> None:  # noqa: F811
+def test_quick_start_lends_a_stock_gnome_desk(gnome_office: Office) -> None:  # noqa: F811
     office = gnome_office
     *leave, delete = sections.commands("trial.md", "End the trial")
     with trial(office):

@@ -320,7 +320,7 @@ def test_wrong_value_is_named(helm: Render, values: Objects, named: str) -> None
 
 def test_kustomization_of_the_manual_applies(kustomize: Render, tmp_path: Path) -> None:
     shutil.copytree(ROOT / "deploy", tmp_path / "5-spot" / "deploy", symlinks=True)
-    (text,) = blocks("installing.md", "Your own settings", "yaml")
+    (text,) = blocks("installing.md", "Overlays", "yaml")
     (tmp_path / "kustomization.yaml").write_text(text)
     main = container(kustomize(tmp_path)[CONTROLLER])
     assert (main["image"], main["args"][-1]) == (f"registry.example.com/5spot:{VERSION}", "--max-draining=10")

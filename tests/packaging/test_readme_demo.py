@@ -1,4 +1,4 @@
-"""The first commands of the README, typed in a copy of the checkout with the real pipx and uv."""
+"""The installation of the quick start, typed in a copy of the checkout with the real pipx and uv."""
 
 import os
 import re
@@ -9,12 +9,14 @@ from pathlib import Path
 import pytest
 
 from tests.cli.running import ROOT
+from tests.docs import sections
 from tests.docs.pages import commands
 from tests.support.shipped import copy_sources, output_of
 
 pytestmark = pytest.mark.ci(0)
 
-INSTALL, SIMULATE, SANDBOX = commands((ROOT / "README.md").read_text().partition("\n## ")[0])
+(INSTALL,) = sections.commands("trial.md", "Prerequisites")
+VERDICT = next(it for it in sections.commands("../README.md", "Dry run") if "--at" in it)
 FREEZE = ROOT / "tests/releases/printed/inputs/lectures.ics"
 
 
@@ -27,8 +29,8 @@ def test_demo_runs_and_an_extra_can_be_added(install: str, tools: Path, tmp_path
     shell = {"cwd": checkout, "env": own | {"HOME": str(home), "PATH": path, "UV_PYTHON_DOWNLOADS": "never"}}
 
     output_of("bash", "-c", install, **shell)
-    assert "floor-2/desk-7" in output_of("bash", "-c", SIMULATE, **shell)
-    assert "EmergencyRemove" in output_of("bash", "-c", SANDBOX, **shell)
+    assert "default/desk-7" in output_of("bash", "-c", VERDICT, **shell)
+    assert "EmergencyRemove" in output_of("bash", "-c", "5spot sandbox", **shell)
 
     (calendar,) = (it for it in commands((ROOT / "docs/schedules.md").read_text()) if "freeze.ics" in it)
     calendar = calendar.replace("2027", "2026")

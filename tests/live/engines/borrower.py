@@ -42,7 +42,7 @@ class Borrower:
 
     def start(self, work: str | None = None) -> None:
         """Apply the example unchanged; or with the claim `work`, and with this statement in each task."""
-        (claim,) = sections.blocks("engines.md", "Keep the results", "yaml")
+        (claim,) = sections.blocks("engines.md", "Persist results", "yaml")
         changes = [(_WORK, work), (_SCRATCH, claim.strip())] if work else []
         (self.folder / f"deploy/jobs/{self.engine}.yaml").write_text(edited(f"{self.engine}.yaml", *changes))
         self.type(*sections.commands("engines.md", self.engine.title()))

@@ -1,0 +1,39 @@
+"""The README's manifest and dry run. `test_readme_reclaim.py` runs its reclaim."""
+
+import re
+
+import pytest
+import yaml
+
+from tests.cli.running import ROOT
+from tests.cli.test_whole_words import on_terminal
+from tests.docs.sections import blocks
+
+README = "../README.md"
+
+
+@pytest.fixture(autouse=True)
+def _in_the_clone(monkeypatch):
+    monkeypatch.chdir(ROOT)
+    monkeypatch.setenv("COLUMNS", "80")
+
+
+def test_manifest_is_the_shipped_file():
+    (shown,) = blocks(README, "The manifest", "yaml")
+    shipped = (ROOT / "deploy/quickstart.yaml").read_text()
+    assert list(yaml.safe_load_all(shown)) == list(yaml.safe_load_all(shipped))
+
+
+@pytest.mark.parametrize("option", ["--at", "--from"])
+def test_simulate_prints_what_the_readme_shows(option):
+    (block,) = (it for it in blocks(README, "Dry run", "console") if option in it)
+    command, _, shown = block.partition("\n")
+    printed = on_terminal(command.removeprefix("$ 5spot "))
+    assert re.fullmatch(re.escape(shown).replace("…", ".*"), printed, re.DOTALL), printed
+
+
+def test_python_prints_what_its_comment_says(capsys):
+    (program,) = blocks(README, "Dry run", "python")
+    exec(program, {})
+    (comment,) = re.findall("(?m)^# (.*)", program)
+    assert capsys.readouterr().out == f"{comment}\n"
