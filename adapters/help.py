@@ -59,9 +59,13 @@ class HintingGroup(click.Group):
 
         if not typed or typed.startswith("-"):
             return ""
-        # The guesses compete with the commands, so that `instal` does not lead to `uninstall`.
-        completions = [name for name in names if name.startswith(typed)]
-        similar = completions or difflib.get_close_matches(typed, [*names, *self.hints], n=1)
-        if not similar:
-            return ""
-        return self.hints.get(similar[0]) or f"Did you mean {' or '.join(map(repr, similar))}?"
+        if typed in self.hints:
+            return self.hints[typed]
+        similar = [name for name in names if name.startswith(typed)]
+        # Only a near guess counts: `instal` must not lead to `uninstall`, nor `stop` to `setup`.
+        guesses = [word for word in self.hints if word.startswith(typed) or typed.startswith(word)]
+        nearest = guesses or difflib.get_close_matches(typed, [*names, *self.hints], n=1, cutoff=0.8)
+        if not similar and nearest and nearest[0] in self.hints:
+            return f"If you mean {nearest[0]!r}: {self.hints[nearest[0]]}"
+        similar = similar or difflib.get_close_matches(typed, names, n=1)
+        return f"Did you mean {' or '.join(map(repr, similar))}?" if similar else ""

@@ -73,6 +73,10 @@ GUESSES = {
     "dry-run verdict plan": "Run `5spot simulate PATH --at now` for the verdicts, without a cluster.",
     "apply create": "Run `kubectl apply -f PATH`. To write manifests, see `5spot init --help`.",
     "run start": "Run `5spot controller run --with-providers`, or `5spot sandbox` without a cluster.",
+    "stop drain": "Run `5spot override MACHINE off`, or in an emergency `5spot kill-switch MACHINE`.",
+    "release": "Run `5spot reclaim release MACHINE`.",
+    "delete remove destroy undeploy": "Run `kubectl delete sm MACHINE` for one machine. "
+    "For all of 5-Spot, see `5spot uninstall --help`.",
     "demo": "Run `5spot sandbox`.",
     "agent": "The node agent is a program of its own: see `5spot-agent --help`.",
     "completion": f'In bash, run `eval "$({_COMPLETION}=bash_source 5spot)"`. In zsh, use zsh_source.',

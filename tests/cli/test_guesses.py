@@ -33,10 +33,16 @@ def test_no_form_of_install_suggests_uninstall() -> None:
     assert "Did you mean 'uninstall'?" in run("unistall").err
 
 
+def test_unrelated_word_gets_no_advice_to_install() -> None:
+    for typed in ("stop", "destroy", "undeploy", "reset", "setdown"):
+        assert "manifests" not in run(typed).err, typed
+
+
 def test_commands_in_hints_parse(subtests: pytest.Subtests) -> None:
     hints = " ".join([*fivespot.GUESSES.values(), *agent.GUESSES.values()])
+    values = {"PATH": str(EXAMPLES), "MACHINE": "desk-7"}
     for line in re.findall(r"`(5spot[^`|]*)", hints):
-        program, *words = (str(EXAMPLES) if word == "PATH" else word for word in line.split())
+        program, *words = (values.get(word, word) for word in line.split())
         with subtests.test(line):
             command = PROGRAMS[program]
             if words[-1] in ("--help", "--version"):
