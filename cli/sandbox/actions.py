@@ -91,4 +91,4 @@ class Actions:
         await self._gateway.delete(resource, namespace, name)
         metadata = {key: body["metadata"][key] for key in ("name", "annotations") if key in body["metadata"]}
         self._deleted[provider_key] = resource, {"metadata": metadata, "spec": body["spec"]}
-        return f"the provider {name} cannot be read; its machines stay as they are"
+        return f"the provider {name} cannot be read; the last known state holds"

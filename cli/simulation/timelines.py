@@ -10,8 +10,8 @@ import click
 
 from fivespot.cli.output import aligned_lines, format_duration, format_local_time, hours
 from fivespot.cli.simulation.streaming import echo_with_machines, entry_text
-from fivespot.cli.simulation.verdicts import VERDICT_NAMES
 from fivespot.cli.views.rules.timelines import short_cause
+from fivespot.core.decision.want.messages import VERDICT_NAMES
 from fivespot.core.library.simulation.as_json import as_json, story_as_json
 from fivespot.core.library.simulation.grouping import once_per_group
 from fivespot.core.library.simulation.results import MachineStory, ProviderStory, Run

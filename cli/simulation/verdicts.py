@@ -10,12 +10,12 @@ from fivespot.cli.output import aligned_lines, format_local_time, instant_or_nul
 from fivespot.cli.simulation.streaming import echo_with_machines, entry_text
 from fivespot.core.api.kinds import CAPITAL_MARKETS, TIME_BASED
 from fivespot.core.api.machine_status import Decider
+from fivespot.core.decision.want.messages import VERDICT_NAMES
 from fivespot.core.library.explanation import DECIDED_BY_STORED_STATUS, Answer, Explanation
 from fivespot.core.library.remarks import grouped
 from fivespot.core.times.instant import format_instant
 from fivespot.core.times.zones import zone
 
-VERDICT_NAMES: Final = {True: "Active", False: "Inactive", None: "Unresolved"}
 _FOLLOW_THE_PROVIDER: Final = (Decider.PROVIDER, Decider.HELD, Decider.NEVER_RESOLVED)
 _Facts = tuple[tuple[str, str], ...]
 

@@ -317,6 +317,8 @@ _WAKE_NEEDS_NODE: Final = Rule(
 
 
 def _required_without_node(field: str) -> Rule:
+    # A machine with neither way of lending lacks several fields, and needs this advice once.
+    alternative = "set spec.node to lend an existing Node without Cluster API"
     return Rule(
         cel=f"has(self.node) || has(self.{field})",
         holds=lambda spec: spec.get("node") is not None or spec.get(field) is not None,
@@ -324,7 +326,7 @@ def _required_without_node(field: str) -> Rule:
         remedy=f"set {field}; only a machine with spec.node has none",
         field=field,
         requires=True,
-        alternative="set spec.node to lend an existing Node without Cluster API",
+        alternative=alternative if field == "bootstrapSpec" else "",
     )
 
 

@@ -59,6 +59,7 @@ def load(
     from fivespot.adapters.files.fleet import load as load_files
     from fivespot.core.errors import FivespotError
     from fivespot.core.public.arguments import one_or_many, require_flag
+    from fivespot.core.texts.phrases import escape_controls
 
     require_flag("kustomize", kustomize)
     require_flag("strict", strict)
@@ -66,14 +67,14 @@ def load(
     files = [os.fsdecode(path) for path in named]
     fleet = load_files(files, kustomize=kustomize)
     if strict and fleet.problems:
-        raise FivespotError("\n".join(map(str, fleet.problems)))
+        raise FivespotError("\n".join(escape_controls(str(it)) for it in fleet.problems))
     if strict and not fleet.machines and not fleet.providers:
         raise FivespotError(f"no ScheduledMachine and no provider in {files}; check the path")
     for problem in fleet.problems:
         is_about_whole_path = not problem.line and not problem.object
         if is_about_whole_path:
             # `warnings.warn` would raise in a program that treats warnings as errors (ADR/0040).
-            logging.getLogger(__name__).warning("%s", problem)
+            logging.getLogger(__name__).warning("%s", escape_controls(str(problem)))
     return fleet
 
 

@@ -46,18 +46,18 @@ def test_only_a_contradicting_status_gets_a_warning(tmp_path, subtests) -> None:
     not_ready = {"active": True, "conditions": [{"type": "Ready", "status": "False"}]}
     day = {"active": False, "lastTransitionTime": "2026-03-02T06:30:00Z"}
     for provider, status, at, stored in (
-        (nights(), not_ready, NIGHT, ["unresolved (ProviderNotReady)"]),
-        (nights(), day | {"nextTransitionTime": "2026-03-02T23:00:00Z"}, NIGHT, ["inactive"]),
+        (nights(), not_ready, NIGHT, ["Unresolved (ProviderNotReady)"]),
+        (nights(), day | {"nextTransitionTime": "2026-03-02T23:00:00Z"}, NIGHT, ["Inactive"]),
         (nights(), day | {"nextTransitionTime": "2026-03-02T18:30:00Z"}, NIGHT, []),
         (nights(), day, "2026-03-01T22:00Z", []),
-        (manual(), {"active": False}, "now", ["inactive"]),
+        (manual(), {"active": False}, "now", ["Inactive"]),
         (manual(), {"active": True}, "now", []),
         (manual(), {}, "now", []),
     ):
         with subtests.test(f"{status} at {at}"):
             done = run("simulate", written(tmp_path, provider | {"status": status}), "--at", at)
             assert done.status == 0
-            assert re.findall(r"computed as active, but its stored status is (.*?)\.", done.err) == stored
+            assert re.findall(r"computed as Active, but its stored status is (.*?)\.", done.err) == stored
 
 
 def test_alternative_to_at_with_a_script_works(tmp_path) -> None:

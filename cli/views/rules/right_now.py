@@ -24,7 +24,7 @@ def leaving(old: Explained, new: Explained) -> dict[str, str]:
         if will_be is None:
             why = "the ScheduledMachine is removed"
         elif will_be.target.up or (_is_loan_unknown(was) and _is_loan_unknown(will_be)):
-            continue  # the machine is wanted after the change, or stays as it is for lack of an answer
+            continue  # the machine is wanted after the change, or the last known state holds
         else:
             why = will_be.target.why
         if was.target.up:

@@ -46,7 +46,7 @@ class Timeline:
         names: the names of the machines. Empty for a provider without machines.
         timezone: the time zone of the provider.
         periods: the activities, in order of time. They end early if the machines are deleted.
-        unanswered: when the provider has no answer, so that the machines stay as they are.
+        unanswered: when the provider has no answer, so that the fail-safe state applies.
     """
 
     namespace: str

@@ -33,6 +33,7 @@ def override(text: str, *, ended: bool) -> str:
 
 # The provider's answer
 
+VERDICT_NAMES: Final = {True: "Active", False: "Inactive", None: "Unresolved"}
 NO_REFERENCE: Final = "spec.schedule is missing or invalid"
 FAIL_SAFE: Final = "the last known state holds, and for a new machine the schedule counts as inactive"
 """What a missing answer means, for a text that does not know the machine's status."""

@@ -6,12 +6,11 @@ The controller reads only the status, so a cluster would then not do what the dr
 from collections.abc import Iterator
 from datetime import datetime
 
+from fivespot.core.decision.want.messages import VERDICT_NAMES
 from fivespot.core.decision.want.verdict import Verdict
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.library.history import is_in_past
 from fivespot.core.library.simulation.schedules import Providers
-
-_WORDS = {True: "active", False: "inactive", None: "unresolved"}
 
 
 def stored_verdict_warnings(fleet: Fleet, at: datetime, now: datetime) -> Iterator[str]:
@@ -27,9 +26,9 @@ def stored_verdict_warnings(fleet: Fleet, at: datetime, now: datetime) -> Iterat
         if computed is not verdict.active and _applies_at(verdict, at, now):
             reason = "" if verdict.resolved else f" ({verdict.reason})"
             yield (
-                f"{providers[key].provider.label} is computed as {_WORDS[computed]}, but its stored status "
-                f"is {_WORDS[verdict.active]}{reason}. The controller reads the stored status; "
-                "to see that decision, run `5spot explain` without --at"
+                f"{providers[key].provider.label} is computed as {VERDICT_NAMES[computed]}, "
+                f"but its stored status is {VERDICT_NAMES[verdict.active]}{reason}. "
+                "The controller reads the stored status; for its decision, run `5spot explain` without --at"
             )
 
 
