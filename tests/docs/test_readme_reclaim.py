@@ -82,7 +82,7 @@ def test_program_of_the_reader_reclaims_the_host(program: str, tmp_path: Path) -
             assert lines(agent.read_text(), " error ") == []
             with typed(run_java, clone):
                 await_output(agent, re.escape(shown.strip().replace("java", name)).replace("…", ".*"))
-                phases = re.findall(r"`([A-Z]\w+)`", one_line(text, "`EmergencyRemove`"))
+                phases = re.findall(r"`([A-Z]\w+)`", one_line(text, "the phase goes"))
                 await_output(sandbox, "(?s)" + ".*".join(f"  {phase}  " for phase in phases))
                 created = {path.name.replace(name, "java") for path in clone.iterdir()} - {"deploy"}
 
