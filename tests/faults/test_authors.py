@@ -92,6 +92,24 @@ def test_marks_and_events_delay_no_deletion(fault) -> None:
     run_virtually(story)
 
 
+def test_events_wait_for_slow_deletions() -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock) as here:
+            await here.live()
+            await up(here, reclaim={})
+            here.add_pod("quick")
+            here.add_pod("slow")
+            here.child.faults.add(Delay(0.8), verb="delete", name="slow")
+            ask_for_the_host(here)
+            await here.rest(0.7)
+            assert _requests(here, "create", "events") == []
+            await here.rest(0.5)
+            assert len(_requests(here, "create", "events")) == 2
+            await here.end()
+
+    run_virtually(story)
+
+
 @pytest.mark.quick(0)
 def test_hanging_label_delays_no_deletion() -> None:
     async def story(clock: VirtualClock) -> None:

@@ -3,12 +3,13 @@
 import asyncio
 import contextlib
 import logging
-from collections.abc import Coroutine
+from collections.abc import AsyncIterator, Coroutine
 from typing import Any, Final
 
 from fivespot.adapters.clock import cancel_and_wait
 from fivespot.adapters.kube.client.errors import ApiError, Forbidden, LeadershipLost, NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.http import UrgentGate
 from fivespot.adapters.kube.client.resources import PODS
 from fivespot.adapters.kube.runtime.recorder import EventRecorder
 from fivespot.adapters.telemetry.metrics import Metrics
@@ -23,7 +24,7 @@ _LOG: Final = logging.getLogger(__name__)
 _PATCHES_IN_FLIGHT: Final = 8
 """More patches of the condition would compete with the deletions for the API server."""
 _YIELD_SECONDS: Final = 0.25
-"""How long late patches and Events wait, so that the API server handles the deletions first."""
+"""How long late patches wait for the deletions. No longer: a Job needs the condition before its pod fails."""
 
 
 class Authors:
@@ -36,12 +37,13 @@ class Authors:
         self._gateway = gateway
         self._clock = clock
         self._metrics = metrics
+        self._deletions = UrgentGate()
         self._events = EventRecorder(
             gateway,
             clock,
             controller=FIELD_MANAGER,
             on_dropped=metrics.event_dropped,
-            wait_for_turn=self._yield_to_deletions,
+            wait_for_turn=self._deletions.wait_for_turn,
             repeats=False,
         )
         self._slots = asyncio.Semaphore(_PATCHES_IN_FLIGHT)
@@ -50,7 +52,14 @@ class Authors:
         self._condition_patch_tasks: set[asyncio.Task[None]] = set()
         self._last_patch_failed = False
 
-    async def mark_disruption_target(self, pod: DeletePod) -> None:
+    @contextlib.asynccontextmanager
+    async def deleting(self, pod: DeletePod) -> AsyncIterator[None]:
+        """Mark a pod that the block deletes. Events wait meanwhile: they would slow a busy API server."""
+        with self._deletions.urgent():
+            await self._mark_disruption_target(pod)
+            yield
+
+    async def _mark_disruption_target(self, pod: DeletePod) -> None:
         """Give a pod the condition DisruptionTarget before its deletion, if `pod.why` gives a reason.
 
         With that condition, a Job need not count the pod's end as a failure. A slow patch goes on in the
@@ -61,7 +70,7 @@ class Authors:
             self._condition_patch_tasks.add(task)
             task.add_done_callback(self._condition_patch_tasks.discard)
             await asyncio.wait([task], timeout=BORROWER_WRITE_TIMEOUT)
-            # The caller deletes the pod next. Until this time, Events and late patches let it go first.
+            # The caller deletes the pod next. Until this time, late patches let it go first.
             self._deleting_until = self._clock.monotonic() + _YIELD_SECONDS
 
     def count_ended(self, pod: DeletePod | EvictPod) -> None:

@@ -151,12 +151,12 @@ class ChildWrites:
 
     async def _delete_pod(self, action: act.DeletePod, outcome: Outcome) -> None:
         """A pod that is already gone counts as deleted, but gets no Event."""
-        await self.child.authors.mark_disruption_target(action)
-        deletion = self.client.delete(
-            PODS, action.namespace, action.name, uid=action.uid, grace_seconds=action.grace_seconds
-        )
-        if await unless_gone(deletion) is not None:
-            self.child.authors.count_ended(action)
+        async with self.child.authors.deleting(action):
+            deletion = self.client.delete(
+                PODS, action.namespace, action.name, uid=action.uid, grace_seconds=action.grace_seconds
+            )
+            if await unless_gone(deletion) is not None:
+                self.child.authors.count_ended(action)
         outcome.evicted.add(action.uid)
 
     async def _evict(self, action: act.EvictPod, outcome: Outcome) -> None:
