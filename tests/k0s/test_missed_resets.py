@@ -77,7 +77,8 @@ def test_owner_ends_the_pod_that_a_failed_reset_left(desk: Desk) -> None:
 
     # The host's namespaces confine these commands to its own processes and cgroups.
     commands = desk.wait("the agent prints commands", advised)
-    desk.host.shell(shlex.join([WITH_CONTROLLERS, *sections.bash(*commands)]))
+    # A container's processes end with its first one. If kill then misses one, xargs exits with 123.
+    desk.host.shell(shlex.join([WITH_CONTROLLERS, *sections.bash(*commands)]) + " || test $? = 123")
     desk.wait("the pod has ended", lambda: not desk.host.pod_processes())
     assert (desk.host.runs_java, desk.host.runs_k0s) == (True, False)
     desk.wait("the agent prints no commands", lambda: not advised())
