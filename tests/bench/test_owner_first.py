@@ -40,6 +40,13 @@ HELLO = 'class Hello { public static void main(String[] all) { System.out.printl
 IS_V2 = Path("/sys/fs/cgroup/cgroup.controllers").exists()
 CPU, WEIGHT = (Path("/sys/fs/cgroup"), "cpu.weight") if IS_V2 else (Path("/sys/fs/cgroup/cpu"), "cpu.shares")
 
+CASES = {
+    "with ownerFirst": (True, 1),
+    "without": (False, 1),
+    "without, control planes not starved": (False, 20),
+}
+"""Whether `ownerFirst` is on, and the weight of the control planes as a multiple of the default."""
+
 
 @attrs.frozen
 class Workstation:
@@ -141,19 +148,22 @@ def _take_turn(host: Workstation, bare_reclaim, *, first: bool, times_java: bool
 
 @pytest.mark.timeout(0)
 def test_owners_program_beside_busy_pods(host: Workstation) -> None:
-    found = {True: defaultdict(list), False: defaultdict(list)}
+    found = {case: defaultdict(list) for case in CASES}
+    default_weight = int((host.cluster / WEIGHT).read_text())
     with bare_client(host.at) as bare_reclaim:
         for turn in range(TURNS):
-            for first, values in found.items():
+            for case, values in found.items():
+                first, weight = CASES[case]
+                (host.cluster / WEIGHT).write_text(str(weight * default_weight))
                 seconds = _take_turn(host, bare_reclaim, first=first, times_java=turn == 0)
-                print(f"ownerFirst {first}:", {name: round(took, 2) for name, took in seconds.items()})
+                print(f"{case}:", {name: round(took, 2) for name, took in seconds.items()})
                 for name, took in seconds.items():
                     values[name].append(took)
-    for first, values in found.items():
+    for case, values in found.items():
         median = {name: statistics.median(each) for name, each in values.items()}
         idle, ours, bare = median["idle"], median["containers_stopped"], median["bare"]
         print(
-            f"\nownerFirst {first}, medians of {TURNS}: {idle:.2f} s on the idle node, "
+            f"\n{case}, medians of {TURNS}: {idle:.2f} s on the idle node, "
             f"{median['busy'] / idle:.2f} times that beside {PODS} busy pods, "
             f"{median['java'] / idle:.2f} times in a reclaim (target 1.2); "
             f"Node deleted after {median['node_deleted']:.2f} s, containers stopped after {ours:.2f} s, "
