@@ -34,7 +34,7 @@ def keep_words_whole() -> None:
 class HintingGroup(click.Group):
     """A click group that refuses an unknown command with the next step.
 
-    `guesses` maps commands that other tools have, separated by blanks, to a sentence with ours.
+    Each key of `guesses` lists commands that do not exist, such as "get list ls". Its value is their hint.
     """
 
     def __init__(self, *args: Any, guesses: Mapping[str, str], **kwargs: Any) -> None:

@@ -20,7 +20,7 @@ def agent_command(kubeconfig: Path, machine: MachineView) -> list[str]:
     return [
         "5spot-agent run --from-node --poll",
         f"--node-name {machine.intent.node_name or machine.metadata.name}",
-        # Not $KUBECONFIG: without the check, an agent could reclaim another person's host in a real cluster.
+        # $KUBECONFIG may name a real cluster, where --skip-host-id-check could reclaim the wrong host.
         f"--kubeconfig {_quoted(kubeconfig)}",
         "--skip-host-id-check",
         f"--list-copy {_quoted(state / 'list')}",

@@ -208,8 +208,8 @@ def identity_problem(name: str, host: HostIdentity, node: HostIdentity) -> str:
     The machine id and the system UUID are compared only if both `host` and `node` have them. The boot id is
     always compared, because cloned hosts may differ in nothing else.
     """
-    # Each real kubelet reports a boot id.
-    if_simulated = "" if node.boot_id else f"; {SANDBOX_REMEDY}"
+    # Each real kubelet reports a boot id, so a Node without one may be the sandbox's.
+    sandbox_hint = "" if node.boot_id else f"; {SANDBOX_REMEDY}"
     for field, host_id, node_id in (
         ("machineID", host.machine_id, node.machine_id),
         ("systemUUID", host.system_uuid, node.system_uuid),
@@ -217,14 +217,14 @@ def identity_problem(name: str, host: HostIdentity, node: HostIdentity) -> str:
         if host_id and node_id and host_id.lower() != node_id.lower():
             return (
                 f"Node {name} is not this host: {_difference(field, host_id, node_id)}; "
-                f"set --node-name to this host's own Node{if_simulated}"
+                f"set --node-name to this host's own Node{sandbox_hint}"
             )
     if host.boot_id.lower() == node.boot_id.lower():
         return ""
     return (
         f"the kubelet has not reported to Node {name} since this host's boot "
         f"({_difference('bootID', host.boot_id, node.boot_id)}); "
-        f"if this lasts, check the kubelet, and that --node-name is not another host's{if_simulated}"
+        f"if this lasts, check the kubelet, and that --node-name is not another host's{sandbox_hint}"
     )
 
 

@@ -232,11 +232,11 @@ def stopped_providers(
     }
     for lease, result in leases:
         affected = _providers_affected(lease, stopped)
-        if needing := [each for each in machines if provider_of(each) in affected]:
+        if stalled := [each for each in machines if provider_of(each) in affected]:
             message = f"{result.message}; without a provider, no window opens or closes"
-            kinds = {each.intent.schedule.kind for each in needing if each.intent.schedule}
+            kinds = {each.intent.schedule.kind for each in stalled if each.intent.schedule}
             fix = f"{result.fix}, or start it{provider_commands(*kinds)}; {_OLD_PROVIDER_LEASE}"
-            keys = tuple(each.metadata.key for each in needing)
+            keys = tuple(each.metadata.key for each in stalled)
             yield CheckResult(CheckLevel.WARNING, result.subject, message, fix, keys)
 
 

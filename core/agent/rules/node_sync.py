@@ -155,7 +155,7 @@ def on_node_missing(state: AgentState, event: NodeMissing, clocks: Clocks) -> St
         ),
         sync=evolve(state.sync, fresh_as_of=state.sync.begun_at),
     )
-    # Only the log gets these remedies: `status` shows `why` to the owner, who has not started the agent.
+    # These remedies are for the operator. Keep them out of `why_no_node`, which `status` shows to owners.
     if not is_host_in_cluster and not is_deleted:
         why += "; without a cluster, try --dry-run with --config, or `5spot sandbox`"
     elif not usual_cause:

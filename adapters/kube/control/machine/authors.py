@@ -24,7 +24,7 @@ _LOG: Final = logging.getLogger(__name__)
 _PATCHES_IN_FLIGHT: Final = 8
 """More patches of the condition would compete with the deletions for the API server."""
 _YIELD_SECONDS: Final = 0.25
-"""How long late patches wait for the deletions. No longer: a Job needs the condition before its pod fails."""
+"""How long late patches wait for deletions. It is short: a Job needs the condition before its pod fails."""
 
 
 class Authors:

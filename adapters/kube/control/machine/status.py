@@ -135,7 +135,7 @@ class KubeStatusWriter:
 
 
 def _log_provider_trouble(view: MachineView, decision: Decision) -> None:
-    """Log each new trouble in SpotScheduleResolved: a held answer changes no phase, and so has no line."""
+    """Log when the provider becomes unresolved or stale. The phase often does not change then."""
     before = condition(view.status.conditions, reasons.SPOT_SCHEDULE_RESOLVED)
     after = condition(decision.status.conditions, reasons.SPOT_SCHEDULE_RESOLVED)
     if after is None or after.reason == reasons.RESOLVED or (before and before.reason == after.reason):
