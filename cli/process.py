@@ -10,7 +10,7 @@ import logging
 import signal
 import sys
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TYPE_CHECKING, Any, TypeAlias
 
 import click
 
@@ -142,14 +142,18 @@ async def _run_until_signal(
     # `at_end` also has to run if the terminal or SSH session closes. Under `nohup`, the signal stays ignored.
     if at_end is not None and signal.getsignal(signal.SIGHUP) == signal.SIG_DFL:
         loop.add_signal_handler(signal.SIGHUP, hang_up)
-    async with await options.cluster.connect() as cluster:
-        # With the same identity, a restart need not wait until its own Lease has expired.
-        run_once = functools.partial(_run_once, run, options, cluster, stop, identity())
-        try:
-            await (_run_with_restarts(run_once, stop) if restart else run_once())
-        finally:
-            if at_end is not None:
-                await at_end(cluster)
+    # An exec plugin may wait for a login, which a signal has to end.
+    connecting = asyncio.ensure_future(options.cluster.connect())
+    await _await_or_cancel(connecting, stop, grace=0)
+    if connecting.done() and not connecting.cancelled():
+        async with connecting.result() as cluster:
+            # With the same identity, a restart need not wait until its own Lease has expired.
+            run_once = functools.partial(_run_once, run, options, cluster, stop, identity())
+            try:
+                await (_run_with_restarts(run_once, stop) if restart else run_once())
+            finally:
+                if at_end is not None:
+                    await at_end(cluster)
     if hung_up.is_set():
         # The parent must still see that this signal has ended the process.
         loop.remove_signal_handler(signal.SIGHUP)
@@ -216,7 +220,7 @@ async def _run_once(
                 await _await_or_cancel(asyncio.ensure_future(run(process)), stop, grace=_SHUTDOWN_SECONDS)
 
 
-async def _await_or_cancel(work: "asyncio.Future[None]", stop: asyncio.Event, *, grace: float) -> None:
+async def _await_or_cancel(work: "asyncio.Future[Any]", stop: asyncio.Event, *, grace: float) -> None:
     """Wait for the work, and raise its error. Cancel it if it has not ended `grace` seconds after `stop`."""
     stopped = asyncio.ensure_future(stop.wait())
     await asyncio.wait((work, stopped), return_when=asyncio.FIRST_COMPLETED)

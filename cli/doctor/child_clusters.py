@@ -105,5 +105,7 @@ async def child_gateway(management: Gateway, key: ChildKey, *, allow_local: bool
     stream = secret_stream(key.namespace, key.secret)
     listed = await management.list(SECRETS, key.namespace, field_selector=stream.fields)
     for secret in listed.each():
-        return await Gateway.from_kubeconfig(text_in(secret, key.entry), allow_local=allow_local)
+        return await Gateway.from_kubeconfig(
+            text_in(secret, key.entry), allow_local=allow_local, patient=True
+        )
     raise SecretMissing("it does not exist")

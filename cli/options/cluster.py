@@ -41,7 +41,11 @@ class ClusterAccess:
         # An exec plugin may prompt.
         with without_progress():
             gateway = await Gateway.connect(
-                kubeconfig=self.kubeconfig, context=self.context, acting_as=self.acting_as, groups=self.groups
+                kubeconfig=self.kubeconfig,
+                context=self.context,
+                acting_as=self.acting_as,
+                groups=self.groups,
+                patient=True,
             )
         if announce:
             click.echo(f"Using {gateway.label}", err=True)

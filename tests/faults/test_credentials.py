@@ -321,7 +321,6 @@ def test_new_certificate_of_an_exec_plugin_is_used(tmp_path: Path) -> None:
             await get(gateway)
             files.put("credential", issued(files, "new"))
             serving.wanted = "new"
-            await refused(gateway)
             await get(gateway)
             await next_event()
 

@@ -39,6 +39,22 @@ _URGENT_TRIES = 2
 """Fewer, because the caller retries within seconds, too."""
 _RETRY_TIMEOUT = 10.0
 """Seconds within which a read is retried. After that, its caller has to handle the unreachable server."""
+_THROTTLED_RETRIES = 10
+"""As many as kubectl makes."""
+_THROTTLED_TIMEOUT = 120.0
+"""Seconds within which a command repeats a request: a wrong Retry-After must not block it for hours."""
+
+
+def seconds_after_throttling(error: Throttled, tries: int, elapsed: float, random: Random) -> float | None:
+    """Return the seconds until a command repeats a throttled request; None if it gives up.
+
+    That is safe for a write, too: the server has not applied it. A disruption budget is no overload, and may
+    refuse for hours.
+    """
+    if error.cause or tries > _THROTTLED_RETRIES:
+        return None
+    delay = error.retry_after or REQUEST_BACKOFF.delay(tries, random)
+    return delay if elapsed + delay <= _THROTTLED_TIMEOUT else None
 
 
 def seconds_before_retry(

@@ -6,7 +6,6 @@ may be replaced while the process runs; `Credentials.outdated` notices that.
 
 import asyncio
 import base64
-import contextlib
 import logging
 import ssl
 import time
@@ -17,9 +16,11 @@ from typing import Any, Final, Self
 
 from kr8s.asyncio import Api
 
+from fivespot.adapters.clock import cancel_and_wait
 from fivespot.adapters.kube.client.config.context import Context
-from fivespot.adapters.kube.client.config.plugin import Issued, Plugin
+from fivespot.adapters.kube.client.config.plugin import Issued
 from fivespot.adapters.kube.client.errors import NoCluster
+from fivespot.adapters.kube.client.login import run_plugin
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.adapters.kube.client.service_account import single_context
 from fivespot.core.texts.phrases import is_one_word
@@ -42,7 +43,7 @@ class Token:
         """The token to send."""
         return self._text
 
-    async def renewed(self, _refused: str | None) -> str | None:
+    def renewed(self) -> str | None:
         """Return the token with which to repeat a request after a 401. A fixed token stays the same."""
         return self._text
 
@@ -61,7 +62,7 @@ class TokenFile(Token):
             self._read()
         return self._text
 
-    async def renewed(self, _refused: str | None) -> str | None:
+    def renewed(self) -> str | None:
         """Read the token file again after a 401, and return its token: it may have been rotated."""
         self._read()
         return self._text
@@ -73,22 +74,6 @@ class TokenFile(Token):
         except (OSError, ValueError) as error:
             _LOG.warning("token file %s cannot be read; keeping the previous token: %s", self._path, error)
         self._read_at = time.monotonic()
-
-
-class PluginToken(Token):
-    """The token of a kubeconfig's exec plugin. `run` runs the plugin again and returns its new token."""
-
-    def __init__(self, text: str | None, run: Callable[[], Any]) -> None:
-        super().__init__(text)
-        self._run = run
-        self._lock = asyncio.Lock()
-
-    async def renewed(self, refused: str | None) -> str | None:
-        """Run the plugin again, but only once for all requests that were refused with the same token."""
-        async with self._lock:
-            if self._text == refused:
-                self._text = await self._run()
-            return self._text
 
 
 def _valid_token(text: str) -> str:
@@ -113,9 +98,7 @@ class Credentials:
         self.tls = tls
         self._issued = issued
         self.token = Token(context.token or None)
-        if (plugin := context.plugin) is not None:
-            self.token = PluginToken(context.token or None, lambda: self._rerun_plugin(plugin))
-        elif context.token_file is not None:
+        if context.plugin is None and context.token_file is not None:
             self.token = TokenFile(context.token_file, context.token)
 
     @classmethod
@@ -125,7 +108,7 @@ class Credentials:
         Raises:
             NoCluster: the plugin fails, or a certificate or key cannot be used.
         """
-        issued = await _run_plugin(context.plugin) if context.plugin is not None else None
+        issued = await run_plugin(context.plugin) if context.plugin is not None else None
         if issued is not None:
             context = context.with_issued(issued)
         return cls(context, tls=await _ssl_argument(context), issued=issued)
@@ -134,30 +117,28 @@ class Credentials:
         """Return whether the credentials have to be loaded again, which needs a new connection.
 
         That is so if the kubeconfig or a certificate file has changed, or if the exec plugin's last output
-        has expired or has another client certificate.
+        has expired.
         """
         issued = self._issued
-        if issued is not None:
-            expired = issued.expires is not None and issued.expires <= datetime.now(UTC)
-            if expired or issued.certificate != self.context.certificate.content:
-                return True
+        if issued is not None and issued.expires is not None and issued.expires <= datetime.now(UTC):
+            return True
         # Ignore a change of the token file: a new token needs no new connection.
         return self.context.files.changed(but=self.context.token_file)
 
-    async def _rerun_plugin(self, plugin: Plugin) -> str | None:
-        """Return the plugin's new token. Keep its output: `outdated` checks its expiry and certificate."""
-        try:
-            self._issued = await _run_plugin(plugin)
-        except NoCluster as error:
-            _LOG.warning("the kubeconfig's exec plugin failed; keeping the previous credentials: %s", error)
-            return self.token.current()
-        return self._issued.token or None
+    async def reissued(self) -> Self:
+        """Run the exec plugin again, as `load` does. Return `self` if it prints the same credentials."""
+        new = await self.load(self.context)
+        has_same_token = new.context.token == self.context.token
+        has_same_certificate = new.context.certificate.content == self.context.certificate.content
+        return self if has_same_token and has_same_certificate else new
 
 
 class NewestCredentials:
     """The credentials that all clients of one account share. So a new client never goes back to older ones.
 
     `reload` reads the kubeconfig again. Without it, the credentials never change.
+
+    One renewal runs at a time, in its own task: a request that times out must not end a slow login.
     """
 
     def __init__(
@@ -165,7 +146,8 @@ class NewestCredentials:
     ) -> None:
         self.current = first
         self._reload = reload
-        self._reloading = asyncio.Lock()
+        self._renewal: asyncio.Task[None] | None = None
+        self._closed = False
         self._next_check_at = time.monotonic() + _CHECK_INTERVAL
 
     def check_at_next_request(self) -> None:
@@ -175,46 +157,53 @@ class NewestCredentials:
     async def checked(self) -> Credentials:
         """Return the credentials for the next request: new ones if their files have changed and are usable.
 
-        The files are checked only every few seconds, and after a 401.
+        The files are checked only every few seconds, and after a 401. During a renewal, other requests
+        use the previous credentials, which the server may still accept.
         """
-        if self._reload is None or time.monotonic() < self._next_check_at:
+        if self._reload is None or self._renewal is not None or time.monotonic() < self._next_check_at:
             return self.current
-        async with self._reloading:
-            if time.monotonic() < self._next_check_at:
-                return self.current
-            self._next_check_at = time.monotonic() + _CHECK_INTERVAL
-            if self.current.outdated():
-                try:
-                    self.current = await self._reload()
-                except NoCluster as error:
-                    # The file is probably being written. The next check follows in a few seconds.
-                    _LOG.warning("the new credentials cannot be used; keeping the previous ones: %s", error)
-                else:
-                    _LOG.info("the credentials have changed; using the new ones")
+        self._next_check_at = time.monotonic() + _CHECK_INTERVAL
+        if self.current.outdated():
+            await self._await_renewal(self._reload)
         return self.current
 
+    async def log_in_again(self, refused: Credentials) -> bool:
+        """After a 401, wait for the exec plugin, if there is one. Return whether the credentials are new."""
+        if refused.context.plugin is None:
+            return False
+        if refused is self.current:
+            await self._await_renewal(refused.reissued)
+        return refused is not self.current
 
-async def _run_plugin(plugin: Plugin) -> Issued:
-    """The plugin gets our standard error, and has no time limit: a person may be logging in."""
-    try:
-        process = await asyncio.create_subprocess_exec(
-            *plugin.command,
-            env=plugin.environment(),
-            stdin=None if plugin.interactive() else asyncio.subprocess.DEVNULL,
-            stdout=asyncio.subprocess.PIPE,
-        )
-    except OSError as error:
-        raise plugin.not_started_error(error) from error
-    try:
-        output, _ = await process.communicate()
-    except asyncio.CancelledError:
-        with contextlib.suppress(ProcessLookupError):
-            process.kill()
-        # A pipe that outlasts the event loop causes a traceback.
-        with contextlib.suppress(TimeoutError):
-            await asyncio.wait_for(process.communicate(), 1)
-        raise
-    return plugin.parse_credentials(await process.wait(), output)
+    async def close(self) -> None:
+        """End a running login, and begin no other."""
+        self._closed = True
+        if self._renewal is not None:
+            await cancel_and_wait(self._renewal)
+
+    async def _await_renewal(self, load: Callable[[], Awaitable[Credentials]]) -> None:
+        if self._closed:
+            return
+        if self._renewal is None:
+            self._renewal = asyncio.create_task(self._renew(load))
+        renewal = self._renewal
+        # Unlike `await`, this passes no cancellation on, in either direction.
+        await asyncio.wait([renewal])
+        if not renewal.cancelled():
+            renewal.result()
+
+    async def _renew(self, load: Callable[[], Awaitable[Credentials]]) -> None:
+        try:
+            loaded = await load()
+        except NoCluster as error:
+            # The login has failed, or a file is being written. A later request tries again.
+            _LOG.warning("the new credentials cannot be used; keeping the previous ones: %s", error)
+        else:
+            if loaded is not self.current:
+                _LOG.info("the credentials have changed; using the new ones")
+            self.current = loaded
+        finally:
+            self._renewal = None
 
 
 async def _ssl_argument(context: Context) -> ssl.SSLContext | bool:

@@ -83,16 +83,20 @@ class Gateway(Operations):
         fence: Fence = unfenced,
         answered: Answered = uncounted,
         slow_after: float | None = None,
+        patient: bool = False,
+        owns_credentials: bool = True,
     ) -> None:
         """Set up the connection to one API server.
 
         `in_flight` limits the ordinary requests, and `bound` the bytes of one response. `allow_local` is
         False for a server that a tenant has chosen. `slow_after` applies to `reserved`; see `InFlight`.
+        `patient` is for commands; see `Transport`. With `owns_credentials`, `close` ends a running login.
         """
         self.fence = fence
         self.answered = answered
         self._last_data_at = float("-inf")
         self._credentials = credentials
+        self._owns_credentials = owns_credentials
         self._connection = _Connection(credentials.current, allow_local=allow_local)
         self._closed = False
         context = credentials.current.context
@@ -104,6 +108,8 @@ class Gateway(Operations):
             "server": self.server,
             "answered": self._on_response,
             "on_data": self._on_data,
+            "patient": patient,
+            "waits_for_login": patient and context.plugin is not None,
         }
         self.gate = UrgentGate()
         reserved = InFlight(MAX_URGENT_IN_FLIGHT, slow_after)
@@ -133,6 +139,7 @@ class Gateway(Operations):
         groups: tuple[str, ...] = (),
         in_flight: int = MAX_IN_FLIGHT,
         service_account: Path = SERVICE_ACCOUNT,
+        patient: bool = False,
     ) -> Self:
         """Return a client for the cluster of a kubeconfig.
 
@@ -157,7 +164,7 @@ class Gateway(Operations):
             return await Credentials.load(find_context(path, pinned_choice, pod=None))
 
         credentials = NewestCredentials(await Credentials.load(initial_context), reload)
-        return cls(credentials, in_flight=in_flight, bound=ANSWER_BYTES)
+        return cls(credentials, in_flight=in_flight, bound=ANSWER_BYTES, patient=patient)
 
     @classmethod
     async def from_kubeconfig(
@@ -168,6 +175,7 @@ class Gateway(Operations):
         fence: Fence = unfenced,
         answered: Answered = uncounted,
         slow_after: float | None = None,
+        patient: bool = False,
     ) -> Self:
         """Return a client for the child cluster of a kubeconfig from a Secret. This sends no request.
 
@@ -191,12 +199,14 @@ class Gateway(Operations):
             fence=fence,
             answered=answered,
             slow_after=slow_after,
+            patient=patient,
         )
 
     def second_client(self, *, slow_after: float | None = None) -> Self:
         """Return a client for the same cluster and account, with its own connections and slots.
 
-        So slow requests of one client do not delay the other.
+        So slow requests of one client do not delay the other. It is never `patient`: controllers use it,
+        and they requeue a failed write, to decide again.
         """
         return type(self)(
             self._credentials,
@@ -206,6 +216,7 @@ class Gateway(Operations):
             fence=self._fence,
             answered=self.answered,
             slow_after=slow_after,
+            owns_credentials=False,
         )
 
     @property
@@ -221,6 +232,8 @@ class Gateway(Operations):
         """End all requests and watches; those in flight fail with Unavailable. A second call does nothing."""
         self._closed = True
         await self._connection.close()
+        if self._owns_credentials:
+            await self._credentials.close()
 
     async def close_when_idle(self) -> None:
         """Let the requests and watches in flight finish, and then close."""
@@ -256,22 +269,27 @@ class Gateway(Operations):
         headers: Mapping[str, str],
         timeout: aiohttp.ClientTimeout,  # noqa: ASYNC109 - aiohttp's limits on connecting and silence
     ) -> AsyncIterator[aiohttp.ClientResponse]:
-        connection = await self._current_connection()
-        async with (
-            connection.use() as session,
-            session.request(
-                method,
-                connection.base + path,
-                params=params,
-                data=content,
-                headers=headers,
-                timeout=timeout,
-                allow_redirects=False,
-                proxy=connection.http_proxy,
-                server_hostname=connection.credentials.context.tls_server_name,
-            ) as response,
-        ):
-            yield response
+        for is_first_try in (True, False):
+            connection = await self._current_connection()
+            async with (
+                connection.use() as session,
+                session.request(
+                    method,
+                    connection.base + path,
+                    params=params,
+                    data=content,
+                    headers=headers,
+                    timeout=timeout,
+                    allow_redirects=False,
+                    proxy=connection.http_proxy,
+                    server_hostname=connection.credentials.context.tls_server_name,
+                ) as response,
+            ):
+                needs_login = is_first_try and response.status == _UNAUTHORIZED
+                if needs_login and await self._credentials.log_in_again(connection.credentials):
+                    continue
+                yield response
+                return
 
     async def _current_connection(self) -> "_Connection":
         """Return a new connection if the credentials have changed. Requests in flight keep the old one."""
@@ -376,7 +394,7 @@ class _Authorized:
         response = await _send_without_retry(request, handler, self._scheme, token)
         if response.status != _UNAUTHORIZED:
             return response
-        renewed = await self._token.renewed(token)
+        renewed = self._token.renewed()
         if renewed == token:
             return response
         response.close()

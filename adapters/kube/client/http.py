@@ -21,8 +21,15 @@ import aiohttp
 import attrs
 
 from fivespot.adapters.kube.client import frames
-from fivespot.adapters.kube.client.backoff import JITTER, seconds_before_retry
-from fivespot.adapters.kube.client.errors import ApiError, ApiRequest, LeadershipLost, Unavailable, error_of
+from fivespot.adapters.kube.client.backoff import JITTER, seconds_after_throttling, seconds_before_retry
+from fivespot.adapters.kube.client.errors import (
+    ApiError,
+    ApiRequest,
+    LeadershipLost,
+    Throttled,
+    Unavailable,
+    error_of,
+)
 from fivespot.adapters.kube.client.hedging import hedged
 from fivespot.adapters.kube.client.in_flight import InFlight
 
@@ -128,6 +135,9 @@ class Transport:
             it. Else it could wait in a queue here and be applied while another process leads.
         urgent: whether to hedge requests. A creation is never hedged, because it is not safe to repeat. Other
             writes are idempotent or conditional.
+        patient: whether to repeat any request after a 429. A command has no queue that would retry it later.
+        waits_for_login: whether only connecting and silence are limited, so that a request outlasts a login.
+            It must not be combined with a fence.
     """
 
     _send: Send
@@ -139,6 +149,8 @@ class Transport:
     _wait_for_turn: Callable[[], Awaitable[None]] = no_wait
     _fence: Fence = unfenced
     urgent: bool = False
+    _patient: bool = False
+    _waits_for_login: bool = False
 
     async def read(self, request: ApiRequest, path: str, params: Params | None = None) -> bytes:
         """Send a GET, and return the body. Retry for a few seconds if the server is down or throttles.
@@ -146,15 +158,34 @@ class Transport:
         Raises:
             ApiError: the server answered with an error, or not at all.
         """
+        return await self.send(request, "GET", path, params=params)
+
+    async def send(
+        self,
+        request: ApiRequest,
+        method: str,
+        path: str,
+        *,
+        params: Params | None = None,
+        body: object = None,
+        content_type: str = JSON,
+    ) -> bytes:
+        """Call `send_once`, and retry a failed GET. If `patient`, retry a throttled write, too."""
         now = asyncio.get_running_loop().time
         begun = now()
         tries = 0
         while True:
             tries += 1
             try:
-                return await self.send_once(request, "GET", path, params=params)
+                return await self.send_once(
+                    request, method, path, params=params, body=body, content_type=content_type
+                )
             except ApiError as error:
-                delay = seconds_before_retry(error, tries, now() - begun, JITTER, urgent=self.urgent)
+                delay = None
+                if self._patient and isinstance(error, Throttled):
+                    delay = seconds_after_throttling(error, tries, now() - begun, JITTER)
+                elif method == "GET":
+                    delay = seconds_before_retry(error, tries, now() - begun, JITTER, urgent=self.urgent)
                 if delay is None:
                     raise
             await asyncio.sleep(delay)
@@ -188,9 +219,10 @@ class Transport:
         fence = self._fence if request.writes else unfenced
         await self._wait_for_turn()
         slot = nullcontext() if self._slots is None else self._slots.slot(request)
+        limit = nullcontext() if self._waits_for_login else _time_limit(fence)
         async with slot:
             try:
-                async with _time_limit(fence), AsyncExitStack() as stack:
+                async with limit, AsyncExitStack() as stack:
                     response = await self._open_response(request, stack, send)
                     response_body = await self._read_body(response)
             except _TRANSPORT_ERRORS as error:

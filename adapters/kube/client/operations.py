@@ -4,7 +4,7 @@ The exceptions are in `errors`. NotFound says whether the object or its kind is 
 nothing about the object.
 
 A write that follows from a decision needs a precondition: a resourceVersion in the body, a uid, or a `test`
-in a JSON patch. A failed write is never retried. After Unavailable, a write may have been applied.
+in a JSON patch. After Unavailable, a write may have been applied.
 """
 
 import asyncio
@@ -373,7 +373,7 @@ class Operations:
         request = ApiRequest("patch", label, namespace, name)
         path = resource.path(namespace, name, subresource)
         with self._forgetting_unserved(resource):
-            response = await self._transport.send_once(
+            response = await self._transport.send(
                 request, "PATCH", path, params=query, body=body, content_type=content_type
             )
         return _decode_object(request, response)
@@ -387,7 +387,7 @@ class Operations:
         query: Mapping[str, str] | None = None,
     ) -> Object:
         return _decode_object(
-            request, await self._transport.send_once(request, method, path, params=query, body=body)
+            request, await self._transport.send(request, method, path, params=query, body=body)
         )
 
     async def document(self, path: str) -> Object:

@@ -1,4 +1,4 @@
-"""The exec plugin of a kubeconfig: how to start it, and how to read its output. `credentials.py` runs it.
+"""The exec plugin of a kubeconfig: how to start it, and how to read its output. `login.py` runs it.
 
 The protocol: kubernetes.io/docs/reference/config-api/client-authentication.v1.
 """
