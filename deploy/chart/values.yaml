@@ -24,7 +24,7 @@ kubeconfigSecrets: {}
 # true, false, or auto: only if a machine names a Node that consents at the installation or upgrade, as after a trial.
 lendNodes: auto
 
-# The API groups whose kinds machines may use. They go into the CRD, the controller's ClusterRole and flags, and the role 5spot-team.
+# The API groups whose kinds machines may use. They go into the CRD, the controller's ClusterRole and flags, and, except k0smotron.io, the role 5spot-team.
 apiGroups:
   bootstrap: [bootstrap.cluster.x-k8s.io, k0smotron.io]
   infrastructure: [infrastructure.cluster.x-k8s.io, k0smotron.io]

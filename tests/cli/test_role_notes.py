@@ -59,3 +59,8 @@ def test_namespace_is_advised_only_after_an_error(aborted: bool) -> None:
     denial = Denial("list", "5spot.finos.org", "scheduledmachines", None, None)
     (note,) = role_notes("diff", [denial], shipped_objects("roles"), aborted=aborted)
     assert ("-n NAMESPACE" in note) == aborted
+
+
+def test_no_role_has_the_group_that_crosses_namespaces() -> None:
+    groups = {it for role in shipped_objects("roles") for rule in role["rules"] for it in rule["apiGroups"]}
+    assert ("infrastructure.cluster.x-k8s.io" in groups, "k0smotron.io" in groups) == (True, False)

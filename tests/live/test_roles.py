@@ -273,7 +273,7 @@ def test_no_role_has_a_right_of_an_administrator(world: World) -> None:
     verbs = {
         row.split()[0]: row.rpartition("[")[2].rstrip("] ") for row in listed.splitlines() if row[0] != " "
     }
-    elsewhere = ("5spot.finos.org", "cluster.x-k8s.io", "k0smotron.io", "selfsubject")
+    elsewhere = ("5spot.finos.org", "cluster.x-k8s.io", "selfsubject")
     built_in = {name: each for name, each in verbs.items() if not any(part in name for part in elsewhere)}
     assert built_in == {"configmaps": "get", "nodes": "list", "leases.coordination.k8s.io": "get list"}
 

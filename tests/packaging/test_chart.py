@@ -123,6 +123,15 @@ def test_groups_reach_crd_role_and_flags(helm: Render) -> None:
         assert "k0smotron.io" not in str(granted)
 
 
+@pytest.mark.parametrize("other", [[], ["i.example"]])
+def test_team_gets_no_k0smotron_group_even_if_named(helm: Render, other: list[str]) -> None:
+    found = helm(apiGroups={"bootstrap": ["k0smotron.io"], "infrastructure": ["k0smotron.io", *other]})
+    assert found == objects(run("manifests", "--image", IMAGE, *container(found[CONTROLLER])["args"][2:]).out)
+    assert "k0smotron.io" in str(found["ClusterRole/5spot-controller"])
+    assert "k0smotron.io" not in str(found["ClusterRole/5spot-team"])
+    assert all(rule["apiGroups"] for rule in found["ClusterRole/5spot-team"]["rules"])
+
+
 def test_borrowers_role_equals_kustomize(kustomize: Render) -> None:
     assert objects(run("manifests", "--borrower-role").out) == kustomize("borrower-role")
 

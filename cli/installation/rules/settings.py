@@ -4,7 +4,7 @@ import copy
 from collections.abc import Iterable
 from typing import Any, Final
 
-from fivespot.cli.installation.rules.roles import ROLES
+from fivespot.cli.installation.rules.roles import ROLES, TEAM
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 
 _TRIAL_KINDS: Final = (
@@ -13,6 +13,8 @@ _TRIAL_KINDS: Final = (
     "ValidatingAdmissionPolicy",
     "ValidatingAdmissionPolicyBinding",
 )
+_NOT_FOR_TEAMS: Final = frozenset({"k0smotron.io"})
+"""The API groups whose kinds reach other namespaces, and which no machine needs (ADR/0077)."""
 
 
 def for_trial(manifests: Iterable[dict[str, Any]]) -> list[dict[str, Any]]:
@@ -46,9 +48,12 @@ def configured(manifest: dict[str, Any], image: str, allowed: AllowedGroups) -> 
             container["image"] = image
             if container["name"] == "controller":
                 container["args"] += _group_flags(allowed)
-    for rule in manifest.get("rules", ()):
-        if set(rule["apiGroups"]) == set(DEFAULT_GROUPS.every):
-            rule["apiGroups"] = sorted(allowed.every)
+    withheld = _NOT_FOR_TEAMS if manifest["metadata"]["name"] == TEAM else frozenset()
+    for rule in list(manifest.get("rules", ())):
+        if set(rule["apiGroups"]) == set(DEFAULT_GROUPS.every) - withheld:
+            rule["apiGroups"] = sorted(set(allowed.every) - withheld)
+            if not rule["apiGroups"]:  # The API server refuses such a rule.
+                manifest["rules"].remove(rule)
     return manifest
 
 

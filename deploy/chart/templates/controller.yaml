@@ -15,9 +15,13 @@
     {{- if eq .kind "Deployment" -}}
       {{- include "5spot.workload" (dict "root" $ "object" . "values" $.Values.controller "flags" $flags) -}}
     {{- end -}}
+    {{- $object := . -}}
     {{- range .rules -}}
       {{- if has "bootstrap.cluster.x-k8s.io" .apiGroups -}}
-        {{- $_ := set . "apiGroups" (concat $.Values.apiGroups.bootstrap $.Values.apiGroups.infrastructure | uniq | sortAlpha) -}}
+        {{- $groups := concat $.Values.apiGroups.bootstrap $.Values.apiGroups.infrastructure | uniq | sortAlpha -}}
+        {{- if eq $object.metadata.name "5spot-team" }}{{ $groups = without $groups "k0smotron.io" }}{{ end -}}
+        {{- $_ := set . "apiGroups" $groups -}}
+        {{- if not $groups }}{{ $_ := set $object "rules" (without $object.rules .) }}{{ end -}}
       {{- end -}}
     {{- end -}}
     {{- include "5spot.print" (list $ .) -}}

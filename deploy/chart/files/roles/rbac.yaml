@@ -82,6 +82,7 @@ rules:
 - apiGroups: [cluster.x-k8s.io]
   resources: [machines]
   verbs: [create]
-- apiGroups: [bootstrap.cluster.x-k8s.io, infrastructure.cluster.x-k8s.io, k0smotron.io]
+# Not k0smotron.io: its kinds can name the clusters and Secrets of other namespaces.
+- apiGroups: [bootstrap.cluster.x-k8s.io, infrastructure.cluster.x-k8s.io]
   resources: ["*"]
   verbs: [create]
