@@ -6,6 +6,7 @@ from datetime import datetime
 from typing import Final, TypeAlias
 
 from fivespot.core import names
+from fivespot.core.api.machine_spec import NodeTaint
 from fivespot.core.api.machine_status import HostSize
 from fivespot.core.api.pool import Capacity, Pool, PoolChange
 from fivespot.core.decision.node.usable import is_usable
@@ -18,12 +19,13 @@ MOST_TIMES: Final = 20
 """The most ends, and the most starts. Each host may have its own time, and a ConfigMap holds only 1 MB."""
 
 
-def pool_of(nodes: Iterable[NodeView] | None, offers: Iterable[Offer], now: datetime) -> Pool:
+def pool_of(nodes: Iterable[NodeView] | None, offers: Sequence[Offer], now: datetime) -> Pool:
     """Return the pool of a cluster. `nodes` are all its Nodes; None if they cannot be read."""
     updated_at = now.replace(microsecond=0)
     if nodes is None:
         return Pool(updated_at=updated_at)
-    lent = {node.name: node.size for node in nodes if _is_lent(node)}
+    spec_taints = {offer.node_name: offer.node_taints for offer in offers if offer.node_taints}
+    lent = {node.name: node.size for node in nodes if _is_lent(node, spec_taints.get(node.name, ()))}
     first_offers = _one_for_each_host(offers, lent)
 
     end_by_node = {offer.node_name: offer.changes_at for offer in first_offers if offer.is_on}
@@ -65,8 +67,8 @@ def _one_for_each_host(offers: Iterable[Offer], lent: Container[str]) -> list[Of
     return list(by_host.values())
 
 
-def _is_lent(node: NodeView) -> bool:
-    return node.labels.get(names.LENT_LABEL_AND_TAINT) == names.LENT_VALUE and is_usable(node)
+def _is_lent(node: NodeView, in_spec: Iterable[NodeTaint]) -> bool:
+    return node.labels.get(names.LENT_LABEL_AND_TAINT) == names.LENT_VALUE and is_usable(node, in_spec)
 
 
 def _changes(sizes: Mapping[datetime | None, _Sizes]) -> tuple[PoolChange, ...]:

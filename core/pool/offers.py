@@ -5,6 +5,7 @@ from typing import NamedTuple
 
 import attrs
 
+from fivespot.core.api.machine_spec import NodeTaint
 from fivespot.core.api.machine_status import Decider, HostSize
 from fivespot.core.decision.observation import MachineView, NodeView
 from fivespot.core.decision.owner.need import loan_after_keep, stored_need
@@ -22,6 +23,7 @@ class Offer(NamedTuple):
         node_name: empty without a Node.
         changes_at: None if unknown.
         stays_with_owner: whether a keep or a hold outlasts the start. It stops all machines of the host.
+        node_taints: `spec.nodeTaints`, which are no fault of its Node.
     """
 
     host: tuple[str, str]
@@ -30,6 +32,7 @@ class Offer(NamedTuple):
     is_on: bool
     changes_at: datetime | None
     stays_with_owner: bool = False
+    node_taints: tuple[NodeTaint, ...] = ()
 
 
 def stored_offer(machine: MachineView, node: NodeView | None, now: datetime) -> Offer | None:
@@ -54,6 +57,7 @@ def stored_offer(machine: MachineView, node: NodeView | None, now: datetime) -> 
         is_on=is_on,
         changes_at=changes_at,
         stays_with_owner=stays_with_owner,
+        node_taints=machine.node_taints,
     )
 
 

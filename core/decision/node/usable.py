@@ -13,7 +13,7 @@ _CLOSING_TAINTS: Final = frozenset(
 )
 
 
-def is_usable(node: NodeView, in_spec: Iterable[NodeTaint] = ()) -> bool:
+def is_usable(node: NodeView, in_spec: Iterable[NodeTaint]) -> bool:
     """Whether the Node is Ready and open, and has no taint of a fault. `in_spec` is `spec.nodeTaints`."""
     return (
         node.ready

@@ -15,12 +15,12 @@ _FACTORS: Final = (
 )
 _LARGEST: Final = 2**50
 """A kubelet can report any quantity, and the API server would refuse a status with a number above 2**63."""
-_GPU_SUFFIXES: Final = ("/gpu", "gpu.intel.com/i915", "gpu.intel.com/xe")
+_GPU: Final = re.compile(r".*/gpu(\.shared)?|nvidia\.com/mig-.+|gpu\.intel\.com/(i915|xe)")
 
 
 def read_size(allocatable: Mapping[str, Any]) -> HostSize | None:
     """Return the size in a Node's `status.allocatable`; None if a quantity is missing or absurd."""
-    gpus = [str(count) for name, count in allocatable.items() if name.endswith(_GPU_SUFFIXES)]
+    gpus = [str(count) for name, count in allocatable.items() if _GPU.fullmatch(name)]
     return _shared_size(str(allocatable.get("cpu")), str(allocatable.get("memory")), *gpus)
 
 

@@ -139,6 +139,14 @@ def test_only_open_nodes_count_as_lent(fields, hosts):
     assert pool_of([node(**fields)], [], NOW).lent.hosts == hosts
 
 
+def test_taint_of_the_spec_is_meant_only_on_its_own_node():
+    key = "example.com/not-ready-for-production"
+    own, other = (node(name, taints=(o.taint(key),)) for name in "ab")
+    machine = announcing(True, 5, nodeTaints=[{"key": key, "effect": "NoSchedule"}]).machine
+    pool = pool_of([own, other], [stored_offer(machine, own, NOW)], NOW)
+    assert (pool.lent.hosts, pool.offered.hosts) == (1, 0)
+
+
 def test_each_host_is_counted_once():
     one = "1 host, 7.9 cores, 32 GiB, 1 GPU"
     offers = [offer("a", False, 1, "a"), offer("a", True, 2, "a"), offer("b", True, 2), offer("b", False, 1)]
@@ -194,6 +202,22 @@ def test_only_other_figures_need_a_write():
 def test_size_is_read_from_quantities(allocatable, expected):
     size = read_size(allocatable)
     assert (size and attrs.astuple(size)) == expected
+
+
+@pytest.mark.parametrize(
+    ("resource", "gpus"),
+    [
+        ("nvidia.com/gpu.shared", 4),
+        ("nvidia.com/mig-1g.5gb", 4),
+        ("nvidia.com/mig-1g.5gb.shared", 4),
+        ("nvidia.com/gpumem", 0),
+        ("a.org/gpu.memory", 0),
+        ("a.org/mig-slots", 0),
+        ("gpu.intel.com/i915_monitoring", 0),
+    ],
+)
+def test_shares_of_a_gpu_count_but_not_its_other_resources(resource, gpus):
+    assert read_size({"cpu": "1", "memory": "1Gi", resource: "4"}).gpus == gpus
 
 
 def test_size_is_stored_with_the_start_of_a_removal():
