@@ -6,7 +6,6 @@ from typing import Final
 import attrs
 
 from fivespot.core.api import reasons
-from fivespot.core.api.common import condition
 from fivespot.core.api.machine_record import MachineRecord, Use
 from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus, reason_of
 from fivespot.core.decision.context import ReconcileContext
@@ -17,6 +16,7 @@ from fivespot.core.decision.node.usable import is_usable
 from fivespot.core.decision.observation import Unseen
 from fivespot.core.decision.record.stretches import SeenNow, stretches_since, with_joining
 from fivespot.core.decision.record.sums import UseAndReason, is_sound, state_of, with_stretches
+from fivespot.core.decision.status.judge import fault_of_unready_host
 from fivespot.core.decision.want.override import Override, in_force, offer_changes_at
 from fivespot.core.decision.want.target import offer_of
 from fivespot.core.decision.want.verdict import TRANSITION_OVERDUE_AFTER, announces_exact_ends, overdue_at
@@ -123,10 +123,8 @@ def _present_use(context: ReconcileContext, status: ScheduledMachineStatus) -> U
         return _use_while_owner_decides(status)
     if status.ready:
         return _use_of_open_node(context, status)
-    # The host should be lent, but is not ready. The condition `AsWanted` is False if a fault is the cause.
-    as_wanted = condition(status.conditions, reasons.AS_WANTED)
-    if as_wanted is not None and as_wanted.status == "False":
-        return UseAndReason(Use.FAULT, as_wanted.reason)
+    if fault := fault_of_unready_host(status.conditions):
+        return UseAndReason(Use.FAULT, fault)
     return UseAndReason(Use.ADMINISTRATOR if context.paused_by is not None else Use.JOINING)
 
 

@@ -96,6 +96,19 @@ def as_wanted(phase: str | None, conditions: Mapping[str, Condition]) -> Conditi
     return ConditionState("True" if has_arrived else "Unknown", ready.reason, ready.message)
 
 
+def fault_of_unready_host(conditions: Collection[Condition]) -> str | None:
+    """Return the reason of the fault that keeps a wanted host from being ready; None without one.
+
+    The fault in Ready itself comes first. An outdated CRD keeps no host out.
+    """
+    reason_by_type = {
+        each.condition: each.reason
+        for each in _troubles_in_conditions(conditions)
+        if each.severity >= ReasonSeverity.FAULT and each.condition != reasons.STATUS_STORED
+    }
+    return reason_by_type.get(reasons.READY) or next(iter(reason_by_type.values()), None)
+
+
 def is_joining(status: ScheduledMachineStatus) -> bool:
     """Whether the host is wanted, and not in its cluster."""
     if status.phase not in (Phase.PENDING.value, Phase.ERROR.value):

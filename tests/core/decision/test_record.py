@@ -11,13 +11,26 @@ from hypothesis import strategies as st
 from fivespot.core.api.common import Condition
 from fivespot.core.api.machine_record import MachineRecord, Period, Use
 from fivespot.core.decision.decide import decide
+from fivespot.core.decision.knowledge import Absent
 from fivespot.core.decision.observation import Unseen
 from fivespot.core.decision.record.stretches import SeenNow, stretches_since
 from fivespot.core.decision.record.sums import Stretch, UseAndReason, is_sound, total, with_stretches
 from fivespot.core.reconcile.memory import Memory
 from fivespot.core.reconcile.record_memory import Recording, Takeover
 from fivespot.core.times.zones import zone
-from tests.model.observations import NOW, at_rest, down, machine, node, provider, standing, up, with_status
+from tests.model.observations import (
+    NOW,
+    at_rest,
+    capi,
+    down,
+    look,
+    machine,
+    node,
+    provider,
+    standing,
+    up,
+    with_status,
+)
 from tests.support.builders import reference
 from tests.support.records import ASLEEP, HOUR, LENT, OUT, OWNER
 
@@ -201,6 +214,22 @@ def test_overdue_answer_leaves_a_gap_unless_it_still_lends(kind, active, answere
     obs = (standing if active else down)(machine(schedule=reference(kind=kind)), provider=answer)
     obs = with_status(at_rest(obs, NOW + answered * HOUR), conditions=())
     assert decide(attrs.evolve(obs, keeps_record=True), NOW).status.record.use == use.value
+
+
+OLD_CRD = {"pruned_fields": ("status.unreadyTaints",)}
+
+
+@pytest.mark.parametrize("other_fault", [OLD_CRD, {"provider": Absent()}], ids=["old CRD", "no provider"])
+def test_host_that_is_off_is_blamed_before_other_faults(other_fault):
+    obs = attrs.evolve(up(), node=node(ready=False, reachable=False), keeps_record=True, **other_fault)
+    assert decide(obs, NOW).status.record.reason == "NodeNotReady"
+
+
+def test_old_crd_makes_no_fault_of_a_join():
+    obs = standing(
+        capi_machine=capi(node_name="", created_at=NOW), node=Absent(live=True), keeps_record=True, **OLD_CRD
+    )
+    assert look(obs).status.record.use == Use.JOINING.value
 
 
 def test_window_follows_the_provider_and_not_the_write():
