@@ -149,7 +149,8 @@ GRACE_PERIOD_ACTIVE: Final = _reason("GracePeriodActive", _ROUTINE, "a graceful 
 NODE_DRAINING: Final = _reason("NodeDraining", _ROUTINE, "pods are being evicted")
 PODS_ENDING: Final = _reason("PodsEnding", _ROUTINE,
     "the pods of a closed plain Node are deleted, and its kubelet has yet to confirm their end")
-NODE_DRAINED: Final = _reason("NodeDrained", _ROUTINE, "the Node is empty")
+NODE_DRAINED: Final = _reason("NodeDrained", _ROUTINE,
+    "the Node is empty, or it is unreachable and its pods are deleted")
 MACHINE_DELETED: Final = _reason("MachineDeleted", _ROUTINE,
     "the Machine is being deleted, or does not exist")
 DRY_RUN_PASSED: Final = _reason("DryRunPassed", _ROUTINE, "the API server would create the three objects")

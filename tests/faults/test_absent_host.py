@@ -226,6 +226,7 @@ async def test_given_up_pod_is_reported_until_its_host_answers(here: Lab) -> Non
     here.schedule(active=False)
     await here.rest(60)
     assert "given-up pods may still run: default/sums" in here.condition("NodeUndisturbed")["message"]
+    assert "kubectl taint" in here.condition("NodeUndisturbed")["message"], "the fix refers to a command"
     here.node_wakes()
     await here.rest(5)
     assert "NodeUndisturbed" not in str(here.status())

@@ -61,12 +61,15 @@ def with_disruption_cause(
     """Return the evictions or deletions with `why` set: the cause and the message for the pod's author."""
     text = messages.pods_ended(node.name, cause, answers=node.reachable)
     pod_by_uid = {pod.uid: pod for pod in pods}
-    return [
-        attrs.evolve(
-            action, why=Disruption(cause=cause, message=text, about=_event_target(pod_by_uid[action.uid]))
-        )
-        for action in actions
-    ]
+    holds_volumes = not node.reachable and bool(node.volumes_attached)
+
+    def explanation(pod: PodView) -> Disruption:
+        # The pod's claims are read only after its deletion, so the text states the rule.
+        may_hold_job = holds_volumes and pod.may_be_given_up and bool(pod.claims)
+        message = messages.with_volume_warning(text) if may_hold_job else text
+        return Disruption(cause=cause, message=message, about=_event_target(pod))
+
+    return [attrs.evolve(action, why=explanation(pod_by_uid[action.uid])) for action in actions]
 
 
 def explanation_of_giving_up(pod: PodView, node: NodeView) -> Disruption:

@@ -19,6 +19,7 @@ from fivespot.core.decision.node.drain import (
     Drain,
     confirmed_deletion,
     drain_of,
+    is_awaited_by_drain,
     keeps_returning,
     may_run_to_completion,
 )
@@ -90,6 +91,11 @@ def drain_step(context: ReconcileContext, shutdown: Shutdown, node: NodeView) ->
     if shutdown.drain_deadline is None or now < shutdown.drain_deadline:
         return DrainStep(DrainState.DRAINING, shutdown, drain)
     return DrainStep(DrainState.HELD if goes_on_after_timeout else DrainState.TIMED_OUT, shutdown, drain)
+
+
+def drain_result(context: ReconcileContext) -> str:
+    """Return the message for the state EMPTY, which an unreachable Node reaches with terminating pods."""
+    return messages.PODS_UNCONFIRMED if any(map(is_awaited_by_drain, context.pods)) else messages.NODE_EMPTY
 
 
 def emptied_after_timeout(context: ReconcileContext, step: DrainStep) -> Shutdown | None:

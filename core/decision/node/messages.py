@@ -162,6 +162,7 @@ def setting_up_agent(part: str, *, wanted: bool) -> str:
 
 WAITING_FOR_DRAINING_SLOT: Final = "waiting to be drained: the limit --max-draining is reached"
 NODE_EMPTY: Final = "its Node is drained"
+PODS_UNCONFIRMED: Final = "its host does not answer, so its deleted pods may still run"
 
 
 def cordon_stays(machine: str) -> str:
@@ -246,6 +247,10 @@ def pods_ended(node: str, cause: PodEndCause, *, answers: bool) -> str:
     if answers:
         return f"5-Spot has ended the pods on Node {node}, because {_WHY[cause]}"
     return f"5-Spot has deleted the pods on Node {node}, because {_WHY[cause]}. {_MAY_STILL_RUN}"
+
+
+def with_volume_warning(text: str) -> str:
+    return f"{text}. A pod with an attached volume is not given up: its Job waits for the host"
 
 
 def pods_given_up(node: str) -> str:

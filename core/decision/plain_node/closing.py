@@ -17,6 +17,7 @@ from fivespot.core.decision.node.deadlines import current_removal
 from fivespot.core.decision.node.drain_step import (
     DrainState,
     DrainStep,
+    drain_result,
     drain_step,
     emptied_after_timeout,
     evict,
@@ -24,7 +25,7 @@ from fivespot.core.decision.node.drain_step import (
 )
 from fivespot.core.decision.node.kubelet_wait import stop_step
 from fivespot.core.decision.node.leaving import leaving, wait_to_begin_removal
-from fivespot.core.decision.node.messages import NODE_EMPTY, drain_timed_out
+from fivespot.core.decision.node.messages import drain_timed_out
 from fivespot.core.decision.node.stop_work import pod_deletions, stop_times
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plain_node import messages, steps
@@ -136,9 +137,8 @@ def _end_drained_loan(context: PlainContext, step: DrainStep, node: NodeView) ->
     if shutdown := emptied_after_timeout(context, step):
         text = context.status.message or ""
         return leaving(context, shutdown, reasons.NODE_DRAIN_TIMED_OUT, text, next_actions)
-    return leaving(
-        context, step.shutdown, reasons.NODE_DRAINED, messages.closing(node.name, NODE_EMPTY), next_actions
-    )
+    text = messages.closing(node.name, drain_result(context))
+    return leaving(context, step.shutdown, reasons.NODE_DRAINED, text, next_actions)
 
 
 def _end_timed_out_drain(context: PlainContext, step: DrainStep, node: NodeView) -> Plan:

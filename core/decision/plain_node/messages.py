@@ -167,9 +167,11 @@ def pods_spared(node: str, pods: Sequence[PodView]) -> str:
 
 def pods_wait(node: str, pods: Sequence[PodView]) -> str:
     if all(pod.given_up for pod in pods):
-        return f"Node {node} does not answer, so these given-up pods may still run: {_named(pods)}"
+        effect = "these given-up pods may still run"
+    else:
+        effect = "these pods cannot end, and may get no successor"
     return (
-        f"Node {node} does not answer, so these pods cannot end, and may get no successor: {_named(pods)}. "
+        f"Node {node} does not answer, so {effect}: {_named(pods)}. "
         "Only if its host stays off, and writes to no volume, set this taint until it is back: "
         f"kubectl taint node {node} {OUT_OF_SERVICE}=nodeshutdown:NoExecute"
     )

@@ -325,6 +325,16 @@ def test_sleeping_desk_is_closed_and_names_its_pods() -> None:
     assert (found(life, "NodeUndisturbed"), state(life, "AsWanted")[0]) == (None, "True")
 
 
+def test_sleeping_desk_with_a_pod_is_never_called_drained() -> None:
+    life = at("busy", moves.lose_node).life
+    INACTIVE(life)
+    said = []
+    for _ in range(10):
+        life.step()
+        said.append(life.view.status.message)
+    assert (life.view.status.phase, "is drained" in str(said)) == ("Inactive", False)
+
+
 def test_loan_outlasts_the_deletion_of_its_last_pod() -> None:
     life = at("draining").life
     life.wait_until(life.now + timedelta(minutes=3))

@@ -156,6 +156,32 @@ def test_pod_is_given_up_only_without_an_attached_claim():
     assert given_up(silent(300, job_pod(claims=("work",))))
 
 
+@pytest.mark.parametrize(
+    ("opts_in", "claims", "attached", "is_told"),
+    [
+        (True, ("work",), (DISK,), True),
+        (False, ("work",), (DISK,), False),
+        (True, (), (DISK,), False),
+        (True, ("work",), (), False),
+    ],
+)
+def test_author_learns_that_an_attached_claim_holds_a_job(opts_in, claims, attached, is_told):
+    (deletion,) = actions(look(silent(295, work(may_be_given_up=opts_in, claims=claims), attached=attached)))
+    assert ("attached volume" in deletion.why.message) == is_told
+
+
+@pytest.mark.parametrize(
+    ("pods", "words"),
+    [
+        ([job_pod(given_up=True)], "may still run"),
+        ([work(deleting=True, forced=True)], "may still run"),
+        ([work(finished=True, running=False)], "is drained"),
+    ],
+)
+def test_silent_node_is_called_drained_only_without_pods(pods, words):
+    assert words in look(leaving(*pods, node=cordoned(ready=False, reachable=False))).status.message
+
+
 def test_read_of_the_claims_delays_no_deletion():
     made = look(silent(300, job_pod(claims=("work",)), work(name="web-2"), attached=(DISK,)))
     assert [type(it) for it in actions(made)] == [DeletePod]

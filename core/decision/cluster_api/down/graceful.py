@@ -22,6 +22,7 @@ from fivespot.core.decision.node.deadlines import drain_ignores_deadlines, force
 from fivespot.core.decision.node.drain import drain_of, is_awaited_by_drain
 from fivespot.core.decision.node.drain_step import (
     DrainState,
+    drain_result,
     drain_step,
     emptied_after_timeout,
     evict,
@@ -29,7 +30,7 @@ from fivespot.core.decision.node.drain_step import (
 )
 from fivespot.core.decision.node.labels import withdraw_hours
 from fivespot.core.decision.node.leaving import leaving, wait_to_begin_removal
-from fivespot.core.decision.node.messages import HELD_AFTER_TIMEOUT, NODE_EMPTY, drain_timed_out
+from fivespot.core.decision.node.messages import HELD_AFTER_TIMEOUT, drain_timed_out
 from fivespot.core.decision.observation import CapiMachineView
 from fivespot.core.decision.plan import Plan, best_effort, groups_of, read_live_first
 from fivespot.core.deprecated.removal import WAITING_FOR_AGENT, agent_wait_ends
@@ -165,8 +166,8 @@ def _drain(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView) -> P
     timed_out = reasons.NODE_DRAIN_TIMED_OUT
     if step.state is DrainState.EMPTY:
         if has_timed_out(context, shutdown) and (undrained := emptied_after_timeout(context, step)):
-            return delete_machine(context, undrained, capi, NODE_EMPTY, timed_out)
-        return delete_machine(context, step.shutdown, capi, NODE_EMPTY, reasons.NODE_DRAINED)
+            return delete_machine(context, undrained, capi, drain_result(context), timed_out)
+        return delete_machine(context, step.shutdown, capi, drain_result(context), reasons.NODE_DRAINED)
     if step.state is DrainState.TIMED_OUT:
         why = drain_timed_out(step.left)
         return _delete_undrained(context, step.shutdown, capi, why, timed_out, PodEndCause.DRAIN_TIMEOUT)
