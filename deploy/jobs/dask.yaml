@@ -76,7 +76,7 @@ spec:
       securityContext: {runAsUser: 65534, fsGroup: 65534, runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
       containers:
       - name: main
-        image: daskdev/dask:2026.11.0
+        image: docker.io/daskdev/dask:2026.11.0
         args: [python, /etc/dask/main.py]
         env:
         - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
@@ -117,7 +117,7 @@ spec:
       securityContext: {runAsUser: 65534, runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
       containers:
       - name: main
-        image: daskdev/dask:2026.11.0
+        image: docker.io/daskdev/dask:2026.11.0
         args:
         - dask
         - worker

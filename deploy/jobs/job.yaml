@@ -27,7 +27,7 @@ spec:
         node.5spot.finos.org/lent: "true"
       containers:
       - name: main
-        image: busybox:1.37
+        image: docker.io/library/busybox:1.37
         command:
         - sh
         - -ec

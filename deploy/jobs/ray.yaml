@@ -78,7 +78,7 @@ spec:
       securityContext: {runAsUser: 1000, fsGroup: 100, runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
       containers:
       - name: main
-        image: rayproject/ray:2.61.0
+        image: docker.io/rayproject/ray:2.61.0
         args:
         - sh
         - -ec
@@ -128,7 +128,7 @@ spec:
       securityContext: {runAsUser: 1000, runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
       containers:
       - name: main
-        image: rayproject/ray:2.61.0
+        image: docker.io/rayproject/ray:2.61.0
         args: [ray, start, --block, "--address=ray:6379", --node-ip-address=$(POD_IP), --num-cpus=1, --disable-usage-stats]
         env:
         - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}

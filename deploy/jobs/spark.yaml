@@ -61,7 +61,7 @@ data:
     spark.network.crypto.enabled=true
     spark.ui.enabled=false
     spark.log.level=WARN
-    spark.kubernetes.container.image=apache/spark:4.3.0-python3
+    spark.kubernetes.container.image=docker.io/apache/spark:4.3.0-python3
     spark.kubernetes.executor.podTemplateFile=/app/executor.yaml
     # With these, the driver needs rights only for pods.
     spark.kubernetes.executor.disableConfigMap=true
@@ -123,7 +123,7 @@ spec:
       securityContext: {runAsUser: 185, fsGroup: 185, runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
       containers:
       - name: main
-        image: apache/spark:4.3.0-python3
+        image: docker.io/apache/spark:4.3.0-python3
         args:
         - /opt/spark/bin/spark-submit
         - --master=k8s://https://$(KUBERNETES_SERVICE_HOST):$(KUBERNETES_SERVICE_PORT)

@@ -51,3 +51,11 @@ def test_example_has_no_outer_port_and_no_secret(engine):
 def test_only_the_driver_of_spark_has_credentials(engine):
     has_token = [it.get("automountServiceAccountToken", True) for it in program_and_worker(engine)]
     assert has_token == [engine == "spark", False]
+
+
+def test_each_image_of_an_example_names_its_registry():
+    """CRI-O can refuse a short name."""
+    text = "".join(it.read_text() for files in ("deploy/jobs/*.yaml", "docs/*.md") for it in ROOT.glob(files))
+    images = re.findall(r'(?m)(?:^ +image: |, image: "|[-.]image=)([^\s"]+)', text)
+    assert images
+    assert [it for it in images if not re.match(r"[^/]+\.[^/]+/", it)] == []

@@ -42,7 +42,7 @@ def gnome_office(
         KubeadmHost(kubeadm_programs.desk, *programs, name=NAME, number=7, prepare=gnome.prepare) as desk,
     ):
         plane = KubeadmCluster(server, desk, [control_plane_programs, node_programs.kubernetes], tmp_path)
-        desk.load_image(f"docker.io/library/{_CONTAINER['image']}")
+        desk.load_image(_CONTAINER["image"])
         add_owner(desk)
         desktop = gnome.Gnome(desk)
         with open_office(plane, desktop, None, control_plane_programs, tmp_path, plane.inside) as office:

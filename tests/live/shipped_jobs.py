@@ -13,7 +13,7 @@ from tests.docs import sections
 from tests.support.node import images
 
 FOLDER = ROOT / "deploy" / "jobs"
-IMAGE = "busybox:1.37"
+IMAGE = "docker.io/library/busybox:1.37"
 SHIPPED_STEPS = 100
 PODS_AT_ONCE = min(4, os.cpu_count() or 1)
 """How many pods of the unchanged Job run on one real node: each takes a core."""
