@@ -70,7 +70,10 @@ class ClusterApi(Worker):
         namespace = meta["namespace"]
         name = meta["name"]
         is_deleted = bool(meta.get("deletionTimestamp"))
-        if FINALIZER not in meta.get("finalizers", []):
+        is_adopted = (meta["uid"], False) in self._deadlines
+        if not is_deleted and not is_adopted:
+            # The Machine comes first. If it vanished, nothing would remove the finalizers of its dependents.
+            await self._add_finalizer(meta)
             await self._adopt_dependents(body)
         seconds_left = self._seconds_left(meta["uid"], is_deleted=is_deleted)
         if seconds_left > 0:
@@ -89,6 +92,12 @@ class ClusterApi(Worker):
         delay = self._remove if is_deleted else self._provision
         deadline = self._deadlines.setdefault((uid, is_deleted), now + delay)
         return deadline - now
+
+    async def _add_finalizer(self, meta: Object) -> None:
+        finalizers = meta.get("finalizers", [])
+        if FINALIZER not in finalizers:
+            patch = {"finalizers": [*finalizers, FINALIZER], "resourceVersion": meta["resourceVersion"]}
+            await self._gateway.merge_patch(MACHINES, meta["namespace"], meta["name"], {"metadata": patch})
 
     async def _adopt_dependents(self, machine: Object) -> None:
         meta = machine["metadata"]
@@ -112,9 +121,6 @@ class ClusterApi(Worker):
                 "finalizers": [FINALIZER],
             }
             await self._gateway.merge_patch(resource, namespace, dependent, {"metadata": patch})
-        # Add the Machine's finalizer last, because `reconcile` takes it as proof of a complete adoption.
-        finalizers = {"metadata": {"finalizers": [*meta.get("finalizers", []), FINALIZER]}}
-        await self._gateway.merge_patch(MACHINES, namespace, name, finalizers)
 
     async def _dependents(self, machine: Object) -> list[tuple[Resource, str]]:
         """Return kind and name of the infrastructure and bootstrap objects, in order of deletion."""
