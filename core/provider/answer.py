@@ -3,7 +3,7 @@
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Mapping
 from datetime import datetime
-from typing import Any, Protocol, TypeAlias
+from typing import TYPE_CHECKING, Any, Protocol, TypeAlias
 
 import attrs
 
@@ -13,6 +13,9 @@ from fivespot.core.decision.knowledge import Known
 from fivespot.core.decision.observation import ProviderView
 from fivespot.core.decision.want.overdue_members import NONE_OVERDUE, OverdueMembers
 from fivespot.core.provider.query import Query, QueryHistory
+
+if TYPE_CHECKING:
+    from fivespot.core.provider.member import Member
 
 
 @attrs.frozen(kw_only=True)
@@ -82,12 +85,22 @@ class Shared:
         nestings: the Nesting of each provider, by its label.
         predictions: the cached predictions, by the provider's label, the instant, and the options of the
             Forecast.
-        now: the present time of the forecasts that have filled `predictions`.
+        by_leaves: the answer that the leaves give for each composite, by its label. Empty it when the status
+            of a leaf changes.
+        now: the present time for which `predictions` and `by_leaves` were computed.
     """
 
     nestings: dict[str, Nesting] = attrs.field(factory=dict)
     predictions: dict[tuple[str, datetime, bool, bool, bool], Prediction] = attrs.field(factory=dict)
+    by_leaves: "dict[str, Member]" = attrs.field(factory=dict)
     now: datetime | None = None
+
+    def move_to(self, now: datetime) -> None:
+        """Drop what was computed for another present time."""
+        if self.now != now:
+            self.now = now
+            self.predictions = {}
+            self.by_leaves = {}
 
 
 @attrs.frozen

@@ -2,6 +2,9 @@
 
 An unreadable answer is unknown, and so is the result, unless other members decide it. `firstOf` skips only
 members that abstain on purpose: while a person edits an override, the calendar after it must wait.
+
+Nested composites publish one after the other, so their statuses may show one leaf both before and after a
+change. A composite therefore computes the composites below it from their leaves.
 """
 
 from collections.abc import Mapping, Sequence
@@ -12,11 +15,12 @@ import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.api.codec import decode_valid
+from fivespot.core.api.common import in_brief
 from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.api.providers import CompositeSpec
 from fivespot.core.decision.want import messages
 from fivespot.core.decision.want.overdue_members import OverdueMembers
-from fivespot.core.decision.want.verdict import TRANSITION_OVERDUE_AFTER
+from fivespot.core.decision.want.verdict import TRANSITION_OVERDUE_AFTER, Verdict
 from fivespot.core.provider.answer import Inputs, LogicAnswer, Members, Outlook, Prediction
 from fivespot.core.provider.forecast import Forecast
 from fivespot.core.provider.member import Member, read_member
@@ -68,12 +72,12 @@ class Composite:
     query: None = None
 
     def answer(self, now: datetime, inputs: Inputs) -> LogicAnswer:
-        """Combine the members' published answers, and predict the next change."""
+        """Combine the members' answers, and predict the next change."""
         members = inputs.members
-        member_answers = [read_member(reference, members, now) for reference in self.references]
         refusal = answer_if_badly_nested(self.references, members)
         if refusal is not None:
             return refusal
+        member_answers = [_answer_of(reference, members, now) for reference in self.references]
         outcome = self._combine(member_answers)
         # A dead provider causes no event, so wake when a member becomes overdue, and when that is reported.
         wake_times = [member.overdue_at for member in member_answers]
@@ -83,6 +87,32 @@ class Composite:
             answer,
             overdue_members=self._overdue_members(member_answers, outcome, now),
             wake_at=min((at for at in (answer.wake_at, *wake_times) if at and at > now), default=None),
+        )
+
+    def as_member(self, name: str, members: Members, now: datetime) -> Member:
+        """Return the answer that the leaves give for this composite, whatever it has published so far."""
+        below = [_by_leaves(reference, members, now) for reference in self.references]
+        outcome = self._combine(below)
+        overdue = self._overdue_members(below, outcome, now)
+        is_unconfirmed = overdue.unconfirmed_since is not None
+        grace_ends_at = None
+        if outcome.active is None:
+            unresolved = self._unresolved_answer(outcome)
+            text = messages.provider_not_ready(name, in_brief(f"{unresolved.reason} {unresolved.message}"))
+            verdict = Verdict(active=None, reason=reasons.PROVIDER_NOT_READY, message=text)
+            grace_ends_at = unresolved.wake_at
+        else:
+            text = messages.answer(name, outcome.active)
+            verdict = Verdict(active=outcome.active, reason=reasons.RESOLVED, message=text)
+        return Member(
+            name=name,
+            verdict=verdict,
+            abstains=outcome.abstains,
+            grace_ends_at=grace_ends_at,
+            overdue_at=min((member.overdue_at for member in below if member.overdue_at), default=None),
+            overdue=overdue.due_at,
+            is_unconfirmed=is_unconfirmed,
+            has_other_fault=overdue.has_other_fault if is_unconfirmed else not verdict.resolved,
         )
 
     def _overdue_members(
@@ -156,6 +186,29 @@ class Composite:
             wake_at=min(running_grace_ends) if all_in_grace else None,
             settled=not all_in_grace,
         )
+
+
+def _answer_of(reference: ScheduleReference, members: Members, now: datetime) -> Member:
+    """Return a direct member's answer. A composite that owes a status gets the grace of any other member."""
+    published = read_member(reference, members, now)
+    is_composite = isinstance(members.logic_of(reference), Composite)
+    if not is_composite or published.verdict.reason == reasons.PROVIDER_STALE:
+        return published
+    computed = _by_leaves(reference, members, now)
+    overdue_at = min(filter(None, (published.overdue_at, computed.overdue_at)), default=None)
+    return attrs.evolve(computed, overdue_at=overdue_at)
+
+
+def _by_leaves(reference: ScheduleReference, members: Members, now: datetime) -> Member:
+    """The caller has ruled out a cycle."""
+    logic = members.logic_of(reference)
+    if not isinstance(logic, Composite):
+        return read_member(reference, members, now)
+    cache = members.shared_cache
+    cache.move_to(now)
+    if reference.label not in cache.by_leaves:
+        cache.by_leaves[reference.label] = logic.as_member(reference.label, members, now)
+    return cache.by_leaves[reference.label]
 
 
 def _why_unknown(member: Member) -> str:

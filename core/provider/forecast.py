@@ -45,11 +45,7 @@ class Forecast:
     trusts_overdue: bool = False
 
     def __attrs_post_init__(self) -> None:
-        """Empty the namespace's cache of predictions if forecasts for another present time have filled it."""
-        shared = self.members.shared_cache
-        if shared.now != self.now:
-            shared.now = self.now
-            shared.predictions = {}
+        self.members.shared_cache.move_to(self.now)
 
     def find_change_time(self, logic: Logic, active: bool) -> datetime | None:  # noqa: FBT001 - a value, not a flag
         """Return when the present answer `active` changes; with `searches_past`, when it last changed.

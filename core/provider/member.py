@@ -24,7 +24,6 @@ from fivespot.core.decision.want.verdict import (
     verdict_of,
 )
 from fivespot.core.provider.answer import Members
-from fivespot.core.provider.forecast import Forecast
 from fivespot.core.provider.nesting import nesting_of
 from fivespot.core.provider.publish import stored_status
 from fivespot.core.times.instant import add_clamped, format_instant
@@ -73,8 +72,7 @@ def read_member(reference: ScheduleReference, members: Members, now: datetime) -
         name=reference.label,
         verdict=verdict,
         overdue=below.due_at,
-        is_unconfirmed=is_unconfirmed
-        or (bool(below.due_at) and _needs_overdue_answer(reference, members, now)),
+        is_unconfirmed=is_unconfirmed,
         has_other_fault=below.has_other_fault if is_unconfirmed else not verdict.resolved,
     )
     view = value_of(provider)
@@ -118,25 +116,15 @@ def _with_announced_change(
         text = messages.provider_overdue(reference.label, member.verdict.message)
         return _without_answer(member, text) if announces_exact_ends(reference) else member
     member = attrs.evolve(member, overdue_at=overdue_at)
-    if now < due_at or member.active is None:
+    if now < due_at or (member.active is None and not member.abstains):
         return member
     # One member may close just as another opens. Mixing an old answer with a new one would flip the
     # composite briefly.
     text = f"{member.name} is about to publish its transition of {format_instant(due_at)}"
-    return _without_answer(attrs.evolve(member, grace_ends_at=overdue_at), text)
+    return _without_answer(attrs.evolve(member, grace_ends_at=overdue_at, abstains=False), text)
 
 
 def _without_answer(member: Member, why: str) -> Member:
     if member.active is None:
         return member
     return attrs.evolve(member, verdict=Verdict(active=None, reason=reasons.PROVIDER_STALE, message=why))
-
-
-def _needs_overdue_answer(reference: ScheduleReference, members: Members, now: datetime) -> bool:
-    """Whether the specs below a composite show that its answer is unconfirmed, before it publishes that.
-
-    It announces only changes of `active`, so nothing makes the composite above wait for the condition.
-    """
-    confirmed = Forecast(members, now).predict(reference, now)
-    with_old_answers = Forecast(members, now, trusts_overdue=True).predict(reference, now)
-    return confirmed.active is None and with_old_answers.active is not None

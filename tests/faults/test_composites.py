@@ -182,3 +182,24 @@ def test_composite_does_not_flip_between_adjacent_windows() -> None:
             assert set(answers["both"]) <= {False}
 
     run_virtually(story)
+
+
+def test_restart_with_a_slow_list_rewrites_no_composite() -> None:
+    """The outer composite has no member of the slow kind, but needs a leaf of it."""
+
+    async def story(clock: VirtualClock) -> None:
+        async with fake_api(now=clock.now) as server:
+            install(server)
+            fleet = Fleet(server)
+            fleet.manual("freeze", active=False)
+            fleet.composite("inner", "not", ("ManualSpotSchedule", "freeze"))
+            fleet.composite("outer", "allOf", ("CompositeSpotSchedule", "inner"))
+            async with working(server, clock):
+                await fleet.until(COMPOSITES, "outer", True, "MembersActive")
+            before = server.world.store.get(COMPOSITES, (NAMESPACE, "outer"))
+            server.faults.add(Hold(asyncio.Event()), times=None, verb="list", resource=MANUALS)
+            async with working(server, clock):
+                await asyncio.sleep(3)
+                assert server.world.store.get(COMPOSITES, (NAMESPACE, "outer")) == before
+
+    run_virtually(story)

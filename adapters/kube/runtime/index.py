@@ -33,6 +33,10 @@ class ReverseIndex(Generic[K, T]):
         else:
             self._things_by_key.pop(key, None)
 
+    def things_of(self, key: K) -> tuple[T, ...]:
+        """Return the things that a key refers to."""
+        return self._things_by_key.get(key, ())
+
     def keys_referring_to(self, thing: T) -> tuple[K, ...]:
         """Return the keys that refer to a thing."""
         return tuple(self._keys_by_thing.get(thing, ()))

@@ -194,6 +194,7 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
             _, current = heapq.heappop(heap)
             if self.advance_one(current, now):
                 changed.append(current)
+            if changed:  # a composite reads the leaves at any depth
                 # Skip a composite that has never been updated. Its first update comes after all its members.
                 dependents = self._updated_once.intersection(self._composites_above.get(current, ()))
                 for composite in dependents - queued:
@@ -209,7 +210,11 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
         if provider.disturbed or provider.announced_at is not None:
             # The lookups cache predictions, which a script or an announced change makes stale.
             self._members[namespace] = self._member_lookups(namespace)
-        return provider.advance(now, self._members[namespace])
+        members = self._members[namespace]
+        has_changed = provider.advance(now, members)
+        if has_changed and not provider.references:
+            members.shared_cache.by_leaves.clear()
+        return has_changed
 
     def answer_since(self, key: ProviderKey, now: datetime) -> datetime | None:
         """Return when the provider's answer last changed before `now`; None if that is unknown."""

@@ -2,72 +2,21 @@
 
 import random
 from collections.abc import Iterator
-from datetime import UTC, datetime, timedelta
-from typing import Any, NamedTuple
+from datetime import UTC, datetime
+from typing import NamedTuple
 
 import attrs
 import pytest
 
-from fivespot.core.api.codec import encode
 from fivespot.core.api.providers import ProviderStatus
-from fivespot.core.decision.knowledge import Known, Present
-from fivespot.core.decision.observation import ProviderView
-from fivespot.core.decision.want.verdict import Verdict, verdict_of
-from fivespot.core.provider.answer import Logic
-from fivespot.core.provider.composite import read_composite
-from fivespot.core.provider.publish import Publication, compute_publication
+from fivespot.core.decision.knowledge import Present
 from fivespot.core.provider.timed import read_time_based
 from fivespot.core.times.instant import format_instant
-from tests.core.provider.neighbours import COMPOSITE, MANUAL, Neighbours, abstains, ref, says, spec_ref
+from tests.core.provider.namespace import ABSTAINS, HOUR, LOCK, NOW, SECOND, Namespace, Value, combine
+from tests.core.provider.neighbours import MANUAL, abstains, says
 from tests.support.sizes import seeds
 
-NOW = datetime(2026, 3, 2, 12, tzinfo=UTC)
-HOUR, SECOND = timedelta(hours=1), timedelta(seconds=1)
-LOCK = "LockSpotSchedule"
-
-
-@attrs.define
-class Namespace:
-    """Providers that publish at `now`, members first."""
-
-    now: datetime = NOW
-    known: dict[str, Known[ProviderView]] = attrs.field(factory=dict)
-    specs: dict[str, Logic] = attrs.field(factory=dict)
-    kinds: dict[str, str] = attrs.field(factory=dict)
-    statuses: dict[str, ProviderStatus] = attrs.field(factory=dict)
-
-    def leaf(
-        self, name: str, active: bool, due: datetime | None = None, kind: str = LOCK, **status: Any
-    ) -> None:
-        self.kinds[name] = kind
-        self.known[name] = says(
-            active, **status, **({"nextTransitionTime": format_instant(due)} if due else {})
-        )
-
-    def composite(self, name: str, operator: str, *members: str) -> Publication:
-        self.kinds[name] = COMPOSITE
-        self.specs[name] = read_composite({operator: [spec_ref(each, self.kinds[each]) for each in members]})
-        return self.publish(name)
-
-    def publish(self, name: str) -> Publication:
-        stored = self.statuses.get(name, ProviderStatus())
-        made = compute_publication(self.specs[name], Neighbours(self.known, self.specs), 1, stored, self.now)
-        self.statuses[name] = made.status
-        self.known[name] = Present(ProviderView(generation=1, status=encode(made.status)))
-        return made
-
-    def verdict(self, name: str) -> Verdict:
-        return verdict_of(self.known[name], ref(name, COMPOSITE))
-
-    def begins_loans(self, name: str) -> bool:
-        verdict = self.verdict(name)
-        return verdict.active is True and verdict.overdue_members.unconfirmed_since is None
-
-
 # The rules, stated without the product
-
-Value = bool | str | None
-ABSTAINS = "abstains"
 
 
 class Node(NamedTuple):
@@ -77,14 +26,6 @@ class Node(NamedTuple):
     released: Value
     confirmed: Value
     overdue: frozenset[str] = frozenset()
-
-
-def combine(operator: str, values: list[Value]) -> Value:
-    if operator == "firstOf":
-        return next((each for each in values if each != ABSTAINS), ABSTAINS)
-    levels = [{False: 0, True: 2}.get(each, 1) for each in values]
-    level = {"allOf": min(levels), "anyOf": max(levels), "not": 2 - levels[0]}[operator]
-    return (False, None, True)[level]
 
 
 def random_leaf(rng: random.Random, here: Namespace, name: str) -> Node:
@@ -224,3 +165,19 @@ def test_edit_of_an_overdue_member_does_not_hide_it() -> None:
     here.known["freeze"] = Present(view)
     here.composite("lend", "allOf", "freeze")
     assert here.verdict("lend").overdue_members.unconfirmed_since == NOW
+
+
+def test_overdue_abstainer_begins_no_loan() -> None:
+    here = Namespace()
+    here.leaf("override", False, NOW - HOUR, ready="False", reason="Expired")
+    here.leaf("night", True)
+    assert here.composite("lend", "firstOf", "override", "night").answer is True
+    assert not here.begins_loans("lend")
+
+
+def test_composite_waits_for_an_abstainer_that_is_due() -> None:
+    here = Namespace()
+    here.leaf("override", False, NOW, ready="False", reason="Expired")
+    here.leaf("night", True)
+    made = here.composite("lend", "firstOf", "override", "night")
+    assert (made.status, made.wake_at) == (ProviderStatus(), NOW + 30 * SECOND)

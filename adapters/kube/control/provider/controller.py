@@ -252,9 +252,10 @@ class ProviderController:
     async def _publish(self, resource: Resource, key: str) -> Result:
         """Reconcile one provider: write its status if that has changed, and return when to run again."""
         known = self._known[key]
+        # A successful list of the members requeues this provider, but a failed list does not. So poll.
+        waiting = Result(Progress.WAITING, requeue_times=(self._clock.monotonic() + _MEMBER_CHECK_INTERVAL,))
         if self._members.pending(key):
-            # A successful list of the members requeues this provider, but a failed list does not. So poll.
-            return Result(Progress.WAITING, requeue_times=(self._clock.monotonic() + _MEMBER_CHECK_INTERVAL,))
+            return waiting
         self._report_lost_write_if_applied(key, known)
         publication = compute_publication(
             known.logic,
@@ -265,6 +266,8 @@ class ProviderController:
             query_history=self._queries.history(key),
             clock_trusted_from=self._trusted_from,
         )
+        if not is_transition(known.status, publication.status) and self._members.pending_below(key):
+            return waiting  # a leaf that is not listed yet is no fault
         done = Result(requeue_times=() if publication.wake_at is None else (publication.wake_at,))
         if publication.status == known.status:
             return done

@@ -134,7 +134,11 @@ class MemberWatches:
 
     def _state_changed(self, _stream: WatchSpec[Any], users: Iterable[str]) -> None:
         self._shared.clear()
-        self._on_news(users)
+        for key in users:
+            namespace, _, name = key.partition("/")
+            self._on_news(
+                [key, *self._containing_composites((self._own, namespace, name), MAX_NESTING_DEPTH)]
+            )
 
     def _containing_composites(self, place: _Place, levels: int) -> list[str]:
         """Return the keys of the composites that contain a provider, the lowest of `levels` levels first."""
@@ -153,6 +157,17 @@ class MemberWatches:
     def pending(self, key: str) -> bool:
         """Return whether a kind of member that this composite needs has not been listed yet."""
         return self._watches.pending_for(key)
+
+    def pending_below(self, key: str) -> bool:
+        """Return whether a composite that this one contains, at any level, is `pending`."""
+        namespace = key.partition("/")[0]
+        keys = {key}
+        for _ in range(MAX_NESTING_DEPTH):
+            places = (place for each in keys for place in self._users.things_of(each))
+            keys = {f"{namespace}/{name}" for stream, _, name in places if stream == self._own}
+            if any(map(self.pending, keys)):
+                return True
+        return False
 
     def members_in(self, namespace: str) -> Members:
         """Return the lookups for the members in this namespace. They share one cache of forecasts."""
