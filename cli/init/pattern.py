@@ -19,6 +19,7 @@ from fivespot.cli.init.rules.pattern import (
     without_state,
 )
 from fivespot.cli.init.rules.stock_schedule import StockSchedule
+from fivespot.core.agent.config.mistakes import title_note
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.errors import short_repr_for_message
 from fivespot.core.library.fleet import Fleet
@@ -150,6 +151,11 @@ def with_programs(options: InitOptions) -> InitOptions:
             f"{short_repr_for_message(mistake.value)}: {mistake.text}", param_hint="'--program'"
         )
     notes = list(options.notes)
+    notes += [
+        warning(f"--program {short_repr_for_message(program)}: {text}")
+        for program in options.programs
+        if (text := title_note(program))
+    ]
     if replaced := [program for program in pattern_programs if program not in options.programs]:
         notes.append(warning(f"--program replaces these programs of --like: {', '.join(replaced)}"))
     return attrs.evolve(options, pattern=attrs.evolve(options.pattern, machine=machine), notes=notes)

@@ -31,11 +31,25 @@ _LONG_DASH: Final = re.compile(r"[\u2010\u2011]|(?<!\S)[\u2013\u2014\u2212](?=\w
 _CURLY_QUOTE: Final = re.compile(r"(?<!\w)[\u2018-\u201f`]|[\u2018-\u201f`](?!\w)")
 _VARIABLE: Final = re.compile(r"(?:^|(?<=\s))(?:~\w*(?=/)|\$\w+|\$\{\w+\})")
 _QUOTE: Final = re.compile(r"""(?<!\w)["']|["'](?!\w)|\\(?=[ .])""")
+_DOUBLE_QUOTE: Final = re.compile(r"""(?<!\w)"|"(?!\w)|\\(?=[ .])""")
+_QUOTED: Final = re.compile(r"^'|(?<!\w)'(?![Nn]').*'(?!\w)")
+_ENDING: Final = r"\.(?i:exe|x86|x86_64|x64|appimage|jar|sh)\b"
+_FILE_TITLE: Final = re.compile(
+    rf"""(?<![^/\\:])(?=[^\W_a-z]|and\ )  # at the start of a file's name, which is no command in lower case
+    (?:(?!{_ENDING}|\s[#]|\s--?\w)[^][/\\:*?"<>|;=$\t\n] | \[[^]*?-]{{3,}}\])+  # no second file, no pattern
+    {_ENDING}$""",
+    re.VERBOSE,
+)
+"""A file that is named after a title. That may have an "and", a comma, an apostrophe or brackets."""
+_PLAIN_FILE: Final = "plainfilename"
+_MAY_HAVE_TITLE: Final = re.compile(rf"(?!.*[*|;\t\n])(?=.*\s).*(?:[A-Z][a-z]|{_ENDING})")
+_IF_ONE_NAME: Final = f"If that is exactly the program's name or path, put {ARGV_PREFIX} directly before it"
 
 
 class _Typo(NamedTuple):
     why: str
     corrections: list[str]
+    fits_title: bool = True
 
 
 @functools.lru_cache(maxsize=256)
@@ -64,10 +78,20 @@ def _warning_for(entry: str, pattern: Pattern, exceptions: list[Pattern]) -> str
     typo = None if ARGV_PREFIX in entry else _first_typo(pattern)
     if typo is not None:
         better = " and ".join(map(quoted, _suggested_entries(pattern))) or "the name of each program"
-        return f"{typo.why}; write {better}"
+        advice = f"{typo.why}; write {better}"
+        may_be_right = typo.fits_title and _MAY_HAVE_TITLE.match(pattern.text)
+        return f"{advice}. {_IF_ONE_NAME}" if may_be_right else advice
     if not pattern.is_exception and any(_cancels(exception, pattern) for exception in exceptions):
         return "an exception has the same text, so this entry never counts; remove the exception"
     return ""
+
+
+def title_note(entry: str) -> str:
+    """Return a note if an entry passes only as a file's title, as `Java, Excel.exe` does; else empty."""
+    pattern = read_entry(entry)
+    if ARGV_PREFIX in entry or _first_typo(pattern) or not _typo_in(pattern):
+        return ""
+    return "this is read as the name of one file, letter for letter; several programs need an entry each"
 
 
 def config_mistakes(config: AgentConfig) -> list[str]:
@@ -75,12 +99,11 @@ def config_mistakes(config: AgentConfig) -> list[str]:
 
     Return an empty list if the configuration makes the agent watch for nothing.
     """
+    if not config.has_program_or_trigger:
+        return []
     entries = (*config.match_commands, *(pattern.entry for pattern in config.programs))
-    return (
-        [f"{entries[index]!r}: {text}" for index, text in mistakes(entries)]
-        if config.has_program_or_trigger
-        else []
-    )
+    doubts = (*mistakes(entries), *enumerate(map(title_note, entries)))
+    return [f"{entries[index]!r}: {text}" for index, text in doubts if text]
 
 
 def may_be_list(entry: str) -> bool:
@@ -157,6 +180,17 @@ def _suggested_entries(pattern: Pattern) -> list[str]:
 
 
 def _first_typo(pattern: Pattern) -> _Typo | None:
+    """Return the first typo outside a file's title."""
+    title = _FILE_TITLE.search(pattern.text)
+    if title is None or any(unicodedata.category(letter) == "Cf" for letter in title[0]):
+        return _typo_in(pattern)
+    typo = _typo_in(read_entry(pattern.qualifiers + pattern.text[: title.start()] + _PLAIN_FILE))
+    if typo is None:
+        return None
+    return typo._replace(corrections=[text.replace(_PLAIN_FILE, title[0]) for text in typo.corrections])
+
+
+def _typo_in(pattern: Pattern) -> _Typo | None:
     text = pattern.text
     if _REMARK.search(text) and not _OPTION.search(text):
         return _Typo("the comment is a part of this entry", [_REMARK.split(text)[0]])
@@ -171,17 +205,26 @@ def _first_typo(pattern: Pattern) -> _Typo | None:
     if prefix_typo is not None:
         return prefix_typo
     if _VARIABLE.search(text):
-        return _Typo("the node agent does not expand ~ or variables", [_VARIABLE.split(text)[-1]])
+        rest = _VARIABLE.split(text)[-1]
+        # After `exact:`, a leading slash stands for the root folder.
+        corrections = [rest.lstrip("/") if pattern.exact else rest]
+        return _Typo("the node agent does not expand ~ or variables", corrections, fits_title=False)
     if _WILDCARD.search(text):
         longest_literal = max(_WILDCARD.split(text), key=len).rstrip("-_.")
         # Without its wildcard, `[Jj]ava` or `*.exe` is only the end of a name, which matches no program.
         corrections = [] if _END_OF_NAME.search(text) else [longest_literal]
         return _Typo("the node agent knows no wildcards or regular expressions", corrections)
-    unquoted = " ".join(_QUOTE.sub("", text).split())
+    quotes = _DOUBLE_QUOTE if _has_only_apostrophes(text) else _QUOTE
+    unquoted = " ".join(quotes.sub("", text).split())
     if unquoted != text:
         why = "a command line has no quotes or escapes, and one blank between its arguments"
         return _Typo(why, [unquoted])
     return None
+
+
+def _has_only_apostrophes(text: str) -> bool:
+    """Whether a text is a title such as `Rockin' Racers` or `Rock 'n' Roll`, in which nothing is quoted."""
+    return bool(_MAY_HAVE_TITLE.match(text)) and not _QUOTED.search(text)
 
 
 def _unknown_prefix(pattern: Pattern) -> _Typo | None:
@@ -197,4 +240,4 @@ def _unknown_prefix(pattern: Pattern) -> _Typo | None:
     if not known_prefix and pattern.in_command_line:
         return None  # no mistake: a server may set its command line to a title such as `postgres: writer`
     why = f"{prefix} is none of the prefixes {' '.join(_PREFIXES)}"
-    return _Typo(why, [known_prefix + pattern.text.removeprefix(prefix)])
+    return _Typo(why, [known_prefix + pattern.text.removeprefix(prefix)], fits_title=False)

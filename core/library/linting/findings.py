@@ -8,7 +8,7 @@ from typing import Any, Final
 
 import attrs
 
-from fivespot.core.agent.config.mistakes import mistakes
+from fivespot.core.agent.config.mistakes import mistakes, title_note
 from fivespot.core.api.kinds import COMPOSITE, MANUAL, PROMETHEUS, SCHEDULE_KINDS, SCHEDULED_MACHINE
 from fivespot.core.api.providers import OnEmpty
 from fivespot.core.decision.want.messages import FAIL_SAFE
@@ -216,7 +216,7 @@ def _lint_programs(fleet: Fleet) -> Iterator[Finding]:
                 field = f"spec.killIfCommands[{index}]"
                 yield _finding(machine, field, entries[index], text)
             for index, entry in enumerate(entries):
-                if text := service_advice(entry):
+                if text := service_advice(entry) or title_note(entry):
                     yield _finding(machine, f"spec.killIfCommands[{index}]", entry, text, Level.NOTE)
 
 

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 from fivespot.core.agent.config.mistakes import mistakes
 from fivespot.core.library.fleet import Fleet
-from fivespot.core.library.linting import Finding, lint
+from fivespot.core.library.linting import Finding, Level, lint
 from fivespot.core.names import CALENDAR_DAYS
 from fivespot.core.times import zones
 from tests.support import builders
@@ -93,6 +93,12 @@ def test_doubtful_program_gets_entries_that_work(subtests: pytest.Subtests) -> N
         ".*matlab.*": ["matlab"],
         "/opt/idea-*/bin": ["/opt/idea"],
         "~/bin/pricer": ["/bin/pricer"],
+        "exact:~/bin/pricer": ["exact:bin/pricer"],
+        "~/Games/Salt and Sea.exe": ["/Games/Salt and Sea.exe"],
+        "java, Excel.exe": ["java", "Excel.exe"],
+        "Word.exe and Excel.exe": ["Word.exe", "Excel.exe"],
+        "Racer*.exe": ["Racer"],
+        "Blender 'My Scene'": ["Blender My Scene"],
         '"blender  -b"': ["blender -b"],
         "Exact:code": ["exact:code"],
         "ignorecase:matlab": ["nocase:matlab"],
@@ -113,6 +119,29 @@ def test_unusual_programs_are_no_mistake() -> None:
         mistakes(("g++", "train --gpus=0,1", "argv:a*b", "C:\\bin\\sap.exe", "Main$Inner", "java -cp a:b"))
         == ()
     )
+
+
+def test_title_of_a_file_gets_only_a_note(subtests: pytest.Subtests) -> None:
+    titles = (
+        "Salt and Sea.exe",
+        "exact:Run, Robot!.x86_64",
+        "/games/Racer [beta].exe",
+        "Moon  Farm - 64.exe",
+    )
+    for entry in titles:
+        with subtests.test(entry):
+            (found,) = findings(scheduled_machine(killIfCommands=[entry]), NIGHTS)
+            assert (found.level, "one file" in found.text) == (Level.NOTE, True)
+
+
+def test_apostrophe_in_a_title_is_no_quote() -> None:
+    assert mistakes(("Rockin' Racers.exe", "Rockin' Racers", "Rock 'n' Race", "/games/Class of '99/")) == ()
+
+
+def test_refused_title_is_told_how_to_pass() -> None:
+    ((_, text),) = mistakes(("Salt and Sea",))
+    assert "put argv: directly before it" in text
+    assert mistakes(("argv:Salt and Sea",)) == ()
 
 
 def test_paths_and_arguments_are_no_list() -> None:
