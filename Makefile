@@ -75,7 +75,7 @@ $(PARTS:%=test-release-%): test-release-%: ## one part, unless it has passed on 
 	  FIVESPOT_REQUIRE_LIVE=1 $(MAKE) --no-print-directory run-$* && mkdir -p build/passed && echo $$commit >$$passed; fi
 
 $(HEAVY:%=run-%): export GOGC ?= 400
-$(HEAVY:%=run-%): run-%: crds programs /usr/bin/prometheus-alertmanager /usr/bin/qemu-system-x86_64 /usr/bin/tini /etc/java-17-openjdk
+$(HEAVY:%=run-%): run-%: crds programs /usr/bin/prometheus-alertmanager /usr/bin/qemu-system-x86_64 /usr/bin/tini /etc/java-17-openjdk /usr/bin/wine
 	FIVESPOT_SIZE=long $(LIVE) -n $(LIVE_WORKERS) --timeout 3600 -m "release or long" -k "$(cases.$*)" $(part.$*) \
 	  $(addprefix --ignore=,$(foreach other,$(filter-out $*,$(HEAVY)),$(part.$(other))))
 
@@ -86,6 +86,9 @@ $(HEAVY:%=run-%): run-%: crds programs /usr/bin/prometheus-alertmanager /usr/bin
 /usr/bin/qemu-system-x86_64:
 	apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
 	  qemu-system-x86 openssh-client e2fsprogs
+
+/usr/bin/wine:
+	apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends wine wine64
 
 # For Dask, Ray and Spark.
 /usr/bin/tini /etc/java-17-openjdk:

@@ -1,6 +1,7 @@
 """Follows symbolic links below another root folder."""
 
 import os
+import stat
 from collections.abc import Callable
 from typing import Final
 
@@ -8,11 +9,20 @@ _MAX_LINKS: Final = 40
 """The kernel has the same limit. See path_resolution(7)."""
 
 
-def real_path(path: bytes, root: bytes, visit: Callable[[bytes], object] = lambda _: None) -> bytes | None:
-    """Return an absolute path without links, as seen from this root folder; None for a loop of links.
+def read_link(path: bytes) -> bytes | None:
+    """Return the target of a link; None if the path is no link, or cannot be read."""
+    try:
+        # Unlike readlink, lstat already waits at the mount point of a dead mount, and not only below it.
+        return os.readlink(path) if stat.S_ISLNK(os.lstat(path).st_mode) else None  # noqa: PTH115 - bytes
+    except OSError:
+        return None
 
-    `os.path.realpath` would follow an absolute link out of `root`.
-    `visit` gets each file and folder on the way.
+
+def real_path(path: bytes, target_of: Callable[[bytes], bytes | None]) -> bytes | None:
+    """Return an absolute path without links; None for a loop of links.
+
+    `target_of` gets each file and folder on the way, and reads it as `read_link` does, below any root folder.
+    `os.path.realpath` would follow an absolute link out of that root.
     """
     resolved = b""
     remaining = path.split(b"/")
@@ -22,10 +32,8 @@ def real_path(path: bytes, root: bytes, visit: Callable[[bytes], object] = lambd
         if name == b"..":
             resolved = resolved.rpartition(b"/")[0]
         elif name not in (b"", b"."):
-            visit(resolved + b"/" + name)
-            try:
-                target = os.readlink(root + resolved + b"/" + name)  # noqa: PTH115 - bytes
-            except OSError:  # it is no link
+            target = target_of(resolved + b"/" + name)
+            if target is None:
                 resolved += b"/" + name
             else:
                 if target.startswith(b"/"):

@@ -21,6 +21,7 @@ from fivespot.core.agent.matching.proc_events import (
     decode,
     subscription,
 )
+from fivespot.core.agent.matching.starts import Starts
 
 _NETLINK_CONNECTOR: Final = 11
 _SO_RCVBUFFORCE: Final = 33
@@ -52,6 +53,7 @@ class ProcConnector:
         self._decode = decoder
         self._poll = select.poll()
         self._poll.register(connection.fileno(), select.POLLIN)
+        self._starts = Starts()
         try:
             self._grow_buffer()
             self._subscribe()
@@ -61,10 +63,10 @@ class ProcConnector:
             raise
 
     def wait(self, timeout: float) -> int | None:
-        """Return the pid of the next process that executes a program; None after `timeout` seconds."""
+        """Return the pid of the next process that starts a program; None after `timeout` seconds."""
         deadline = time.monotonic() + timeout
         while (event := self._next_event(deadline)) is not None:
-            if isinstance(event, Exec):
+            if isinstance(event, Exec | Renamed) and self._starts.is_start(event):
                 return event.pid
         return None
 

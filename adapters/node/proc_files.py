@@ -3,8 +3,8 @@
 A process that ends while it is read is no error, and neither is a file that may not be read. A lack of
 descriptors or memory is an error. These reads can hang, so they need a job of `workers`:
 
-* `cmdline` and `environ` take the memory lock of the process, and may load a page from a dead mount.
-* `stat` and `exe` can wait for the end of an exec, which closes files.
+* `cmdline`, `environ` and `maps` take the memory lock of the process, and may load a page from a dead mount.
+* `stat` and the links can wait for the end of an exec, which closes files.
 """
 
 import contextlib
@@ -78,12 +78,12 @@ class ProcessFiles:
         except Hangs:
             return None
 
-    def exe(self) -> bytes | None:
-        """Return the executable's path; None for a kernel thread, a zombie, a hang, or lack of rights."""
+    def link(self, name: str) -> bytes | None:
+        """Return the target of a link such as `exe`; None for a zombie, a hang, or lack of rights."""
         try:
-            path = os.fsencode(self._path_to_open("exe"))
+            path = os.fsencode(self._path_to_open(name))
             return read_with_hang_guard(
-                self._full_path("exe"), lambda: os.readlink(path, dir_fd=self.folder), self._program_identity
+                self._full_path(name), lambda: os.readlink(path, dir_fd=self.folder), self._program_identity
             )
         except OSError as error:
             _reraise_if_exhausted(error)
@@ -92,7 +92,7 @@ class ProcessFiles:
             return None
 
     def memory(self, name: str, *, announced: bool = False) -> bytes | None:
-        """Return `cmdline` or `environ`, which the kernel reads from the process's memory; None on failure.
+        """Return `cmdline`, `environ` or `maps`, which need the process's memory; None on failure.
 
         Raise Hangs as `stat` does. `announced` says that the kernel has just reported the process's exec.
         """

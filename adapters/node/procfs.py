@@ -8,21 +8,10 @@ from typing import NamedTuple
 
 import attrs
 
-from fivespot.adapters.node.links import real_path
-from fivespot.adapters.node.proc_files import (
-    MAX_READS_IF_NEW_PROCESS,
-    ProcessFiles,
-    list_pids,
-    open_process_files,
-)
-from fivespot.adapters.node.workers import (
-    JOB_WAIT_SECONDS,
-    Busy,
-    Hangs,
-    Job,
-    call_in_worker,
-    read_with_hang_guard,
-)
+from fivespot.adapters.node.path_lookups import HostPaths, ProcessPaths
+from fivespot.adapters.node.proc_files import ProcessFiles, list_pids, open_process_files
+from fivespot.adapters.node.workers import JOB_WAIT_SECONDS, Busy, Hangs, Job, call_in_worker
+from fivespot.core.agent.config.file import Scope
 from fivespot.core.agent.matching.lasting import EarlierHit
 from fivespot.core.agent.matching.match import NO_AGENT_PROCESS, Hit, Matcher, MatchResult, Miss, Undecided
 from fivespot.core.agent.matching.proc_stat import Stat, is_orphan_of
@@ -62,6 +51,7 @@ class Procfs:
 
     def __init__(self, root: str = "/proc") -> None:
         self.root = root
+        self._host_paths = HostPaths(root)
 
     def pids(self) -> list[int]:
         """Return the pids of all processes, in order. Raise OSError if the folder cannot be listed."""
@@ -107,13 +97,19 @@ class Procfs:
                     return None
                 facts = self.with_links(facts, matcher)
                 earlier_hit = earlier.hit_for(facts) if earlier else None
-                result = matcher.match(facts, itself, announced=announced, earlier=earlier_hit)
+                lookups = self.lookups(files, matcher)
+                result = matcher.match(
+                    facts, itself, announced=announced, earlier=earlier_hit, lookups=lookups
+                )
+                facts = lookups.with_hangs(facts)
                 if not isinstance(result, Undecided):
                     return facts, result  # the program's name rules out most processes
                 # The name does not decide. Read the costlier facts, and match again.
                 facts = self._with_cgroup_and_ancestors(facts, files, with_pod_ancestors=itself.needs_lineage)
-                result = matcher.match(facts, itself, announced=announced, earlier=earlier_hit)
-                if isinstance(result, Hit) and files.exe() not in {None, facts.exe}:
+                result = matcher.match(
+                    facts, itself, announced=announced, earlier=earlier_hit, lookups=lookups
+                )
+                if isinstance(result, Hit) and files.link("exe") not in {None, facts.exe}:
                     # An exec has changed the executable since `facts` were read, so the hit is stale.
                     return facts, Undecided()
                 ended_before_arguments_were_read = result == Miss(Exclusion.UNREAD)
@@ -164,26 +160,18 @@ class Procfs:
         hangs = facts.read_hangs
         for path in matcher.possible_links(facts):
             try:
-                if self._guarded_real_path(path) == undeleted(facts.exe or b""):
+                if call_in_worker(functools.partial(self._host_paths.real_path, path)) == undeleted(
+                    facts.exe or b""
+                ):
                     links.append(path)
             except Hangs:
                 links.append(path)
                 hangs = True
         return attrs.evolve(facts, links=tuple(links), read_hangs=hangs) if links else facts
 
-    def _guarded_real_path(self, path: bytes) -> bytes | None:
-        read_name = f"{self.root}: {path!r}"
-        resolve = functools.partial(self._real_path, path)
-        return call_in_worker(
-            lambda: read_with_hang_guard(read_name, resolve, limit=MAX_READS_IF_NEW_PROCESS)
-        )
-
-    def _real_path(self, path: bytes) -> bytes | None:
-        """Resolve the links in a path as the host sees it, also from a pod; None for a loop of links."""
-        # The host's / is the root folder of process 1. An agent in a pod always has access to that folder.
-        # An agent without access therefore runs directly on the host, and needs no prefix (b"").
-        host = os.fsencode(f"{self.root}/1/root")
-        return real_path(path, host if os.access(host, os.X_OK) else b"")
+    def lookups(self, files: ProcessFiles, matcher: Matcher) -> ProcessPaths:
+        """Return the lookups for a process's normal form. Use them in a `Job`."""
+        return ProcessPaths(self._host_paths, files, with_pods=matcher.config.scope is Scope.ALL)
 
     def why_processes_are_hidden(self) -> str:
         """Return why other users' processes are hidden; empty if they are not.
@@ -340,7 +328,7 @@ def _read_program_name_facts(files: ProcessFiles, *, announced: bool = False) ->
     cmdline = None
     hangs = False
     if not stat.is_kernel_thread:
-        exe = files.exe()
+        exe = files.link("exe")
         try:
             cmdline = files.memory("cmdline", announced=announced)
         except Hangs:
@@ -369,7 +357,7 @@ def _fingerprint(files: ProcessFiles) -> object:
         stat = files.stat_or_none()
         if stat is None:
             return None
-        return stat.started, stat.comm, files.exe()
+        return stat.started, stat.comm, files.link("exe")
 
 
 def _arguments(cmdline: bytes) -> tuple[bytes, ...]:

@@ -12,6 +12,7 @@ import click
 
 from fivespot.adapters.extras import how_to_install
 from fivespot.adapters.node.details import HAS_PSUTIL, Details, details_of
+from fivespot.adapters.node.proc_files import ProcessFiles
 from fivespot.adapters.node.procfs import Procfs
 from fivespot.adapters.node.workers import JOB_WAIT_SECONDS, Job
 from fivespot.adapters.options import is_given, setting
@@ -22,7 +23,7 @@ from fivespot.core.agent.config.errors import NothingToMatch
 from fivespot.core.agent.config.file import DEFAULT_PATH, AgentConfig
 from fivespot.core.agent.config.mistakes import config_mistakes
 from fivespot.core.agent.config.node_list import COPY_PATH, NO_LIST
-from fivespot.core.agent.matching.match import Hit, Matcher, MatchResult, Miss, Undecided
+from fivespot.core.agent.matching.match import Hit, Matcher, Miss, Undecided
 from fivespot.core.agent.matching.near import NearMiss, NearMisses
 from fivespot.core.agent.matching.process import AgentIdentity, ProcessFacts
 from fivespot.core.texts.phrases import count_with_noun
@@ -106,20 +107,17 @@ def command(config: str, programs: Sequence[str], proc_root: str, output: str) -
 
 def survey(config: AgentConfig, procfs: Procfs) -> Survey:
     """Match every process as the installed agent would. Only the process of this command is left out."""
-    matcher = Matcher(config)
-    near_misses = NearMisses(config)
     itself = _only_this_process(procfs)
     process_count = 0
     unreadable_exe_count = 0
     found = []
     hanging_pids = []
-    for facts, result in _examine_all(procfs, matcher, itself):
+    for facts, reported in _examine_all(procfs, config, itself):
         if facts.read_hangs:
             hanging_pids.append(facts.pid)
         process_count += 1
         if facts.exe is None and not facts.is_kernel_thread and not facts.is_dead:
             unreadable_exe_count += 1
-        reported = near_misses.of(facts, itself) if isinstance(result, Miss) else result
         if reported is not None:
             found.append(Found(facts, reported, details_of(facts.pid, procfs.root)))
     return Survey(
@@ -135,12 +133,14 @@ def _only_this_process(procfs: Procfs) -> AgentIdentity:
 
 
 def _examine_all(
-    procfs: Procfs, matcher: Matcher, itself: AgentIdentity
-) -> Iterator[tuple[ProcessFacts, MatchResult]]:
+    procfs: Procfs, config: AgentConfig, itself: AgentIdentity
+) -> Iterator[tuple[ProcessFacts, Hit | Undecided | NearMiss | None]]:
     """Read and match each process in a job with a deadline, because a read of /proc can hang."""
+    matcher = Matcher(config)
+    near_misses = NearMisses(config)
     jobs = []
     for pid in _pids(procfs):
-        job = Job(functools.partial(_examine, procfs, pid, matcher, itself))
+        job = Job(functools.partial(_examine, procfs, pid, matcher, near_misses, itself))
         # Start the next job soon even if this one hangs, so that the time-outs overlap and do not add up.
         job.wait(JOB_WAIT_SECONDS)
         jobs.append(job)
@@ -160,8 +160,8 @@ def _pids(procfs: Procfs) -> list[int]:
 
 
 def _examine(
-    procfs: Procfs, pid: int, matcher: Matcher, itself: AgentIdentity
-) -> tuple[ProcessFacts, MatchResult] | None:
+    procfs: Procfs, pid: int, matcher: Matcher, near_misses: NearMisses, itself: AgentIdentity
+) -> tuple[ProcessFacts, Hit | Undecided | NearMiss | None] | None:
     """Read and match one process, and again while it is undecided. Return None if it has ended."""
     examined = None
     for reading in range(_READINGS):
@@ -171,8 +171,10 @@ def _examine(
         if facts is None:
             return None
         facts = procfs.with_links(facts, matcher)
-        result = matcher.match(facts, itself)
-        examined = facts, result
+        lookups = procfs.lookups(ProcessFiles(procfs.root, pid), matcher)
+        result = matcher.match(facts, itself, lookups=lookups)
+        reported = near_misses.of(facts, itself, lookups) if isinstance(result, Miss) else result
+        examined = lookups.with_hangs(facts), reported
         if not isinstance(result, Undecided):
             break
     return examined

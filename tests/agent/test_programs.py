@@ -187,8 +187,33 @@ def test_polling_agent_outlasts_100_hangs(proc: Path, tmp_path: Path) -> None:
         assert watching.process.wait(10) == 0
 
 
+needs_fuse = pytest.mark.skipif(
+    os.getuid() != 0 or not Path("/dev/fuse").exists(), reason="a mount needs root and FUSE"
+)
+
+
+def with_dead_mount(dead: Path) -> tuple[str, ...]:
+    # No server reads the device, so each access waits in the kernel, as on NFS.
+    mount = f"mount -i -t fuse -o fd=3,rootmode=40000,user_id=0,group_id=0 dead {dead}"
+    return ("unshare", "--mount", "sh", "-c", f'exec 3<>/dev/fuse && {mount} && exec "$@"', "sh")
+
+
 @pytest.mark.quick(0)
-@pytest.mark.skipif(os.getuid() != 0 or not Path("/dev/fuse").exists(), reason="a mount needs root and FUSE")
+@needs_fuse
+def test_paths_on_a_dead_mount_hide_no_linked_folder(proc: Path, tmp_path: Path) -> None:
+    (dead := tmp_path / "dead").mkdir()
+    (tmp_path / "cad").symlink_to("v4")
+    fake_process(proc, 5, comm=b"modeler", argv=[b"modeler"], exe=f"{tmp_path}/v4/modeler")
+    for pid in range(10, 10 + MAX_WORKERS):
+        start(proc, pid, f"sh {dead}/{pid}.sh")
+    entries = [f"{tmp_path}/cad/", *(f"{dead}/tool-{index}/" for index in range(MAX_WORKERS))]
+    (config := tmp_path / "list.toml").write_text(f"programs = {entries}")
+    with agent(config, "--poll", f"--proc-root={proc}", inside=with_dead_mount(dead)) as watching:
+        assert watching.expect(" runs")["pid"] == 5
+
+
+@pytest.mark.quick(0)
+@needs_fuse
 def test_agent_outlasts_a_dead_mount(proc: Path, tmp_path: Path) -> None:
     (dead := tmp_path / "dead").mkdir()
     start(proc, 5, "steam")
@@ -197,10 +222,7 @@ def test_agent_outlasts_a_dead_mount(proc: Path, tmp_path: Path) -> None:
     (proc / "8/cmdline").unlink()
     (proc / "8/cmdline").symlink_to(dead / "file")
     (config := tmp_path / "list.toml").write_text(f'programs = ["steam", "{dead}/bin/java"]')
-    # No server reads the device, so each access waits in the kernel, as on NFS.
-    mount = f"mount -i -t fuse -o fd=3,rootmode=40000,user_id=0,group_id=0 dead {dead}"
-    inside = ("unshare", "--mount", "sh", "-c", f'exec 3<>/dev/fuse && {mount} && exec "$@"', "sh")
-    with agent(config, "--poll", f"--proc-root={proc}", inside=inside) as watching:
+    with agent(config, "--poll", f"--proc-root={proc}", inside=with_dead_mount(dead)) as watching:
         assert [watching.expect(" runs")["pid"] for _ in range(2)] == [5, 7]
         watching.process.send_signal(signal.SIGTERM)
         assert watching.process.wait(10) == 0

@@ -1,9 +1,10 @@
-"""The agent beside that of 0.5.0: both archives run at the same time, each with a Node of its own."""
+"""The agent beside that of 0.7.0: both archives run at the same time, each with a Node of its own."""
 
 import functools
 import io
 import os
 import statistics
+import subprocess
 import tempfile
 import time
 import zipfile
@@ -34,7 +35,10 @@ from tests.support.logind_replay import replayed_logind
 
 pytestmark = pytest.mark.skipif(os.getuid() != 0, reason="the process connector needs root")
 
-RELEASE = Path(__file__).parents[1] / "releases/agents/18803d0.zip"
+RELEASE = Path(__file__).parents[1] / "releases/agents/1bd286f.zip"
+PATHS = 'programs = ["blender -b", "/srv/games/", "/lib/cad/"]'
+BUILD = "for _ in $(seq 500); do sleep 0.005; env true; sleep 0.005; sh step.sh; done"
+"""2,500 execs, of which a fifth are scripts with a relative path."""
 ROUNDS = 50
 REST = 60
 """Seconds."""
@@ -68,7 +72,7 @@ class Host:
         self.program = program(folder, name)
         access = functools.partial(find_access, str(plane.admin_kubeconfig))
         self.admin = stack.enter_context(closing(NodeClient(name, access)))
-        listed = {names.AGENT_CONFIG_ANNOTATION: f'match_commands = ["{name}"]\n{triggers}'}
+        listed = {names.AGENT_CONFIG_ANNOTATION: f'match_commands = ["{name}"]\n{PATHS}\n{triggers}'}
         self.admin.patch({"metadata": {"labels": {names.AGENT_LABEL: "enabled"}, "annotations": listed}})
         options = ("--kubeconfig", kubelet(plane, name), "--node-name", name, "--list-copy", folder / "list")
         self.agent = stack.enter_context(
@@ -94,7 +98,7 @@ class Host:
 
 
 def show(what: str, released: float, today: float) -> None:
-    print(f"{what:52} 0.5.0 {released:7.3f}  now {today:7.3f}  ratio {today / released:.2f}")
+    print(f"{what:52} 0.7.0 {released:7.3f}  now {today:7.3f}  ratio {today / released:.2f}")
 
 
 def compare_rest(what: str, hosts: Sequence[Host]) -> None:
@@ -103,6 +107,15 @@ def compare_rest(what: str, hosts: Sequence[Host]) -> None:
     time.sleep(REST)
     used = [it.processor_seconds() - first for it, first in zip(hosts, before, strict=True)]
     show(f"{what}: % of a core", *(100 * it / REST for it in used))
+
+
+def compare_build(hosts: Sequence[Host]) -> None:
+    with tempfile.TemporaryDirectory() as folder:
+        Path(folder, "step.sh").write_text("i=0; while [ $i -lt 1000 ]; do i=$((i + 1)); done\n")
+        before = [it.processor_seconds() for it in hosts]
+        subprocess.run(["sh", "-c", BUILD], cwd=folder, check=True)
+    used = [it.processor_seconds() - first for it, first in zip(hosts, before, strict=True)]
+    show("2,500 other programs start: processor seconds", *used)
 
 
 @pytest.mark.timeout(900)
@@ -140,6 +153,7 @@ def test_agent_costs_no_more_than_the_release(
                 host.change_node({"metadata": lent, "spec": {"taints": None}})
                 host.agent.expect("sleep lock: blocked")
         compare_rest("lent", hosts)
+        compare_build(hosts)
         exec_times = stack.enter_context(closing(ExecTimes()))
         for what, knows_node in (("one call", True), ("after a read", False)):
             rounds = [

@@ -284,3 +284,16 @@ def test_agent_keeps_its_name(tmp_path: Path) -> None:
     with agent(config(tmp_path, unique())) as watching:
         watching.expect("detector netlink")
         assert Path(f"/proc/{watching.process.pid}/comm").read_text() == "5spot-agent\n"
+
+
+def test_rename_after_the_exec_needs_no_scan(tmp_path: Path) -> None:
+    """Wine does so. This process then ends, and a scan takes no zombie."""
+    name, last = unique(), unique()
+    marker = program(tmp_path, last)
+    command = ["sh", "-c", f"read line; printf {name} >/proc/self/comm"]
+    with agent(config(tmp_path, name, last)) as watching:
+        watching.expect("detector netlink")
+        with subprocess.Popen(command, stdin=subprocess.PIPE) as process, running([marker, "60"]):
+            watching.expect(f"{last} runs")
+            process.stdin.close()
+            assert watching.expect(f"{name} runs")["pid"] == process.pid

@@ -6,8 +6,7 @@ with the program may use any of them.
 
 import re
 from collections.abc import Callable, Iterable
-
-import attrs
+from typing import NamedTuple
 
 from fivespot.core.agent.matching.programs import basename, is_runtime
 
@@ -19,9 +18,8 @@ _END_OF_ARGUMENT = rb"(?![^ ])"
 _END_OF_WORD = rb"(?![" + WORD_BYTE + rb"])"
 
 
-@attrs.frozen
-class CommandLine:
-    """The forms of one command line.
+class CommandLine(NamedTuple):
+    """The spellings of one command line.
 
     Attributes:
         searched: the original command line; empty if its arguments are about other programs.
@@ -29,25 +27,36 @@ class CommandLine:
     """
 
     searched: bytes
-    by_path: dict[bytes, bytes]
+    by_path: list[tuple[bytes, bytes]]
+
+    def folded(self, fold: Callable[[bytes], bytes]) -> "CommandLine":
+        """Return the command line with `fold` applied to each text, for example to ignore case."""
+        return CommandLine(fold(self.searched), [(fold(path), fold(line)) for path, line in self.by_path])
 
 
-def command_line(
-    argv: tuple[bytes, ...], paths: Iterable[bytes], fold: Callable[[bytes], bytes], *, mentions_only: bool
-) -> CommandLine:
-    """Return the forms of a command line in which a text is searched.
+NO_COMMAND_LINE = CommandLine(b"", [])
 
-    `paths` are the paths of the executable. `fold` converts the case of line and paths, if case is ignored.
+
+def command_line(argv: tuple[bytes, ...], paths: Iterable[bytes], *, mentions_only: bool) -> CommandLine:
+    """Return a command line as it was started, and with each of the executable's `paths`.
+
     `mentions_only` means that the arguments only mention other programs, as in `grep java`. A match then has
     to begin in the program's path.
     """
-    line = fold(b" ".join(argv))
-    arguments = line[len(fold(argv[0])) :] if argv else b""
-    by_path = {fold(path): fold(path) + arguments for path in paths}
+    line = b" ".join(argv)
+    arguments = line[len(argv[0]) :] if argv else b""
+    by_path = {path: path + arguments for path in paths}
     # Add the original command line. Its path ends at the first blank, not at the end of argv[0]: Chromium
     # and Electron put all their arguments into argv[0].
     by_path[line.partition(b" ")[0]] = line
-    return CommandLine(b"" if mentions_only else line, by_path)
+    return CommandLine(b"" if mentions_only else line, list(by_path.items()))
+
+
+def fold_case(text: bytes) -> bytes:
+    """Return a text in lower case. Bytes that are not UTF-8 stay as they are."""
+    if text.isascii():
+        return text.lower()
+    return text.decode(errors="surrogateescape").casefold().encode(errors="surrogateescape")
 
 
 def _whole_arguments_pattern(text: bytes) -> re.Pattern[bytes]:
@@ -88,7 +97,7 @@ class TextSearch:
             return True
         if not self._may_name_program:
             return False
-        for path, line_with_path in line.by_path.items():
+        for path, line_with_path in line.by_path:
             if self._text in line_with_path and self._starts_in_path(path, line_with_path):
                 return True
         return False

@@ -3,19 +3,26 @@
 A command pattern is compared with everything that *names the program*: the executable, `comm`, and the
 operand of an interpreter. It is not searched in other arguments: `grep java` and `vim java.txt` are not java.
 An argv pattern is searched in the command line, but not in arguments that are about other programs.
+
+A process counts as it was started, or else in its normal form. So the normal form only adds matches, and its
+lookups in the file system delay none of the others.
 """
 
 import enum
 import re
 from collections.abc import Callable, Iterator, Sequence
+from typing import NamedTuple
 
 import attrs
 
 from fivespot.core.agent.config.file import AgentConfig, Scope
 from fivespot.core.agent.config.patterns import Pattern
-from fivespot.core.agent.matching.command_line import WORD_BYTE, TextSearch, command_line
+from fivespot.core.agent.matching.command_line import WORD_BYTE, CommandLine, TextSearch, fold_case
+from fivespot.core.agent.matching.form import Form, form_as_started
+from fivespot.core.agent.matching.normal_form import PathLookups, listed_paths, normal_form
 from fivespot.core.agent.matching.ownership import belongs_to_pod, is_system_job
 from fivespot.core.agent.matching.process import (
+    COMM_BYTES,
     AgentIdentity,
     Exclusion,
     ProcessFacts,
@@ -26,19 +33,11 @@ from fivespot.core.agent.matching.programs import (
     INTERPRETERS,
     basename,
     interpreter,
-    is_shell,
-    only_mentions,
-    started_program,
     undeleted,
     without_extension,
 )
+from fivespot.core.agent.matching.wine import as_windows_pattern, fold_windows
 from fivespot.core.texts.phrases import one_line
-
-COMM_BYTES = 15
-"""Bytes of a program's name that the kernel keeps (TASK_COMM_LEN, without the NUL)."""
-
-_MAX_NESTING = 4
-"""Interpreters that start each other, such as `env sh`. Real ones have fewer, and the loop must end."""
 
 
 class Field(enum.StrEnum):
@@ -62,6 +61,7 @@ class Hit:
     pattern: str
     field: Field
     executable: str = attrs.field(default="", eq=False)
+    in_normal_form: bool = attrs.field(default=False, eq=False)
 
 
 @attrs.frozen
@@ -77,6 +77,8 @@ class Undecided:
 
 
 MatchResult = Hit | Miss | Undecided
+_Fold = Callable[[bytes], bytes]
+"""Removes the differences that a comparison ignores. `bytes` removes none."""
 
 MISS = Miss()
 UNDECIDED = Undecided()
@@ -88,9 +90,12 @@ class Matcher:
 
     def __init__(self, config: AgentConfig) -> None:
         self.config = config
-        self._wanted, self._exceptions = _wanted_and_exceptions(config.patterns)
-        ignoring_case = [attrs.evolve(pattern, ignore_case=True) for pattern in config.patterns]
-        self._windows_wanted, self._windows_exceptions = _wanted_and_exceptions(ignoring_case)
+        self._list = _prepared(config.patterns)
+        self._windows_list = _prepared(config.patterns, fold_case)
+        windows_patterns = [as_windows_pattern(pattern) for pattern in config.patterns]
+        self._normal_windows_list = _prepared(windows_patterns, fold_windows)
+        self._needs_line = any(pattern.in_command_line for pattern in windows_patterns)
+        self._listed_paths = listed_paths(config.patterns)
         self._paths_by_file_name: dict[bytes, list[bytes]] = {}
         for pattern in config.patterns:
             if pattern.text.startswith("/"):
@@ -116,6 +121,7 @@ class Matcher:
         *,
         announced: bool = False,
         earlier: Hit | None = None,
+        lookups: PathLookups | None = None,
     ) -> MatchResult:
         """Return whether a process is one of the owner's listed programs.
 
@@ -127,23 +133,37 @@ class Matcher:
             itself: the agent, which never counts.
             announced: whether the kernel has just reported that this process became another program.
             earlier: an earlier hit of the same process. It applies if no pattern matches now.
+            lookups: finds the other paths of the process's program; without it, no link is followed.
         """
         excluded = excluded_by_nature(facts, announced=announced)
         if excluded is not None:
             return Miss(excluded)
         # During an exec, `comm` may still name the previous program, unless the kernel has reported the exec.
         comm_is_old = facts.in_exec and not announced
-        if facts.is_of_windows:  # a program under Wine: these patterns ignore case
-            wanted, exceptions = self._windows_wanted, self._windows_exceptions
-        else:
-            wanted, exceptions = self._wanted, self._exceptions
-        hit = _first_hit(wanted, facts, comm_is_old=comm_is_old) or earlier
+        hit, forms = self._hit_in_any_form(facts, lookups, earlier, with_comm=not comm_is_old)
         if hit is None:
             return UNDECIDED if comm_is_old else MISS
-        return self._apply_exclusions(hit, facts, itself, exceptions)
+        return self._apply_exclusions(hit, facts, itself, forms)
+
+    def _hit_in_any_form(
+        self, facts: ProcessFacts, lookups: PathLookups | None, earlier: Hit | None, *, with_comm: bool
+    ) -> tuple[Hit | None, "_Forms"]:
+        """Return the first hit, and the forms that were tried. An exclusion in any of them applies."""
+        is_of_windows = facts.is_of_windows
+        patterns = self._windows_list if is_of_windows else self._list
+        started = form_as_started(facts, with_comm=with_comm, with_line=self._needs_line)
+        forms = [(started, patterns)]
+        hit = _first_hit(patterns.wanted, facts, started)
+        if hit or (earlier and not earlier.in_normal_form):
+            return hit or earlier, forms
+        if normal := normal_form(facts, started, self._listed_paths, lookups):
+            patterns = self._normal_windows_list if is_of_windows else self._list
+            forms.append((normal, patterns))
+            hit = _first_hit(patterns.wanted, facts, normal)
+        return (attrs.evolve(hit, in_normal_form=True) if hit else earlier), forms
 
     def _apply_exclusions(
-        self, hit: Hit, facts: ProcessFacts, itself: AgentIdentity, exceptions: Sequence["_Group"]
+        self, hit: Hit, facts: ProcessFacts, itself: AgentIdentity, forms: "_Forms"
     ) -> MatchResult:
         """Return the hit with its executable, unless the process is not the owner's, or is an exception."""
         lacks_ancestors = facts.ancestor_pids is None and itself.needs_lineage
@@ -153,20 +173,19 @@ class Matcher:
             return Miss(Exclusion.AGENT)
         if self.config.scope is Scope.HOST and belongs_to_pod(facts):
             return Miss(Exclusion.POD)
-        exe, operands = names_of(facts)
-        if is_system_job(facts, (exe, *operands), hit.pattern):
+        programs = [path for form, _ in forms for path in (form.exe, *form.operands)]
+        if is_system_job(facts, programs, hit.pattern):
             return Miss(Exclusion.SYSTEM_JOB)
-        if exceptions:
-            overriding_result = _apply_exceptions(exceptions, facts)
+        if self._list.exceptions:
+            overriding_result = _apply_exceptions(forms, facts)
             if overriding_result is not None:
                 return overriding_result
         executable = undeleted(facts.exe or facts.comm).decode(errors="backslashreplace")
         return attrs.evolve(hit, executable=one_line(executable))
 
-    def match_without_exclusions(self, facts: ProcessFacts) -> Hit | None:
+    def match_without_exclusions(self, facts: ProcessFacts, lookups: PathLookups | None = None) -> Hit | None:
         """Match only a process's names and arguments, and ignore all exclusions. Return the hit, or None."""
-        wanted = self._windows_wanted if facts.is_of_windows else self._wanted
-        return _first_hit(wanted, facts, comm_is_old=False)
+        return self._hit_in_any_form(facts, lookups, None, with_comm=True)[0]
 
     def entries_of(self, hit: Hit) -> frozenset[Pattern]:
         """Return the patterns that may have caused a hit: those with its text, whatever their prefixes."""
@@ -182,16 +201,16 @@ class Matcher:
         That alone is not a match.
         """
         for argument in arguments:
-            for group in self._wanted:
+            for group in self._list.wanted:
                 yield from group.words_in(argument)
 
 
 class _Group:
-    """The patterns that share `exact` and `ignore_case`, indexed for a fast comparison with each process."""
+    """The patterns that share `exact` and `fold`, indexed for a fast comparison with each process."""
 
-    def __init__(self, patterns: Sequence[Pattern], *, exact: bool, ignore_case: bool) -> None:
+    def __init__(self, patterns: Sequence[Pattern], *, exact: bool, fold: _Fold) -> None:
         self._exact = exact
-        self._fold: Callable[[bytes], bytes] = _fold_case if ignore_case else bytes
+        self._fold = fold
         self._patterns_by_name: dict[bytes, str] = {}
         self._text_searches: dict[str, TextSearch] = {}
         for pattern in patterns:
@@ -208,17 +227,15 @@ class _Group:
             [name for name in self._patterns_by_name if name not in interpreters]
         )
 
-    def hit(self, facts: ProcessFacts, *, comm_is_old: bool) -> Hit | None:
+    def hit(self, facts: ProcessFacts, form: Form) -> Hit | None:
         """Try whole names, then words in paths (unless `exact`), then the command line."""
-        exe, operands = names_of(facts)
         if self._patterns_by_name:
-            comm = b"" if comm_is_old else self._fold(facts.comm)
-            hit = self._hit_by_name(facts, comm, exe, operands)
+            hit = self._hit_by_name(facts, self._fold(form.comm), form.exe, form.operands)
             if hit is None and not self._exact:
-                hit = self._hit_by_word(exe, operands)
+                hit = self._hit_by_word(form.exe, form.operands)
             if hit is not None:
                 return hit
-        return self._hit_by_argument(facts, exe) if self._text_searches else None
+        return self._hit_by_argument(form.line) if self._text_searches else None
 
     def _hit_by_name(
         self, facts: ProcessFacts, comm: bytes, exe: bytes, operands: Sequence[bytes]
@@ -265,9 +282,9 @@ class _Group:
             match = self._word_in_file_name.search(basename(folded))
         return None if match is None else self._patterns_by_name[match.group()]
 
-    def _hit_by_argument(self, facts: ProcessFacts, exe: bytes) -> Hit | None:
-        paths = (exe, *facts.links)
-        line = command_line(facts.argv, paths, self._fold, mentions_only=mentions_only(facts, exe))
+    def _hit_by_argument(self, line: CommandLine) -> Hit | None:
+        if self._fold is not bytes:
+            line = line.folded(self._fold)
         for text, search in self._text_searches.items():
             if search.finds(line):
                 return Hit(text, Field.ARGV)
@@ -281,11 +298,19 @@ class _Group:
                 yield self._patterns_by_name[match.group()]
 
 
-def _apply_exceptions(exceptions: Sequence[_Group], facts: ProcessFacts) -> Miss | Undecided | None:
+class _PreparedList(NamedTuple):
+    wanted: list[_Group]
+    exceptions: list[_Group]
+
+
+_Forms = list[tuple[Form, _PreparedList]]
+
+
+def _apply_exceptions(forms: _Forms, facts: ProcessFacts) -> Miss | Undecided | None:
     """Apply the `except:` patterns to a matching process. Return None if the process still counts."""
     if facts.in_exec and not facts.is_dead:
         return UNDECIDED  # an exception may be in the arguments
-    if _first_hit(exceptions, facts, comm_is_old=False):
+    if any(_first_hit(patterns.exceptions, facts, form) for form, patterns in forms):
         return Miss(Exclusion.EXCEPTION)
     ended_unread = facts.is_dead and not facts.argv
     has_running_child = facts.has_orphan
@@ -295,33 +320,23 @@ def _apply_exceptions(exceptions: Sequence[_Group], facts: ProcessFacts) -> Miss
     return None
 
 
-def _wanted_and_exceptions(patterns: Sequence[Pattern]) -> tuple[list[_Group], list[_Group]]:
-    wanted = [pattern for pattern in patterns if not pattern.is_exception]
-    return _groups(wanted), _groups([pattern for pattern in patterns if pattern.is_exception])
-
-
-def _groups(patterns: Sequence[Pattern]) -> list[_Group]:
-    by_options: dict[tuple[bool, bool], list[Pattern]] = {}
+def _prepared(patterns: Sequence[Pattern], fold_all: _Fold | None = None) -> _PreparedList:
+    by_options: dict[tuple[bool, bool, _Fold], list[Pattern]] = {}
     for pattern in patterns:
-        by_options.setdefault((pattern.exact, pattern.ignore_case), []).append(pattern)
-    return [
-        _Group(members, exact=exact, ignore_case=ignore_case)
-        for (exact, ignore_case), members in by_options.items()
-    ]
+        fold = fold_all or (fold_case if pattern.ignore_case else bytes)
+        by_options.setdefault((pattern.is_exception, pattern.exact, fold), []).append(pattern)
+    prepared = _PreparedList([], [])
+    for (is_exception, exact, fold), members in by_options.items():
+        groups = prepared.exceptions if is_exception else prepared.wanted
+        groups.append(_Group(members, exact=exact, fold=fold))
+    return prepared
 
 
-def _first_hit(groups: Sequence[_Group], facts: ProcessFacts, *, comm_is_old: bool) -> Hit | None:
+def _first_hit(groups: Sequence[_Group], facts: ProcessFacts, form: Form) -> Hit | None:
     for group in groups:
-        if hit := group.hit(facts, comm_is_old=comm_is_old):
+        if hit := group.hit(facts, form):
             return hit
     return None
-
-
-def _fold_case(text: bytes) -> bytes:
-    """Bytes that are not UTF-8 stay as they are."""
-    if text.isascii():
-        return text.lower()
-    return text.decode(errors="surrogateescape").casefold().encode(errors="surrogateescape")
 
 
 def _whole_word_regex(patterns: Sequence[bytes]) -> re.Pattern[bytes] | None:
@@ -329,56 +344,3 @@ def _whole_word_regex(patterns: Sequence[bytes]) -> re.Pattern[bytes] | None:
         return None
     either = b"|".join(re.escape(pattern) for pattern in patterns)
     return re.compile(rb"(?<![" + WORD_BYTE + rb"])(?:" + either + rb")(?![" + WORD_BYTE + rb"])")
-
-
-def names_of(facts: ProcessFacts) -> tuple[bytes, list[bytes]]:
-    """Return the executable's path (empty: unknown), and the programs that it interprets, in order.
-
-    For `python3 train.py`, these are the path of Python and `[train.py]`. A pattern may name any of them.
-    """
-    exe = undeleted(facts.exe) if facts.exe is not None else _exe_from_argv(facts.argv)
-    operands: list[bytes] = []
-    argv = facts.argv
-    name = interpreter(basename(exe))
-    while name in INTERPRETERS and len(operands) < _MAX_NESTING:
-        program = started_program(name, argv)
-        if program.operand is None:
-            break
-        operands.append(program.operand)
-        argv = program.argv
-        name = interpreter(basename(program.operand))
-    return exe, operands
-
-
-def _exe_from_argv(argv: tuple[bytes, ...]) -> bytes:
-    """Return argv[0] as a stand-in for an unknown executable; empty for a title such as `nginx: worker`."""
-    first = argv[0] if argv else b""
-    is_title = any(byte <= ord(" ") for byte in first)
-    if is_title:
-        return b""
-    return first.removeprefix(b"-")  # a login shell has this dash
-
-
-def mentions_only(facts: ProcessFacts, exe: bytes) -> bool:
-    """Whether the process only mentions the programs in its arguments, and is none of them itself.
-
-    Examples are `sudo`, `less`, `kubectl`, `sh -c` and `busybox vi`. No pattern is searched in such
-    arguments: `less /opt/app/run` does not run that program. `exe` is the path of the executable.
-    """
-    name = basename(exe)
-    plain_name = interpreter(name)  # `python` for `python3.11`
-    if plain_name not in INTERPRETERS:
-        return only_mentions(name, facts.comm)
-    program = started_program(plain_name, facts.argv)
-    if is_shell(plain_name):
-        return program.from_code  # True for `sh -c CODE`, False for `sh SCRIPT`
-    if only_mentions(plain_name, facts.comm):
-        return True  # `comm` may name the interpreter's script
-    if plain_name == b"busybox" and program.operand is not None:
-        return _applet_mentions(program.operand, program.argv)  # the applet of `busybox vi` is `vi`
-    return False
-
-
-def _applet_mentions(applet: bytes, argv: tuple[bytes, ...]) -> bool:
-    name = basename(applet)
-    return started_program(name, argv).from_code if is_shell(name) else only_mentions(name, comm=b"")

@@ -9,18 +9,12 @@ import re
 import attrs
 
 from fivespot.core.agent.config.file import AgentConfig, Scope
-from fivespot.core.agent.matching.match import (
-    COMM_BYTES,
-    MISS,
-    NO_AGENT_PROCESS,
-    Hit,
-    Matcher,
-    Miss,
-    mentions_only,
-    names_of,
-)
-from fivespot.core.agent.matching.process import AgentIdentity, Exclusion, ProcessFacts, is_agent
+from fivespot.core.agent.matching.form import executable_of, mentions_only
+from fivespot.core.agent.matching.match import MISS, NO_AGENT_PROCESS, Hit, Matcher, Miss
+from fivespot.core.agent.matching.normal_form import PathLookups
+from fivespot.core.agent.matching.process import COMM_BYTES, AgentIdentity, Exclusion, ProcessFacts, is_agent
 from fivespot.core.agent.matching.programs import INTERPRETERS, basename, interpreter, is_launcher
+from fivespot.core.agent.matching.variants import scripts_of
 
 
 class Nearness(enum.StrEnum):
@@ -74,35 +68,38 @@ class NearMisses:
             name: re.compile(re.escape(name.encode()) + rb"[0-9]", re.IGNORECASE) for name in names
         }
 
-    def of(self, facts: ProcessFacts, itself: AgentIdentity = NO_AGENT_PROCESS) -> NearMiss | None:
+    def of(
+        self,
+        facts: ProcessFacts,
+        itself: AgentIdentity = NO_AGENT_PROCESS,
+        lookups: PathLookups | None = None,
+    ) -> NearMiss | None:
         """Return the pattern that a process almost matches, and why; None for a match, or if none is near."""
-        result = self._strict.match(facts, itself)
+
+        def near_miss_by(matcher: Matcher, why: Nearness) -> NearMiss | None:
+            loose = matcher.match(facts, itself, lookups=lookups)
+            return NearMiss(loose.pattern, why) if isinstance(loose, Hit) else None
+
+        result = self._strict.match(facts, itself, lookups=lookups)
         if result == Miss(Exclusion.POD):
             why = Nearness.POD if facts.in_pod else Nearness.POD_DESCENDANT
-            return self._near_miss_by(self._without_pod_or_except_rule, facts, itself, why)
+            return near_miss_by(self._without_pod_or_except_rule, why)
         if result == Miss(Exclusion.SYSTEM_JOB):
             # The looser matchers exclude system jobs, too. So find the pattern without any exclusion.
-            hit = self._strict.match_without_exclusions(facts)
+            hit = self._strict.match_without_exclusions(facts, lookups)
             return NearMiss(hit.pattern, Nearness.SYSTEM_JOB) if hit else None
         if result == Miss(Exclusion.EXCEPTION):
-            return self._near_miss_by(self._without_pod_or_except_rule, facts, itself, Nearness.EXCEPTION)
+            return near_miss_by(self._without_pod_or_except_rule, Nearness.EXCEPTION)
         # `MISS` means that no pattern fits. Other results are a match, no decision, or another exclusion.
         if result != MISS or is_agent(facts, itself):
             return None
         return (
-            self._near_miss_by(self._ignoring_case, facts, itself, Nearness.CASE)
-            or self._near_miss_by(self._inexact, facts, itself, Nearness.INEXACT)
+            near_miss_by(self._ignoring_case, Nearness.CASE)
+            or near_miss_by(self._inexact, Nearness.INEXACT)
             or self._by_truncated_comm(facts)
             or self._by_wrapper(facts)
             or self._by_trailing_number(facts)
         )
-
-    @staticmethod
-    def _near_miss_by(
-        matcher: Matcher, facts: ProcessFacts, itself: AgentIdentity, why: Nearness
-    ) -> NearMiss | None:
-        result = matcher.match(facts, itself)
-        return NearMiss(result.pattern, why) if isinstance(result, Hit) else None
 
     def _by_truncated_comm(self, facts: ProcessFacts) -> NearMiss | None:
         for name in self._names_cut_in_comm:
@@ -113,7 +110,8 @@ class NearMisses:
     def _by_trailing_number(self, facts: ProcessFacts) -> NearMiss | None:
         if facts.in_pod:
             return None
-        exe, operands = names_of(facts)
+        exe = executable_of(facts)
+        operands = [script.path for script in scripts_of(facts, exe)]
         names = (facts.comm, *map(basename, (exe, *operands)))
         for pattern, regex in self._followed_by_digit.items():
             if any(regex.match(name) for name in names):
@@ -121,7 +119,7 @@ class NearMisses:
         return None
 
     def _by_wrapper(self, facts: ProcessFacts) -> NearMiss | None:
-        exe, _ = names_of(facts)
+        exe = executable_of(facts)
         name = basename(exe)
         if is_launcher(name) or (interpreter(name) in INTERPRETERS and mentions_only(facts, exe)):
             pattern = next(self._strict.words_in(facts.argv[1:]), None)

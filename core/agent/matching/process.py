@@ -6,13 +6,22 @@ from collections.abc import Iterator
 
 import attrs
 
-from fivespot.core.agent.matching.programs import INTERPRETERS, basename, interpreter, is_wine, undeleted
+from fivespot.core.agent.matching.programs import (
+    INTERPRETERS,
+    WINE,
+    basename,
+    interpreter,
+    is_wine,
+    undeleted,
+)
 from fivespot.core.kubernetes.distributions import KUBELET_PROCESSES
 
 UNIT = b"5spot-reclaim-agent.service"
 """The systemd unit that the agent runs as on a host."""
 NAME = b"5spot-agent"
 """The kernel's name for a process of the agent."""
+COMM_BYTES = 15
+"""Bytes of a program's name that the kernel keeps (TASK_COMM_LEN, without the NUL)."""
 
 _POD = re.compile(
     rb"(?:[^/\n]*-)?pod(?:[0-9a-f]{8}([-_])[0-9a-f]{4}(?:\1[0-9a-f]{4}){2}\1[0-9a-f]{12}|[0-9a-f]{32})(?:\.slice)?"
@@ -43,7 +52,7 @@ class ProcessFacts:
         exiting: whether it has begun to end. It then loses its executable and its arguments.
         group: its process group.
         has_orphan: whether it has ended, and a child with another name still runs.
-        read_hangs: whether `argv` or `links` is unknown, because a read hangs or too many others do.
+        read_hangs: whether `argv` or a path is unknown, because a read hangs or too many others do.
     """
 
     pid: int
@@ -76,9 +85,10 @@ class ProcessFacts:
     @property
     def is_of_windows(self) -> bool:
         """Whether it is a program of Windows, where upper and lower case are the same."""
-        names = (self.comm, *self.argv[:1])
-        exe = undeleted(self.exe or b"")
-        return any(name[-4:].lower() == b".exe" for name in names) or is_wine(basename(exe))
+        started_as = self.argv[0] if self.argv else b""
+        if b".exe" in (self.comm[-4:].lower(), started_as[-4:].lower()):
+            return True
+        return self.exe is not None and WINE in self.exe and is_wine(basename(undeleted(self.exe)))
 
     @property
     def in_pod(self) -> bool:

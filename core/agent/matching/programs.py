@@ -5,6 +5,8 @@ of a program, and which name the program.
 """
 
 import re
+from collections.abc import Callable
+from typing import NamedTuple
 
 import attrs
 
@@ -14,15 +16,17 @@ DELETED = b" (deleted)"
 SUFFIXES = (b".sh", b".bash", b".py", b".pl", b".rb", b".js", b".jar", b".exe")
 """Endings that are no part of a program's name."""
 
-_SEPARATOR = re.compile(rb"[/\\]")
+_MAX_NESTING = 4
+"""Interpreters that start each other, such as `env sh`. Real ones have fewer, and the loop must end."""
+
 _VERSION = b"0123456789.-"
-_WINE = re.compile(rb"wine(?:64)?(?:-(?:preloader|stable|staging|devel\w*))?")
+_WINE_LOADER = re.compile(rb"wine(?:64)?(?:-(?:preloader|stable|staging|devel\w*))?")
 _LINKER = re.compile(rb"ld-[\w.-]*\.so[\w.]*")
 
 
 def basename(path: bytes) -> bytes:
     """Return the last part of a path, Unix or Windows."""
-    return _SEPARATOR.split(path)[-1]
+    return path.rpartition(b"/")[2].rpartition(b"\\")[2]
 
 
 def undeleted(path: bytes) -> bytes:
@@ -32,10 +36,8 @@ def undeleted(path: bytes) -> bytes:
 
 def without_extension(name: bytes) -> bytes:
     """Return a program's name without a file extension such as `.py` or `.jar`."""
-    for extension in SUFFIXES:
-        if name.endswith(extension) and name != extension:
-            return name.removesuffix(extension)
-    return name
+    stem = name.rpartition(b".")[0]
+    return stem if stem and name.endswith(SUFFIXES) else name
 
 
 @attrs.frozen(kw_only=True)
@@ -97,7 +99,7 @@ _LINKING = Grammar(
     ),
     clustered=False,
 )
-_WINE_NAME = b"wine"
+WINE = b"wine"
 _LINKER_NAME = b"ld.so"
 _BUSYBOX = b"busybox"
 _ENV = b"env"
@@ -121,7 +123,7 @@ INTERPRETERS: dict[bytes, Grammar] = {
     **dict.fromkeys(_words("node nodejs"), _NODE),
     **dict.fromkeys(_words("java javaw"), _JAVA),
     _LINKER_NAME: _LINKING,
-    _WINE_NAME: Grammar(clustered=False),
+    WINE: Grammar(clustered=False),
     _BUSYBOX: Grammar(clustered=False),
 }
 
@@ -133,8 +135,8 @@ def interpreter(name: bytes) -> bytes:
     """
     if name in INTERPRETERS:
         return name
-    if _WINE.fullmatch(name):
-        return _WINE_NAME
+    if _WINE_LOADER.fullmatch(name):
+        return WINE
     if _LINKER.fullmatch(name):
         return _LINKER_NAME
     unversioned = name.rstrip(_VERSION)
@@ -165,13 +167,42 @@ def started_program(name: bytes, argv: tuple[bytes, ...]) -> InterpretedProgram:
 
     For `python -u train.py`, that is `train.py`. The owner may list the script, and not its interpreter.
     """
-    if name == _WINE_NAME:
+    if name == WINE:
         return _started_by_wine(argv)
     if name == _BUSYBOX:
         # `busybox ls`, or a link with the name `ls`.
         is_called_as_busybox = bool(argv) and basename(argv[0]) == _BUSYBOX
         return _program_at(argv, 1 if is_called_as_busybox else 0)
     return _program_after_options(name, INTERPRETERS[name], argv)
+
+
+class Operand(NamedTuple):
+    """A program that an interpreter runs.
+
+    Attributes:
+        path: as it is in the command line. It may be a module or a class, too.
+        arguments: the rest of the command line.
+        is_command: whether it is an applet or is sought in PATH, and so not in the working directory.
+    """
+
+    path: bytes
+    arguments: tuple[bytes, ...]
+    is_command: bool = False
+
+
+def operands_of(
+    name: bytes, argv: tuple[bytes, ...], recognize: Callable[[bytes], bytes] = interpreter
+) -> list[Operand]:
+    """Return what the interpreter `name` runs, what that runs, and so on; empty if it is no interpreter."""
+    operands: list[Operand] = []
+    while name in INTERPRETERS and len(operands) < _MAX_NESTING:
+        program = started_program(name, argv)
+        if program.operand is None:
+            break
+        argv = program.argv
+        operands.append(Operand(program.operand, argv[1:], is_command=name in (_ENV, _BUSYBOX)))
+        name = recognize(basename(program.operand))
+    return operands
 
 
 def _program_at(argv: tuple[bytes, ...], index: int) -> InterpretedProgram:
@@ -181,7 +212,7 @@ def _program_at(argv: tuple[bytes, ...], index: int) -> InterpretedProgram:
 def _started_by_wine(argv: tuple[bytes, ...]) -> InterpretedProgram:
     """Return the Windows program. Wine rewrites its command line, so it comes first or after the loaders."""
     for at, argument in enumerate(argv):
-        if not argument.startswith(b"-") and not _WINE.fullmatch(basename(argument)):
+        if not argument.startswith(b"-") and not _WINE_LOADER.fullmatch(basename(argument)):
             return InterpretedProgram(argument, argv[at:])
     return _NOTHING
 
@@ -284,7 +315,7 @@ def only_mentions(name: bytes, comm: bytes) -> bool:
     `name` is the file name of its executable.
     """
     stem = name.partition(b".")[0]  # vim.basic, emacs-29.1
-    return any(known in _MENTIONING for known in (name, stem, name.rstrip(_VERSION), comm))
+    return not _MENTIONING.isdisjoint((name, stem, name.rstrip(_VERSION), comm))
 
 
 def is_runtime(name: bytes) -> bool:
@@ -299,7 +330,7 @@ def is_launcher(name: bytes) -> bool:
 
 def is_wine(name: bytes) -> bool:
     """Whether this executable is a loader of Wine."""
-    return _WINE.fullmatch(name) is not None
+    return _WINE_LOADER.fullmatch(name) is not None
 
 
 def is_shell(name: bytes) -> bool:

@@ -1,0 +1,139 @@
+"""The normal form of a process: its program, independent of the way in which it was started.
+
+The files of a program are its executable, and the script or Windows program that this runs. The normal form
+has each file by its absolute path, by its real path, and by the links of the program list that lead to it.
+Other arguments get no further paths, so an editor that opens a file in a listed folder is no listed program.
+"""
+
+import posixpath
+from collections.abc import Iterable, Mapping, Sequence
+from typing import NamedTuple, Protocol
+
+from fivespot.core.agent.config.patterns import Pattern
+from fivespot.core.agent.matching import wine
+from fivespot.core.agent.matching.command_line import NO_COMMAND_LINE, CommandLine
+from fivespot.core.agent.matching.form import Form
+from fivespot.core.agent.matching.process import COMM_BYTES, ProcessFacts
+from fivespot.core.agent.matching.programs import INTERPRETERS, Operand, basename, interpreter, only_mentions
+from fivespot.core.agent.matching.variants import scripts_of
+
+
+class PathLookups(Protocol):
+    """What the file system tells about one process. A lookup that fails or hangs gives what is known."""
+
+    def paths_of(self, path: bytes) -> Sequence[bytes]:
+        """Return a path of the process as an absolute and as a real path; none if it names no file."""
+
+    def memory_map(self) -> bytes:
+        """Return the text of /proc/PID/maps."""
+
+    def links_among(self, paths: frozenset[bytes]) -> Mapping[bytes, bytes]:
+        """Return the real path of each of the host's `paths` that has another one."""
+
+    def target_of(self, folder: bytes, name: bytes) -> bytes | None:
+        """Return the real path of a link in a folder of the host; None if it is no link."""
+
+
+class ListedPaths(NamedTuple):
+    """The absolute paths with which the entries of a program list begin.
+
+    Attributes:
+        possible: each text that may be a file or a folder. A blank may end a path, or be a part of it.
+        folders: the entries that end with a slash, without it.
+    """
+
+    possible: frozenset[bytes]
+    folders: tuple[bytes, ...]
+
+
+def listed_paths(patterns: Iterable[Pattern]) -> ListedPaths:
+    """Return the paths of a program list."""
+    texts = [pattern.text.encode() for pattern in patterns if pattern.text.startswith("/")]
+    possible = set[bytes]()
+    for text in texts:
+        words = text.split(b" ")
+        for count in range(1, len(words) + 1):
+            path = b" ".join(words[:count])
+            possible |= {path.removesuffix(b"/"), path.rpartition(b"/")[0]}
+    folders = tuple(text.removesuffix(b"/") for text in texts if text.endswith(b"/"))
+    return ListedPaths(frozenset(possible - {b""}), folders)
+
+
+def normal_form(
+    facts: ProcessFacts, started: Form, listed: ListedPaths, lookups: PathLookups | None
+) -> Form | None:
+    """Return the names and command lines that the form as `started` lacks; None if there are none."""
+    scripts = {script: _script_paths(script, facts, lookups) for script in scripts_of(facts, started.exe)}
+    operands = [path for paths in scripts.values() for path in paths if path not in started.operands]
+    lines = []
+    if started.line is not NO_COMMAND_LINE:
+        links = lookups.links_among(listed.possible) if lookups and listed.possible else {}
+        exe_paths = _executable_paths(facts, started.exe, listed, links, lookups) if lookups else []
+        lines = [_line(path, facts.argv[1:]) for path in exe_paths]
+        for script, paths in scripts.items():
+            spellings = [basename(script.path), *paths, *_through_links(paths, links)]
+            lines += _script_lines(facts, [started.exe, *facts.links, *exe_paths], script, spellings)
+    return Form(b"", b"", operands, CommandLine(b"", lines)) if operands or lines else None
+
+
+def _script_paths(script: Operand, facts: ProcessFacts, lookups: PathLookups | None) -> list[bytes]:
+    paths = [posixpath.normpath(script.path.replace(b"\\", b"/"))]
+    if lookups is None or script.is_command:
+        return paths
+    if unix := wine.unix_path(script.path) if facts.is_of_windows else script.path:
+        paths += lookups.paths_of(unix)
+    if facts.is_of_windows and (mapped := wine.mapped_program(lookups.memory_map(), script.path)):
+        paths.append(mapped)
+    return list(dict.fromkeys(paths))
+
+
+def _executable_paths(
+    facts: ProcessFacts, exe: bytes, listed: ListedPaths, links: Mapping[bytes, bytes], lookups: PathLookups
+) -> list[bytes]:
+    """Return the executable's other paths. One file may be many programs, so a link needs its name."""
+    started_as = facts.argv[0] if facts.argv else b""
+    paths: list[bytes] = []
+    if started_as[:COMM_BYTES] == facts.comm and b"/" not in started_as:
+        paths += _links_in_folders(started_as, exe, listed.folders, lookups)
+    elif b"/" in started_as and not started_as.startswith(b"/"):
+        found = lookups.paths_of(started_as)
+        paths += found if exe in found else ()
+    if links:
+        names = {facts.comm, basename(started_as), basename(exe)}
+        paths += [path for path in _through_links([exe, *paths], links) if basename(path) in names]
+    return [path for path in paths if path != exe]
+
+
+def _links_in_folders(name: bytes, exe: bytes, folders: Sequence[bytes], lookups: PathLookups) -> list[bytes]:
+    """Return the links by which PATH may have led to the executable. The agent may not read that PATH."""
+    found = [folder + b"/" + name for folder in folders if lookups.target_of(folder, name) == exe]
+    # A virtual environment links to the system's Python, which services start by PATH, too.
+    return [] if found and (interpreter(name) in INTERPRETERS or only_mentions(name, comm=b"")) else found
+
+
+def _through_links(paths: Sequence[bytes], links: Mapping[bytes, bytes]) -> list[bytes]:
+    return [
+        link + path.removeprefix(target)
+        for path in paths
+        for link, target in links.items()
+        if path == target or path.startswith(target + b"/")
+    ]
+
+
+def _script_lines(
+    facts: ProcessFacts, exe_paths: Sequence[bytes], script: Operand, paths: Sequence[bytes]
+) -> list[tuple[bytes, bytes]]:
+    """Return the command line with each path of the script: alone, and after its interpreter."""
+    if facts.is_of_windows:
+        paths = [*paths, *(wine.windows_path(path) for path in paths if path.startswith(b"/"))]
+    options = facts.argv[1 : -len(script.arguments) - 1]
+    interpreters = dict.fromkeys((facts.argv[0], *exe_paths)) if facts.argv[0] != script.path else ()
+    lines = []
+    for path in dict.fromkeys(paths):
+        lines.append(_line(path, script.arguments))
+        lines += [_line(first, (*options, path, *script.arguments)) for first in interpreters]
+    return lines
+
+
+def _line(path: bytes, arguments: Sequence[bytes]) -> tuple[bytes, bytes]:
+    return path, b" ".join((path, *arguments))

@@ -1,0 +1,121 @@
+"""An entry matches a real process however that was started, and spares the processes beside it."""
+
+import os
+import shutil
+from contextlib import AbstractContextManager
+from pathlib import Path
+
+import pytest
+
+from fivespot.adapters.node.procfs import Procfs
+from fivespot.core.agent.config.commands import config_from, entry_patterns
+from fivespot.core.agent.matching.lasting import EarlierHit
+from fivespot.core.agent.matching.match import Hit, Matcher
+from tests.adapters.node.started import fake_process, program, running, script, settled
+
+
+@pytest.fixture
+def opt(tmp_path: Path) -> Path:
+    """`my cad` is a link to an installation, and `bin` has links to its programs."""
+    for folder in ("v4/bin", "v4-old/bin"):
+        (tmp_path / folder).mkdir(parents=True)
+        program(tmp_path / folder, "modeler")
+        script(tmp_path / folder, "render.sh")
+    (tmp_path / "my cad").symlink_to("v4")
+    (tmp_path / "bin").mkdir()
+    (tmp_path / "bin/m").symlink_to("../v4/bin/modeler")
+    (tmp_path / "bin/r").symlink_to("../v4/bin/render.sh")
+    return tmp_path
+
+
+def listing(*entries: str) -> Matcher:
+    return Matcher(config_from(entry_patterns(entries)))
+
+
+def fires(pid: int, *entries: str, root: Path | str = "/proc", **options: object) -> bool:
+    return isinstance(settled(Procfs(str(root)), pid, listing(*entries), **options), Hit)
+
+
+def start(opt: Path, command: str) -> AbstractContextManager[int]:
+    path = f"{opt}/my cad/bin:{opt}/bin:{os.defpath}"
+    words = [word.format(opt=opt) for word in command.split()]
+    return running(words, cwd=opt / "my cad/bin", env={"PATH": path})
+
+
+@pytest.mark.parametrize(
+    ("file", "commands"),
+    [
+        ("modeler", ["modeler", "./modeler", "m", "../../bin/m", "{opt}/v4/bin/modeler"]),
+        ("render.sh", ["render.sh", "./render.sh", "sh render.sh", "sh -e ../bin//render.sh", "r"]),
+    ],
+)
+def test_each_entry_matches_each_start(opt: Path, file: str, commands: list[str]) -> None:
+    entries = [file, f"bin/{file}"]
+    for folder in (opt / "my cad", opt / "v4"):
+        entries += [f"{folder}", f"{folder}/", f"{folder}/bin/", f"exact:{folder}/bin/{file} 60"]
+    for command in commands:
+        with start(opt, f"{command} 60") as pid:
+            assert [entry for entry in entries if not fires(pid, entry)] == [], command
+
+
+def test_link_in_a_listed_folder_is_a_program_in_it(opt: Path) -> None:
+    for command, expected in {
+        "m": True,
+        "../../bin/m": True,
+        "sh ../../bin/r": True,
+        "modeler": False,
+    }.items():
+        with start(opt, f"{command} 60") as pid:
+            assert fires(pid, f"{opt}/bin/") is expected, command
+
+
+def test_command_matches_any_path_of_its_script(opt: Path) -> None:
+    with start(opt, "sh ./render.sh 60") as pid:
+        assert fires(pid, "sh render.sh 60")
+        assert fires(pid, f"sh {opt}/v4/bin/render.sh")
+        assert not fires(pid, "sh render.sh 7")
+
+
+def test_script_of_an_unknown_interpreter_has_a_folder(opt: Path) -> None:
+    shutil.copy("/bin/sh", opt / "lua")
+    (opt / "v4/bin/render.sh").write_text(f"#!{opt}/lua -e\nread line\n")
+    with start(opt, "./render.sh") as pid:
+        assert fires(pid, f"{opt}/my cad/")
+
+
+def test_neighbours_of_a_listed_folder_are_spared(opt: Path) -> None:
+    (opt / "v4/bin/sh").symlink_to("/bin/sh")
+    others = (
+        "../../v4-old/bin/modeler 60",
+        "sh ../../v4-old/bin/render.sh",
+        "grep x - ./render.sh",
+        "sh",
+        "sleep 60",
+    )
+    for command in others:
+        with start(opt, command) as pid:
+            assert not fires(pid, f"{opt}/my cad/", f"{opt}/v4/bin/"), command
+
+
+def test_working_directory_alone_is_no_match(opt: Path) -> None:
+    for pid, arguments in enumerate(([b"backup.py"], [b"-m", b"pip"], [b"render.sh"]), start=5):
+        fake_process(
+            opt / "proc", pid, comm=b"python3", argv=[b"python3", *arguments], exe="/usr/bin/python3"
+        )
+        (opt / f"proc/{pid}/cwd").symlink_to(opt / "v4/bin")
+    assert [fires(pid, f"{opt}/v4/", root=opt / "proc") for pid in (5, 6, 7)] == [False, False, True]
+
+
+def test_exception_follows_links_like_the_entry(opt: Path) -> None:
+    for command, expected in {"modeler 60": False, "./render.sh": True}.items():
+        with start(opt, command) as pid:
+            assert fires(pid, f"{opt}/my cad/", f"except:{opt}/my cad/bin/modeler") is expected
+
+
+def test_match_outlasts_a_moved_link(opt: Path) -> None:
+    entry = f"{opt}/my cad/"
+    with start(opt, "modeler 60") as pid:
+        assert fires(pid, entry)
+        facts, hit = Procfs().examine(pid, listing(entry))
+        (opt / "my cad").unlink()
+        assert fires(pid, entry, earlier=EarlierHit(hit, facts.started, facts.exe, facts.comm))
