@@ -148,6 +148,7 @@ class NewestCredentials:
         self._reload = reload
         self._renewal: asyncio.Task[None] | None = None
         self._closed = False
+        self._next_login_at = 0.0
         self._next_check_at = time.monotonic() + _CHECK_INTERVAL
 
     def check_at_next_request(self) -> None:
@@ -164,7 +165,11 @@ class NewestCredentials:
             return self.current
         self._next_check_at = time.monotonic() + _CHECK_INTERVAL
         if self.current.outdated():
+            previous = self.current
             await self._await_renewal(self._reload)
+            if self.current is previous and previous.context.plugin is not None:
+                # The 401 that follows must not ask again a person who has just declined.
+                self._next_login_at = time.monotonic() + _CHECK_INTERVAL
         return self.current
 
     async def log_in_again(self, refused: Credentials) -> bool:
@@ -182,7 +187,7 @@ class NewestCredentials:
             await cancel_and_wait(self._renewal)
 
     async def _await_renewal(self, load: Callable[[], Awaitable[Credentials]]) -> None:
-        if self._closed:
+        if self._closed or time.monotonic() < self._next_login_at:
             return
         if self._renewal is None:
             self._renewal = asyncio.create_task(self._renew(load))

@@ -98,6 +98,7 @@ class Gateway(Operations):
         self._credentials = credentials
         self._owns_credentials = owns_credentials
         self._connection = _Connection(credentials.current, allow_local=allow_local)
+        self._retired: weakref.WeakSet[_Connection] = weakref.WeakSet()
         self._closed = False
         context = credentials.current.context
         self.server = context.server
@@ -231,7 +232,8 @@ class Gateway(Operations):
     async def close(self) -> None:
         """End all requests and watches; those in flight fail with Unavailable. A second call does nothing."""
         self._closed = True
-        await self._connection.close()
+        for connection in (self._connection, *self._retired):
+            await connection.close()
         if self._owns_credentials:
             await self._credentials.close()
 
@@ -268,9 +270,11 @@ class Gateway(Operations):
         content: bytes | None,
         headers: Mapping[str, str],
         timeout: aiohttp.ClientTimeout,  # noqa: ASYNC109 - aiohttp's limits on connecting and silence
+        fence: Fence = unfenced,
     ) -> AsyncIterator[aiohttp.ClientResponse]:
         for is_first_try in (True, False):
             connection = await self._current_connection()
+            fence()  # another process may have begun to lead during a login, or before a hedged request
             async with (
                 connection.use() as session,
                 session.request(
@@ -297,6 +301,7 @@ class Gateway(Operations):
         previous = self._connection
         if credentials is not previous.credentials and not self._closed:
             self._connection = _Connection(credentials, allow_local=previous.allow_local)
+            self._retired.add(previous)
             await previous.close_when_idle()
         return self._connection
 

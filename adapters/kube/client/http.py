@@ -86,8 +86,9 @@ class Send(Protocol):
         content: bytes | None,
         headers: Mapping[str, str],
         timeout: aiohttp.ClientTimeout,
+        fence: Fence = unfenced,
     ) -> AbstractAsyncContextManager[aiohttp.ClientResponse]:
-        """Send a request. Raise only aiohttp's transport errors: an HTTP error code is a response."""
+        """Send a request. Raise only the errors of aiohttp and `fence`: an HTTP error code is a response."""
 
 
 class UrgentGate:
@@ -136,7 +137,7 @@ class Transport:
         urgent: whether to hedge requests. A creation is never hedged, because it is not safe to repeat. Other
             writes are idempotent or conditional.
         patient: whether to repeat any request after a 429. A command has no queue that would retry it later.
-        waits_for_login: whether only connecting and silence are limited, so that a request outlasts a login.
+        waits_for_login: whether the time limit begins with the response, so that a request outlasts a login.
             It must not be combined with a fence.
     """
 
@@ -207,6 +208,7 @@ class Transport:
             LeadershipLost: the request is a write, and this process does not lead. Nothing was sent.
         """
         content = None if body is None else frames.encode(body)
+        fence = self._fence if request.writes else unfenced
         send = functools.partial(
             self._send,
             method,
@@ -215,8 +217,8 @@ class Transport:
             content=content,
             headers={"Accept": JSON, "Content-Type": content_type},
             timeout=aiohttp.ClientTimeout(total=None, connect=CONNECT_TIMEOUT, sock_read=SILENCE_TIMEOUT),
+            fence=fence,
         )
-        fence = self._fence if request.writes else unfenced
         await self._wait_for_turn()
         slot = nullcontext() if self._slots is None else self._slots.slot(request)
         limit = nullcontext() if self._waits_for_login else _time_limit(fence)
@@ -224,6 +226,8 @@ class Transport:
             try:
                 async with limit, AsyncExitStack() as stack:
                     response = await self._open_response(request, stack, send)
+                    if self._waits_for_login:
+                        await stack.enter_async_context(_time_limit(fence))
                     response_body = await self._read_body(response)
             except _TRANSPORT_ERRORS as error:
                 self._answered(request.verb, 0)
@@ -289,13 +293,7 @@ class Transport:
         """Send a request, and return the response as soon as its headers have arrived. `stack` closes it."""
         if not self.urgent or request.verb == "create":
             return await stack.enter_async_context(send())
-
-        async def attempt() -> aiohttp.ClientResponse:
-            if request.writes:
-                self._fence()  # raises LeadershipLost
-            return await stack.enter_async_context(send())
-
-        return await hedged(attempt)
+        return await hedged(lambda: stack.enter_async_context(send()))
 
     async def _read_body(self, response: aiohttp.ClientResponse) -> bytes:
         pieces = []

@@ -13,7 +13,7 @@ import pytest
 
 from fivespot.adapters.clock import cancel_and_wait
 from fivespot.adapters.kube.client import http
-from fivespot.adapters.kube.client.errors import ApiError, Unavailable
+from fivespot.adapters.kube.client.errors import ApiError, LeadershipLost, Unavailable
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import CONFIG_MAPS
 from fivespot.adapters.kube.client.service_account import single_context
@@ -116,6 +116,57 @@ def test_failure_of_an_abandoned_login_is_logged(tmp_path: Path, caplog: pytest.
             await abandon_a_login(login, gateway)
             login.issue()
             await until(lambda: "printed neither a token" in caplog.text)
+
+    asyncio.run(scenario())
+
+
+def test_failed_login_is_not_repeated_at_once(tmp_path: Path) -> None:
+    async def scenario() -> None:
+        async with logged_out(tmp_path, expirationTimestamp="2020-01-01T00:00:00Z") as (login, gateway, _):
+            gateway._credentials.check_at_next_request()
+            for _ in range(2):
+                login.issue()
+                with pytest.raises(ApiError):
+                    await patch(gateway)
+            assert len(login.runs()) == 2
+
+    asyncio.run(scenario())
+
+
+def test_write_is_fenced_again_after_a_login(tmp_path: Path) -> None:
+    def not_leading() -> float:
+        raise LeadershipLost("another process leads")
+
+    async def scenario() -> None:
+        async with logged_out(tmp_path) as (login, gateway, server), gateway.second_client() as client:
+            request = patch(client)
+            await until(lambda: len(login.runs()) == 2)
+            client.fence = not_leading
+            login.issue(token="new")
+            with pytest.raises(LeadershipLost):
+                await request
+            assert len(server.requests) == 1
+
+    asyncio.run(scenario())
+
+
+def test_close_ends_a_request_from_before_a_login(tmp_path: Path) -> None:
+    async def hold_one(request: Request, reply: Reply) -> None:
+        if request.path.endswith("/held"):
+            await asyncio.Event().wait()
+        await accept_new_token(request, reply)
+
+    async def scenario() -> None:
+        login = Login(tmp_path)
+        login.issue(token="old")
+        async with scripted(hold_one) as server:
+            async with await access(tmp_path, server, login.user).connect() as gateway:
+                held = asyncio.create_task(gateway.merge_patch(CONFIG_MAPS, "ns", "held", {}))
+                await until(lambda: server.requests)
+                login.issue(token="new")
+                await patch(gateway)
+            await until(held.done)
+            assert isinstance(held.exception(), Unavailable)
 
     asyncio.run(scenario())
 
