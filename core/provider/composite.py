@@ -169,7 +169,7 @@ class Composite:
         return evaluate(answers)
 
     def _unresolved_answer(self, outcome: _Outcome[Member]) -> LogicAnswer:
-        """Return no answer. While all unknown members are in their grace periods, that is not published."""
+        """Return no answer. That is not published during a grace period, unless a member has a fault."""
         if outcome.abstains:
             text = f"every member of {self.operator} abstains"
             return LogicAnswer(active=None, reason=reasons.EXPIRED, message=text)
@@ -178,13 +178,14 @@ class Composite:
         if len(unknown) > _MAX_NAMED:
             causes += f"; and {len(unknown) - _MAX_NAMED} more"
         running_grace_ends = [member.grace_ends_at for member in unknown if member.grace_ends_at is not None]
-        all_in_grace = len(running_grace_ends) == len(unknown)
+        has_fault = any(member.grace_ends_at is None and not member.abstains for member in unknown)
+        waits = bool(running_grace_ends) and not has_fault
         return LogicAnswer(
             active=None,
             reason=reasons.MEMBER_UNRESOLVED,
             message=f"{self.operator} has no answer: {causes}",
-            wake_at=min(running_grace_ends) if all_in_grace else None,
-            settled=not all_in_grace,
+            wake_at=min(running_grace_ends) if waits else None,
+            settled=not waits,
         )
 
 

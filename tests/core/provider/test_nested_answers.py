@@ -6,7 +6,7 @@ import attrs
 import pytest
 
 from fivespot.core.decision.knowledge import Present
-from tests.core.provider.namespace import ABSTAINS, SECOND, Namespace, Value, combine
+from tests.core.provider.namespace import ABSTAINS, NOW, SECOND, Namespace, Value, combine
 from tests.core.provider.neighbours import MANUAL, abstains
 from tests.support.sizes import seeds
 
@@ -89,3 +89,15 @@ def test_no_answer_after_an_outage_is_false(seed: int) -> None:
         for name in rng.sample(events, len(events)):
             graph.publish(name)
         graph.publish_each_composite_once()
+
+
+def test_handover_beside_an_abstainer_writes_nothing() -> None:
+    here = Namespace(now=NOW - SECOND)
+    here.leaf("override", True, ready="False", reason="Expired")
+    here.leaf("early", True, NOW)
+    here.leaf("late", False, NOW)
+    here.composite("shifts", "anyOf", "early", "late")
+    before = here.composite("lend", "anyOf", "override", "shifts").status
+    here.now = NOW
+    here.leaf("early", False)
+    assert here.publish("lend").status == before
