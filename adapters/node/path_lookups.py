@@ -4,6 +4,7 @@ Each step of a path is a guarded read of `workers` with that step's name. So all
 point hang in the same read, and hold one worker.
 """
 
+import contextlib
 import functools
 import os
 import time
@@ -15,19 +16,23 @@ import attrs
 from fivespot.adapters.node.links import read_link, real_path
 from fivespot.adapters.node.proc_files import MAX_READS_IF_NEW_PROCESS, ProcessFiles
 from fivespot.adapters.node.workers import Hangs, read_with_hang_guard
+from fivespot.core.agent.matching.normal_form import ListedPaths
 from fivespot.core.agent.matching.process import ProcessFacts, is_pod_cgroup
 
 T = TypeVar("T")
 
-_PATH_MAX: Final = 4096
+_MAX_PATH_BYTES: Final = 1024
+_MAX_STEPS: Final = 64
+"""A process may put any text where its program's path belongs. Real paths are shorter."""
+_MAX_RECENT_LINKS: Final = 512
 _LINKS_VALID_SECONDS: Final = 1.0
 """A scan, or a burst of new processes, reads each link once."""
 
 
 class _Resolved(NamedTuple):
-    paths: frozenset[bytes]
+    listed: ListedPaths | None
     links: dict[bytes, bytes]
-    hanging: set[bytes]
+    real_folders: dict[bytes, bytes]
     valid_until: float
 
 
@@ -36,7 +41,7 @@ class HostPaths:
 
     def __init__(self, proc_root: str) -> None:
         self._proc_root = proc_root
-        self._resolved = _Resolved(frozenset(), {}, set(), 0.0)
+        self._resolved = _Resolved(None, {}, {}, 0.0)
         self._recent = (0.0, dict[tuple[bytes, bytes], bytes | None]())
 
     @functools.cached_property
@@ -49,46 +54,58 @@ class HostPaths:
 
     def real_path(self, path: bytes) -> bytes | None:
         """Return a path without links; None for a loop of links. Raise Hangs."""
-        return real_path(path, lambda step: _guarded(step, lambda: read_link(self.root + step)))
+        return real_path(path, self._link)
 
     def recent_link(self, namespace: bytes, root: bytes, path: bytes, guard: bytes = b"") -> bytes | None:
         """Return `read_link` of a path below `root`, in a mount namespace. Raise Hangs."""
         valid_until, targets = self._recent
-        if (now := time.monotonic()) >= valid_until:
+        if (now := time.monotonic()) >= valid_until or len(targets) > _MAX_RECENT_LINKS:
             targets = {}
             self._recent = (now + _LINKS_VALID_SECONDS, targets)
         if (namespace, path) not in targets:
             targets[namespace, path] = _guarded(guard or path, lambda: read_link(root + path))
         return targets[namespace, path]
 
-    def links_among(self, paths: frozenset[bytes]) -> Mapping[bytes, bytes]:
-        """Return the real path of each path that has another one. One that hangs keeps its last result."""
-        last = self._resolved
-        if time.monotonic() < last.valid_until and last.paths == paths:
-            return last.links
+    def listed_links(self, listed: ListedPaths) -> Mapping[bytes, bytes]:
+        """See `PathLookups`. A path that hangs keeps its last result."""
+        return self._resolve(listed).links
+
+    def links_named(self, listed: ListedPaths, name: bytes) -> Mapping[bytes, bytes]:
+        """See `PathLookups`."""
         links = {}
-        hanging = set()
-        for path in paths:
-            try:
-                real = self.real_path(path)
-            except Hangs:
-                real = last.links.get(path)
-                hanging.add(path)
-            if real is not None and real != path:
-                links[path] = real
-        self._resolved = _Resolved(paths, links, hanging, time.monotonic() + _LINKS_VALID_SECONDS)
+        for folder, real_folder in self._resolve(listed).real_folders.items():
+            path = real_folder + b"/" + name
+            with contextlib.suppress(Hangs):
+                is_link = self.recent_link(b"", self.root, path, guard=real_folder + b"/")
+                if is_link and (target := self.real_path(path)):
+                    links[folder + b"/" + name] = target
         return links
 
-    def target_of(self, folder: bytes, name: bytes) -> bytes | None:
-        """Return the real path of a link in a folder of the last `links_among`; None if it is no link."""
-        if folder in self._resolved.hanging:
-            return None
-        path = self._resolved.links.get(folder, folder) + b"/" + name
-        try:
-            is_link = self.recent_link(b"", self.root, path, guard=folder + b"/")
-            return self.real_path(path) if is_link else None
-        except Hangs:
-            return None
+    def _resolve(self, listed: ListedPaths) -> _Resolved:
+        last = self._resolved
+        if last.listed is listed and time.monotonic() < last.valid_until:
+            return last
+        target_of = functools.cache(self._link)  # the paths share most of their steps
+        links = {}
+        real_folders = {}
+        for path in listed.possible.union(listed.folders):
+            try:
+                real = real_path(path, target_of)
+                if real and path in listed.folders and self._is_folder(real):
+                    real_folders[path] = real
+            except Hangs:
+                real = last.links.get(path)
+            if path in listed.possible and real is not None and real != path:
+                links[path] = real
+        resolved = _Resolved(listed, links, real_folders, time.monotonic() + _LINKS_VALID_SECONDS)
+        self._resolved = resolved
+        return resolved
+
+    def _link(self, path: bytes) -> bytes | None:
+        return _guarded(path, lambda: read_link(self.root + path))
+
+    def _is_folder(self, path: bytes) -> bool:
+        return _guarded(path, lambda: os.path.isdir(self.root + path))  # noqa: PTH112 - bytes
 
 
 class ProcessPaths:
@@ -98,39 +115,54 @@ class ProcessPaths:
     """
 
     def __init__(self, host: HostPaths, files: ProcessFiles, *, with_pods: bool) -> None:
-        self.links_among = host.links_among
-        self.target_of = host.target_of
+        self.listed_links = host.listed_links
+        self.links_named = host.links_named
         self._hangs = False
         self._found: dict[bytes, Sequence[bytes]] = {}
         self._host = host
         self._files = files
         self._with_pods = with_pods
 
-    def paths_of(self, path: bytes) -> Sequence[bytes]:
-        """Return a path of the process as an absolute and as a real path; none if it names no file."""
+    def paths_of(self, path: bytes, *, is_guess: bool = False) -> Sequence[bytes]:
+        """See `PathLookups`."""
         # A hit is matched twice, and the process may end or change its working directory in between.
         if path not in self._found:
-            self._found[path] = self._look_up(path)
+            self._found[path] = self._look_up(path, is_guess=is_guess)
         return self._found[path]
 
-    def _look_up(self, path: bytes) -> Sequence[bytes]:
+    def _look_up(self, path: bytes, *, is_guess: bool) -> Sequence[bytes]:
+        if len(path) > _MAX_PATH_BYTES or path.count(b"/") > _MAX_STEPS or self._is_left_out():
+            return ()
         is_relative = not path.startswith(b"/")
         cwd = self._files.link("cwd") if is_relative else b"/"
-        if cwd is None or len(path) > _PATH_MAX or self._is_left_out():
+        if cwd is None:
             return ()
         absolute = cwd.rstrip(b"/") + b"/" + path.lstrip(b"/")
-        folder = os.fsencode(f"{self._files.root}/{self._files.pid}")
-        namespace = self._files.link("ns/mnt") or b""
-        root = folder + b"/root" if namespace else self._host.root
+        real_paths = []
+        exists = None
         try:
-            real = real_path(absolute, functools.partial(self._host.recent_link, namespace, root))
-            # It may be a module, or the process may have changed its working directory since its start.
-            if is_relative and _guarded(cwd + b"/", lambda: _lacks(folder + b"/cwd/", path)):
-                return ()
+            real_paths = self._real_paths(absolute)
+            if is_relative:  # the process may have changed its working directory since its start
+                exists = _guarded(cwd + b"/", lambda: _has_file(self._in_proc("cwd/"), path))
         except Hangs:
             self._hangs = True
-            real = None
-        return list(filter(None, (os.path.normpath(absolute), real)))
+        if exists is False or (is_guess and not exists):
+            return ()
+        return list(dict.fromkeys((os.path.normpath(absolute), *real_paths)))
+
+    def _real_paths(self, path: bytes) -> list[bytes]:
+        namespace = self._files.link("ns/mnt") or b""
+        root = self._in_proc("root") if namespace else self._host.root
+        target_of = functools.partial(self._host.recent_link, namespace, root)
+        folder, _, name = path.rpartition(b"/")
+        real_folder = real_path(folder, target_of)
+        if real_folder is None:
+            return []
+        file = os.path.normpath(real_folder + b"/" + name)
+        return [file, real_path(file, target_of) or file] if target_of(file) else [file]
+
+    def _in_proc(self, name: str) -> bytes:
+        return os.fsencode(f"{self._files.root}/{self._files.pid}/{name}")
 
     def memory_map(self) -> bytes:
         """Return the text of /proc/PID/maps; empty if it cannot be read."""
@@ -152,10 +184,10 @@ def _guarded(path: bytes, read: Callable[[], T]) -> T:
     return read_with_hang_guard(f"path {path!r}", read, limit=MAX_READS_IF_NEW_PROCESS)
 
 
-def _lacks(folder: bytes, path: bytes) -> bool:
-    """Whether a folder is known to have no such file. The agent may not enter a private folder."""
+def _has_file(folder: bytes, path: bytes) -> bool | None:
+    """Return None if that is unknown: the agent may not enter a private folder."""
     try:
         os.lstat(folder + path)
     except OSError as error:
-        return not isinstance(error, PermissionError) and os.path.lexists(folder)
-    return False
+        return None if isinstance(error, PermissionError) or not os.path.lexists(folder) else False
+    return True

@@ -36,7 +36,7 @@ from tests.support.logind_replay import replayed_logind
 pytestmark = pytest.mark.skipif(os.getuid() != 0, reason="the process connector needs root")
 
 RELEASE = Path(__file__).parents[1] / "releases/agents/1bd286f.zip"
-PATHS = 'programs = ["blender -b", "/srv/games/", "/lib/cad/"]'
+PATHS = f'programs = ["{unique()} -b", "/usr/games/", "/lib/{unique()}/"]'
 BUILD = "for _ in $(seq 500); do sleep 0.005; env true; sleep 0.005; sh step.sh; done"
 """2,500 execs, of which a fifth are scripts with a relative path."""
 ROUNDS = 50

@@ -25,6 +25,7 @@ STARTS = {
     "unix": [f"{{home}}/games/{GAME}"],
     "relative": [f"games/{GAME}"],
     "drive-z": ["start", "/b", "/wait", "/unix", f"{{home}}/games/{GAME}"],
+    "link": ["G:\\moon farm deluxe-link.exe"],
     "other-drive": ["cmd", "/c", f"G:\\{GAME.lower()}"],
 }
 
@@ -35,6 +36,7 @@ def home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
     subprocess.run(["wineboot", "--init"], env=environment(folder), check=True)
     (folder / "games").mkdir()
     shutil.copy(folder / "prefix/drive_c/windows/system32/cmd.exe", folder / "games" / GAME)
+    (folder / "games/moon farm deluxe-link.exe").symlink_to(GAME)
     (folder / "library").symlink_to("games")
     (folder / "prefix/dosdevices/g:").symlink_to(folder / "games")
     yield folder

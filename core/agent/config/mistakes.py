@@ -13,6 +13,7 @@ from fivespot.core.agent.config.toml_lines import quoted
 _PREFIXES: Final = (EXACT, NOCASE, EXCEPT, ARGV_PREFIX)
 _OTHER_PREFIX: Final = re.compile(r"[A-Za-z_-]{2,}:(?!/)|!")
 _WILDCARD: Final = re.compile(r"\.[*+?]|[*?]|\[[^\]]*\]\+?|\\[bdsw]\+?(?![A-Za-z])|^\^|\$$")
+_WINDOWS_PATH: Final = re.compile(r"[A-Za-z]:\\")
 _END_OF_NAME: Final = re.compile(r"[?\]][A-Za-z]|^\.?\*\\?\.")
 _PUNCTUATION: Final = re.compile(r"\s*[,;|\n\t\u00b7\u2022\u3001\uff0c\uff0f\uff1b\uff5c]\s*")
 _CONJUNCTION: Final = re.compile(r"(?:^|\s+)(?!\.\.?\s|--\s)(and/or|and|or|[^\w\s]+)\s+", re.IGNORECASE)
@@ -50,6 +51,9 @@ class _Typo(NamedTuple):
     why: str
     corrections: list[str]
     fits_title: bool = True
+    """Whether a program's real name may look like this typo."""
+    is_part: bool = False
+    """Whether the correction is only a part of a name or path, which `exact:` would not match."""
 
 
 @functools.lru_cache(maxsize=256)
@@ -89,9 +93,10 @@ def _warning_for(entry: str, pattern: Pattern, exceptions: list[Pattern]) -> str
 def title_note(entry: str) -> str:
     """Return a note if an entry passes only as a file's title, as `Java, Excel.exe` does; else empty."""
     pattern = read_entry(entry)
-    if ARGV_PREFIX in entry or _first_typo(pattern) or not _typo_in(pattern):
+    typo = None if ARGV_PREFIX in entry or _first_typo(pattern) else _typo_in(pattern, with_titles=False)
+    if typo is None:
         return ""
-    return "this is read as the name of one file, letter for letter; several programs need an entry each"
+    return "this is read as the name of one file, letter for letter: not as a list, a pattern or quoted text"
 
 
 def config_mistakes(config: AgentConfig) -> list[str]:
@@ -173,9 +178,10 @@ def _suggested_entries(pattern: Pattern) -> list[str]:
     typo = _first_typo(pattern)
     if typo is None:
         return [] if pattern.remedy_if_invalid else [pattern.entry]
+    qualifiers = pattern.qualifiers.replace(EXACT, "") if typo.is_part else pattern.qualifiers
     entries = []
     for text in typo.corrections:
-        entries += _suggested_entries(read_entry(pattern.qualifiers + text))
+        entries += _suggested_entries(read_entry(qualifiers + text))
     return entries
 
 
@@ -190,7 +196,7 @@ def _first_typo(pattern: Pattern) -> _Typo | None:
     return typo._replace(corrections=[text.replace(_PLAIN_FILE, title[0]) for text in typo.corrections])
 
 
-def _typo_in(pattern: Pattern) -> _Typo | None:
+def _typo_in(pattern: Pattern, *, with_titles: bool = True) -> _Typo | None:
     text = pattern.text
     if _REMARK.search(text) and not _OPTION.search(text):
         return _Typo("the comment is a part of this entry", [_REMARK.split(text)[0]])
@@ -205,16 +211,16 @@ def _typo_in(pattern: Pattern) -> _Typo | None:
     if prefix_typo is not None:
         return prefix_typo
     if _VARIABLE.search(text):
-        rest = _VARIABLE.split(text)[-1]
-        # After `exact:`, a leading slash stands for the root folder.
-        corrections = [rest.lstrip("/") if pattern.exact else rest]
-        return _Typo("the node agent does not expand ~ or variables", corrections, fits_title=False)
-    if _WILDCARD.search(text):
+        corrections = [_VARIABLE.split(text)[-1]]
+        return _Typo(
+            "the node agent does not expand ~ or variables", corrections, fits_title=False, is_part=True
+        )
+    if _WILDCARD.search(text.replace("\\", "/") if _WINDOWS_PATH.match(text) else text):
         longest_literal = max(_WILDCARD.split(text), key=len).rstrip("-_.")
         # Without its wildcard, `[Jj]ava` or `*.exe` is only the end of a name, which matches no program.
         corrections = [] if _END_OF_NAME.search(text) else [longest_literal]
-        return _Typo("the node agent knows no wildcards or regular expressions", corrections)
-    quotes = _DOUBLE_QUOTE if _has_only_apostrophes(text) else _QUOTE
+        return _Typo("the node agent knows no wildcards or regular expressions", corrections, is_part=True)
+    quotes = _DOUBLE_QUOTE if with_titles and _has_only_apostrophes(text) else _QUOTE
     unquoted = " ".join(quotes.sub("", text).split())
     if unquoted != text:
         why = "a command line has no quotes or escapes, and one blank between its arguments"
@@ -224,7 +230,7 @@ def _typo_in(pattern: Pattern) -> _Typo | None:
 
 def _has_only_apostrophes(text: str) -> bool:
     """Whether a text is a title such as `Rockin' Racers` or `Rock 'n' Roll`, in which nothing is quoted."""
-    return bool(_MAY_HAVE_TITLE.match(text)) and not _QUOTED.search(text)
+    return bool(_MAY_HAVE_TITLE.match(text)) and not _QUOTED.search(text) and not _OPTION.search(text)
 
 
 def _unknown_prefix(pattern: Pattern) -> _Typo | None:

@@ -9,7 +9,7 @@ import posixpath
 from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple, Protocol
 
-from fivespot.core.agent.config.patterns import Pattern
+from fivespot.core.agent.config.patterns import MAX_PATTERN_BYTES, Pattern
 from fivespot.core.agent.matching import wine
 from fivespot.core.agent.matching.command_line import NO_COMMAND_LINE, CommandLine
 from fivespot.core.agent.matching.form import Form
@@ -21,17 +21,20 @@ from fivespot.core.agent.matching.variants import scripts_of
 class PathLookups(Protocol):
     """What the file system tells about one process. A lookup that fails or hangs gives what is known."""
 
-    def paths_of(self, path: bytes) -> Sequence[bytes]:
-        """Return a path of the process as an absolute and as a real path; none if it names no file."""
+    def paths_of(self, path: bytes, *, is_guess: bool = False) -> Sequence[bytes]:
+        """Return a path of the process: absolute, with its real folder, and real.
+
+        Return none if a relative path names no file. If that is unknown, only a guess gives none.
+        """
 
     def memory_map(self) -> bytes:
         """Return the text of /proc/PID/maps."""
 
-    def links_among(self, paths: frozenset[bytes]) -> Mapping[bytes, bytes]:
-        """Return the real path of each of the host's `paths` that has another one."""
+    def listed_links(self, listed: "ListedPaths") -> Mapping[bytes, bytes]:
+        """Return the real path of each of the `possible` paths that has another one."""
 
-    def target_of(self, folder: bytes, name: bytes) -> bytes | None:
-        """Return the real path of a link in a folder of the host; None if it is no link."""
+    def links_named(self, listed: "ListedPaths", name: bytes) -> Mapping[bytes, bytes]:
+        """Return the real path of each link with this name in the listed `folders`."""
 
 
 class ListedPaths(NamedTuple):
@@ -39,7 +42,7 @@ class ListedPaths(NamedTuple):
 
     Attributes:
         possible: each text that may be a file or a folder. A blank may end a path, or be a part of it.
-        folders: the entries that end with a slash, without it.
+        folders: what may be a listed folder in PATH: each entry, and its `bin`.
     """
 
     possible: frozenset[bytes]
@@ -55,7 +58,7 @@ def listed_paths(patterns: Iterable[Pattern]) -> ListedPaths:
         for count in range(1, len(words) + 1):
             path = b" ".join(words[:count])
             possible |= {path.removesuffix(b"/"), path.rpartition(b"/")[0]}
-    folders = tuple(text.removesuffix(b"/") for text in texts if text.endswith(b"/"))
+    folders = tuple(text.removesuffix(b"/") + below for text in texts for below in (b"", b"/bin"))
     return ListedPaths(frozenset(possible - {b""}), folders)
 
 
@@ -67,24 +70,31 @@ def normal_form(
     operands = [path for paths in scripts.values() for path in paths if path not in started.operands]
     lines = []
     if started.line is not NO_COMMAND_LINE:
-        links = lookups.links_among(listed.possible) if lookups and listed.possible else {}
+        links = lookups.listed_links(listed) if lookups and listed.possible else {}
         exe_paths = _executable_paths(facts, started.exe, listed, links, lookups) if lookups else []
         lines = [_line(path, facts.argv[1:]) for path in exe_paths]
         for script, paths in scripts.items():
-            spellings = [basename(script.path), *paths, *_through_links(paths, links)]
+            files = [*paths, *_completed_paths(script, lookups)]
+            spellings = [basename(script.path), *files, *_through_links(files, links)]
             lines += _script_lines(facts, [started.exe, *facts.links, *exe_paths], script, spellings)
     return Form(b"", b"", operands, CommandLine(b"", lines)) if operands or lines else None
 
 
 def _script_paths(script: Operand, facts: ProcessFacts, lookups: PathLookups | None) -> list[bytes]:
     paths = [posixpath.normpath(script.path.replace(b"\\", b"/"))]
-    if lookups is None or script.is_command:
+    if lookups is None or not script.is_path:
         return paths
     if unix := wine.unix_path(script.path) if facts.is_of_windows else script.path:
         paths += lookups.paths_of(unix)
     if facts.is_of_windows and (mapped := wine.mapped_program(lookups.memory_map(), script.path)):
         paths.append(mapped)
     return list(dict.fromkeys(paths))
+
+
+def _completed_paths(script: Operand, lookups: PathLookups | None) -> list[bytes]:
+    if lookups is None:
+        return []
+    return [path for guess in script.completions for path in lookups.paths_of(guess, is_guess=True)]
 
 
 def _executable_paths(
@@ -94,19 +104,19 @@ def _executable_paths(
     started_as = facts.argv[0] if facts.argv else b""
     paths: list[bytes] = []
     if started_as[:COMM_BYTES] == facts.comm and b"/" not in started_as:
-        paths += _links_in_folders(started_as, exe, listed.folders, lookups)
-    elif b"/" in started_as and not started_as.startswith(b"/"):
+        paths += _links_in_folders(started_as, exe, listed, lookups)
+    elif b"/" in started_as and started_as != exe:
         found = lookups.paths_of(started_as)
         paths += found if exe in found else ()
     if links:
         names = {facts.comm, basename(started_as), basename(exe)}
         paths += [path for path in _through_links([exe, *paths], links) if basename(path) in names]
-    return [path for path in paths if path != exe]
+    return [path for path in paths if path not in (exe, started_as)]
 
 
-def _links_in_folders(name: bytes, exe: bytes, folders: Sequence[bytes], lookups: PathLookups) -> list[bytes]:
+def _links_in_folders(name: bytes, exe: bytes, listed: ListedPaths, lookups: PathLookups) -> list[bytes]:
     """Return the links by which PATH may have led to the executable. The agent may not read that PATH."""
-    found = [folder + b"/" + name for folder in folders if lookups.target_of(folder, name) == exe]
+    found = [link for link, target in lookups.links_named(listed, name).items() if target == exe]
     # A virtual environment links to the system's Python, which services start by PATH, too.
     return [] if found and (interpreter(name) in INTERPRETERS or only_mentions(name, comm=b"")) else found
 
@@ -136,4 +146,5 @@ def _script_lines(
 
 
 def _line(path: bytes, arguments: Sequence[bytes]) -> tuple[bytes, bytes]:
-    return path, b" ".join((path, *arguments))
+    """A match begins in `path`, so the end of a long command line is not needed."""
+    return path, b" ".join((path, *arguments[:MAX_PATTERN_BYTES]))[: len(path) + 2 * MAX_PATTERN_BYTES]

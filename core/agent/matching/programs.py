@@ -126,6 +126,11 @@ INTERPRETERS: dict[bytes, Grammar] = {
     WINE: Grammar(clustered=False),
     _BUSYBOX: Grammar(clustered=False),
 }
+_COMPLETIONS = {
+    **dict.fromkeys(_words("python pypy"), (b".py", b"/__main__.py")),
+    **dict.fromkeys(_words("node nodejs"), (b".js", b"/package.json")),
+    b"java": (b".class",),
+}
 
 
 def interpreter(name: bytes) -> bytes:
@@ -151,11 +156,13 @@ class InterpretedProgram:
         operand: a path, a module or a class; None if it reads code from elsewhere.
         argv: the command line of the operand, beginning with the operand itself.
         from_code: whether the code is on the command line, or comes through a pipe.
+        is_module: whether an option such as `-m` names the operand.
     """
 
     operand: bytes | None
     argv: tuple[bytes, ...] = ()
     from_code: bool = False
+    is_module: bool = False
 
 
 _NOTHING = InterpretedProgram(None)
@@ -180,14 +187,24 @@ class Operand(NamedTuple):
     """A program that an interpreter runs.
 
     Attributes:
-        path: as it is in the command line. It may be a module or a class, too.
+        path: as it is in the command line.
         arguments: the rest of the command line.
-        is_command: whether it is an applet or is sought in PATH, and so not in the working directory.
+        is_path: False for a module, a class, an applet, and a command that is sought in PATH.
+        interpreter: the key in INTERPRETERS; empty for another interpreter.
     """
 
     path: bytes
     arguments: tuple[bytes, ...]
-    is_command: bool = False
+    is_path: bool = True
+    interpreter: bytes = b""
+
+    @property
+    def completions(self) -> list[bytes]:
+        """The files for which the operand may stand, as `train` stands for `train.py` after `python -m`."""
+        if self.path.startswith(b"/") or self.path.endswith(SUFFIXES):
+            return []
+        stem = self.path if self.is_path else self.path.replace(b".", b"/")
+        return [stem + ending for ending in _COMPLETIONS.get(self.interpreter, ())]
 
 
 def operands_of(
@@ -200,7 +217,9 @@ def operands_of(
         if program.operand is None:
             break
         argv = program.argv
-        operands.append(Operand(program.operand, argv[1:], is_command=name in (_ENV, _BUSYBOX)))
+        is_class = INTERPRETERS[name] is _JAVA and not program.operand.endswith((b".jar", b".war", b".java"))
+        is_path = not (program.is_module or is_class or name in (_ENV, _BUSYBOX))
+        operands.append(Operand(program.operand, argv[1:], is_path, name))
         name = recognize(basename(program.operand))
     return operands
 
@@ -284,8 +303,8 @@ def _program_named_by_option(
 ) -> InterpretedProgram:
     """Return the program that the option `argv[index]` names, as in `python -mpip` or `python -m pip`."""
     if attached_value:
-        return InterpretedProgram(attached_value, (attached_value, *argv[index + 1 :]))
-    return _program_at(argv, index + 1)
+        return InterpretedProgram(attached_value, (attached_value, *argv[index + 1 :]), is_module=True)
+    return attrs.evolve(_program_at(argv, index + 1), is_module=True)
 
 
 _RUNTIMES = _words(

@@ -27,8 +27,9 @@ _VARIANT: Final = re.compile(
 _DIALECTS: Final = {
     **dict.fromkeys((b"csh", b"tcsh", b"lksh", b"oksh", b"pdksh", b"posh", b"yash"), b"sh"),
     **dict.fromkeys((b"graalpy", b"pyston"), b"python"),
-    b"truffleruby": b"ruby",
+    **dict.fromkeys((b"truffleruby", b"julia", b"lua", b"luajit", b"php", b"tclsh", b"wish"), b"ruby"),
 }
+"""Further interpreters, and the one whose grammar finds their script, too."""
 
 
 def scripts_of(facts: ProcessFacts, exe: bytes) -> list[Operand]:

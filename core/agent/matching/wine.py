@@ -44,7 +44,8 @@ def windows_path(path: bytes) -> bytes:
 def mapped_program(memory_map: bytes, started_as: bytes) -> bytes | None:
     """Return the program's file from the text of /proc/PID/maps; None until Wine has loaded it."""
     wanted = without_extension(fold_case(basename(started_as)))
-    for path in dict.fromkeys(re.findall(rb"/.*", memory_map)):
-        if without_extension(fold_case(basename(undeleted(path)))) == wanted:
-            return undeleted(path)
-    return None
+    files = [undeleted(path) for path in dict.fromkeys(re.findall(rb"/.*", memory_map))]
+    named = [path for path in files if without_extension(fold_case(basename(path))) == wanted]
+    # The start may have used a link, or a short name such as MOON~UYT.EXE.
+    programs = named or [path for path in files if path.lower().endswith(b".exe")]
+    return programs[0] if programs else None

@@ -59,14 +59,12 @@ def test_each_entry_matches_each_start(opt: Path, file: str, commands: list[str]
 
 
 def test_link_in_a_listed_folder_is_a_program_in_it(opt: Path) -> None:
-    for command, expected in {
-        "m": True,
-        "../../bin/m": True,
-        "sh ../../bin/r": True,
-        "modeler": False,
-    }.items():
+    (opt / "v4/bin/solver").symlink_to(opt / "v4-old/bin/modeler")
+    (opt / "other").symlink_to("v4")
+    entries = (f"{opt}/my cad/", f"{opt}/v4/", f"{opt}/v4/bin")
+    for command in ("solver", "./solver", "{opt}/v4/bin/solver", "{opt}/other/bin/solver"):
         with start(opt, f"{command} 60") as pid:
-            assert fires(pid, f"{opt}/bin/") is expected, command
+            assert [entry for entry in entries if not fires(pid, entry)] == [], command
 
 
 def test_command_matches_any_path_of_its_script(opt: Path) -> None:
@@ -77,8 +75,8 @@ def test_command_matches_any_path_of_its_script(opt: Path) -> None:
 
 
 def test_script_of_an_unknown_interpreter_has_a_folder(opt: Path) -> None:
-    shutil.copy("/bin/sh", opt / "lua")
-    (opt / "v4/bin/render.sh").write_text(f"#!{opt}/lua -e\nread line\n")
+    shutil.copy("/bin/sh", opt / "vm")
+    (opt / "v4/bin/render.sh").write_text(f"#!{opt}/vm -e\nread line\n")
     with start(opt, "./render.sh") as pid:
         assert fires(pid, f"{opt}/my cad/")
 
@@ -97,13 +95,24 @@ def test_neighbours_of_a_listed_folder_are_spared(opt: Path) -> None:
             assert not fires(pid, f"{opt}/my cad/", f"{opt}/v4/bin/"), command
 
 
-def test_working_directory_alone_is_no_match(opt: Path) -> None:
-    for pid, arguments in enumerate(([b"backup.py"], [b"-m", b"pip"], [b"render.sh"]), start=5):
-        fake_process(
-            opt / "proc", pid, comm=b"python3", argv=[b"python3", *arguments], exe="/usr/bin/python3"
-        )
-        (opt / f"proc/{pid}/cwd").symlink_to(opt / "v4/bin")
-    assert [fires(pid, f"{opt}/v4/", root=opt / "proc") for pid in (5, 6, 7)] == [False, False, True]
+@pytest.mark.parametrize(
+    ("command", "expected"),
+    [
+        ("python3 backup.py", False),
+        ("python3 -m modeler", False),
+        ("java modeler", False),
+        ("python3 -m train", True),
+        ("python3 .", True),
+        ("node server", True),
+    ],
+)
+def test_working_directory_counts_only_with_the_file(opt: Path, command: str, expected: bool) -> None:
+    for file in ("train.py", "__main__.py", "server.js"):
+        (opt / "v4/bin" / file).touch()
+    argv = command.encode().split()
+    fake_process(opt / "proc", 5, comm=argv[0], argv=argv, exe=f"/usr/bin/{argv[0].decode()}")
+    (opt / "proc/5/cwd").symlink_to(opt / "v4/bin")
+    assert fires(5, f"{opt}/v4/bin/", root=opt / "proc") is expected
 
 
 def test_exception_follows_links_like_the_entry(opt: Path) -> None:

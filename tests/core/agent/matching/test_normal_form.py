@@ -9,7 +9,7 @@ from tests.core.agent.corpus import SYSTEMD_POD, facts
 
 VARIANTS = (
     "python3.14t platform-python3.6 python3.6m python3.11-dbg .python3.12-wrapped pypy3.9-c ruby-mri "
-    "ruby3.3-mri ruby.ruby2.5 perl5.36-x86_64-linux-gnu tcsh bsd-csh yash bash-static"
+    "ruby3.3-mri ruby.ruby2.5 perl5.36-x86_64-linux-gnu tcsh bsd-csh yash bash-static lua5.4 tclsh8.6"
 )
 TOOLS = "python3-config ruby-lsp node_exporter bash-language-server perldoc javac shfmt ssh vim.basic grep"
 

@@ -93,7 +93,8 @@ def test_doubtful_program_gets_entries_that_work(subtests: pytest.Subtests) -> N
         ".*matlab.*": ["matlab"],
         "/opt/idea-*/bin": ["/opt/idea"],
         "~/bin/pricer": ["/bin/pricer"],
-        "exact:~/bin/pricer": ["exact:bin/pricer"],
+        "exact:~/bin/pricer": ["/bin/pricer"],
+        "exact:/opt/games/*": ["/opt/games/"],
         "~/Games/Salt and Sea.exe": ["/Games/Salt and Sea.exe"],
         "java, Excel.exe": ["java", "Excel.exe"],
         "Word.exe and Excel.exe": ["Word.exe", "Excel.exe"],
@@ -127,6 +128,7 @@ def test_title_of_a_file_gets_only_a_note(subtests: pytest.Subtests) -> None:
         "exact:Run, Robot!.x86_64",
         "/games/Racer [beta].exe",
         "Moon  Farm - 64.exe",
+        "Gone Fishin'",
     )
     for entry in titles:
         with subtests.test(entry):
@@ -145,7 +147,14 @@ def test_refused_title_is_told_how_to_pass() -> None:
 
 
 def test_paths_and_arguments_are_no_list() -> None:
-    paths = ("/usr/bin/java", "bin/java", "/opt/Tom & Jerry/run", "C:\\Foo - Bar\\x.exe", "dvd+rw-format")
+    paths = (
+        "/usr/bin/java",
+        "bin/java",
+        "/opt/Tom & Jerry/run",
+        "C:\\Foo - Bar\\x.exe",
+        "dvd+rw-format",
+        "C:\\d\\x.exe",
+    )
     commands = ("find / -name core", "tar -f - home", "sh -c make && run", "npm run dev -- web", "python -")
     titles = ("/games/Half-Life - Source.exe", "/opt/Foo - Bar", "nocase:Mount & Blade")
     assert mistakes((*paths, *commands, *titles, "code . notes", "argv:java / blender", "größe")) == ()
