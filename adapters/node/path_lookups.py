@@ -119,9 +119,10 @@ class ProcessPaths:
         self.links_named = host.links_named
         self._hangs = False
         self._found: dict[bytes, Sequence[bytes]] = {}
+        self._namespace: bytes | None = None
+        self._is_followed = True if with_pods else None
         self._host = host
         self._files = files
-        self._with_pods = with_pods
 
     def paths_of(self, path: bytes, *, is_guess: bool = False) -> Sequence[bytes]:
         """See `PathLookups`."""
@@ -151,9 +152,10 @@ class ProcessPaths:
         return list(dict.fromkeys((os.path.normpath(absolute), *real_paths)))
 
     def _real_paths(self, path: bytes) -> list[bytes]:
-        namespace = self._files.link("ns/mnt") or b""
-        root = self._in_proc("root") if namespace else self._host.root
-        target_of = functools.partial(self._host.recent_link, namespace, root)
+        if self._namespace is None:
+            self._namespace = self._files.link("ns/mnt") or b""
+        root = self._in_proc("root") if self._namespace else self._host.root
+        target_of = functools.partial(self._host.recent_link, self._namespace, root)
         folder, _, name = path.rpartition(b"/")
         real_folder = real_path(folder, target_of)
         if real_folder is None:
@@ -177,7 +179,9 @@ class ProcessPaths:
         return attrs.evolve(facts, read_hangs=True) if self._hangs else facts
 
     def _is_left_out(self) -> bool:
-        return not self._with_pods and is_pod_cgroup(self._files.content("cgroup") or b"")
+        if self._is_followed is None:
+            self._is_followed = not is_pod_cgroup(self._files.content("cgroup") or b"")
+        return not self._is_followed
 
 
 def _guarded(path: bytes, read: Callable[[], T]) -> T:
