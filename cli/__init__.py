@@ -1,17 +1,12 @@
 """The `5spot` command. Start at `main.py`, which lists the commands and turns errors into exit statuses.
 
-A command is laid out in three parts:
+It has three floors, and each imports only from those below it:
 
-* Its click function, with its options and its help, is a module of `commands/`.
-* Its pure rules are in a `rules` package or module, such as `doctor/rules/`. They take values and return
-  values. An import contract in pyproject.toml checks that they import no I/O, no clock and no client.
-* Its reads and its views are beside the rules, such as in `doctor/`.
+* `commands/` has each command's click function, with its options and its help. A small command needs no more.
+* A folder with the command's name, such as `doctor/`, has its reads and its output. No such folder imports
+  another.
+* `shared/` has what several commands, or the library, need.
 
-A small command has only the first part. Related commands share a package: `views/` for those that show a
-fleet, and `changes/` for those that change a machine. The logic behind `simulate`, `explain`, `lint` and
-`history` is public, so it is in `fivespot.core.library`.
-
-The commands share `options/`, and the modules of this folder. `fleets.py` reads a fleet from manifests, and
-`cluster_fleet.py` reads it from a cluster. `output.py` and `terminal.py` print. `process.py` runs the
-controllers.
+On both lower floors, a `rules` package or module is pure: it imports no I/O, no clock and no client. The
+logic behind `simulate`, `explain`, `lint` and `history` is public, so it is in `fivespot.core.library`.
 """

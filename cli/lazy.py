@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 import click
 
 from fivespot.adapters.help import HintingGroup
-from fivespot.cli.terminal import echo_warning
+from fivespot.cli.shared.printing.terminal import echo_warning
 from fivespot.core.texts.phrases import warning
 
 

@@ -11,7 +11,7 @@ from fivespot._version import VERSION
 from fivespot.adapters.help import keep_words_whole
 from fivespot.adapters.streams import drop_output
 from fivespot.cli.lazy import Lazy, LazyGroup
-from fivespot.cli.terminal import escaped_output
+from fivespot.cli.shared.printing.terminal import escaped_output
 
 _NAME = "5spot"
 _COMPLETION = "_5SPOT_COMPLETE"
@@ -131,7 +131,7 @@ def run(arguments: list[str]) -> int:
     notes: list[str] = []
     try:
         with cli.make_context(_NAME, arguments) as context:
-            from fivespot.cli.installation.needed_role import noting_roles  # noqa: PLC0415 - not for --version
+            from fivespot.cli.shared.installation.needed_role import noting_roles  # noqa: PLC0415 - not for --version
 
             with noting_roles(arguments, notes):
                 cli.invoke(context)

@@ -10,17 +10,23 @@ import attrs
 import click
 
 from fivespot.adapters.options import is_given
-from fivespot.cli.calendars.check import compare_manifest
-from fivespot.cli.calendars.rules.conversion import Conversion
-from fivespot.cli.calendars.rules.margins import Margins
-from fivespot.cli.calendars.rules.origin import DURING_CHOICES, Days, is_whole_years, read_days
-from fivespot.cli.calendars.schedules import During, exchange_schedule, ics_overrides, ics_schedule
-from fivespot.cli.calendars.sources import YearsMissing
-from fivespot.cli.fleets import kustomize_option
-from fivespot.cli.options.instants import SPAN, ZONE
-from fivespot.cli.options.objects import NAMESPACE, OBJECT
-from fivespot.cli.output import echo_json, echo_remarks, echo_yaml, format_duration, output_option
-from fivespot.cli.terminal import progress
+from fivespot.cli.calendar.check import compare_manifest
+from fivespot.cli.shared.calendars.rules.conversion import Conversion
+from fivespot.cli.shared.calendars.rules.margins import Margins
+from fivespot.cli.shared.calendars.rules.origin import DURING_CHOICES, Days, is_whole_years, read_days
+from fivespot.cli.shared.calendars.schedules import During, exchange_schedule, ics_overrides, ics_schedule
+from fivespot.cli.shared.calendars.sources import YearsMissing
+from fivespot.cli.shared.fleets.from_files import kustomize_option
+from fivespot.cli.shared.options.instants import SPAN, ZONE
+from fivespot.cli.shared.options.objects import NAMESPACE, OBJECT
+from fivespot.cli.shared.printing.output import (
+    echo_json,
+    echo_remarks,
+    echo_yaml,
+    format_duration,
+    output_option,
+)
+from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.errors import FivespotError, InvalidSpec
 
 _OVERRIDES_NOTE: Final = (

@@ -11,12 +11,12 @@ import click
 
 from fivespot.adapters.options import F, setting
 from fivespot.cli.commands import provider
-from fivespot.cli.options.cluster import local_child_option
-from fivespot.cli.options.election import election_options
-from fivespot.cli.options.groups import group_options
-from fivespot.cli.options.instants import SPAN
-from fivespot.cli.options.process import ProcessOptions, process_options
-from fivespot.cli.process import restarts_on_lost_lease, serve
+from fivespot.cli.shared.options.cluster import local_child_option
+from fivespot.cli.shared.options.election import election_options
+from fivespot.cli.shared.options.groups import group_options
+from fivespot.cli.shared.options.instants import SPAN
+from fivespot.cli.shared.options.process import ProcessOptions, process_options
+from fivespot.cli.shared.process import restarts_on_lost_lease, serve
 from fivespot.core.names import LEADER_LEASE
 
 if TYPE_CHECKING:
@@ -141,9 +141,9 @@ def run(
     from fivespot.adapters.clock import SystemClock  # noqa: PLC0415 - only when it runs
     from fivespot.adapters.kube.control.machine.controller import MachineController  # noqa: PLC0415
     from fivespot.adapters.kube.runtime.manager import Process, lead  # noqa: PLC0415
-    from fivespot.cli.doctor.examination import examine_kind  # noqa: PLC0415
-    from fivespot.cli.doctor.rules.checks import CheckLevel, kind_missing  # noqa: PLC0415
-    from fivespot.cli.still_lent.warning import warn_of_lent_nodes  # noqa: PLC0415
+    from fivespot.cli.controller.warning import warn_of_lent_nodes  # noqa: PLC0415
+    from fivespot.cli.shared.health.kinds import examine_kind  # noqa: PLC0415
+    from fivespot.cli.shared.health.rules.checks import CheckLevel, kind_missing  # noqa: PLC0415
     from fivespot.core.api.kinds import scheduled_machine  # noqa: PLC0415
     from fivespot.core.decision.policy import Policy  # noqa: PLC0415
     from fivespot.core.reconcile.caps import Caps, Stage  # noqa: PLC0415

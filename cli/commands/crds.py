@@ -7,9 +7,9 @@ from typing import TYPE_CHECKING
 import click
 import yaml
 
-from fivespot.cli.files import write
-from fivespot.cli.options.groups import group_options
-from fivespot.cli.output import echo_json_list
+from fivespot.cli.shared.options.groups import group_options
+from fivespot.cli.shared.printing.files import write
+from fivespot.cli.shared.printing.output import echo_json_list
 from fivespot.core.api.json_schema import json_schema
 from fivespot.core.api.kinds import Kind, crd, kinds
 

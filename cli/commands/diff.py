@@ -12,21 +12,21 @@ import attrs
 import click
 
 from fivespot.adapters.streams import drop_output
-from fivespot.cli.fleets import defer_skip_notes, path_arguments, reader_warnings
-from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
-from fivespot.cli.options.election import lease_options
-from fivespot.cli.options.groups import group_options
-from fivespot.cli.options.instants import ZONE, current_time
-from fivespot.cli.options.objects import MACHINE
-from fivespot.cli.options.selection import selection_options
-from fivespot.cli.options.time_range import range_options, time_range
-from fivespot.cli.output import echo_json, echo_remarks, output_option
-from fivespot.cli.terminal import console, folded_text, progress, terminal_width
-from fivespot.cli.views.compared_fleets import FleetChange, from_cluster, from_files, selected
-from fivespot.cli.views.difference import as_json, as_markdown, as_text
-from fivespot.cli.views.rules.difference import Difference, compare, shared_host_warnings
-from fivespot.cli.views.rules.first_drain import with_first_drains
-from fivespot.cli.views.words import warn_unchecked
+from fivespot.cli.diff.compared_fleets import FleetChange, from_cluster, from_files, selected
+from fivespot.cli.diff.difference import as_json, as_markdown, as_text
+from fivespot.cli.diff.rules.difference import Difference, compare, shared_host_warnings
+from fivespot.cli.diff.rules.first_drain import with_first_drains
+from fivespot.cli.shared.fleets.from_files import defer_skip_notes, path_arguments, reader_warnings
+from fivespot.cli.shared.health.findings import warn_unchecked
+from fivespot.cli.shared.options.cluster import ClusterAccess, cluster_and_user_options
+from fivespot.cli.shared.options.election import lease_options
+from fivespot.cli.shared.options.groups import group_options
+from fivespot.cli.shared.options.instants import ZONE, current_time
+from fivespot.cli.shared.options.objects import MACHINE
+from fivespot.cli.shared.options.selection import selection_options
+from fivespot.cli.shared.options.time_range import range_options, time_range
+from fivespot.cli.shared.printing.output import echo_json, echo_remarks, output_option
+from fivespot.cli.shared.printing.terminal import console, folded_text, progress, terminal_width
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.errors import FivespotError
 from fivespot.core.library.fleet import Fleet
@@ -108,7 +108,7 @@ def command(
             if old_paths:
                 change = from_files(old_paths[0], new_path, selection, allowed)
             else:
-                from fivespot.cli.views.apply_preview import ApplyFlags  # noqa: PLC0415 - only a cluster needs it
+                from fivespot.cli.diff.apply_preview import ApplyFlags  # noqa: PLC0415 - only a cluster needs it
 
                 lease = (lease_namespace, lease_name)
                 flags = ApplyFlags(

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import click
 
-from fivespot.cli.files import write
+from fivespot.cli.shared.printing.files import write
 from fivespot.core.api.reference import api_reference
 
 HEADER = (

@@ -7,13 +7,13 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from fivespot.cli.doctor.rules.checks import CheckLevel, CheckResult
-from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options, local_child_option
-from fivespot.cli.options.election import lease_options
-from fivespot.cli.options.groups import group_options
-from fivespot.cli.output import echo_json, echo_yaml, output_option
-from fivespot.cli.terminal import fold_lines, progress
-from fivespot.cli.views.words import echo_remarks_among, finding_as_json, level_label_and_style
+from fivespot.cli.shared.health.findings import echo_remarks_among, finding_as_json, level_label_and_style
+from fivespot.cli.shared.health.rules.checks import CheckLevel, CheckResult
+from fivespot.cli.shared.options.cluster import ClusterAccess, cluster_and_user_options, local_child_option
+from fivespot.cli.shared.options.election import lease_options
+from fivespot.cli.shared.options.groups import group_options
+from fivespot.cli.shared.printing.output import echo_json, echo_yaml, output_option
+from fivespot.cli.shared.printing.terminal import fold_lines, progress
 from fivespot.core.names import LEADER_LEASE
 from fivespot.core.texts.phrases import count_with_noun
 

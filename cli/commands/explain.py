@@ -9,23 +9,35 @@ from typing import TYPE_CHECKING
 import attrs
 import click
 
-from fivespot.cli.doctor.rules.checks import CheckResult
-from fivespot.cli.doctor.rules.outages import node_outage
-from fivespot.cli.doctor.rules.tainted_nodes import NodeAndTaint, as_sentence, taint_remarks
-from fivespot.cli.fleets import PATH, defer_skip_notes, file_options, load_fleet, require_valid_fleet
-from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options, local_child_option
-from fivespot.cli.options.election import lease_options
-from fivespot.cli.options.groups import group_options
-from fivespot.cli.options.instants import TIME, ZONE, current_time, instant_of, use_sandbox_clock_if_any
-from fivespot.cli.options.objects import MACHINE
-from fivespot.cli.options.selection import selection_options
-from fivespot.cli.output import echo_json, echo_remarks, output_option
-from fivespot.cli.terminal import progress
-from fivespot.cli.views.explanation import as_json, as_lines
-from fivespot.cli.views.history import last_window_line, period_as_json
-from fivespot.cli.views.rules.attention import holdups
-from fivespot.cli.views.rules.obstacles import Obstacles
-from fivespot.cli.views.words import echo_remarks_among, warn_unchecked
+from fivespot.cli.explain.explanation import as_json, as_lines
+from fivespot.cli.shared.fleets.from_files import (
+    PATH,
+    defer_skip_notes,
+    file_options,
+    load_fleet,
+    require_valid_fleet,
+)
+from fivespot.cli.shared.health.findings import echo_remarks_among, warn_unchecked
+from fivespot.cli.shared.health.rules.attention import holdups
+from fivespot.cli.shared.health.rules.checks import CheckResult
+from fivespot.cli.shared.health.rules.obstacles import Obstacles
+from fivespot.cli.shared.health.rules.outages import node_outage
+from fivespot.cli.shared.health.rules.tainted_nodes import NodeAndTaint, as_sentence, taint_remarks
+from fivespot.cli.shared.options.cluster import ClusterAccess, cluster_and_user_options, local_child_option
+from fivespot.cli.shared.options.election import lease_options
+from fivespot.cli.shared.options.groups import group_options
+from fivespot.cli.shared.options.instants import (
+    TIME,
+    ZONE,
+    current_time,
+    instant_of,
+    use_sandbox_clock_if_any,
+)
+from fivespot.cli.shared.options.objects import MACHINE
+from fivespot.cli.shared.options.selection import selection_options
+from fivespot.cli.shared.printing.output import echo_json, echo_remarks, output_option
+from fivespot.cli.shared.printing.terminal import progress
+from fivespot.cli.shared.views.windows import last_window_line, period_as_json
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_status import reason_of
 from fivespot.core.decision.node.foreign_taints import says_not_ready, taint_text
@@ -179,9 +191,9 @@ def _from_cluster(
 ) -> tuple[Fleet, Obstacles, list[NodeAndTaint]]:
     import asyncio  # noqa: PLC0415 - files need no client
 
-    from fivespot.cli.cluster_fleet import read_fleet  # noqa: PLC0415
-    from fivespot.cli.doctor.obstacles import read_obstacles_and_owners  # noqa: PLC0415
-    from fivespot.cli.doctor.tainted_nodes import read_foreign_taints  # noqa: PLC0415
+    from fivespot.cli.explain.tainted_nodes import read_foreign_taints  # noqa: PLC0415
+    from fivespot.cli.shared.fleets.in_cluster import read_fleet  # noqa: PLC0415
+    from fivespot.cli.shared.health.obstacles import read_obstacles_and_owners  # noqa: PLC0415
 
     async def read() -> tuple[Fleet, Obstacles, list[NodeAndTaint]]:
         async with await cluster.connect() as gateway:

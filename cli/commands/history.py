@@ -6,18 +6,25 @@ from typing import TYPE_CHECKING
 
 import click
 
-from fivespot.cli.doctor.rules.outages import Outages
-from fivespot.cli.fleets import file_options, load_fleet, require_valid_fleet
-from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
-from fivespot.cli.options.election import lease_options
-from fivespot.cli.options.groups import group_options
-from fivespot.cli.options.instants import TIME, ZONE, current_time, instant_of, use_sandbox_clock_if_any
-from fivespot.cli.options.selection import machines_argument, selection_options
-from fivespot.cli.output import echo_json, echo_remarks, output_option
-from fivespot.cli.terminal import progress
-from fivespot.cli.views import history as views
-from fivespot.cli.views.rules.history_report import HistoryReport
-from fivespot.cli.views.words import format_day_and_time, warn_of_outages
+from fivespot.cli.history import tables
+from fivespot.cli.history.rules import HistoryReport
+from fivespot.cli.shared.fleets.from_files import file_options, load_fleet, require_valid_fleet
+from fivespot.cli.shared.health.findings import warn_of_outages
+from fivespot.cli.shared.health.rules.outages import Outages
+from fivespot.cli.shared.options.cluster import ClusterAccess, cluster_and_user_options
+from fivespot.cli.shared.options.election import lease_options
+from fivespot.cli.shared.options.groups import group_options
+from fivespot.cli.shared.options.instants import (
+    TIME,
+    ZONE,
+    current_time,
+    instant_of,
+    use_sandbox_clock_if_any,
+)
+from fivespot.cli.shared.options.selection import machines_argument, selection_options
+from fivespot.cli.shared.printing.output import echo_json, echo_remarks, output_option
+from fivespot.cli.shared.printing.terminal import progress
+from fivespot.cli.shared.printing.words import format_day_and_time
 from fivespot.core.decision.record.sums import month_before, month_of
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.library.history import histories, last_write
@@ -159,24 +166,24 @@ def _other_month_warnings(
         why = f"months are in UTC, where it is {now.astimezone(UTC):%d %B}"
     else:
         why = f"the export is counted until {format_instant(report.at)}"
-    return [f"{word} month means {views.month_name(report.month)} here, because {why}"]
+    return [f"{word} month means {tables.month_name(report.month)} here, because {why}"]
 
 
 def _print(report: HistoryReport, output: str, *, by_month: bool, is_named: bool) -> None:
     if output == "json":
-        echo_json(views.as_json(report))
+        echo_json(tables.as_json(report))
     elif output == "csv":
-        click.echo("\n".join(views.as_csv(report, by_month=by_month)))
+        click.echo("\n".join(tables.as_csv(report, by_month=by_month)))
     elif output == "html":
-        from fivespot.cli.views.history_page import page_of_history  # noqa: PLC0415 - the others need no jinja2
+        from fivespot.cli.history.page import page_of_history  # noqa: PLC0415 - the others need no jinja2
 
         click.echo(page_of_history(report))
     elif by_month:
-        click.echo("\n".join(views.month_table(report)))
+        click.echo("\n".join(tables.month_table(report)))
     elif is_named:
-        click.echo("\n".join(views.windows_table(report)))
+        click.echo("\n".join(tables.windows_table(report)))
     else:
-        click.echo("\n".join(views.fleet_table(report)))
+        click.echo("\n".join(tables.fleet_table(report)))
 
 
 def _month_of(text: str, at: datetime, *, is_export: bool) -> datetime:
@@ -240,8 +247,8 @@ async def _from_cluster(
     *,
     needs_zone: bool,
 ) -> tuple[Fleet, Outages]:
-    from fivespot.cli.cluster_fleet import read_fleet, read_machines  # noqa: PLC0415 - files need no client
-    from fivespot.cli.doctor.outages import read_outages  # noqa: PLC0415
+    from fivespot.cli.shared.fleets.in_cluster import read_fleet, read_machines  # noqa: PLC0415 - files need no client
+    from fivespot.cli.shared.health.outages import read_outages  # noqa: PLC0415
 
     async with await cluster.connect() as gateway:
         with progress("reading the cluster"):

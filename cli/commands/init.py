@@ -6,7 +6,6 @@ from typing import Any, BinaryIO
 import attrs
 import click
 
-from fivespot.cli.fleets import PATH, kustomize_option
 from fivespot.cli.init import options
 from fivespot.cli.init.nodes import print_machines
 from fivespot.cli.init.pattern import InitOptions, built_in_pattern, file_pattern, with_programs
@@ -17,11 +16,12 @@ from fivespot.cli.init.rules.stock_schedule import StockSchedule
 from fivespot.cli.init.rules.taint import TAINT, taint_notes, with_taint
 from fivespot.cli.init.schedule import NameOrFile, ScheduleFile, require_fitting_options, with_schedule
 from fivespot.cli.init.sheet import print_rows
-from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
-from fivespot.cli.options.groups import group_options
-from fivespot.cli.options.instants import SPAN, ZONE
-from fivespot.cli.options.objects import NAMESPACE, OBJECT
-from fivespot.cli.output import output_option
+from fivespot.cli.shared.fleets.from_files import PATH, kustomize_option
+from fivespot.cli.shared.options.cluster import ClusterAccess, cluster_and_user_options
+from fivespot.cli.shared.options.groups import group_options
+from fivespot.cli.shared.options.instants import SPAN, ZONE
+from fivespot.cli.shared.options.objects import NAMESPACE, OBJECT
+from fivespot.cli.shared.printing.output import output_option
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.protocol.features import AWAY_FOR, KEEP_AWAKE, LOAD, TRIGGERS, WAKE_UP
 from fivespot.core.texts.phrases import warning

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 import attrs
 import click
 
-from fivespot.cli.changes.machines import (
+from fivespot.cli.shared.changes.machines import (
     MachineResult,
     change_options,
     change_selected_machines,
@@ -20,14 +20,14 @@ from fivespot.cli.changes.machines import (
     stronger_rule_text,
     text_for_way_of_lending,
 )
-from fivespot.cli.changes.rules.appliers import needs_ownership, undo_warning
-from fivespot.cli.changes.rules.keeping_out import kill_switch_change, lasting_keep_out_advice
-from fivespot.cli.changes.rules.machine_changes import current_override
-from fivespot.cli.doctor.rules.outages import GIVE_BACK_BY_HAND_REMEDY, why_pods_stay
-from fivespot.cli.options.cluster import ClusterAccess
-from fivespot.cli.options.instants import current_time
-from fivespot.cli.options.selection import machines_argument
-from fivespot.cli.views.words import name_ranges
+from fivespot.cli.shared.changes.rules.keeping_out import kill_switch_change, lasting_keep_out_advice
+from fivespot.cli.shared.changes.rules.machine_changes import current_override
+from fivespot.cli.shared.fleets.rules.appliers import needs_ownership, undo_warning
+from fivespot.cli.shared.health.rules.outages import GIVE_BACK_BY_HAND_REMEDY, why_pods_stay
+from fivespot.cli.shared.options.cluster import ClusterAccess
+from fivespot.cli.shared.options.instants import current_time
+from fivespot.cli.shared.options.selection import machines_argument
+from fivespot.cli.shared.printing.words import name_ranges
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.library.selection import Selection
 from fivespot.core.reconcile.hosts import killed_by
@@ -76,7 +76,7 @@ def command(
     async def set_switch(
         gateway: "Gateway", machine: MachineView, stored: Mapping[str, Any]
     ) -> MachineResult:
-        from fivespot.cli.cluster_fleet import patch_machine  # noqa: PLC0415 - not for --help
+        from fivespot.cli.shared.fleets.in_cluster import patch_machine  # noqa: PLC0415 - not for --help
 
         if not dry_run:
             await patch_machine(gateway, machine, stored, change)

@@ -6,12 +6,17 @@ from typing import TYPE_CHECKING
 
 import click
 
-from fivespot.cli.fleets import defer_skip_notes, load_fleet, path_arguments, require_nonempty_fleet
-from fivespot.cli.options.groups import group_options
-from fivespot.cli.options.instants import TIME, instant_of
-from fivespot.cli.options.selection import selection_options
-from fivespot.cli.output import echo_json, echo_remarks, output_option
-from fivespot.cli.terminal import progress
+from fivespot.cli.shared.fleets.from_files import (
+    defer_skip_notes,
+    load_fleet,
+    path_arguments,
+    require_nonempty_fleet,
+)
+from fivespot.cli.shared.options.groups import group_options
+from fivespot.cli.shared.options.instants import TIME, instant_of
+from fivespot.cli.shared.options.selection import selection_options
+from fivespot.cli.shared.printing.output import echo_json, echo_remarks, output_option
+from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.errors import as_json_scalar
 from fivespot.core.library.linting import Finding, Level, lint
 from fivespot.core.library.linting.repeats import as_lines

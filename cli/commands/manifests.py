@@ -8,11 +8,11 @@ import click
 import yaml
 
 from fivespot.adapters.files.installation import shipped_objects
-from fivespot.cli.installation.rules.settings import configured, for_trial, with_grace_limit
-from fivespot.cli.installation.rules.systemd import for_systemd
-from fivespot.cli.options.groups import group_options
-from fivespot.cli.options.instants import SPAN
-from fivespot.cli.output import echo_json_list, output_option
+from fivespot.cli.shared.installation.rules.settings import configured, for_trial, with_grace_limit
+from fivespot.cli.shared.installation.rules.systemd import for_systemd
+from fivespot.cli.shared.options.groups import group_options
+from fivespot.cli.shared.options.instants import SPAN
+from fivespot.cli.shared.printing.output import echo_json_list, output_option
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.api.kinds import crd, kinds
 

@@ -2,8 +2,13 @@
 
 import click
 
-from fivespot.cli.fleets import defer_skip_notes, load_documents, path_arguments, require_valid_fleet
-from fivespot.cli.output import echo_manifests, echo_remarks, output_option
+from fivespot.cli.shared.fleets.from_files import (
+    defer_skip_notes,
+    load_documents,
+    path_arguments,
+    require_valid_fleet,
+)
+from fivespot.cli.shared.printing.output import echo_manifests, echo_remarks, output_option
 from fivespot.core.texts.phrases import join_first_names, one_line
 
 

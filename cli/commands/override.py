@@ -8,7 +8,8 @@ from typing import TYPE_CHECKING, Any, Final
 
 import click
 
-from fivespot.cli.changes.machines import (
+from fivespot.cli.deprecated.flags import even_if_reverted_option, yes_option
+from fivespot.cli.shared.changes.machines import (
     MachineResult,
     Outcomes,
     change_each,
@@ -22,16 +23,15 @@ from fivespot.cli.changes.machines import (
     stronger_rule_text,
     text_for_way_of_lending,
 )
-from fivespot.cli.changes.rules.appliers import applied_by_flux, needs_ownership, undo_warning
-from fivespot.cli.changes.rules.keeping_out import lasting_keep_out_advice, override_change
-from fivespot.cli.changes.rules.machine_changes import current_override, override_patch, shortens_off
-from fivespot.cli.deprecated.flags import even_if_reverted_option, yes_option
-from fivespot.cli.options.cluster import ClusterAccess
-from fivespot.cli.options.instants import TIME, current_time, instant_of
-from fivespot.cli.options.objects import MACHINE
-from fivespot.cli.options.selection import machines_argument
-from fivespot.cli.output import echo_remarks
-from fivespot.cli.terminal import progress
+from fivespot.cli.shared.changes.rules.keeping_out import lasting_keep_out_advice, override_change
+from fivespot.cli.shared.changes.rules.machine_changes import current_override, override_patch, shortens_off
+from fivespot.cli.shared.fleets.rules.appliers import applied_by_flux, needs_ownership, undo_warning
+from fivespot.cli.shared.options.cluster import ClusterAccess
+from fivespot.cli.shared.options.instants import TIME, current_time, instant_of
+from fivespot.cli.shared.options.objects import MACHINE
+from fivespot.cli.shared.options.selection import machines_argument
+from fivespot.cli.shared.printing.output import echo_remarks
+from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.want.override import Override
@@ -160,7 +160,7 @@ async def _override_end(gateway: "Gateway", fleet: Fleet, until: TypedTime) -> d
 
     A time without a zone is in the zone of the machines' schedules, so these are read for it.
     """
-    from fivespot.cli.cluster_fleet import with_providers  # noqa: PLC0415 - not for --help
+    from fivespot.cli.shared.fleets.in_cluster import with_providers  # noqa: PLC0415 - not for --help
 
     if until.needs_zone:
         namespaces = {machine.view.metadata.namespace for machine in fleet.machines}
@@ -196,8 +196,8 @@ async def replace_override(
     Raises:
         FivespotError: a request failed, or the override cannot be removed.
     """
-    from fivespot.cli.cluster_fleet import patch_machine  # noqa: PLC0415 - not for --help
     from fivespot.cli.deprecated import override as deprecated  # noqa: PLC0415
+    from fivespot.cli.shared.fleets.in_cluster import patch_machine  # noqa: PLC0415 - not for --help
 
     override, note = _override_to_write(machine, override, dry_run=dry_run, many=many)
     legacy_undo = await deprecated.find_undo(gateway, machine)

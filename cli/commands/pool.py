@@ -7,9 +7,9 @@ import click
 
 from fivespot.adapters.kube.client.errors import NotFound
 from fivespot.adapters.kube.client.resources import CONFIG_MAPS
-from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
-from fivespot.cli.options.instants import ZONE, current_time, use_sandbox_clock_if_any
-from fivespot.cli.output import echo_json, output_option
+from fivespot.cli.shared.options.cluster import ClusterAccess, cluster_and_user_options
+from fivespot.cli.shared.options.instants import ZONE, current_time, use_sandbox_clock_if_any
+from fivespot.cli.shared.printing.output import echo_json, output_option
 from fivespot.core.api.codec import encode
 from fivespot.core.api.pool import Pool
 from fivespot.core.errors import InvalidSpec

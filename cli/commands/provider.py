@@ -11,9 +11,9 @@ import click
 
 from fivespot.adapters.options import setting
 from fivespot.cli.deprecated.flags import allow_local_prometheus_option
-from fivespot.cli.options.election import election_options
-from fivespot.cli.options.process import ProcessOptions, process_options
-from fivespot.cli.process import restarts_on_lost_lease, serve
+from fivespot.cli.shared.options.election import election_options
+from fivespot.cli.shared.options.process import ProcessOptions, process_options
+from fivespot.cli.shared.process import restarts_on_lost_lease, serve
 from fivespot.core.names import PROVIDER_LEASE
 from fivespot.core.provider.kinds import PROVIDER_KINDS
 from fivespot.core.texts.phrases import is_one_word

@@ -9,7 +9,8 @@ from typing import TYPE_CHECKING, Any
 import attrs
 import click
 
-from fivespot.cli.changes.machines import (
+from fivespot.cli.commands import reclaim_status
+from fivespot.cli.shared.changes.machines import (
     MachineResult,
     Outcomes,
     change_each,
@@ -25,20 +26,19 @@ from fivespot.cli.changes.machines import (
     stronger_rule_text,
     text_for_way_of_lending,
 )
-from fivespot.cli.changes.rules.appliers import annotation_change, undo_warning
-from fivespot.cli.changes.rules.machine_changes import (
+from fivespot.cli.shared.changes.rules.machine_changes import (
     current_override,
     has_pods_while_closed,
     needs_request,
     node_for_request,
     returns_by_itself,
 )
-from fivespot.cli.commands import reclaim_status
-from fivespot.cli.doctor.rules.outages import GIVE_BACK_BY_HAND_REMEDY, why_pods_stay
-from fivespot.cli.options.cluster import ClusterAccess
-from fivespot.cli.options.instants import current_time
-from fivespot.cli.options.selection import machines_argument
-from fivespot.cli.terminal import progress
+from fivespot.cli.shared.fleets.rules.appliers import annotation_change, undo_warning
+from fivespot.cli.shared.health.rules.outages import GIVE_BACK_BY_HAND_REMEDY, why_pods_stay
+from fivespot.cli.shared.options.cluster import ClusterAccess
+from fivespot.cli.shared.options.instants import current_time
+from fivespot.cli.shared.options.selection import machines_argument
+from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.owner.need import stored_need
 from fivespot.core.decision.reclaim.manual import reclaimed, request_by_hand
@@ -245,7 +245,7 @@ async def _release(
     gateway: "Gateway", machine: MachineView, stored: Mapping[str, Any], *, dry_run: bool
 ) -> MachineResult:
     """Set the annotation that ends the machine's hold, so that its schedule decides again."""
-    from fivespot.cli.cluster_fleet import patch_machine  # noqa: PLC0415 - not for --help
+    from fivespot.cli.shared.fleets.in_cluster import patch_machine  # noqa: PLC0415 - not for --help
 
     key = machine.metadata.key
     reclaim = reclaimed(machine)

@@ -5,14 +5,20 @@ import asyncio
 import attrs
 import click
 
-from fivespot.cli.changes.machines import MachineResult, Outcomes, echo_notes, text_for_way_of_lending
-from fivespot.cli.doctor.rules.outages import Outages, WaitingOwner, node_outage
-from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options, local_child_option
-from fivespot.cli.options.election import lease_options
-from fivespot.cli.options.selection import machines_argument, selection_options
-from fivespot.cli.output import aligned_lines, echo_json, echo_remarks, instant_or_null, output_option
-from fivespot.cli.terminal import progress
-from fivespot.cli.views.words import outages_as_json
+from fivespot.cli.shared.changes.machines import MachineResult, Outcomes, echo_notes, text_for_way_of_lending
+from fivespot.cli.shared.health.findings import outages_as_json
+from fivespot.cli.shared.health.rules.outages import Outages, WaitingOwner, node_outage
+from fivespot.cli.shared.options.cluster import ClusterAccess, cluster_and_user_options, local_child_option
+from fivespot.cli.shared.options.election import lease_options
+from fivespot.cli.shared.options.selection import machines_argument, selection_options
+from fivespot.cli.shared.printing.output import (
+    aligned_lines,
+    echo_json,
+    echo_remarks,
+    instant_or_null,
+    output_option,
+)
+from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.decision.observation import MachineView
@@ -49,8 +55,8 @@ def command(
     wanted = attrs.evolve(selection, all_namespaces=not selection.scope())
 
     async def read() -> tuple[Fleet, Outages]:
-        from fivespot.cli.cluster_fleet import read_machines  # noqa: PLC0415 - not for --help
-        from fivespot.cli.doctor.outages import read_outages, with_waiting_owners  # noqa: PLC0415
+        from fivespot.cli.shared.fleets.in_cluster import read_machines  # noqa: PLC0415 - not for --help
+        from fivespot.cli.shared.health.outages import read_outages, with_waiting_owners  # noqa: PLC0415
 
         async with await cluster.connect() as gateway:
             with progress("reading machines"):

@@ -8,10 +8,10 @@ from typing import TYPE_CHECKING
 import attrs
 import click
 
-from fivespot.cli.fleets import load_documents, path_arguments, require_valid_fleet
-from fivespot.cli.options.groups import group_options
-from fivespot.cli.options.instants import TIME, current_time, instant_of
-from fivespot.cli.terminal import fold_lines
+from fivespot.cli.shared.fleets.from_files import load_documents, path_arguments, require_valid_fleet
+from fivespot.cli.shared.options.groups import group_options
+from fivespot.cli.shared.options.instants import TIME, current_time, instant_of
+from fivespot.cli.shared.printing.terminal import fold_lines
 from fivespot.core.times.typed_time import TypedTime
 
 if TYPE_CHECKING:

@@ -9,17 +9,23 @@ from typing import TYPE_CHECKING
 import click
 
 from fivespot.adapters.options import is_given
-from fivespot.cli.fleets import PATH, defer_skip_notes, load_fleet, path_arguments, require_valid_fleet
-from fivespot.cli.options.groups import group_options
-from fivespot.cli.options.instants import SPAN, TIME, ZONE, current_time, instant_of
-from fivespot.cli.options.objects import MACHINE
-from fivespot.cli.options.selection import selection_options
-from fivespot.cli.options.time_range import range_options, time_range
-from fivespot.cli.output import echo_remarks, output_option
-from fivespot.cli.simulation.spreadsheet import print_records
-from fivespot.cli.simulation.timelines import print_run, remarks_of
-from fivespot.cli.simulation.verdicts import print_verdicts, summary_lines
-from fivespot.cli.terminal import progress
+from fivespot.cli.shared.fleets.from_files import (
+    PATH,
+    defer_skip_notes,
+    load_fleet,
+    path_arguments,
+    require_valid_fleet,
+)
+from fivespot.cli.shared.options.groups import group_options
+from fivespot.cli.shared.options.instants import SPAN, TIME, ZONE, current_time, instant_of
+from fivespot.cli.shared.options.objects import MACHINE
+from fivespot.cli.shared.options.selection import selection_options
+from fivespot.cli.shared.options.time_range import range_options, time_range
+from fivespot.cli.shared.printing.output import echo_remarks, output_option
+from fivespot.cli.shared.printing.terminal import progress
+from fivespot.cli.simulate.spreadsheet import print_records
+from fivespot.cli.simulate.timelines import print_run, remarks_of
+from fivespot.cli.simulate.verdicts import print_verdicts, summary_lines
 from fivespot.core.library.explanation import answers, verdicts
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.library.history import past_warnings
@@ -204,12 +210,12 @@ def _print_instant(fleet: Fleet, at: TypedTime, output: str, display_tz: str | N
 
 def _print_in_format(run: Run, output: str, display_tz: str | None) -> None:
     if output == "calendar":
-        from fivespot.cli.views.calendar import print_calendar  # noqa: PLC0415 - the other formats need no rich
+        from fivespot.cli.simulate.calendar import print_calendar  # noqa: PLC0415 - the other formats need no rich
 
         print_calendar(run, display_tz)
     elif output == "html":
-        from fivespot.cli.views.page import page_of  # noqa: PLC0415 - the other formats need no jinja2
-        from fivespot.cli.views.rules.overview import of_run  # noqa: PLC0415
+        from fivespot.cli.shared.views.page import page_of  # noqa: PLC0415 - the other formats need no jinja2
+        from fivespot.cli.shared.views.rules.overview import of_run  # noqa: PLC0415
 
         click.echo(page_of(of_run(run.fleet, run), display_tz))
     elif output == "csv":

@@ -7,17 +7,17 @@ from typing import Final
 
 import click
 
-from fivespot.cli.cluster_fleet import read_fleet
-from fivespot.cli.doctor.obstacles import read_obstacles_and_owners
-from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options, local_child_option
-from fivespot.cli.options.election import lease_options
-from fivespot.cli.options.groups import group_options
-from fivespot.cli.options.instants import ZONE, current_time, use_sandbox_clock_if_any
-from fivespot.cli.options.selection import machines_argument, selection_options
-from fivespot.cli.output import output_option
-from fivespot.cli.terminal import progress
-from fivespot.cli.views.rules.overview import Overview, of_cluster
-from fivespot.cli.views.status_screen import StatusScreen
+from fivespot.cli.shared.fleets.in_cluster import read_fleet
+from fivespot.cli.shared.health.obstacles import read_obstacles_and_owners
+from fivespot.cli.shared.options.cluster import ClusterAccess, cluster_and_user_options, local_child_option
+from fivespot.cli.shared.options.election import lease_options
+from fivespot.cli.shared.options.groups import group_options
+from fivespot.cli.shared.options.instants import ZONE, current_time, use_sandbox_clock_if_any
+from fivespot.cli.shared.options.selection import machines_argument, selection_options
+from fivespot.cli.shared.printing.output import output_option
+from fivespot.cli.shared.printing.terminal import progress
+from fivespot.cli.shared.views.rules.overview import Overview, of_cluster
+from fivespot.cli.status.screen import StatusScreen
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.errors import FivespotError
 from fivespot.core.library.selection import Selection

@@ -4,8 +4,8 @@ import asyncio
 
 import click
 
-from fivespot.cli.installation.rules.systemd import UNIT
-from fivespot.cli.options.cluster import ClusterAccess, cluster_options
+from fivespot.cli.shared.installation.rules.systemd import UNIT
+from fivespot.cli.shared.options.cluster import ClusterAccess, cluster_options
 
 
 @click.group("systemd")
@@ -35,7 +35,7 @@ def kubeconfig(cluster: ClusterAccess) -> None:
     The token is valid until you delete that Secret, so keep the output secret.
     """
     from fivespot.adapters.kube.client.config.context import ContextChoice, find_context  # noqa: PLC0415
-    from fivespot.cli.installation.account_kubeconfig import account_kubeconfig  # noqa: PLC0415 - not for --help
+    from fivespot.cli.systemd.account_kubeconfig import account_kubeconfig  # noqa: PLC0415 - not for --help
 
     async def text() -> str:
         async with await cluster.connect(announce=True) as gateway:

@@ -7,12 +7,12 @@ from typing import TYPE_CHECKING
 
 import click
 
-from fivespot.cli.doctor.rules.admission import GRACE_POLICY
-from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options, local_child_option
-from fivespot.cli.options.instants import SPAN
-from fivespot.cli.options.selection import require_one_scope, selection_options
-from fivespot.cli.output import aligned_lines, echo_json, echo_remarks, output_option
-from fivespot.cli.terminal import progress
+from fivespot.cli.shared.health.rules.admission import GRACE_POLICY
+from fivespot.cli.shared.options.cluster import ClusterAccess, cluster_and_user_options, local_child_option
+from fivespot.cli.shared.options.instants import SPAN
+from fivespot.cli.shared.options.selection import require_one_scope, selection_options
+from fivespot.cli.shared.printing.output import aligned_lines, echo_json, echo_remarks, output_option
+from fivespot.cli.shared.printing.terminal import progress
 from fivespot.cli.uninstall.rules.machine_deletion import (
     closed_node_notes,
     node_cleanup_notes,
@@ -208,7 +208,7 @@ async def _uninstall(
 
 async def _echo_note_on_grace_policy(gateway: "Gateway") -> None:
     """Name the optional policy of deploy/grace-limit: the removal of an installation does not delete it."""
-    from fivespot.cli.doctor.policies import policies_named  # noqa: PLC0415 - not for --help
+    from fivespot.cli.shared.health.policies import policies_named  # noqa: PLC0415 - not for --help
 
     if objects := await policies_named(gateway, GRACE_POLICY.name):
         command = f"kubectl delete {' '.join(objects)}"

@@ -12,9 +12,9 @@ import click
 
 from fivespot.adapters.kube.client.errors import ApiError, NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
-from fivespot.cli.cluster_fleet import resource_of
-from fivespot.cli.output import echo_remarks, echo_yaml
-from fivespot.cli.terminal import fold_lines
+from fivespot.cli.shared.fleets.in_cluster import resource_of
+from fivespot.cli.shared.printing.output import echo_remarks, echo_yaml
+from fivespot.cli.shared.printing.terminal import fold_lines
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.deprecated.override import KINDS, Undo, plan_undo, schedule_name
 from fivespot.core.names import MACHINE_API_VERSION, MACHINE_KIND

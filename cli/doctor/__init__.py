@@ -6,7 +6,7 @@ the warning "could not be checked", and the other checks go on.
 
 `rules` is pure, and judges objects. The modules beside it read them, often for the rule of the same name.
 Start at `Examination.sections` in `examination`. The click command, `cli/commands/doctor.py`, prints the
-sections. Other commands use parts of this package, above all `outages` and `obstacles`.
+sections. The checks that other commands make too are in `cli/shared/health/`.
 
 Three parameters recur:
 

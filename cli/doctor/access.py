@@ -12,9 +12,9 @@ from fivespot.adapters.kube.client.errors import ApiError, Forbidden, NotFound, 
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Object, Resource
 from fivespot.cli.doctor.rules import authorization
-from fivespot.cli.doctor.rules.checks import CheckResult, failed, ok, warning
 from fivespot.cli.doctor.rules.permissions import Right, denials
-from fivespot.core.errors import FivespotError
+from fivespot.cli.shared.health.rules.checks import CheckResult, failed, ok, warning
+from fivespot.cli.shared.health.unchecked import could_not_check
 
 _SUBJECT: Final = "API server"
 _CONNECT_SECONDS: Final = 5.0
@@ -174,20 +174,3 @@ async def _review(gateway: Gateway, right: Right, account: tuple[str, str] | Non
     review = await gateway.create(_ACCESS if account is None else _ACCESS_OF_OTHERS, None, {"spec": spec})
     status: Object = review.get("status", {})
     return status
-
-
-def could_not_check(subject: str, error: FivespotError) -> CheckResult:
-    """Return the warning that a check was not possible."""
-    fix = error.advice() if isinstance(error, ApiError) else ""
-    return warning(subject, f"could not be checked: {error}", fix or "try again")
-
-
-def not_checked(subject: str, error: ApiError) -> CheckResult:
-    """Return the warning that a check was skipped, because a read has failed.
-
-    The text for a missing permission is short, because a user with rights in only one namespace sees it in
-    every run of `doctor`.
-    """
-    if isinstance(error, Forbidden):
-        return warning(subject, "could not be checked: you lack the permission", error.advice())
-    return could_not_check(subject, error)

@@ -8,23 +8,17 @@ import attrs
 from fivespot.adapters.kube.client.denials import reported_denials
 from fivespot.adapters.kube.client.errors import ApiError
 from fivespot.adapters.kube.client.gateway import Gateway
-from fivespot.adapters.kube.client.resources import SECRETS
 from fivespot.adapters.kube.control.machine.children import ChildKey, child_key, unreachable
-from fivespot.adapters.kube.control.machine.secrets import SecretMissing, text_in
-from fivespot.adapters.kube.control.streams import secret_stream
-from fivespot.cli.doctor.access import (
-    check_authorization,
-    check_connection,
-    check_permissions,
-    could_not_check,
-)
+from fivespot.cli.doctor.access import check_authorization, check_connection, check_permissions
 from fivespot.cli.doctor.plain_nodes import check_users_of_nodes
 from fivespot.cli.doctor.pods import check_pods
-from fivespot.cli.doctor.policies import admission_policies
 from fivespot.cli.doctor.pool import check_pool
-from fivespot.cli.doctor.rules import admission
-from fivespot.cli.doctor.rules.checks import CheckLevel, CheckResult, failed
 from fivespot.cli.doctor.rules.permissions import node_cluster_rights
+from fivespot.cli.shared.fleets.child_gateway import child_gateway
+from fivespot.cli.shared.health.policies import admission_policies
+from fivespot.cli.shared.health.rules import admission
+from fivespot.cli.shared.health.rules.checks import CheckLevel, CheckResult, failed
+from fivespot.cli.shared.health.unchecked import could_not_check
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.errors import FivespotError
 from fivespot.core.texts.phrases import count_with_noun
@@ -94,18 +88,3 @@ async def _check_connected(
     findings += await check_pods(gateway, machines, f" by {subject}")
     findings += await check_pool(gateway, f" by {subject}")
     return [reached, *findings]
-
-
-async def child_gateway(management: Gateway, key: ChildKey, *, allow_local: bool) -> Gateway:
-    """Return a client for a child cluster, from the kubeconfig in its Secret, as the controller would.
-
-    Like the controller, list only this Secret, because the account may have no right on others. Raise
-    SecretMissing if the Secret or its key does not exist.
-    """
-    stream = secret_stream(key.namespace, key.secret)
-    listed = await management.list(SECRETS, key.namespace, field_selector=stream.fields)
-    for secret in listed.each():
-        return await Gateway.from_kubeconfig(
-            text_in(secret, key.entry), allow_local=allow_local, patient=True
-        )
-    raise SecretMissing("it does not exist")

@@ -9,10 +9,11 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Resource
 from fivespot.adapters.kube.control.machine.dry_run import dry_run
 from fivespot.adapters.kube.control.streams import CAPI_MACHINES
-from fivespot.cli.doctor.access import check_permissions, could_not_check
-from fivespot.cli.doctor.rules.checks import CheckLevel, CheckResult, ok, warning
-from fivespot.cli.doctor.rules.fleet_health import dry_run_problem
+from fivespot.cli.doctor.access import check_permissions
 from fivespot.cli.doctor.rules.permissions import Right
+from fivespot.cli.shared.health.rules.checks import CheckLevel, CheckResult, ok, warning
+from fivespot.cli.shared.health.rules.fleet_health import dry_run_problem
+from fivespot.cli.shared.health.unchecked import could_not_check
 from fivespot.core.api import reasons
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.errors import FivespotError

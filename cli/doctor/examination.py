@@ -11,33 +11,28 @@ from typing import Any, Final, TypeVar
 import attrs
 
 from fivespot.adapters.kube.client.denials import reported_denials
-from fivespot.adapters.kube.client.errors import ApiError, Forbidden, KindNotServed, NotFound
+from fivespot.adapters.kube.client.errors import ApiError, Forbidden, KindNotServed
 from fivespot.adapters.kube.client.gateway import Gateway
-from fivespot.adapters.kube.client.resources import CRDS, Resource
+from fivespot.adapters.kube.client.resources import Resource
 from fivespot.adapters.kube.control.machine.children import child_key
 from fivespot.adapters.kube.control.streams import CAPI_MACHINES, CLUSTERS, machines_stream, provider_stream
 from fivespot.adapters.kube.runtime.watch_state import Key, key_of
 from fivespot.adapters.kube.runtime.watches import WatchSpec
-from fivespot.cli.cluster_fleet import with_providers
-from fivespot.cli.doctor.access import (
-    check_authorization,
-    check_connection,
-    check_permissions,
-    could_not_check,
-)
+from fivespot.cli.doctor.access import check_authorization, check_connection, check_permissions
 from fivespot.cli.doctor.child_clusters import child_clusters
 from fivespot.cli.doctor.creations import try_creations
 from fivespot.cli.doctor.installation import InstallationCheck, Running
-from fivespot.cli.doctor.obstacles import read_pauses
-from fivespot.cli.doctor.outages import read_outages, with_waiting_owners
 from fivespot.cli.doctor.plain_nodes import check_own_pods, check_users_of_nodes, lacks_agent_pods
 from fivespot.cli.doctor.pods import check_pods
-from fivespot.cli.doctor.policies import admission_policies
 from fivespot.cli.doctor.pool import check_pool
-from fivespot.cli.doctor.rules import admission, checks, fleet_health, plain_nodes
-from fivespot.cli.doctor.rules.checks import CheckLevel, CheckResult, failed, ok, shortened
+from fivespot.cli.doctor.rules import plain_nodes
+from fivespot.cli.doctor.rules.cluster_api import (
+    check_cluster_api_runs,
+    check_clusters,
+    check_contract_label,
+    cluster_api_missing,
+)
 from fivespot.cli.doctor.rules.deployments import controller_account
-from fivespot.cli.doctor.rules.lint_warnings import lint_warnings
 from fivespot.cli.doctor.rules.permissions import (
     KUBECONFIG_SECRET_RIGHTS,
     PLAIN_NODE_RIGHTS,
@@ -46,11 +41,20 @@ from fivespot.cli.doctor.rules.permissions import (
     narrow_wildcard_rights,
     node_cluster_rights,
 )
-from fivespot.cli.doctor.rules.slow_reclaims import slow_reclaims
-from fivespot.cli.sandbox.server_time import sandbox_time
+from fivespot.cli.shared.fleets.in_cluster import with_providers
+from fivespot.cli.shared.fleets.server_time import sandbox_time
+from fivespot.cli.shared.health.kinds import _read_crd, examine_kind
+from fivespot.cli.shared.health.obstacles import read_pauses
+from fivespot.cli.shared.health.outages import read_outages, with_waiting_owners
+from fivespot.cli.shared.health.policies import admission_policies
+from fivespot.cli.shared.health.rules import admission, checks, fleet_health
+from fivespot.cli.shared.health.rules.checks import CheckLevel, CheckResult, failed, ok, shortened
+from fivespot.cli.shared.health.rules.lint_warnings import lint_warnings
+from fivespot.cli.shared.health.rules.slow_reclaims import slow_reclaims
+from fivespot.cli.shared.health.unchecked import could_not_check
 from fivespot.core.api import reasons
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
-from fivespot.core.api.kinds import KINDS, SCHEDULED_MACHINE, Kind, kinds
+from fivespot.core.api.kinds import KINDS, SCHEDULED_MACHINE, kinds
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown
 from fivespot.core.decision.lending import is_switched_off
 from fivespot.core.decision.messages import GRANT_NODE_RIGHTS_REMEDY
@@ -239,12 +243,12 @@ class Examination:
             findings.append(ok("Machine", f"{capi.api_version} is served"))
             listed = (await self._read_all(CAPI_MACHINES)).values()
             capi_machines = [known.value for known in listed if isinstance(known, Present)]
-            findings.append(checks.check_cluster_api_runs(capi_machines, now))
+            findings.append(check_cluster_api_runs(capi_machines, now))
             in_service = (each for each in machines if not is_switched_off(each))
-            findings += checks.check_clusters(in_service, await self._read_all(CLUSTERS))
+            findings += check_clusters(in_service, await self._read_all(CLUSTERS))
         except KindNotServed as error:
             needed = await self._is_cluster_api_needed(machines, account)
-            findings.append(checks.cluster_api_missing(str(error), needed=needed))
+            findings.append(cluster_api_missing(str(error), needed=needed))
         except FivespotError as error:
             findings.append(could_not_check("Cluster API", error))
         embedded: set[Resource] = set()
@@ -284,7 +288,7 @@ class Examination:
                 f"{machines_ask} for {version}, which is not served",
                 f"change apiVersion in their specs to {resource.api_version}, and check the fields beside it",
             )
-        contract_problem = checks.check_contract_label(definition) if definition is not None else None
+        contract_problem = check_contract_label(definition) if definition is not None else None
         machines_use = count_with_noun(machine_count, "machine uses", "machines use")
         return contract_problem or ok(subject, f"{resource.api_version} is served, and {machines_use} it")
 
@@ -394,27 +398,3 @@ def _count_embedded_kinds(machines: Iterable[MachineView]) -> Counter[tuple[str,
             for template in (machine.spec.bootstrap_spec, machine.spec.infrastructure_spec):
                 counts[template.api_version, template.kind] += 1
     return counts
-
-
-async def examine_kind(gateway: Gateway, kind: Kind, *, needed: bool) -> CheckResult:
-    """Check whether the cluster serves a kind of ours, with all of its fields.
-
-    `needed` says whether the fleet uses the kind, which decides how serious its absence is.
-    """
-    try:
-        served = await gateway.resolve(kind.group, kind.name, kind.version)
-        if served.version == kind.version:
-            return checks.kind_installed(kind, await _read_crd(gateway, served))
-    except KindNotServed:
-        pass
-    except ApiError as error:
-        return could_not_check(kind.name, error)
-    return checks.kind_missing(kind, needed=needed)
-
-
-async def _read_crd(gateway: Gateway, resource: Resource) -> Any:
-    """Return the CRD of a kind; None if we may not read it, or if the kind has none."""
-    try:
-        return await gateway.get(CRDS, None, resource.label)
-    except (Forbidden, NotFound):
-        return None

@@ -9,11 +9,7 @@ from fivespot.adapters.kube.client.errors import ApiError, Forbidden, NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import LEASES, NODES, SECRETS, Resource
 from fivespot.adapters.kube.runtime.election.lease import read_lease
-from fivespot.cli.doctor.access import could_not_check, identity, user_of
-from fivespot.cli.doctor.outages import check_lease
-from fivespot.cli.doctor.policies import admission_policies
-from fivespot.cli.doctor.rules import admission, checks
-from fivespot.cli.doctor.rules.checks import CheckLevel, CheckResult, failed, ok
+from fivespot.cli.doctor.access import identity, user_of
 from fivespot.cli.doctor.rules.deployments import (
     Deployment,
     check_placement,
@@ -22,6 +18,11 @@ from fivespot.cli.doctor.rules.deployments import (
     read_deployment,
     replicas,
 )
+from fivespot.cli.shared.health.outages import check_lease
+from fivespot.cli.shared.health.policies import admission_policies
+from fivespot.cli.shared.health.rules import admission, checks
+from fivespot.cli.shared.health.rules.checks import CheckLevel, CheckResult, failed, ok
+from fivespot.cli.shared.health.unchecked import could_not_check
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.names import CONTROLLER_ACCOUNT, CONTROLLER_TOKEN
 from fivespot.core.ports import Clock

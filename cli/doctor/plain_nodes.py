@@ -16,11 +16,11 @@ from fivespot.adapters.kube.client.resources import (
     Object,
     Resource,
 )
-from fivespot.cli.doctor.access import could_not_check
 from fivespot.cli.doctor.rules import plain_nodes
-from fivespot.cli.doctor.rules.checks import CheckResult
-from fivespot.cli.doctor.rules.tainted_nodes import taint_remarks, taints_of_machines
 from fivespot.cli.doctor.rules.volumes import tied_volume_warnings, tied_volumes
+from fivespot.cli.shared.health.rules.checks import CheckResult
+from fivespot.cli.shared.health.rules.tainted_nodes import taint_remarks, taints_of_machines
+from fivespot.cli.shared.health.unchecked import could_not_check
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading.child_cluster import read_node
 from fivespot.core.names import CONSENT_LABEL

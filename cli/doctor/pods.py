@@ -5,11 +5,11 @@ from collections.abc import Sequence
 from fivespot.adapters.kube.client.errors import ApiError
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import NODES, PODS
-from fivespot.cli.doctor.access import could_not_check
-from fivespot.cli.doctor.policies import admission_policies, policies_named
 from fivespot.cli.doctor.rules import grace_periods, spread
-from fivespot.cli.doctor.rules.admission import GRACE_POLICY
-from fivespot.cli.doctor.rules.checks import CheckResult
+from fivespot.cli.shared.health.policies import admission_policies, policies_named
+from fivespot.cli.shared.health.rules.admission import GRACE_POLICY
+from fivespot.cli.shared.health.rules.checks import CheckResult
+from fivespot.cli.shared.health.unchecked import could_not_check
 from fivespot.core.decision.observation import MachineView
 
 

@@ -3,10 +3,11 @@
 from fivespot.adapters.kube.client.errors import AlreadyExists, ApiError, Forbidden, Invalid, NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import CONFIG_MAPS
-from fivespot.cli.doctor.access import check_permissions, could_not_check
+from fivespot.cli.doctor.access import check_permissions
 from fivespot.cli.doctor.rules import pool
-from fivespot.cli.doctor.rules.checks import CheckLevel, CheckResult
-from fivespot.cli.sandbox.server_time import sandbox_time
+from fivespot.cli.shared.fleets.server_time import sandbox_time
+from fivespot.cli.shared.health.rules.checks import CheckLevel, CheckResult
+from fivespot.cli.shared.health.unchecked import could_not_check
 from fivespot.core.names import FIELD_MANAGER, POOL_CONFIG_MAP, SYSTEM_NAMESPACE
 
 

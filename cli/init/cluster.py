@@ -13,8 +13,8 @@ from fivespot.cli.init.pattern import InitOptions
 from fivespot.cli.init.rules.existing import Existing, Manifest, host_of
 from fivespot.cli.init.rules.node_notes import system_notes
 from fivespot.cli.init.rules.stock_schedule import unsearched_warning
-from fivespot.cli.options.cluster import ClusterAccess
-from fivespot.cli.terminal import progress
+from fivespot.cli.shared.options.cluster import ClusterAccess
+from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.decision.observation import NodeView, PodView
 from fivespot.core.decision.reading.child_cluster import read_node
 from fivespot.core.errors import FivespotError

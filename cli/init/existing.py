@@ -10,8 +10,8 @@ import attrs
 from fivespot.adapters.kube.client.errors import ApiError, Forbidden, KindNotServed, NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import CRDS, NODES, PODS, Object, Resource
-from fivespot.cli.cluster_fleet import MACHINES, resource_of
 from fivespot.cli.init.rules.existing import Existing, Manifest, key_of
+from fivespot.cli.shared.fleets.in_cluster import MACHINES, resource_of
 from fivespot.core.api.kinds import COMPOSITE, KINDS, SCHEDULED_MACHINE, kind_of
 from fivespot.core.decision.observation import NodeView, PodView
 from fivespot.core.decision.plain_node.steps import is_closed

@@ -18,9 +18,9 @@ from fivespot.cli.init.rules.nodes import lendable, node_manifests, with_node_la
 from fivespot.cli.init.rules.reclaim import plain_node_notes, waits_for_owner
 from fivespot.cli.init.rules.stock_schedule import with_stored_schedule
 from fivespot.cli.init.rules.update import output_with_apply_notes
-from fivespot.cli.options.cluster import ClusterAccess
-from fivespot.cli.output import echo_manifests, echo_remarks
-from fivespot.cli.terminal import progress
+from fivespot.cli.shared.options.cluster import ClusterAccess
+from fivespot.cli.shared.printing.output import echo_manifests, echo_remarks
+from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.errors import FivespotError
 from fivespot.core.texts.phrases import count_with_noun, warning

@@ -13,7 +13,7 @@ from fivespot.cli.init.rules.pattern import FleetPattern
 from fivespot.cli.init.rules.reclaim import agent_note, duration_text, rejoin_field, waits_for_owner
 from fivespot.cli.init.rules.reservation import SIZE
 from fivespot.cli.init.rules.sheet import column_name
-from fivespot.cli.options.selection import checked_selector
+from fivespot.cli.shared.options.selection import checked_selector
 from fivespot.core.api.cores import REMEDY as CORES_REMEDY
 from fivespot.core.api.cores import cores_in
 from fivespot.core.errors import InvalidSpec

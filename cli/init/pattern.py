@@ -8,7 +8,6 @@ from typing import Final
 import attrs
 import click
 
-from fivespot.cli.fleets import load_documents, require_valid_fleet
 from fivespot.cli.init.rules.nodes import program_mistake
 from fivespot.cli.init.rules.pattern import (
     FleetPattern,
@@ -19,6 +18,7 @@ from fivespot.cli.init.rules.pattern import (
     without_state,
 )
 from fivespot.cli.init.rules.stock_schedule import StockSchedule
+from fivespot.cli.shared.fleets.from_files import load_documents, require_valid_fleet
 from fivespot.core.agent.config.mistakes import title_note
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.errors import short_repr_for_message

@@ -14,10 +14,10 @@ import click
 from click.shell_completion import CompletionItem
 
 from fivespot.adapters.files.unread import ENDINGS
-from fivespot.cli.fleets import PATH, load_fleet, require_no_problems
 from fivespot.cli.init.rules.pattern import FleetPattern, with_schedule_name
 from fivespot.cli.init.rules.schedule_file import with_schedule_of_file
-from fivespot.cli.options.objects import OBJECT
+from fivespot.cli.shared.fleets.from_files import PATH, load_fleet, require_no_problems
+from fivespot.cli.shared.options.objects import OBJECT
 from fivespot.core.texts.phrases import warning
 
 

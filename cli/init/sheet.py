@@ -9,7 +9,6 @@ from typing import BinaryIO, Final
 import attrs
 import click
 
-from fivespot.cli.fleets import require_no_problems
 from fivespot.cli.init.cluster import ClusterReading, read_cluster
 from fivespot.cli.init.options import require_agent
 from fivespot.cli.init.pattern import InitOptions
@@ -37,9 +36,10 @@ from fivespot.cli.init.rules.reclaim import agent_note, owner_first_notes, plain
 from fivespot.cli.init.rules.sheet import MAX_BYTES, Sheet, column_name, filled_columns, read_sheet
 from fivespot.cli.init.rules.spelling import label_key
 from fivespot.cli.init.rules.update import output_with_apply_notes
-from fivespot.cli.options.cluster import ClusterAccess
-from fivespot.cli.output import echo_manifests, echo_remarks
-from fivespot.cli.terminal import progress
+from fivespot.cli.shared.fleets.from_files import require_no_problems
+from fivespot.cli.shared.options.cluster import ClusterAccess
+from fivespot.cli.shared.printing.output import echo_manifests, echo_remarks
+from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.library.linting.reservation import reserves_memory
 from fivespot.core.library.linting.sudo_reset import sudo_reset_notes

@@ -6,8 +6,8 @@ from typing import Any, Final
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import NODES, Object, Resource
 from fivespot.adapters.kube.runtime.watch_state import Key
-from fivespot.cli.cluster_fleet import MACHINES
 from fivespot.cli.sandbox.local_cluster.agents import OWNER_PRESENT
+from fivespot.cli.shared.fleets.in_cluster import MACHINES
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.reclaim.manual import node_to_ask, reclaimed
 from fivespot.core.names import PROVIDER_GROUP, RECLAIM_RELEASE

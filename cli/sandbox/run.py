@@ -12,7 +12,6 @@ import attrs
 import click
 
 from fivespot.adapters.node.stop_signals import STOP_SIGNALS
-from fivespot.cli.output import echo_remarks, hours
 from fivespot.cli.sandbox.actions import Actions
 from fivespot.cli.sandbox.controllers import Manifests, Sandbox, sandbox
 from fivespot.cli.sandbox.demo import play
@@ -22,6 +21,7 @@ from fivespot.cli.sandbox.paste import agent_command, export_command
 from fivespot.cli.sandbox.phases import Phases
 from fivespot.cli.sandbox.screen import Screen
 from fivespot.cli.sandbox.story import Story, names_by_kind
+from fivespot.cli.shared.printing.output import echo_remarks, hours
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.library.simulation.delays import Delays
 from fivespot.core.library.simulation.deviations import deviations

@@ -21,7 +21,7 @@ from fivespot.cli.sandbox.controllers import Sandbox
 from fivespot.cli.sandbox.local_cluster.virtual_time import IdleSelector, VirtualClock
 from fivespot.cli.sandbox.local_cluster.workloads import EVENTS
 from fivespot.cli.sandbox.table import View
-from fivespot.cli.terminal import console
+from fivespot.cli.shared.printing.terminal import console
 from fivespot.core.errors import FivespotError
 
 _FRAME_SECONDS: Final = 0.25

@@ -12,11 +12,11 @@ from rich.table import Table
 from rich.text import Text
 
 from fivespot.adapters.kube.runtime.watch_state import Key
-from fivespot.cli.output import format_duration
 from fivespot.cli.sandbox.apiserver.errors import Object
 from fivespot.cli.sandbox.apiserver.store import ObjectStore
 from fivespot.cli.sandbox.paste import agent_command, export_command, screen_rows
 from fivespot.cli.sandbox.phases import MACHINES
+from fivespot.cli.shared.printing.output import format_duration
 from fivespot.core.api.kinds import kind_of
 from fivespot.core.api.reasons import SPOT_SCHEDULE_RESOLVED
 from fivespot.core.decision.phase import Phase

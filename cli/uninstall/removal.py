@@ -12,7 +12,7 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import CONFIG_MAPS, NODES, Object, Resource
 from fivespot.adapters.kube.control.machine.children import OWN_CLUSTER, ChildKey, child_key
 from fivespot.adapters.kube.runtime.deletion import disown
-from fivespot.cli.doctor.child_clusters import child_gateway
+from fivespot.cli.shared.fleets.child_gateway import child_gateway
 from fivespot.cli.uninstall.rules.machine_deletion import finalizer_patch, kinds_that_stay, propagation
 from fivespot.cli.uninstall.rules.node_cleanup import Cleanup, cleanup_of
 from fivespot.core.decision.reading import read_machine

@@ -16,9 +16,9 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
     from os import PathLike
 
-    from fivespot.cli.calendars.rules.conversion import CalendarSchedule
-    from fivespot.cli.calendars.schedules import exchange_schedule, ics_schedule
-    from fivespot.cli.views.notebook import Page
+    from fivespot.cli.shared.calendars.rules.conversion import CalendarSchedule
+    from fivespot.cli.shared.calendars.schedules import exchange_schedule, ics_schedule
+    from fivespot.cli.shared.views.notebook import Page
     from fivespot.core.library.fleet import Fleet
     from fivespot.core.library.simulation.results import Run
 
@@ -30,7 +30,7 @@ if not TYPE_CHECKING:  # for mypy, a `__getattr__` would make each misspelt name
     def __getattr__(name: str) -> object:
         if name not in __all__:
             raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-        from fivespot.cli.calendars import schedules
+        from fivespot.cli.shared.calendars import schedules
 
         return getattr(schedules, name)
 
@@ -83,6 +83,6 @@ def show(run: Run, *, timezone: str | None = None) -> Page:
 
     Its times are in `timezone`, or in the zone of most machines. An unknown zone raises InvalidSpec.
     """
-    from fivespot.cli.views.notebook import page_of_run
+    from fivespot.cli.shared.views.notebook import page_of_run
 
     return page_of_run(run, timezone)

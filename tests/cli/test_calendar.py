@@ -7,9 +7,9 @@ import pytest
 import yaml
 from click.testing import CliRunner, Result
 
-from fivespot.cli.calendars.rules.margins import Margins
-from fivespot.cli.calendars.sources import read_sessions
 from fivespot.cli.main import cli
+from fivespot.cli.shared.calendars.rules.margins import Margins
+from fivespot.cli.shared.calendars.sources import read_sessions
 from fivespot.core.api.admission import problems_of_document
 
 

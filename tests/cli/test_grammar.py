@@ -8,7 +8,7 @@ import pytest
 from click.shell_completion import ShellComplete
 
 from fivespot.cli.main import cli
-from fivespot.cli.options.instants import SECONDS, SPAN, TIME
+from fivespot.cli.shared.options.instants import SECONDS, SPAN, TIME
 from tests.cli.floors import Floors, on_floors
 from tests.cli.running import WEEK, run, written
 from tests.support import builders

@@ -7,7 +7,7 @@ import pytest
 import yaml
 
 from fivespot.cli.init.rules.existing import full_spec
-from fivespot.cli.views.rules.apply_patch import with_last_applied
+from fivespot.cli.shared.fleets.rules.apply_patch import with_last_applied
 from tests.cli.floors import Floors, on_floors, provider, reference
 from tests.cli.running import Ended, one_line, run
 from tests.cli.test_init import init

@@ -5,8 +5,8 @@ import contextlib
 import pytest
 
 from fivespot.cli.init.rules.columns import program_entries
-from fivespot.cli.output import echo_remarks
-from fivespot.cli.terminal import escaped_output
+from fivespot.cli.shared.printing.output import echo_remarks
+from fivespot.cli.shared.printing.terminal import escaped_output
 from tests.cli.running import lines, one_line, written
 from tests.cli.test_init import init
 from tests.cli.test_init_nodes import printed

@@ -5,8 +5,8 @@ import subprocess
 
 import pytest
 
-from fivespot.cli.cluster_fleet import MACHINES
-from fivespot.cli.views.rules.apply_patch import with_last_applied
+from fivespot.cli.shared.fleets.in_cluster import MACHINES
+from fivespot.cli.shared.fleets.rules.apply_patch import with_last_applied
 from fivespot.core.names import LEADER_LEASE, OVERRIDE, RECLAIM_REASON, RECLAIM_RELEASE
 from tests.cli.floors import HELD, Floors, on_floors
 from tests.cli.running import FIVESPOT, one_line

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from fivespot.cli.doctor.rules.lint_warnings import lint_warnings
+from fivespot.cli.shared.health.rules.lint_warnings import lint_warnings
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.names import CALENDAR_DAYS
 from tests.cli.running import one_line, run

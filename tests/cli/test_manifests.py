@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from fivespot.adapters.files.installation import shipped_objects
-from fivespot.cli.installation.rules.roles import ROLES
+from fivespot.cli.shared.installation.rules.roles import ROLES
 from fivespot.core.decision.observation import Intent
 from tests.cli.running import run
 

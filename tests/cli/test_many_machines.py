@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from fivespot.cli.changes.machines import MachineResult, merged_messages
+from fivespot.cli.shared.changes.machines import MachineResult, merged_messages
 from fivespot.core.names import OVERRIDE, RECLAIM_RELEASE, RECLAIM_REQUESTED
 from tests.cli.floors import Floors, on_floors
 from tests.cli.running import lines

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from fivespot.cli.doctor.rules.outages import OutageCause
+from fivespot.cli.shared.health.rules.outages import OutageCause
 from fivespot.core.names import LEADER_LEASE, PROVIDER_LEASE, SYSTEM_NAMESPACE
 from fivespot.core.protocol.request import request_annotations
 from tests.cli.running import Ended, run

@@ -10,7 +10,7 @@ import pytest
 from fivespot.adapters.kube.client import resources
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Object, Resource
-from fivespot.cli.process import restarts_on_lost_lease
+from fivespot.cli.shared.process import restarts_on_lost_lease
 from fivespot.core.names import LEADER_LEASE, RECLAIM_REQUESTED, SYSTEM_NAMESPACE
 from tests.cli.running import lines, run
 from tests.cli.terminals import LEASES, SECONDS, Terminal, terminal

@@ -7,8 +7,8 @@ import click
 import pytest
 
 from fivespot.adapters.files.installation import shipped_objects
-from fivespot.cli.installation.rules.roles import ROLE_OF_COMMAND, command_of, role_notes
 from fivespot.cli.main import cli
+from fivespot.cli.shared.installation.rules.roles import ROLE_OF_COMMAND, command_of, role_notes
 from fivespot.core.kubernetes.rbac import Denial
 from tests.docs.roles_table import LEAST_ROLE
 

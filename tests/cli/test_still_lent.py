@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from fivespot.cli.still_lent.rules import still_lent
+from fivespot.cli.controller.rules import still_lent
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.reading.child_cluster import read_node

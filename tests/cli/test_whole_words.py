@@ -15,7 +15,7 @@ from fivespot.agent.main import cli as agent
 from fivespot.cli.main import cli
 from fivespot.cli.main import run as run_command
 from fivespot.cli.sandbox.table import _Shortened
-from fivespot.cli.terminal import console
+from fivespot.cli.shared.printing.terminal import console
 from fivespot.core.texts.folding import folded_comments, wrapped_to_width
 from tests.cli.running import run, written
 from tests.support.builders import changed

@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from fivespot.cli.output import format_duration, format_local_time
+from fivespot.cli.shared.printing.output import format_duration, format_local_time
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.times.instant import format_instant
 from fivespot.core.times.typed_time import parse_seconds, parse_span, parse_time

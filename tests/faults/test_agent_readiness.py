@@ -10,7 +10,7 @@ import pytest
 
 from fivespot.adapters.kube.control.machine.controller import MachineController
 from fivespot.adapters.telemetry.metrics import Metrics
-from fivespot.cli.doctor.rules.fleet_health import problems
+from fivespot.cli.shared.health.rules.fleet_health import problems
 from fivespot.core.agent.config.node_list import config_in_annotation
 from fivespot.core.agent.node import is_labelled
 from fivespot.core.decision.reading import read_machine

@@ -15,10 +15,10 @@ from fivespot.adapters.kube.client.errors import LeadershipLost, Unauthorized
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import CONFIG_MAPS
 from fivespot.adapters.kube.runtime.manager import Process
-from fivespot.cli import process
-from fivespot.cli.options.cluster import ClusterAccess
-from fivespot.cli.options.process import ProcessOptions
 from fivespot.cli.sandbox.apiserver.certs import Credential
+from fivespot.cli.shared import process
+from fivespot.cli.shared.options.cluster import ClusterAccess
+from fivespot.cli.shared.options.process import ProcessOptions
 from tests.adapters.kube.scripted import Reply, Request, Scripted, scripted, server_tls
 from tests.support.certs import CertificateAuthority
 from tests.support.site.scenario import NAMESPACE, run

@@ -7,9 +7,9 @@ from contextlib import aclosing
 
 import pytest
 
-from fivespot.cli.doctor.rules.outages import node_outage
 from fivespot.cli.sandbox.apiserver.deleting import delete
 from fivespot.cli.sandbox.apiserver.world import ApiTarget
+from fivespot.cli.shared.health.rules.outages import node_outage
 from fivespot.core import names
 from fivespot.core.decision.reading import read_machine
 from tests.faults.seeded.replicas import Deployment

@@ -17,7 +17,7 @@ import yaml
 
 from fivespot.adapters.kube.control.provider.controller import ProviderController
 from fivespot.adapters.kube.runtime.manager import no_election
-from fivespot.cli.views.rules.attention import holdups, needs_attention
+from fivespot.cli.shared.health.rules.attention import holdups, needs_attention
 from fivespot.core import Fleet
 from fivespot.core.provider.kinds import PROVIDER_KIND_BY_NAME
 from fivespot.core.times.instant import format_instant

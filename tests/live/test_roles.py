@@ -17,7 +17,7 @@ import pytest
 from fivespot.adapters.kube.client.errors import Forbidden
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Resource
-from fivespot.cli.installation.rules.roles import BORROWER, ON_CALL, ROLES, TEAM, VIEWER
+from fivespot.cli.shared.installation.rules.roles import BORROWER, ON_CALL, ROLES, TEAM, VIEWER
 from fivespot.core.names import CONSENT_LABEL, SYSTEM_NAMESPACE
 from tests.cli.running import Ended, lines, manifests, run, written
 from tests.docs.roles_table import LEAST_ROLE, ORDER

@@ -16,10 +16,10 @@ from fivespot.adapters.kube.control.machine.controller import MachineController
 from fivespot.adapters.kube.control.provider.controller import ProviderController
 from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.adapters.telemetry.metrics import Metrics
-from fivespot.cli.cluster_fleet import read_fleet
-from fivespot.cli.doctor.obstacles import read_obstacles_and_owners
-from fivespot.cli.views.rules.overview import of_cluster
-from fivespot.cli.views.status import as_text
+from fivespot.cli.shared.fleets.in_cluster import read_fleet
+from fivespot.cli.shared.health.obstacles import read_obstacles_and_owners
+from fivespot.cli.shared.views.rules.overview import of_cluster
+from fivespot.cli.status.summary import as_text
 from fivespot.core.library.selection import Selection
 from fivespot.core.names import (
     CALENDAR_DAYS,

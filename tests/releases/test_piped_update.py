@@ -4,7 +4,7 @@ import pytest
 import yaml
 
 from fivespot.cli.init.rules.existing import full_spec
-from fivespot.cli.views.rules.apply_patch import apply_patch, last_applied, with_last_applied
+from fivespot.cli.shared.fleets.rules.apply_patch import apply_patch, last_applied, with_last_applied
 from fivespot.core.api.merge_patch import merged
 from tests.cli.floors import Floors, on_floors
 from tests.cli.running import run

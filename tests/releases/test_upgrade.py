@@ -9,9 +9,9 @@ import pytest
 
 from fivespot.adapters.kube.control.provider.controller import ProviderController
 from fivespot.adapters.kube.runtime.manager import no_election
-from fivespot.cli.cluster_fleet import read_machines
 from fivespot.cli.commands.override import replace_override
 from fivespot.cli.sandbox.apiserver.schemas import unknown_fields
+from fivespot.cli.shared.fleets.in_cluster import read_machines
 from fivespot.core import Fleet
 from fivespot.core.library.selection import Selection
 from fivespot.core.names import (

@@ -14,7 +14,7 @@ from fivespot.cli.sandbox.local_cluster.cluster import cluster
 from fivespot.cli.sandbox.local_cluster.virtual_time import VirtualClock
 from fivespot.cli.sandbox.paste import screen_rows
 from fivespot.cli.sandbox.table import View
-from fivespot.cli.terminal import console
+from fivespot.cli.shared.printing.terminal import console
 from fivespot.core.api.allowed import DEFAULT_GROUPS
 from tests.cli.running import ROOT, one_line, run
 from tests.support import builders

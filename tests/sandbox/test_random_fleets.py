@@ -5,11 +5,11 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from fivespot.cli.cluster_fleet import MACHINES
 from fivespot.cli.sandbox.actions import Actions
 from fivespot.cli.sandbox.controllers import Manifests, sandbox
 from fivespot.cli.sandbox.local_cluster.virtual_time import IdleSelector, VirtualClock, run
 from fivespot.cli.sandbox.phases import Phases
+from fivespot.cli.shared.fleets.in_cluster import MACHINES
 from fivespot.core import Delays, FivespotError, Fleet, Phase, simulate
 from fivespot.core.api.allowed import DEFAULT_GROUPS
 from fivespot.core.library.simulation.deviations import deviations

@@ -4,8 +4,8 @@ import re
 from collections.abc import Collection
 from typing import Final, NamedTuple
 
-from fivespot.cli.doctor.rules.checks import CheckResult, warning
 from fivespot.cli.doctor.rules.scheduling import Object
+from fivespot.cli.shared.health.rules.checks import CheckResult, warning
 from fivespot.core.kubernetes.bodies import labels_of
 from fivespot.core.kubernetes.distributions import K3S_BALANCER_LABEL, K3S_BALANCER_NODE_LABEL
 from fivespot.core.texts.phrases import join_first_names

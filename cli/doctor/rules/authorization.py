@@ -2,9 +2,9 @@
 
 from typing import Final
 
-from fivespot.cli.doctor.rules.checks import CheckResult, warning
 from fivespot.cli.doctor.rules.permissions import Right
 from fivespot.cli.doctor.rules.scheduling import Object
+from fivespot.cli.shared.health.rules.checks import CheckResult, warning
 from fivespot.core.kubernetes.distributions import MICROK8S_ENABLE_RBAC
 
 SUBJECT: Final = "authorization"

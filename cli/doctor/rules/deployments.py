@@ -5,8 +5,8 @@ from typing import Any, Final
 
 import attrs
 
-from fivespot.cli.doctor.rules.checks import CheckResult, failed, ok, warning
 from fivespot.cli.doctor.rules.scheduling import Object, blocking_taints, selects, tolerates
+from fivespot.cli.shared.health.rules.checks import CheckResult, failed, ok, warning
 from fivespot.core.kubernetes.bodies import labels_of, name_of
 from fivespot.core.names import CONSENT_LABEL
 from fivespot.core.texts.phrases import join_first_names

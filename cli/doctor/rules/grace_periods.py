@@ -7,8 +7,8 @@ scale-down, neither a reclaim nor the kill switch ends it sooner.
 from collections.abc import Iterable
 from typing import Final
 
-from fivespot.cli.doctor.rules.checks import CheckResult, shortened, warning
 from fivespot.cli.doctor.rules.scheduling import Object
+from fivespot.cli.shared.health.rules.checks import CheckResult, shortened, warning
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.decision.lending import is_lent

@@ -11,9 +11,9 @@ from fivespot.cli.doctor.rules.add_ons import (
     rebooter,
     serves_pods,
 )
-from fivespot.cli.doctor.rules.checks import CheckResult, ok, warning
 from fivespot.cli.doctor.rules.deployments import APPS
 from fivespot.cli.doctor.rules.scheduling import Barrier, Object, blocking_taints, selects, tolerates
+from fivespot.cli.shared.health.rules.checks import CheckResult, ok, warning
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_spec import ScheduledMachineSpec, TaintEffect
 from fivespot.core.api.machine_status import reason_of

@@ -4,8 +4,8 @@ from typing import Final
 
 import attrs
 
-from fivespot.cli.doctor.rules.checks import CheckResult, warning
 from fivespot.cli.doctor.rules.permissions import RIGHTS_TO_CONFIGURE_AGENTS
+from fivespot.cli.shared.health.rules.checks import CheckResult, warning
 from fivespot.core.names import SYSTEM_NAMESPACE
 
 SUBJECT: Final = "pool"

@@ -11,9 +11,9 @@ from typing import Final, NamedTuple
 
 import attrs
 
-from fivespot.cli.doctor.rules.checks import CheckResult, shortened, warning
 from fivespot.cli.doctor.rules.plain_nodes import TEMPORARY_TAINTS, with_taints_split
 from fivespot.cli.doctor.rules.scheduling import Barrier, Object, blocking_taints, meets, selects, tolerates
+from fivespot.cli.shared.health.rules.checks import CheckResult, shortened, warning
 from fivespot.core.decision.node.labels import LOAN_LABELS_REMOVAL
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.kubernetes.bodies import labels_of, name_of, value_at

@@ -5,8 +5,8 @@ from typing import Final
 
 import attrs
 
-from fivespot.cli.doctor.rules.checks import CheckResult, shortened, warning
 from fivespot.cli.doctor.rules.scheduling import Object, matches
+from fivespot.cli.shared.health.rules.checks import CheckResult, shortened, warning
 from fivespot.core.kubernetes.bodies import labels_of, name_of
 from fivespot.core.texts.phrases import join_first_names
 

@@ -7,7 +7,7 @@ from typing import Any, Final, TypeAlias
 import attrs
 
 from fivespot.cli.init.rules.columns import HOST_SPEC_PATH
-from fivespot.cli.views.rules.apply_patch import apply_patch, last_applied
+from fivespot.cli.shared.fleets.rules.apply_patch import apply_patch, last_applied
 from fivespot.core.api.codec import decode, encode
 from fivespot.core.api.kinds import COMPOSITE, kind_of
 from fivespot.core.api.machine_spec import ScheduledMachineSpec

@@ -5,9 +5,9 @@ from typing import Any, Final
 
 import attrs
 
-from fivespot.cli.doctor.rules.checks import CheckLevel
-from fivespot.cli.doctor.rules.tainted_nodes import as_sentence, taint_remarks
 from fivespot.cli.init.rules.nodes import machine_name
+from fivespot.cli.shared.health.rules.checks import CheckLevel
+from fivespot.cli.shared.health.rules.tainted_nodes import as_sentence, taint_remarks
 from fivespot.core.api.codec import decode
 from fivespot.core.api.common import Metadata
 from fivespot.core.api.machine_spec import NodeTaint

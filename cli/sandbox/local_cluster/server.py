@@ -12,7 +12,7 @@ from fivespot.cli.sandbox.apiserver.operations import Content
 from fivespot.cli.sandbox.apiserver.requests import RequestInfo
 from fivespot.cli.sandbox.apiserver.server import ApiServer
 from fivespot.cli.sandbox.apiserver.version import VERSION
-from fivespot.cli.sandbox.server_time import TIME_FIELD
+from fivespot.cli.shared.fleets.server_time import TIME_FIELD
 from fivespot.core.names import NODE_AGENT
 from fivespot.core.times.instant import format_instant
 

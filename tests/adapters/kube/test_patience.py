@@ -17,7 +17,7 @@ from fivespot.adapters.kube.client.errors import ApiError, LeadershipLost, Unava
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import CONFIG_MAPS
 from fivespot.adapters.kube.client.service_account import single_context
-from fivespot.cli.options.cluster import ClusterAccess
+from fivespot.cli.shared.options.cluster import ClusterAccess
 from tests.adapters.kube.scripted import Reply, Request, Scripted, scripted
 from tests.cli.running import FIVESPOT
 

@@ -8,8 +8,8 @@ from typing import Any
 import exchange_calendars
 import pytest
 
-from fivespot.cli.calendars.exchanges import exchange_calendar
-from fivespot.cli.calendars.rules.sessions import spec_of_sessions
+from fivespot.cli.shared.calendars.exchanges import exchange_calendar
+from fivespot.cli.shared.calendars.rules.sessions import spec_of_sessions
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.schedule import CAPITAL_MARKETS, compile_schedule
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from fivespot.cli.calendars.ics import EventFile, event_file
+from fivespot.cli.shared.calendars.ics import EventFile, event_file
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.times import zones
 

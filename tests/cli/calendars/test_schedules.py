@@ -6,10 +6,10 @@ from typing import Any
 
 import pytest
 
-from fivespot.cli.calendars.ics_lines import prepare_for_parser
-from fivespot.cli.calendars.limits import MAX_OCCURRENCES
-from fivespot.cli.calendars.rules.conversion import CalendarSchedule
-from fivespot.cli.calendars.schedules import exchange_schedule, ics_schedule
+from fivespot.cli.shared.calendars.ics_lines import prepare_for_parser
+from fivespot.cli.shared.calendars.limits import MAX_OCCURRENCES
+from fivespot.cli.shared.calendars.rules.conversion import CalendarSchedule
+from fivespot.cli.shared.calendars.schedules import exchange_schedule, ics_schedule
 from fivespot.core import Fleet, InvalidSpec, explain
 from fivespot.core.api.schedules import MAX_ENTRIES
 from fivespot.core.names import CALENDAR_DAYS

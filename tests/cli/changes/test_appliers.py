@@ -2,14 +2,14 @@
 
 import pytest
 
-from fivespot.cli.changes.rules.appliers import (
+from fivespot.cli.shared.changes.rules.keeping_out import kill_switch_change, lasting_keep_out_advice
+from fivespot.cli.shared.fleets.rules.appliers import (
     needs_ownership,
     replaced_values_annotation,
     tools_that_would_undo,
     undo_warning,
 )
-from fivespot.cli.changes.rules.keeping_out import kill_switch_change, lasting_keep_out_advice
-from fivespot.cli.views.rules.apply_patch import with_last_applied
+from fivespot.cli.shared.fleets.rules.apply_patch import with_last_applied
 from fivespot.core.names import OVERRIDE, REPLACED_VALUES
 
 ON, OFF = kill_switch_change(on=True), kill_switch_change(on=False)

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from fivespot.cli.changes.rules.machine_changes import needs_request, override_patch
+from fivespot.cli.shared.changes.rules.machine_changes import needs_request, override_patch
 from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.want.override import Override

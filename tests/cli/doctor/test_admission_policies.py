@@ -5,14 +5,14 @@ from typing import Any
 import pytest
 import yaml
 
-from fivespot.cli.doctor.rules.admission import (
+from fivespot.cli.shared.health.rules.admission import (
     CHILD_CLUSTER_POLICIES,
     GRACE_POLICY,
     MANAGEMENT_CLUSTER_POLICIES,
     check_enforcement,
     partly_installed,
 )
-from fivespot.cli.doctor.rules.checks import CheckLevel
+from fivespot.cli.shared.health.rules.checks import CheckLevel
 from tests.cli.running import ROOT
 from tests.support.builders import changed
 

@@ -7,8 +7,9 @@ from typing import Any
 import attrs
 import pytest
 
-from fivespot.cli.doctor.rules import checks
-from fivespot.cli.doctor.rules.checks import CheckLevel, ok, shortened
+from fivespot.cli.doctor.rules.cluster_api import check_cluster_api_runs, check_clusters, check_contract_label
+from fivespot.cli.shared.health.rules import checks
+from fivespot.cli.shared.health.rules.checks import CheckLevel, ok, shortened
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.api.kinds import KINDS, SCHEDULED_MACHINE, crd
 from fivespot.core.api.machine_spec import ScheduleReference
@@ -131,10 +132,7 @@ def test_missing_paused_or_deleting_cluster_is_reported() -> None:
         ("floor", "odd"): Unknown("ReferencesInvalid", "it cannot be decoded"),
         ("elsewhere", "gone"): Present(ClusterView()),
     }
-    found = {
-        finding.subject: (finding.level, finding.message)
-        for finding in checks.check_clusters(machines, known)
-    }
+    found = {finding.subject: (finding.level, finding.message) for finding in check_clusters(machines, known)}
     assert found == {
         "Cluster floor/gone": (CheckLevel.FAILED, "does not exist, but 1 machine refers to it"),
         "Cluster floor/paused": (CheckLevel.WARNING, "is paused, which also pauses 1 machine"),
@@ -144,9 +142,7 @@ def test_missing_paused_or_deleting_cluster_is_reported() -> None:
 
 
 def test_healthy_clusters_are_counted() -> None:
-    found = list(
-        checks.check_clusters([machine(), machine("desk-2")], {("floor", "grid"): Present(ClusterView())})
-    )
+    found = list(check_clusters([machine(), machine("desk-2")], {("floor", "grid"): Present(ClusterView())}))
     assert found == [ok("Clusters", "1 in use")]
 
 
@@ -161,11 +157,11 @@ def capi(name: str, age: float, phase: str) -> Any:
 
 def test_machines_without_a_phase_show_a_stopped_cluster_api() -> None:
     seen = [capi("a", 3600, "Running"), capi("b", 121, ""), capi("c", 119, "")]
-    found = checks.check_cluster_api_runs(seen, NOW)
+    found = check_cluster_api_runs(seen, NOW)
     assert found.level is CheckLevel.FAILED
     assert found.message == "1 Machine has had no phase for minutes, for example floor/b"
-    assert checks.check_cluster_api_runs([seen[0], seen[2]], NOW).level is CheckLevel.OK
-    assert checks.check_cluster_api_runs([], NOW) == ok(
+    assert check_cluster_api_runs([seen[0], seen[2]], NOW).level is CheckLevel.OK
+    assert check_cluster_api_runs([], NOW) == ok(
         "Cluster API", "not checked: no Machine of 5-Spot has a phase yet"
     )
 
@@ -173,9 +169,9 @@ def test_machines_without_a_phase_show_a_stopped_cluster_api() -> None:
 def test_crd_without_a_contract_label_is_a_failure() -> None:
     name = "remotemachines.infrastructure.cluster.x-k8s.io"
     labels = {"cluster.x-k8s.io/v1beta2": "v1beta1", "other": "x"}
-    assert checks.check_contract_label({"metadata": {"name": name, "labels": labels}}) is None
+    assert check_contract_label({"metadata": {"name": name, "labels": labels}}) is None
     for none in ({}, {"labels": None}, {"labels": {"cluster.x-k8s.io/provider": "k0smotron"}}):
-        found = checks.check_contract_label({"metadata": {"name": name, **none}})
+        found = check_contract_label({"metadata": {"name": name, **none}})
         assert found is not None
         assert (found.level, found.subject) == (CheckLevel.FAILED, name)
 
@@ -223,4 +219,4 @@ def test_missing_kind_is_a_failure_only_if_needed() -> None:
 
 
 def test_empty_cluster_name_is_reported_only_as_invalid_spec() -> None:
-    assert list(checks.check_clusters([machine("odd", clusterName="")], {})) == []
+    assert list(check_clusters([machine("odd", clusterName="")], {})) == []

@@ -4,8 +4,8 @@ from typing import Any
 
 import pytest
 
-from fivespot.cli.doctor.rules.checks import CheckLevel, CheckResult
 from fivespot.cli.doctor.rules.grace_periods import long_grace_warnings
+from fivespot.cli.shared.health.rules.checks import CheckLevel, CheckResult
 from fivespot.core.api import reasons
 from fivespot.core.decision.observation import CUT_GRACE
 from fivespot.core.decision.plain_node.messages import pods_in_grace

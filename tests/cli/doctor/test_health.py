@@ -5,7 +5,6 @@ from typing import Any
 import pytest
 import yaml
 
-from fivespot.cli.doctor.rules.checks import CheckLevel
 from fivespot.cli.doctor.rules.deployments import (
     Deployment,
     check_placement,
@@ -13,7 +12,8 @@ from fivespot.cli.doctor.rules.deployments import (
     read_deployment,
     replicas,
 )
-from fivespot.cli.doctor.rules.fleet_health import dry_run_problem, problems
+from fivespot.cli.shared.health.rules.checks import CheckLevel
+from fivespot.cli.shared.health.rules.fleet_health import dry_run_problem, problems
 from fivespot.core.api.machine_status import SpecCheck
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_machine

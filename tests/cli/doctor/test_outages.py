@@ -2,8 +2,8 @@
 
 import pytest
 
-from fivespot.cli.doctor.rules.checks import ok, warning
-from fivespot.cli.doctor.rules.outages import node_outage, stopped_providers, waiting_owners
+from fivespot.cli.shared.health.rules.checks import ok, warning
+from fivespot.cli.shared.health.rules.outages import node_outage, stopped_providers, waiting_owners
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.reading.child_cluster import read_node
 from fivespot.core.protocol.request import request_annotations

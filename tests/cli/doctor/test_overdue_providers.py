@@ -4,8 +4,8 @@ from datetime import timedelta
 
 import pytest
 
-from fivespot.cli.doctor.rules import checks
-from fivespot.cli.doctor.rules.checks import CheckLevel, CheckResult
+from fivespot.cli.shared.health.rules import checks
+from fivespot.cli.shared.health.rules.checks import CheckLevel, CheckResult
 from fivespot.core.decision.knowledge import Absent
 from tests.core.provider.neighbours import COMPOSITE, MANUAL, ref
 from tests.core.provider.test_overdue_members import LOCK, NOW, Namespace

@@ -7,12 +7,12 @@ from typing import Any
 import pytest
 
 from fivespot.adapters.files.installation import shipped_objects
-from fivespot.cli.doctor.rules.checks import CheckLevel
 from fivespot.cli.doctor.rules.plain_nodes import (
     check_daemon_sets,
     check_own_pod_placement,
     check_unconfirmed_agents,
 )
+from fivespot.cli.shared.health.rules.checks import CheckLevel
 from fivespot.core import names
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_machine

@@ -7,8 +7,8 @@ import pytest
 import yaml
 
 from fivespot.adapters.files.installation import shipped_objects
-from fivespot.cli.doctor.rules.checks import CheckResult, warning
 from fivespot.cli.doctor.rules.spread import find_spreads, spread_warnings
+from fivespot.cli.shared.health.rules.checks import CheckResult, warning
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.names import LENT_LABEL_AND_TAINT
 from tests.cli.doctor.spread_cases import CASES, HOST, NODES, SERVERS, Case, node

@@ -7,10 +7,10 @@ from pathlib import Path
 import pytest
 
 from fivespot.cli import main
-from fivespot.cli.views.rules.activity import Activity
-from fivespot.cli.views.rules.half_hours import Mark
-from fivespot.cli.views.symbols import SYMBOLS
-from fivespot.cli.views.words import name_ranges
+from fivespot.cli.shared.printing.words import name_ranges
+from fivespot.cli.shared.views.rules.activity import Activity
+from fivespot.cli.shared.views.rules.half_hours import Mark
+from fivespot.cli.shared.views.symbols import SYMBOLS
 from tests.cli.running import EXAMPLES, WEEK, one_line, run, written
 from tests.support.builders import changed
 from tests.support.desks import desks, nights

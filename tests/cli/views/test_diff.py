@@ -8,8 +8,8 @@ from pathlib import Path
 import attrs
 import pytest
 
-from fivespot.cli.views.difference import as_markdown, as_text
-from fivespot.cli.views.rules.difference import compare
+from fivespot.cli.diff.difference import as_markdown, as_text
+from fivespot.cli.diff.rules.difference import compare
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.names import LAST_APPLIED
 from tests.cli.running import Ended, one_line, run, written

@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from fivespot.cli.views.page import page_of
-from fivespot.cli.views.rules.overview import Overview, of_cluster
-from fivespot.cli.views.status import as_json, as_text, caveats
+from fivespot.cli.shared.views.page import page_of
+from fivespot.cli.shared.views.rules.overview import Overview, of_cluster
+from fivespot.cli.status.summary import as_json, as_text, caveats
 from fivespot.core import Fleet
 from fivespot.core.times.instant import format_instant
 from tests.cli.running import one_line, run, written

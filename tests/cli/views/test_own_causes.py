@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 
 from fivespot.cli.main import run as run_command
-from fivespot.cli.views.page_data import PageData
-from fivespot.cli.views.rules.overview import of_cluster, of_run
-from fivespot.cli.views.rules.timelines import short_cause
+from fivespot.cli.shared.views.page_data import PageData
+from fivespot.cli.shared.views.rules.overview import of_cluster, of_run
+from fivespot.cli.shared.views.rules.timelines import short_cause
 from fivespot.core import Change
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.library.simulation.run import simulate

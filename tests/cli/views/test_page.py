@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 
 from fivespot import show
-from fivespot.cli.views.page import page_of as page_text
-from fivespot.cli.views.rules.overview import of_cluster
+from fivespot.cli.shared.views.page import page_of as page_text
+from fivespot.cli.shared.views.rules.overview import of_cluster
 from fivespot.core import simulate
 from fivespot.core.library.fleet import Fleet
 from tests.cli.views.screenshot import NOW, bank, page_of

@@ -10,11 +10,11 @@ from typing import Any
 import attrs
 import pytest
 
-from fivespot.cli.doctor.rules.fleet_health import problems
 from fivespot.cli.doctor.rules.plain_nodes import check_unconfirmed_agents
+from fivespot.cli.shared.health.rules.fleet_health import problems
+from fivespot.cli.shared.views.rules.overview import of_cluster
+from fivespot.cli.status.screen import StatusScreen
 from fivespot.cli.uninstall.rules.node_cleanup import cleanup_notes, cleanup_of
-from fivespot.cli.views.rules.overview import of_cluster
-from fivespot.cli.views.status_screen import StatusScreen
 from fivespot.core import names
 from fivespot.core.agent.config.digest import expected_heartbeat
 from fivespot.core.api.codec import encode

@@ -7,9 +7,9 @@ import attrs
 import pytest
 
 from fivespot.adapters.telemetry.fleet import FleetGauges
-from fivespot.cli.doctor.rules.checks import CheckLevel
-from fivespot.cli.doctor.rules.fleet_health import problems
-from fivespot.cli.views.rules.attention import needs_attention
+from fivespot.cli.shared.health.rules.attention import needs_attention
+from fivespot.cli.shared.health.rules.checks import CheckLevel
+from fivespot.cli.shared.health.rules.fleet_health import problems
 from fivespot.core.api.codec import encode
 from fivespot.core.api.common import Condition
 from fivespot.core.api.reasons import CONDITION_TYPES, REASONS, ReasonSeverity

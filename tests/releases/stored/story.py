@@ -6,10 +6,10 @@ import json
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.adapters.kube.control.provider.controller import ProviderController
 from fivespot.adapters.kube.runtime.manager import no_election
-from fivespot.cli.changes.rules.keeping_out import kill_switch_change
-from fivespot.cli.cluster_fleet import patch_machine, read_machines
 from fivespot.cli.commands.override import replace_override
 from fivespot.cli.sandbox.apiserver.store import Revision
+from fivespot.cli.shared.changes.rules.keeping_out import kill_switch_change
+from fivespot.cli.shared.fleets.in_cluster import patch_machine, read_machines
 from fivespot.core.decision.want.override import Override
 from fivespot.core.library.selection import Selection
 from fivespot.core.names import CAPI_DRAIN_LABEL, KEPT_UNTIL_ANNOTATION, SYSTEM_NAMESPACE

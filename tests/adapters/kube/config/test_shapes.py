@@ -15,7 +15,7 @@ from fivespot.adapters.kube.client.errors import ApiRequest
 from fivespot.adapters.kube.client.resources import PODS
 from fivespot.agent.kube.access import find_access
 from fivespot.agent.kube.client import ApiClient
-from fivespot.cli.options.cluster import ClusterAccess
+from fivespot.cli.shared.options.cluster import ClusterAccess
 from fivespot.core.errors import FivespotError
 from tests.adapters.kube.config.bench import Bench, running_bench
 from tests.adapters.kube.config.shapes import PLAIN, SHAPES, Shape, Z, config, plugin

@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from fivespot.cli.calendars.rules.events import CalendarEvent, EventCalendar, spec_of_events
+from fivespot.cli.shared.calendars.rules.events import CalendarEvent, EventCalendar, spec_of_events
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.library.intervals import Mismatch, differences
 from fivespot.core.schedule import TIME_BASED, compile_schedule, lint_schedule

@@ -4,8 +4,8 @@ from datetime import UTC, date, datetime, time, timedelta
 
 import pytest
 
-from fivespot.cli.calendars.rules.margins import Margins, around_sessions
-from fivespot.cli.calendars.rules.sessions import SessionCalendar, spec_of_sessions
+from fivespot.cli.shared.calendars.rules.margins import Margins, around_sessions
+from fivespot.cli.shared.calendars.rules.sessions import SessionCalendar, spec_of_sessions
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.library.intervals import days
 from fivespot.core.times.zones import zone

@@ -4,8 +4,8 @@ from datetime import date, timedelta
 
 import pytest
 
-from fivespot.cli.calendars.rules.margins import Margins
-from fivespot.cli.calendars.rules.origin import CalendarOrigin, origin_of
+from fivespot.cli.shared.calendars.rules.margins import Margins
+from fivespot.cli.shared.calendars.rules.origin import CalendarOrigin, origin_of
 from fivespot.core import Fleet, InvalidSpec
 from fivespot.core.names import (
     CALENDAR_ANNOTATION,

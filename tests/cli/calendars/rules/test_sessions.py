@@ -10,8 +10,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from fivespot.cli.calendars.rules.hours import DAY_MINUTES, Hours
-from fivespot.cli.calendars.rules.sessions import SessionCalendar, session_minutes, spec_of_sessions
+from fivespot.cli.shared.calendars.rules.hours import DAY_MINUTES, Hours
+from fivespot.cli.shared.calendars.rules.sessions import SessionCalendar, session_minutes, spec_of_sessions
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.library.intervals import Interval, Mismatch, differences, merged
 from fivespot.core.schedule import CAPITAL_MARKETS

@@ -4,8 +4,8 @@ from collections.abc import Callable
 
 import pytest
 
-from fivespot.cli.views.rules.applying import applied, in_namespace
-from fivespot.cli.views.rules.difference import Difference, compare
+from fivespot.cli.diff.rules.applying import applied, in_namespace
+from fivespot.cli.diff.rules.difference import Difference, compare
 from fivespot.core.library.fleet import Document, Fleet
 from fivespot.core.names import OVERRIDE
 from tests.support.builders import Manifest, changed, prometheus, reference

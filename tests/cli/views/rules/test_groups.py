@@ -6,10 +6,10 @@ from typing import Any
 
 import pytest
 
-from fivespot.cli.doctor.rules.checks import CheckResult
-from fivespot.cli.doctor.rules.fleet_health import HELD, problems
-from fivespot.cli.views.rules.attention import needs_attention
-from fivespot.cli.views.rules.overview import of_cluster, of_run
+from fivespot.cli.shared.health.rules.attention import needs_attention
+from fivespot.cli.shared.health.rules.checks import CheckResult
+from fivespot.cli.shared.health.rules.fleet_health import HELD, problems
+from fivespot.cli.shared.views.rules.overview import of_cluster, of_run
 from fivespot.core.api import reasons
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_machine

@@ -4,10 +4,10 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from fivespot.cli.views.rules.activity import Activity
-from fivespot.cli.views.rules.days import local_days
-from fivespot.cli.views.rules.half_hours import Mark, rows
-from fivespot.cli.views.rules.timelines import ActivitySpan, Timeline, timelines
+from fivespot.cli.shared.views.rules.activity import Activity
+from fivespot.cli.shared.views.rules.days import local_days
+from fivespot.cli.shared.views.rules.half_hours import Mark, rows
+from fivespot.cli.shared.views.rules.timelines import ActivitySpan, Timeline, timelines
 from fivespot.core import Fleet, InvalidSpec, simulate
 from tests.support.desks import MONDAY, WEEK, desks, nights
 

@@ -4,8 +4,8 @@ from datetime import timedelta
 
 import pytest
 
-from fivespot.cli.views.rules.activity import Activity, activity_of
-from fivespot.cli.views.rules.overview import Overview, of_cluster
+from fivespot.cli.shared.views.rules.activity import Activity, activity_of
+from fivespot.cli.shared.views.rules.overview import Overview, of_cluster
 from fivespot.core import Fleet
 from fivespot.core.decision.phase import Phase
 from tests.support import builders

@@ -4,9 +4,9 @@ from datetime import timedelta
 
 import pytest
 
-from fivespot.cli.views.rules.attention import holdups, needs_attention
-from fivespot.cli.views.rules.difference import compare
-from fivespot.cli.views.rules.overview import of_cluster
+from fivespot.cli.diff.rules.difference import compare
+from fivespot.cli.shared.health.rules.attention import holdups, needs_attention
+from fivespot.cli.shared.views.rules.overview import of_cluster
 from fivespot.core import Fleet
 from fivespot.core.names import CAPI_PAUSED_ANNOTATION, OVERRIDE
 from fivespot.core.times.instant import format_instant

@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
-from fivespot.cli.views.rules.difference import compare
-from fivespot.cli.views.rules.overview import of_cluster
+from fivespot.cli.diff.rules.difference import compare
+from fivespot.cli.shared.views.rules.overview import of_cluster
 from fivespot.core import Fleet, Run, explain, simulate
 from fivespot.core.library.simulation.delays import NO_DELAYS
 from fivespot.core.pool.offers import stored_offer

@@ -4,7 +4,7 @@ from datetime import timedelta
 
 import pytest
 
-from fivespot.cli.views.rules.difference import compare
+from fivespot.cli.diff.rules.difference import compare
 from fivespot.core import Fleet, simulate
 from fivespot.core.names import CAPI_PAUSED_ANNOTATION
 from tests.core.library.simulation.test_grouping import on_host

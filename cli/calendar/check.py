@@ -1,0 +1,115 @@
+"""`5spot calendar --check`: compare the schedules of a manifest with their sources."""
+
+import sys
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import Final
+
+import click
+
+from fivespot.cli.shared.calendars.remarks import event_warnings
+from fivespot.cli.shared.calendars.rules.events import EventCalendar
+from fivespot.cli.shared.calendars.rules.origin import CalendarOrigin, origin_of
+from fivespot.cli.shared.calendars.rules.sessions import SessionCalendar
+from fivespot.cli.shared.calendars.sources import read_events, read_sessions
+from fivespot.cli.shared.fleets.from_files import defer_skip_notes, load_fleet, require_valid_fleet
+from fivespot.cli.shared.printing.output import echo_remarks
+from fivespot.cli.shared.printing.terminal import fold_lines, progress
+from fivespot.core.library.intervals import differences
+from fivespot.core.names import CALENDAR_ANNOTATION
+from fivespot.core.schedule import compile_schedule
+from fivespot.core.schedule.calendar_end import calendar_end
+from fivespot.core.texts.phrases import count_with_noun, join_first_names
+
+_MAX_SHOWN: Final = 20
+"""The most differences that are printed for one schedule."""
+
+
+@defer_skip_notes()
+def compare_manifest(path: str, ics: Path | None) -> None:
+    """Compare the generated schedules in the manifest `path` with the calendars that they were made from.
+
+    With `ics`, compare the schedules that were made from that iCalendar file. Without it, compare those that
+    were made from an exchange's calendar.
+
+    Raises:
+        click.exceptions.Exit: a schedule differs. The status is 1.
+        click.ClickException: there is no schedule to compare.
+    """
+    fleet = load_fleet([path])
+    require_valid_fleet(fleet, [path], "compared")
+    origins = [origin for provider in fleet.providers if (origin := origin_of(provider))]
+    if not origins:
+        remedy = "--check needs schedules that this command printed"
+        raise click.ClickException(
+            f"no schedule in {path} has the annotation {CALENDAR_ANNOTATION}; {remedy}"
+        )
+    fold_lines(sys.stdout)
+    chosen, other_sources = _choose_schedules(origins, path, ics)
+    for origin in chosen:
+        _warn_of_calendar_end(origin)
+    differing = [origin for origin in chosen if _report_differences(origin, ics)]
+    if other_sources:
+        remedy = "name that file with --ics" if ics is None else "compare them in a separate run"
+        click.echo(f"Not compared: schedules that were made from {other_sources}; {remedy}.", err=True)
+    if by_hand := [provider.label for provider in fleet.providers if not origin_of(provider)]:
+        click.echo(
+            f"Not compared, because this command did not make them: {join_first_names(by_hand)}.", err=True
+        )
+    if differing:
+        raise click.exceptions.Exit(1)
+
+
+def _choose_schedules(
+    origins: list[CalendarOrigin], path: str, ics: Path | None
+) -> tuple[list[CalendarOrigin], str]:
+    """Return the schedules to compare, and the names of the calendars of all other schedules."""
+    file_name = ics.name if ics is not None else None  # `origin.file` is also None for an exchange
+    chosen = [origin for origin in origins if origin.file == file_name]
+    other_sources = ", ".join(sorted({origin.calendar for origin in origins if origin.file != file_name}))
+    if chosen:
+        return chosen, other_sources
+    if ics is None:
+        raise click.UsageError(
+            f"the schedules in {path} were made from {other_sources}; name that file with --ics"
+        )
+    message = f"no schedule in {path} was made from {file_name}; they were made from {other_sources}"
+    raise click.ClickException(message)
+
+
+def _warn_of_calendar_end(origin: CalendarOrigin) -> None:
+    end = calendar_end(origin.provider.body)
+    if not end:
+        return
+    if warning := end.warning(datetime.now(UTC)):
+        echo_remarks(warnings=[f"{origin.provider.label}: {warning}"])
+
+
+def _report_differences(origin: CalendarOrigin, ics: Path | None) -> bool:
+    """Compare one schedule with its source, print the result, and return whether they differ."""
+    provider = origin.provider
+    spec = origin.provider.body["spec"]
+    days, during, margins = origin.options()
+    calendar: SessionCalendar | EventCalendar
+    if ics is None:
+        with progress(f"reading the calendar of {origin.calendar}"):
+            exchange, calendar = read_sessions(origin.calendar, days, during, margins)
+        source = f"{exchange.name} by {exchange.source}"
+    else:
+        timezone = compile_schedule(provider.kind, spec).timezone
+        with progress(f"reading {ics}"):
+            file, calendar = read_events(ics, timezone, days, during, margins)
+        source = f"{file.name} ({file.source})"
+        echo_remarks(
+            warnings=(f"{provider.label}: {text}" for text in event_warnings(file, calendar, margins))
+        )
+    mismatches = differences(provider.kind, spec, calendar.open_intervals(), calendar.covered_interval())
+    if not mismatches:
+        click.echo(f"{provider.label}: as {source}, {days[0]} to {days[1]}")
+        return False
+    click.echo(f"{provider.label}: {count_with_noun(len(mismatches), 'difference')} to {source}:")
+    for mismatch in mismatches[:_MAX_SHOWN]:
+        click.echo(f"  {mismatch}, and should not be")
+    if len(mismatches) > _MAX_SHOWN:
+        click.echo(f"  and {len(mismatches) - _MAX_SHOWN} more")
+    return True

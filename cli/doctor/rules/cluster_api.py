@@ -1,0 +1,101 @@
+"""Check Cluster API: whether it runs, its Clusters, and the contract labels of its providers."""
+
+from collections import Counter
+from collections.abc import Iterable, Mapping, Sequence
+from datetime import datetime, timedelta
+from typing import Any, Final
+
+from fivespot.cli.shared.health.rules.checks import CheckResult, failed, ok, warning
+from fivespot.core.decision.knowledge import Known, Unknown, value_of
+from fivespot.core.decision.observation import CapiMachineView, ClusterView, MachineView
+from fivespot.core.names import CAPI_GROUP
+from fivespot.core.texts.phrases import count_with_noun
+
+_MAX_WAIT_FOR_CAPI_PHASE: Final = timedelta(minutes=2)
+"""Cluster API sets the phase of a new Machine within seconds."""
+
+
+def check_clusters(
+    machines: Iterable[MachineView], found: Mapping[tuple[str, str], Known[ClusterView]]
+) -> list[CheckResult]:
+    """Check that each Cluster which a machine names exists, and is neither paused nor being deleted.
+
+    `found` has the Clusters by namespace and name. Return the problems. If there is no problem, return one OK
+    result, unless no machine names a Cluster.
+    """
+    # A machine without the name of a Cluster is skipped. If it needs a Cluster, the check `specs` reports it.
+    machine_counts = Counter(
+        (machine.metadata.namespace, machine.intent.cluster_name)
+        for machine in machines
+        if machine.intent.cluster_name
+    )
+    checked = (
+        _cluster_problem(f"Cluster {'/'.join(key)}", count, found.get(key))
+        for key, count in machine_counts.items()
+    )
+    problems = sorted((finding for finding in checked if finding is not None), key=lambda each: each.subject)
+    if problems or not machine_counts:
+        return problems
+    return [ok("Clusters", f"{len(machine_counts)} in use")]
+
+
+def _cluster_problem(subject: str, count: int, known: Known[ClusterView] | None) -> CheckResult | None:
+    cluster = value_of(known)
+    if known is None:
+        text = f"does not exist, but {count_with_noun(count, 'machine refers', 'machines refer')} to it"
+        fix = "create it, or correct spec.clusterName; until then, no machine is created"
+        return failed(subject, text, fix)
+    if isinstance(known, Unknown):
+        return warning(subject, known.why, "correct it")
+    if cluster is not None and cluster.deleting:
+        text = f"is being deleted, together with {count_with_noun(count, 'machine')}"
+        return warning(subject, text, "none, if this is intended")
+    if cluster is not None and cluster.paused:
+        text = f"is paused, which also pauses {count_with_noun(count, 'machine')}"
+        return warning(subject, text, "set spec.paused to false to continue")
+    return None
+
+
+def cluster_api_missing(why: str, *, needed: bool) -> CheckResult:
+    """Return the result that Cluster API is not installed: a failure if it is `needed`, else a warning.
+
+    Before the first machine exists, it may not be needed.
+    """
+    fix = "install Cluster API: clusterctl init"
+    if needed:
+        return failed("Cluster API", why, fix)
+    return warning("Cluster API", why, f"none, if every machine will have spec.node; else {fix}")
+
+
+def check_cluster_api_runs(machines: Sequence[CapiMachineView], now: datetime) -> CheckResult:
+    """Check whether the manager of Cluster API runs. It sets a phase on every Machine."""
+    unhandled = [
+        view.metadata.key
+        for view in machines
+        if not view.phase
+        and view.metadata.created_at is not None
+        and now - view.metadata.created_at > _MAX_WAIT_FOR_CAPI_PHASE
+    ]
+    if unhandled:
+        machines_have = count_with_noun(len(unhandled), "Machine has", "Machines have")
+        fix = "is its manager running? kubectl get deployments -A -l cluster.x-k8s.io/provider"
+        return failed(
+            "Cluster API", f"{machines_have} had no phase for minutes, for example {unhandled[0]}", fix
+        )
+    handled = sum(bool(view.phase) for view in machines)
+    if not handled:
+        return ok("Cluster API", "not checked: no Machine of 5-Spot has a phase yet")
+    return ok("Cluster API", f"it has set the phase of {count_with_noun(handled, 'Machine')} of 5-Spot")
+
+
+def check_contract_label(definition: Mapping[str, Any]) -> CheckResult | None:
+    """Return a failure if a Cluster API provider's CRD lacks the contract label; else None.
+
+    Cluster API uses that label to find the version of the kind that it reads.
+    """
+    metadata = definition.get("metadata", {})
+    if any(label.startswith(f"{CAPI_GROUP}/v1") for label in metadata.get("labels") or {}):
+        return None
+    text = f"its CRD has no label {CAPI_GROUP}/<contract>=<versions>, so Cluster API ignores the kind"
+    fix = "install the CRD from the release manifests of the provider"
+    return failed(str(metadata.get("name", "")), text, fix)

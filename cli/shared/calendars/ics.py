@@ -1,0 +1,231 @@
+"""Events from iCalendar files (RFC 5545). The packages of the extra `5spot[ical]` expand the recurrences."""
+
+import hashlib
+import warnings
+from collections.abc import Iterable, Mapping
+from datetime import UTC, date, datetime, time, timedelta
+from importlib.metadata import version
+from pathlib import Path
+from typing import Any, Final
+from zoneinfo import ZoneInfo
+
+import attrs
+
+from fivespot.adapters.extras import how_to_install
+from fivespot.cli.shared.calendars.guesses import periods, refuse_if_misread
+from fivespot.cli.shared.calendars.home_zone import common_home, has_dates, has_floating_times
+from fivespot.cli.shared.calendars.ics_lines import EVENT_PLACE_PROPERTY, prepare_for_parser
+from fivespot.cli.shared.calendars.limits import MAX_BYTES, refuse_too_many
+from fivespot.cli.shared.calendars.mixed_types import unify_types
+from fivespot.cli.shared.calendars.rules.dialects import instant_meant, whole_minutes
+from fivespot.cli.shared.calendars.rules.events import CalendarEvent
+from fivespot.cli.shared.calendars.rules.margins import Margins
+from fivespot.cli.shared.calendars.unread import unread_parts
+from fivespot.core.errors import FivespotError, InvalidSpec
+from fivespot.core.library.intervals import interval_of_days
+from fivespot.core.texts.phrases import one_line
+from fivespot.core.times import zones
+
+_PACKAGES: Final = ("icalendar", "recurring-ical-events")
+_DAY: Final = timedelta(days=1)
+_NO_MARGINS: Final = Margins()
+
+
+class NoICalendar(FivespotError):  # noqa: N818 - a fact about the installation
+    """The packages are not installed."""
+
+
+@attrs.frozen(kw_only=True)
+class EventFile:
+    """The events of a file in a range of days.
+
+    Attributes:
+        name: the name of the file, without its folder.
+        source: the hash of the file, and the packages that read it.
+        events: the events in order and with their margins, without those that are cancelled or have no
+            length.
+        cancelled: names of the cancelled ones.
+        names_without_length: names of those without length. With margins, they are in `events`, too.
+        rounded_names: names of those that were lengthened to whole minutes, or to midnight.
+        free_or_tentative_names: names of those that count although they are marked as free or tentative.
+        names_outside_range: names and first dates of the file's events that have no occurrence in these days.
+        unread_part_warnings: warnings on other parts of the file.
+        zone: the time zone of the all-day events, and of the range of days.
+        home: the zone that the file names; None if it names none, or several.
+        home_is_guessed: whether `home` is only the zone of some events, and not that of the calendar.
+        needs_zone: whether `zone` decides when an event is: it lasts whole days, or its times have no zone.
+    """
+
+    name: str
+    source: str
+    events: tuple[CalendarEvent, ...]
+    cancelled: tuple[str, ...]
+    names_without_length: tuple[str, ...]
+    rounded_names: tuple[str, ...]
+    free_or_tentative_names: tuple[str, ...]
+    names_outside_range: tuple[str, ...]
+    unread_part_warnings: tuple[str, ...]
+    zone: ZoneInfo
+    home: str | None
+    home_is_guessed: bool
+    needs_zone: bool
+
+
+@attrs.frozen(order=True, kw_only=True)
+class _Occurrence:
+    """An occurrence with its margins, and what the file says about it. `place` is `EVENT_PLACE_PROPERTY`."""
+
+    event: CalendarEvent
+    place: str
+    is_cancelled: bool
+    is_free: bool
+    is_moment: bool
+    is_rounded: bool
+
+
+def event_file(
+    path: Path, zone: ZoneInfo | None, first: date, last: date, margins: Margins = _NO_MARGINS
+) -> EventFile:
+    """Read every occurrence that, with its margins, touches the days from `first` to `last`, both included.
+
+    All-day events and floating times (times without a zone) are read in `zone`. If `zone` is None, a file
+    with such events or times is read in the zone that it names; any other file is read in UTC.
+
+    If the file has the property X-WR-TIMEZONE, floating times are read in that property's zone instead. A
+    series that is written in UTC then recurs at a fixed local time of that zone.
+
+    Events marked as free time (TRANSP) count, because common calendar programs mark all-day events as free.
+
+    Raises:
+        NoICalendar: the packages are not installed.
+        InvalidSpec: this is no iCalendar file, or a part of it is unreadable or ambiguous.
+    """
+    try:
+        import icalendar  # noqa: PLC0415 - an extra
+        import recurring_ical_events  # type: ignore[import-untyped]  # noqa: PLC0415
+    except ImportError as error:
+        raise NoICalendar(
+            f"iCalendar files need the packages icalendar and recurring-ical-events; {how_to_install('ical')}"
+        ) from error
+    begin, end = _search_range(first, last, margins)
+    try:
+        body = _read_limited(path)
+        source = prepare_for_parser(body, begin, end)
+        # `use_zoneinfo` also makes the package forget the time zones that an earlier file has defined.
+        icalendar.use_zoneinfo()  # type: ignore[no-untyped-call]
+        with warnings.catch_warnings():
+            # The packages warn about a vendor's name for a time zone, although they understand it.
+            warnings.simplefilter("ignore")
+            calendars = icalendar.Calendar.from_ical(source.text.encode(), multiple=True)
+        refuse_too_many(calendars, ("STANDARD", "DAYLIGHT"), begin, end)  # the rules of time zones
+        refuse_if_misread(calendars)
+        home = common_home(calendars)
+        has_all_day_events = any(map(has_dates, calendars))
+        floating_calendars = [calendar for calendar in calendars if has_floating_times(calendar)]
+        if zone is None:
+            needs_home = has_all_day_events or floating_calendars
+            zone = zones.zone(home if home and needs_home else zones.DEFAULT_ZONE)
+        for calendar in calendars:
+            unify_types(calendar, zone)
+        refuse_too_many(calendars, ("VEVENT",), begin, end, source.single_days)
+        unread_part_warnings = tuple(unread_parts(calendars))
+        search_start = begin - _longest_period(calendars)
+        occurrences = sorted(
+            _occurrence(parsed, zone, margins)
+            for calendar in calendars
+            for parsed in recurring_ical_events.of(calendar).between(search_start, end)
+        )
+    except OSError as error:
+        raise InvalidSpec("FILE", str(path), error.strerror or str(error)) from error
+    # The packages raise these if a file violates RFC 5545, or has a date in the year 10000.
+    except (ValueError, LookupError, TypeError, AttributeError, OverflowError) as error:
+        raise InvalidSpec("FILE", str(path), f"it cannot be read as iCalendar: {error}") from error
+    if not calendars:
+        raise InvalidSpec("FILE", str(path), "it has no VCALENDAR")
+    range_start, range_end = interval_of_days(first, last, zone)
+    occurrences = [
+        occurrence for occurrence in occurrences if _touches(occurrence.event, range_start, range_end)
+    ]
+    not_cancelled = [occurrence for occurrence in occurrences if not occurrence.is_cancelled]
+    lasting = [occurrence for occurrence in not_cancelled if occurrence.event.start < occurrence.event.end]
+    read_by = " and ".join(f"{package} {version(package)}" for package in _PACKAGES)
+    return EventFile(
+        name=path.name,
+        source=f"sha256:{hashlib.sha256(body).hexdigest()}, read by {read_by}",
+        events=tuple(occurrence.event for occurrence in lasting),
+        cancelled=_event_names(occurrence for occurrence in occurrences if occurrence.is_cancelled),
+        names_without_length=_event_names(occurrence for occurrence in not_cancelled if occurrence.is_moment),
+        rounded_names=_event_names(occurrence for occurrence in lasting if occurrence.is_rounded),
+        free_or_tentative_names=_event_names(occurrence for occurrence in lasting if occurrence.is_free),
+        names_outside_range=_labels_without_occurrence(source.labels, occurrences),
+        unread_part_warnings=unread_part_warnings,
+        zone=zone,
+        home=home,
+        home_is_guessed=source.uses_zones and not any("X-WR-TIMEZONE" in calendar for calendar in calendars),
+        needs_zone=has_all_day_events
+        or any("X-WR-TIMEZONE" not in calendar for calendar in floating_calendars),
+    )
+
+
+def _search_range(first: date, last: date, margins: Margins) -> tuple[date, date]:
+    """Return the dates between which to search for occurrences that touch the days from `first` to `last`.
+
+    The range is wider than those days, so the caller has to drop the surplus occurrences.
+    """
+    # Two days, because time zones can be more than one day apart, and a third day for the margins.
+    slack = (3 if margins else 2) * _DAY
+    return first - slack, last + _DAY + slack
+
+
+def _longest_period(calendars: Iterable[Any]) -> timedelta:
+    """Return the greatest length of an occurrence that has its own period; one day if there is none.
+
+    Such an occurrence may last longer than its event, but recurring_ical_events looks back only by the
+    event's length. So a search has to start earlier by the result.
+    """
+    return max((period for calendar in calendars for period in periods(calendar)), default=_DAY)
+
+
+def _labels_without_occurrence(
+    label_by_place: Mapping[str, str], occurrences: Iterable[_Occurrence]
+) -> tuple[str, ...]:
+    used_places = {occurrence.place for occurrence in occurrences}
+    return tuple(dict.fromkeys(label for place, label in label_by_place.items() if place not in used_places))
+
+
+def _read_limited(path: Path) -> bytes:
+    with path.open("rb") as file:
+        body = file.read(MAX_BYTES + 1)
+    if len(body) > MAX_BYTES:
+        raise ValueError(f"it holds more than {MAX_BYTES // 2**20} MiB; export fewer years")
+    return body
+
+
+def _touches(event: CalendarEvent, start: datetime, end: datetime) -> bool:
+    """Whether an event overlaps the time from `start` up to `end`, or has no length and lies inside it."""
+    return event.start < end and (event.end > start or event.start >= start)
+
+
+def _event_names(occurrences: Iterable[_Occurrence]) -> tuple[str, ...]:
+    return tuple(dict.fromkeys(occurrence.event.label for occurrence in occurrences))
+
+
+def _occurrence(parsed: Any, zone: ZoneInfo, margins: Margins) -> _Occurrence:
+    if isinstance(parsed.start, datetime):
+        midnight = time()  # the time of day for an end that is only a date
+        exact = instant_meant(parsed.start, zone, midnight), instant_meant(parsed.end, zone, midnight)
+        start, end = whole_minutes(*exact, zone)
+    else:
+        # The end date is exclusive. But for a one-day event, some programs write the start date as the end.
+        last_day = max(parsed.start, parsed.end - _DAY)
+        exact = interval_of_days(parsed.start, last_day, zone)
+        start, end = exact
+    status = str(parsed.get("STATUS", "")).upper()
+    return _Occurrence(
+        event=CalendarEvent(*margins.around((start, end)), one_line(str(parsed.get("SUMMARY", "")))),
+        place=str(parsed.get(EVENT_PLACE_PROPERTY)),
+        is_cancelled=status == "CANCELLED",
+        is_free=status == "TENTATIVE" or str(parsed.get("TRANSP")).upper() == "TRANSPARENT",
+        is_moment=start == end,
+        is_rounded=start < end and [start, end] != [edge.astimezone(UTC) for edge in exact],
+    )

@@ -1,0 +1,127 @@
+"""Limits on the occurrences in an iCalendar file. The packages would expand a rule until memory runs out."""
+
+from collections.abc import Iterator, Sequence
+from datetime import date, datetime, time
+from itertools import islice, takewhile
+from typing import Any, Final
+
+from fivespot.cli.shared.calendars.guesses import name_of, property_values
+
+MAX_BYTES: Final = 32 * 2**20
+MAX_OCCURRENCES: Final = 50_000
+"""The most occurrences of all events in the requested years. Each counts once for each of its days."""
+MAX_SINCE_START: Final = 200_000
+"""The most occurrences of all series from their starts, where the packages begin to count."""
+
+_CYCLE_YEARS: Final = 400
+"""After these years, dates fall on the same weekdays again."""
+_PROBE_YEAR: Final = 9950
+_WITHIN_A_DAY: Final = {"SECONDLY", "MINUTELY", "HOURLY"}
+_RARE_DAYS: Final = {"BYMONTHDAY", "BYYEARDAY", "BYWEEKNO", "BYSETPOS", "BYEASTER"}
+
+
+def refuse_too_many_single(occurrences: int) -> None:
+    """Raise ValueError if the events exceed the limit even without the recurrences of their rules."""
+    if occurrences > MAX_OCCURRENCES:
+        raise ValueError(
+            f"the file has more than {MAX_OCCURRENCES:,} occurrences; name fewer days with --years"
+        )
+
+
+def refuse_too_many(
+    calendars: Sequence[Any], components: Sequence[str], begin: date, end: date, single_days: int = 0
+) -> None:
+    """Refuse calendars that exceed MAX_OCCURRENCES from `begin` to `end`, or MAX_SINCE_START.
+
+    `components` names the iCalendar components to count: events, or the clock changes of zones.
+    `single_days`, those of the occurrences that no rule makes, count towards MAX_OCCURRENCES.
+
+    Raises:
+        ValueError: a rule exceeds a limit, or names no day.
+    """
+    since_start = 0
+    in_range = single_days
+    for part in _components_named(calendars, components):
+        for rule in property_values(part, "RRULE"):
+            rule_label = f"{name_of(part)}: RRULE {rule.to_ical().decode()[:100]}"
+            days_per_occurrence = max(1, min(part.duration, end - begin).days) if part.name == "VEVENT" else 1
+            try:
+                for start in _starts(rule, _naive(part["DTSTART"].dt), _naive(end)):
+                    since_start += 1
+                    in_range += days_per_occurrence if start.date() >= begin else 0
+                    _require_within_limits(in_range, since_start)
+            except ValueError as error:
+                raise ValueError(f"{rule_label}: {error}") from error
+
+
+def _components_named(calendars: Sequence[Any], names: Sequence[str]) -> Iterator[Any]:
+    for calendar in calendars:
+        for name in names:
+            yield from calendar.walk(name)
+
+
+def _require_within_limits(in_range: int, since_start: int) -> None:
+    if in_range > MAX_OCCURRENCES:
+        raise ValueError(
+            f"with it, the file has more than {MAX_OCCURRENCES:,} occurrences; remove the event, "
+            "or name fewer days with --years"
+        )
+    if since_start > MAX_SINCE_START:
+        raise ValueError(
+            f"with it, the series have more than {MAX_SINCE_START:,} occurrences since their starts; "
+            "remove the event, or start it later"
+        )
+
+
+def _starts(rule: Any, first: datetime, end: datetime) -> Iterator[datetime]:
+    """Return the start of each occurrence of an iCalendar RRULE, from the series' `first` start up to `end`.
+
+    Zones are ignored, so the number of starts is approximate.
+
+    Raise ValueError for a rule that names no day, or that dateutil could search for too long.
+    """
+    from dateutil.rrule import rrulestr  # type: ignore[import-untyped]  # noqa: PLC0415 - of an extra
+
+    _refuse_slow_rule(rule)
+    # Without UNTIL and COUNT, the rule can be tried in any year. Both limits are applied further down.
+    parts = rule.to_ical().decode().split(";")
+    endless_rule = ";".join(part for part in parts if not part.startswith(("UNTIL", "COUNT")))
+    trial_starts = rrulestr(endless_rule, dtstart=_in_late_year(first))
+    if next(iter(trial_starts), None) is None:
+        raise ValueError("it names no day that exists; correct it, or remove the event")
+    last = min([end, *map(_naive, rule.get("UNTIL", []))])
+    count = rule.get("COUNT", [-1])[0]  # negative without COUNT
+    starts = takewhile(lambda start: start <= last, rrulestr(endless_rule, dtstart=first))
+    if count < 0:
+        return starts
+    # One start beyond MAX_SINCE_START is enough for the caller to refuse the rule.
+    return islice(starts, min(count, MAX_SINCE_START + 1))
+
+
+def _refuse_slow_rule(rule: Any) -> None:
+    """Raise ValueError for an RRULE whose next occurrence dateutil could search for too long.
+
+    dateutil steps through every second, minute or hour that a rule's filters (`BY...`) reject. So SECONDLY
+    may have no filter, and MINUTELY and HOURLY may have no filter that selects rare days.
+    """
+    if rule.get("INTERVAL", [1])[0] < 1:
+        raise ValueError("write an INTERVAL of at least 1")
+    frequency = rule["FREQ"][0]
+    filters = {name for name in rule if name.startswith("BY")}
+    slow_filters = filters if frequency == "SECONDLY" else filters & _RARE_DAYS
+    if frequency in _WITHIN_A_DAY and slow_filters:
+        raise ValueError(f"{', '.join(sorted(filters))} is not supported with it; use FREQ=DAILY with BYHOUR")
+
+
+def _in_late_year(start: datetime) -> datetime:
+    """Move `start` close to `_PROBE_YEAR`, by whole cycles of 400 years, which keep the weekdays.
+
+    For a day that never comes, like 30 February, dateutil searches until the year 9999. A late start keeps
+    that search short.
+    """
+    cycles = (_PROBE_YEAR - start.year) // _CYCLE_YEARS
+    return start.replace(year=start.year + cycles * _CYCLE_YEARS)
+
+
+def _naive(at: date) -> datetime:
+    return at.replace(tzinfo=None) if isinstance(at, datetime) else datetime.combine(at, time())

@@ -1,0 +1,70 @@
+"""The parts of an iCalendar file that the packages pass over, and that are no reason to refuse the file."""
+
+import difflib
+import functools
+from collections.abc import Iterator, Sequence
+from datetime import datetime
+from typing import Any, Final
+
+from fivespot.cli.shared.calendars.guesses import name_of
+from fivespot.cli.shared.calendars.mixed_types import has_other_times
+from fivespot.core.texts.phrases import join_first_names, one_line
+
+_TIMING: Final = (
+    "DTSTART",
+    "DTEND",
+    "DURATION",
+    "RRULE",
+    "RDATE",
+    "EXDATE",
+    "EXRULE",
+    "RECURRENCE-ID",
+    "STATUS",
+)
+
+
+@functools.lru_cache(maxsize=256)
+def _intended_property(name: str) -> str:
+    """Return the timing property, such as DTSTART, that `name` seems to misspell; else empty."""
+    if name in _TIMING or name.startswith("X-"):
+        return ""
+    similar = difflib.get_close_matches(name, _TIMING, n=1, cutoff=0.78)
+    return similar[0] if similar else ""
+
+
+def _ignored_components(calendars: Sequence[Any]) -> Iterator[str]:
+    for calendar in calendars:
+        parts = calendar.subcomponents if calendar.name == "VCALENDAR" else [calendar]
+        for part in parts:
+            if part.name not in ("VEVENT", "VTIMEZONE"):
+                title = part.get("SUMMARY") or part.get("UID") or ""
+                yield one_line(f"{part.name} {title}", 200)
+
+
+def unread_parts(calendars: Sequence[Any]) -> Iterator[str]:
+    """Yield warnings about the parts of the calendars that are not read, or may be misread."""
+    others = set(_ignored_components(calendars))
+    if others:
+        yield (
+            f"left out, because only events are read: {join_first_names(others, 10)}; "
+            "enter such times as events"
+        )
+    events = [event for calendar in calendars for event in calendar.walk("VEVENT")]
+    uids_with_moved_occurrence = {str(event.get("UID")) for event in events if "RECURRENCE-ID" in event}
+    for event in events:
+        # An error without a property name belongs to a line that could not be parsed at all.
+        if broken := [why for name, why in event.errors if not name]:
+            yield f"{name_of(event)}: a line is left out ({one_line(broken[0], 200)}); correct that line"
+        for name in event:
+            if intended := _intended_property(name):
+                yield f"{name_of(event)}: the line {one_line(name)} is left out; did you mean {intended}?"
+        start = event["DTSTART"].dt
+        has_exceptions = "EXDATE" in event or str(event.get("UID")) in uids_with_moved_occurrence
+        # The iCalendar libraries compare an exception with both the local and the UTC time of each
+        # occurrence. So one exception may match two occurrences, if these begin at different times of day
+        # (`has_other_times`). An all-day event, whose start is a mere date, is not affected.
+        if has_exceptions and has_other_times(event) and isinstance(start, datetime):
+            yield (
+                f"{name_of(event)}: outside UTC, an excluded or moved occurrence may also remove another "
+                "one within a day; check these days, or write one series for each time of day"
+            )

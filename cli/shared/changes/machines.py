@@ -1,0 +1,306 @@
+"""Select the machines of a command, change each of them, and print the results.
+
+`lease` is always the namespace and the name of the controller's Lease, which shows whether a controller can
+act on the changes.
+"""
+
+import asyncio
+import sys
+from collections import Counter
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING, Any, Final, Literal, TextIO
+
+import attrs
+import click
+
+from fivespot.adapters.options import F, with_options
+from fivespot.cli.shared.changes.rules.machine_changes import owner_precedence_text, why_overruled
+from fivespot.cli.shared.health.findings import outages_as_json, warn_of_outages
+from fivespot.cli.shared.health.rules.outages import Outages, node_outage
+from fivespot.cli.shared.options.cluster import ClusterAccess, cluster_and_user_options
+from fivespot.cli.shared.options.election import lease_options
+from fivespot.cli.shared.options.instants import current_time, use_sandbox_clock_if_any
+from fivespot.cli.shared.options.selection import require_one_scope, selection_options
+from fivespot.cli.shared.printing.output import echo_json, echo_remarks, output_option
+from fivespot.cli.shared.printing.terminal import progress
+from fivespot.cli.shared.printing.words import name_ranges
+from fivespot.core.decision.observation import MachineView
+from fivespot.core.errors import FivespotError
+from fivespot.core.kubernetes.bodies import name_of
+from fivespot.core.library.fleet import Fleet
+from fivespot.core.library.remarks import grouped
+from fivespot.core.library.selection import Selection
+from fivespot.core.names import LEADER_LEASE
+from fivespot.core.texts.phrases import count_with_noun
+
+if TYPE_CHECKING:
+    from fivespot.adapters.kube.client.gateway import Gateway
+
+confirm_option: Final = click.option(
+    "--yes",
+    "-y",
+    is_flag=True,
+    help="Needed with several names, -l or --all.  [default: only list these machines]",
+)
+
+
+def change_options(command: F) -> F:
+    """Add the options of every command that changes machines: which ones, where, and `--dry-run`."""
+    text = "All machines of the namespace; with -A, of the cluster.  [default: no]"
+    everything = click.option("--all", "everything", is_flag=True, help=text)
+    dry_run = click.option("--dry-run", is_flag=True, help="Only show what would change.  [default: no]")
+    output = output_option("text", "json")
+    leases = lease_options(LEADER_LEASE)
+    return with_options(
+        command, everything, selection_options(), dry_run, output, cluster_and_user_options, leases
+    )
+
+
+@attrs.frozen
+class MachineResult:
+    """What a command did to one machine, or would do in a dry run.
+
+    Attributes:
+        machine: the machine, as `NAMESPACE/NAME`.
+        text: the error, or else the result as a sentence without its subject, such as `has no override`.
+        details: more fields for the JSON output.
+        note: what the command replaces or keeps, also without a subject. It is printed on standard error,
+            because scripts read `message`.
+        warning: says, also without a subject, that another tool will undo the change, or that the
+            controller cannot act on the Node.
+        text_if_blocked: replaces `text` if an outage blocks the change, and `text` would be false then.
+    """
+
+    machine: str
+    result: Literal["changed", "unchanged", "failed"]
+    text: str
+    details: Mapping[str, Any] = attrs.field(factory=dict)
+    note: str = ""
+    warning: str = ""
+    text_if_blocked: str = ""
+
+    @property
+    def message(self) -> str:
+        """The line to print: the error, or the result (`text`) as a sentence that begins with the machine."""
+        return self.text if self.result == "failed" else _sentence([self.machine], self.text)
+
+
+@attrs.frozen
+class Outcomes:
+    """The result for each machine, and the outages of their cluster."""
+
+    results: list[MachineResult]
+    outages: Outages
+
+
+def require_one_selector_kind(selection: Selection, *, everything: bool) -> None:
+    """Raise a usage error unless the machines are chosen by exactly one of names, `-l` and `--all`."""
+    require_one_scope(selection)
+    ways = [bool(selection.names), bool(selection.selector), everything].count(True)
+    if ways != 1:
+        raise click.UsageError(
+            "choose the machines by their names, with -l, "
+            f"or with --all{', but in one way only' if ways else ''}"
+        )
+
+
+async def chosen_machines(
+    gateway: "Gateway", selection: Selection, *, by_patch: bool = False
+) -> tuple[Fleet, dict[str, Mapping[str, Any]]]:
+    """Return the selected machines, and their stored objects by `namespace/name`.
+
+    Raise ClickException if no machine is selected. `by_patch` reads named machines with an empty patch, for
+    users whose only permission is to patch them. If the cluster is a sandbox, the command uses its simulated
+    time from here on.
+    """
+    from fivespot.cli.shared.fleets.in_cluster import read_machines  # noqa: PLC0415 - not for --help
+
+    stored: list[Mapping[str, Any]] = []
+    fleet = await read_machines(gateway, selection, by_patch=by_patch, seen=stored.append)
+    if not fleet.machines and not fleet.problems:
+        scope = selection.scope(gateway.namespace)
+        which = f" with the labels {selection.selector}" if selection.selector else ""
+        where = f"namespace {scope}; give another with -n, or use -A" if scope else "any namespace"
+        raise click.ClickException(f"there is no machine{which} in {where}")
+    await use_sandbox_clock_if_any(gateway)
+    return fleet, {name_of(body): body for body in stored}
+
+
+async def change_selected_machines(
+    cluster: ClusterAccess,
+    selection: Selection,
+    doing: str,
+    change: Callable[["Gateway", MachineView, Mapping[str, Any]], Awaitable[MachineResult]],
+    lease: tuple[str, str | None],
+    *,
+    by_patch: bool = False,
+) -> Outcomes:
+    """Connect, call `change` with each selected machine and its stored object, and return the results.
+
+    `doing` is the text of the spinner. For `by_patch`, see `chosen_machines`.
+    """
+    async with await cluster.connect(announce=True) as gateway:
+        with progress(doing):
+            fleet, stored = await chosen_machines(gateway, selection, by_patch=by_patch)
+            return await change_each(
+                gateway, fleet, lambda one: change(gateway, one, stored[one.metadata.key]), lease
+            )
+
+
+async def change_each(
+    gateway: "Gateway",
+    fleet: Fleet,
+    change: Callable[[MachineView], Awaitable[MachineResult]],
+    lease: tuple[str, str | None],
+) -> Outcomes:
+    """Call `change` for each machine, and then check for outages that keep the changes from taking effect.
+
+    A failure of one machine does not stop the others.
+    """
+    from fivespot.cli.shared.health.outages import read_outages  # noqa: PLC0415 - not for --help
+
+    async def change_one(machine: MachineView) -> MachineResult:
+        try:
+            return await change(machine)
+        except FivespotError as error:
+            return MachineResult(machine.metadata.key, "failed", str(error))
+
+    # `problem.object` is the kind and the name of a machine that could not be read. Keep only the name.
+    unreadable = [
+        MachineResult(problem.object.split()[-1], "failed", str(problem)) for problem in fleet.problems
+    ]
+    machines = [machine.view for machine in fleet.machines]
+    results = await asyncio.gather(*map(change_one, machines))
+    outages = await read_outages(gateway, machines, *lease)
+    checked = (
+        _adjusted_for_outages(result, machine, outages)
+        for result, machine in zip(results, machines, strict=True)
+    )
+    return Outcomes([*checked, *unreadable], outages)
+
+
+def _adjusted_for_outages(result: MachineResult, machine: MachineView, outages: Outages) -> MachineResult:
+    if causes := outages.causes(machine):
+        result = attrs.evolve(result, details={**result.details, "outages": causes})
+    if result.text_if_blocked and outages.blocks(machine):
+        result = attrs.evolve(result, text=result.text_if_blocked)
+    outage = node_outage(machine)
+    # Do not quote the same cause twice.
+    if outage is None or outage.why in result.text:
+        return result
+    # A warning is printed after the machine's name, so two warnings read "<name> <first>. It also <second>".
+    warnings = filter(None, (outage.warning, result.warning))
+    return attrs.evolve(result, warning=". It also ".join(warnings))
+
+
+def print_outcomes(outcomes: Outcomes, selection: Selection, output: str, *, dry_run: bool) -> None:
+    """Print what a command did to each machine, or would do in a dry run, as text or JSON.
+
+    The text lists an unchanged machine only if the user has named it. Warnings, notes and errors go to
+    standard error. So does a line of totals, which is omitted if the user has named exactly one machine.
+    """
+    results = outcomes.results
+    if output == "json":
+        entries = [_result_as_json(result) for result in results]
+        echo_json({"dryRun": dry_run, "machines": entries, **outages_as_json(outcomes.outages)})
+    else:
+        shown_states = ("changed", "unchanged") if selection.names else ("changed",)
+        for line in _lines_for(sys.stdout, [one for one in results if one.result in shown_states]):
+            click.echo(line)
+    echo_notes(outcomes)
+    for one in results:
+        if one.result == "failed":
+            click.echo(f"Error: {one.message}", err=True)
+    if len(selection.names) != 1:
+        click.echo(_totals_line(results, dry_run=dry_run), err=True)
+
+
+def _result_as_json(result: MachineResult) -> dict[str, Any]:
+    entry = {"machine": result.machine, "result": result.result, "message": result.message, **result.details}
+    if result.warning:
+        entry["warning"] = _sentence([result.machine], result.warning)
+    return entry
+
+
+def _totals_line(results: Sequence[MachineResult], *, dry_run: bool) -> str:
+    counts = Counter(one.result for one in results)
+    return (
+        f"{count_with_noun(len(results), 'machine')}: {counts['changed']} "
+        f"{'would change' if dry_run else 'changed'}, {counts['unchanged']} with nothing to do, "
+        f"{counts['failed']} failed"
+    )
+
+
+def _lines_for(stream: TextIO, results: Sequence[MachineResult]) -> Iterable[str]:
+    """Return the messages of the results. On a terminal, machines with the same text share a line."""
+    if stream.isatty():
+        return merged_messages(results)
+    return [one.message for one in results]
+
+
+def echo_notes(outcomes: Outcomes) -> None:
+    """Print on standard error the outages of the cluster, and each machine's warning and note."""
+    warn_of_outages(outcomes.outages)
+    results = outcomes.results
+    # Wrap each text as a result, so that it is printed as a sentence. Any state but "failed" would do.
+    notes = [MachineResult(one.machine, "unchanged", one.note) for one in results if one.note]
+    warnings = [MachineResult(one.machine, "unchanged", one.warning) for one in results if one.warning]
+    note_lines = (f"Note: {line}" for line in _lines_for(sys.stderr, notes))
+    echo_remarks(note_lines, warnings=_lines_for(sys.stderr, warnings))
+
+
+def merged_messages(outcomes: Sequence[MachineResult]) -> Iterator[str]:
+    """Yield one sentence for all machines of a namespace that have the same result.
+
+    A separate line for each machine would push the earlier output off the screen.
+    """
+    for (_, text), same in grouped(outcomes, lambda one: (one.machine.partition("/")[0], one.text)).items():
+        yield _sentence([one.machine for one in same], text)
+
+
+def _sentence(machines: Sequence[str], text: str) -> str:
+    """Return `text` with these machines as its subject. They are `namespace/name`, all in one namespace."""
+    namespace = machines[0].partition("/")[0]
+    names = [f"sm/{key.partition('/')[2]}" for key in machines]
+    subject = f"each of {name_ranges(names, len(names))}" if len(names) > 1 else names[0]
+    return f"{subject} in namespace {namespace} {text}"
+
+
+def exit_if_unconfirmed(outcomes: Outcomes) -> None:
+    """After a dry run for lack of --yes, end the command with status 1 if a machine would change."""
+    if any(one.result == "changed" for one in outcomes.results):
+        message = "nothing was changed; to end all work on these machines at once, add --yes"
+        raise click.ClickException(message)
+
+
+def exit_if_failed(outcomes: Outcomes) -> None:
+    """End the command with status 1 if a machine has failed."""
+    if any(one.result == "failed" for one in outcomes.results):
+        raise click.exceptions.Exit(1)
+
+
+def text_for_way_of_lending(machine: MachineView, joining: str, plain: str) -> str:
+    """Return the text `plain` for a machine with `spec.node`, and the text `joining` for Cluster API.
+
+    Messages need both, because a plain Node opens and closes, while a host of Cluster API joins and leaves.
+    """
+    return plain if machine.intent.node_name else joining
+
+
+def owner_first(machine: MachineView) -> str:
+    """Return a sentence to append if the owner can keep the Node closed although it is offered; else "".
+
+    After an override or a release, the user would otherwise expect the Node to open.
+    """
+    rule = owner_precedence_text(machine, current_time())
+    return f". Its owner still comes first: {rule}" if rule else ""
+
+
+def stronger_rule_text(machine: MachineView) -> str:
+    """Return a sentence to append if a rule keeps the machine out despite override and provider; else "".
+
+    An example is the kill switch. Without the sentence, the user would expect the machine to be lent.
+    """
+    why = why_overruled(machine, current_time())
+    out = text_for_way_of_lending(machine, "out of the cluster", "closed")
+    return "" if why is None else f". Another rule keeps it {out} now: {why}"

@@ -1,0 +1,1 @@
+"""Read a fleet from manifests (`from_files`), and read or patch it in a cluster (`in_cluster`)."""

@@ -1,0 +1,218 @@
+"""For commands that read manifests: PATH, `-f` and `-k`, loading, and refusing a fleet with problems."""
+
+import functools
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
+from typing import TYPE_CHECKING, Any, Final, cast
+
+import click
+
+from fivespot.adapters.options import F
+from fivespot.cli.shared.printing.output import echo_remarks
+from fivespot.cli.shared.printing.terminal import progress
+from fivespot.core.texts.phrases import count_with_noun, join_first_names
+
+if TYPE_CHECKING:
+    from fivespot.adapters.files.paths import Text
+    from fivespot.core.api.allowed import AllowedGroups
+    from fivespot.core.library.fleet import Document, Fleet, Problem
+
+PATH: Final = click.Path(allow_dash=True, readable=False)
+"""The click type of a path, for shell completion. `load_documents` reports a path that cannot be read."""
+# Keys in `click.Context.meta`.
+_KUSTOMIZE: Final = "fivespot.kustomize"
+_DEFERRED_NOTES: Final = "fivespot.advice"
+_READER_WARNINGS: Final = "fivespot.unread"
+
+
+def kustomize_option(command: F) -> F:
+    """Add the flag `-k` to a command whose paths are arguments. `load_fleet` and `load_documents` obey it."""
+    return click.option(
+        "--kustomize",
+        "-k",
+        is_flag=True,
+        expose_value=False,
+        callback=lambda ctx, _, value: ctx.meta.update({_KUSTOMIZE: value}),
+        help="Build each folder that has a kustomization.yaml, with kustomize or kubectl.  "
+        "[default: read the files as they are]",
+    )(command)
+
+
+def path_arguments(metavar: str, *, required: bool = True) -> Callable[[F], F]:
+    """Add `-k`, and `paths` as arguments or with `-f`: files, folders, or `-` for standard input."""
+
+    def decorate(command: F) -> F:
+        @click.argument("paths", nargs=-1, type=PATH, metavar=metavar)
+        @click.option(
+            "--file",
+            "-f",
+            "files",
+            multiple=True,
+            type=PATH,
+            help="A path, as for kubectl. May be repeated.  [default: the arguments]",
+        )
+        @kustomize_option
+        @functools.wraps(command)
+        def gathered(*args: Any, paths: tuple[str, ...], files: tuple[str, ...], **others: Any) -> Any:
+            # Click does not keep the order between options and arguments, and it matters for `diff`.
+            if paths and files:
+                raise click.UsageError("write -f before every path, or before none")
+            if required and not (paths or files):
+                raise click.MissingParameter(param_hint=repr(metavar), param_type="argument")
+            return command(*args, paths=paths or files, **others)
+
+        return cast("F", gathered)
+
+    return decorate
+
+
+def file_options(command: F) -> F:
+    """Add `-f PATH` and `-k DIR` to a command whose arguments are not paths.
+
+    The command gets the values of both options as `paths`, which may be empty.
+    """
+
+    @click.option(
+        "--file",
+        "-f",
+        "paths",
+        multiple=True,
+        type=PATH,
+        metavar="PATH",
+        help="Manifests, or the output of `kubectl get fivespot -A -o yaml`. - is standard input. "
+        "May be repeated.  [default: none]",
+    )
+    @click.option(
+        "--kustomize",
+        "-k",
+        multiple=True,
+        type=PATH,
+        metavar="DIR",
+        help="Build this folder with kustomize or kubectl, and read the result. May be repeated.  "
+        "[default: none]",
+    )
+    @functools.wraps(command)
+    def gathered(*args: Any, paths: tuple[str, ...], kustomize: tuple[str, ...], **others: Any) -> Any:
+        click.get_current_context().meta[_KUSTOMIZE] = bool(kustomize)
+        return command(*args, paths=(*kustomize, *paths), **others)
+
+    return cast("F", gathered)
+
+
+@contextmanager
+def defer_skip_notes() -> Iterator[None]:
+    """Hold back the notes on skipped files and objects, and print them at the end of the block.
+
+    They then follow the command's warnings.
+    """
+    meta = click.get_current_context().meta
+    meta[_DEFERRED_NOTES] = []
+    try:
+        yield
+    finally:
+        echo_remarks(meta.pop(_DEFERRED_NOTES))
+
+
+def _echo_skip_note(text: str) -> None:
+    ctx = click.get_current_context(silent=True)
+    if ctx is not None and _DEFERRED_NOTES in ctx.meta:
+        ctx.meta[_DEFERRED_NOTES].append(text)
+    else:
+        echo_remarks([text])
+
+
+def load_documents(
+    paths: Sequence[str], on_text: Callable[["Text"], None] | None = None
+) -> tuple[list["Document"], list["Problem"]]:
+    """Read manifests; return the objects of all kinds, and the problems with what cannot be read.
+
+    Print warnings about files that were not read and kustomizations that were not applied, and keep them for
+    `reader_warnings`. Print a note about files that are no manifests. `on_text` is called with the text of
+    each file. If the command has got `-k`, folders are built with kustomize.
+    """
+    from fivespot.adapters.files.fleet import read_contents  # noqa: PLC0415 - the YAML reader is only needed here
+
+    ctx = click.get_current_context(silent=True)
+    with progress("reading manifests"):
+        contents = read_contents(
+            paths, kustomize=ctx is not None and ctx.meta.get(_KUSTOMIZE, False), seen=on_text
+        )
+    warnings = [*map(str, contents.unread)]
+    if files := contents.ignored_kustomizations:
+        warnings.append(
+            f"{join_first_names(files)} {'is' if len(files) == 1 else 'are'} not applied, "
+            "so a cluster may get other objects; use -k with the folder of the kustomization that you deploy"
+        )
+    echo_remarks(warnings=warnings)
+    if ctx is not None:
+        ctx.meta[_READER_WARNINGS] = (*reader_warnings(), *warnings)
+    if files := contents.skipped_files:
+        count = count_with_noun(len(files), "file that is no manifest", "files that are no manifests")
+        _echo_skip_note(f"skipped {count}: {join_first_names(files)}")
+    return contents.documents, contents.problems
+
+
+def reader_warnings() -> tuple[str, ...]:
+    """Return the warnings that `load_documents` has printed during this command."""
+    return tuple(click.get_current_context().meta.get(_READER_WARNINGS, ()))
+
+
+def load_fleet(
+    paths: Sequence[str], allowed: "AllowedGroups | None" = None, scope: str | None = None
+) -> "Fleet":
+    """Read manifests. Print on standard error how many objects of other kinds were skipped.
+
+    Args:
+        paths: files, folders, or `-` for standard input.
+        allowed: the API groups whose kinds machines may use; None for the defaults.
+        scope: the value of the command's `-n`, if any. It only serves to warn that `-n` does not select the
+            objects that have no namespace.
+    """
+    from fivespot.adapters.files.collector import without_garbage_collection  # noqa: PLC0415
+    from fivespot.core.api.allowed import DEFAULT_GROUPS  # noqa: PLC0415 - not for --help
+    from fivespot.core.library.fleet import Fleet  # noqa: PLC0415 - likewise
+    from fivespot.core.library.selection import missing_namespace_warnings  # noqa: PLC0415
+
+    with progress("reading manifests"), without_garbage_collection():
+        documents, problems = load_documents(paths)
+        fleet = Fleet.from_documents(documents, problems, allowed or DEFAULT_GROUPS)
+        echo_remarks(warnings=missing_namespace_warnings(documents, scope))
+        del documents  # free them now, so that the next garbage collection need not scan them
+    if fleet.skipped:
+        counts = ", ".join(f"{count} {kind}" for kind, count in fleet.skipped.items())
+        _echo_skip_note(f"skipped objects of other kinds: {counts}")
+    return fleet
+
+
+def require_valid_fleet(fleet: "Fleet", paths: Sequence[str], done: str) -> None:
+    """Refuse a fleet that has a problem or is empty: a preview of a part of the fleet would mislead.
+
+    `done` is as for `require_no_problems`.
+
+    Raises:
+        click.ClickException: exit status 1, after all problems were printed.
+    """
+    require_no_problems(fleet.problems, done)
+    require_nonempty_fleet(fleet, paths)
+
+
+def require_no_problems(problems: Sequence["Problem"], done: str) -> None:
+    """Print the problems with the input, and end the command if there is one.
+
+    `done` is a past participle such as `simulated`, for the message `nothing was simulated`.
+    """
+    for problem in problems:
+        click.echo(str(problem), err=True)
+    if problems:
+        raise click.ClickException(f"{count_with_noun(len(problems), 'problem')}; nothing was {done}")
+
+
+def require_nonempty_fleet(fleet: "Fleet", paths: Sequence[str]) -> None:
+    """Refuse an empty fleet. Otherwise, a wrong path would look like a fleet without problems.
+
+    Raises:
+        click.ClickException: neither a machine nor a provider was read.
+    """
+    if not fleet.machines and not fleet.providers and not fleet.problems:
+        where = ", ".join("standard input" if path == "-" else path for path in paths)
+        raise click.ClickException(f"no ScheduledMachine and no provider in {where}; check the path")

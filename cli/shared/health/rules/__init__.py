@@ -1,0 +1,1 @@
+"""Judge a fleet and its controllers. Start at `checks`, which has `CheckResult`."""

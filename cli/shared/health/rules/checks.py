@@ -1,0 +1,267 @@
+"""The result of a check, and the checks of kinds, the leader, machines and providers."""
+
+from collections import Counter
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from datetime import datetime, timedelta
+from enum import Enum
+from typing import Any, Final
+
+import attrs
+
+from fivespot.cli.shared.health.rules.overdue_providers import (
+    OverdueProvider,
+    has_only_overdue_members,
+    overdue_providers,
+)
+from fivespot.core.api.allowed import AllowedGroups
+from fivespot.core.api.kinds import INSTALL_CRDS, Kind, crd
+from fivespot.core.api.machine_spec import ScheduleReference
+from fivespot.core.api.reasons import ReasonSeverity, row_of
+from fivespot.core.decision.knowledge import Known
+from fivespot.core.decision.observation import MachineView, ProviderView
+from fivespot.core.decision.want import messages
+from fivespot.core.decision.want.verdict import missed_change, verdict_of
+from fivespot.core.library.remarks import grouped
+from fivespot.core.texts.phrases import join_first_names
+
+_MAX_LISTED: Final = 10
+"""How many results with the same fix are listed; a fleet has thousands of objects."""
+_CLOCK_SKEW: Final = timedelta(seconds=30)
+
+ProviderKey = tuple[str, ScheduleReference]
+"""Namespace, and reference in it."""
+Providers = Mapping[ProviderKey, Known[ProviderView]]
+
+
+class CheckLevel(Enum):
+    """The result of a check. A warning is unusual, or could not be checked."""
+
+    OK = "ok"
+    WARNING = "warning"
+    FAILED = "failed"
+
+
+@attrs.frozen
+class CheckResult:
+    """One line of the report.
+
+    Attributes:
+        subject: the object or part that was checked: `permissions`, `Secret floor-2/grid-kubeconfig`.
+        message: the result, as one sentence without a full stop.
+        fix: what to do, often a command; empty if there is nothing to do.
+        machines: `namespace/name` of each machine, if the result comes from their statuses or specs.
+        is_remark: whether a pipe gets the result on standard error. Programs read the standard output of
+            0.6.0, so the newer checks of schedules and taints stay out of it.
+    """
+
+    level: CheckLevel
+    subject: str
+    message: str
+    fix: str = ""
+    machines: tuple[str, ...] = ()
+    is_remark: bool = False
+
+    @property
+    def is_note(self) -> bool:
+        """Whether it is a remark on something that may be meant. No total and no list of faults has it."""
+        return self.is_remark and self.level is CheckLevel.OK
+
+
+def ok(subject: str, message: str) -> CheckResult:
+    """Return a check result with the level OK: it needs no action."""
+    return CheckResult(CheckLevel.OK, subject, message)
+
+
+def warning(subject: str, message: str, fix: str) -> CheckResult:
+    """Return a check result with the level WARNING: a person should know about it."""
+    return CheckResult(CheckLevel.WARNING, subject, message, fix)
+
+
+def remark(subject: str, message: str, fix: str, level: CheckLevel = CheckLevel.WARNING) -> CheckResult:
+    """Return a warning, or a note with the level OK, that a pipe gets on standard error."""
+    return CheckResult(level, subject, message, fix, is_remark=True)
+
+
+def note(subject: str, message: str, fix: str) -> CheckResult:
+    """Return a remark on something that may be meant."""
+    return remark(subject, message, fix, CheckLevel.OK)
+
+
+def failed(subject: str, message: str, fix: str) -> CheckResult:
+    """Return a check result with the level FAILED: the problem keeps the controller from working."""
+    return CheckResult(CheckLevel.FAILED, subject, message, fix)
+
+
+def level_of(severity: ReasonSeverity) -> CheckLevel:
+    """Return the check level for the severity of a reason that is not routine: FAILED or WARNING."""
+    return CheckLevel.FAILED if severity is ReasonSeverity.FAILURE else CheckLevel.WARNING
+
+
+def shortened(findings: Iterable[CheckResult]) -> Iterator[CheckResult]:
+    """Yield at most `_MAX_LISTED` warnings or failures with the same fix, and one that counts the rest.
+
+    OK results are all kept.
+    """
+    for (level, _), results in grouped(findings, lambda result: (result.level, result.fix)).items():
+        if level is CheckLevel.OK:
+            yield from results
+            continue
+        yield from results[:_MAX_LISTED]
+        if omitted := results[_MAX_LISTED:]:
+            subjects = join_first_names({result.subject for result in omitted})
+            machines = tuple(key for result in omitted for key in result.machines)
+            message = f"and {len(omitted)} more like this"
+            yield attrs.evolve(omitted[0], subject=subjects, message=message, machines=machines)
+
+
+def kind_missing(kind: Kind, *, needed: bool) -> CheckResult:
+    """Return the result for a kind of 5-Spot that the API server does not serve.
+
+    It is a failure, or only a warning if the kind is not `needed`: a provider kind that no machine uses.
+    """
+    report = failed if needed else warning
+    return report(kind.name, f"{kind.api_version} is not served", f"install the CRDs: {INSTALL_CRDS}")
+
+
+def kind_installed(kind: Kind, installed: Mapping[str, Any] | None) -> CheckResult:
+    """Compare an installed CRD with ours, and fail if it lacks fields: the server would silently drop them.
+
+    `installed` is None if the user may not read the CRD.
+    """
+    if installed is not None:
+        wanted = _schema_of_version(crd(kind), kind.version)
+        found = _schema_of_version(installed, kind.version)
+        if lacking := list(_missing_fields(wanted, found, "")):
+            effect = (
+                f"it lacks {join_first_names(lacking, _MAX_LISTED)}, which the server drops from every object"
+            )
+            message = f"the installed CRD is of another version: {effect}"
+            return failed(kind.name, message, f"install the CRDs of this version: {INSTALL_CRDS}")
+        # Only a kind that embeds objects of other API groups has `allowed`, the list of those groups.
+        if kind.allowed is not None and (other := _api_groups_warning(kind, kind.allowed, wanted, found)):
+            return other
+    return ok(kind.name, f"{kind.api_version} is served")
+
+
+def _api_groups_warning(kind: Kind, allowed: AllowedGroups, wanted: Any, found: Any) -> CheckResult | None:
+    for template in ("bootstrapSpec", "infrastructureSpec"):
+        if _api_version_pattern(wanted, template) != _api_version_pattern(found, template):
+            options = " ".join(
+                [f"--bootstrap-group {group}" for group in allowed.bootstrap]
+                + [f"--infrastructure-group {group}" for group in allowed.infrastructure]
+            )
+            field = f"spec.{template}.apiVersion"
+            message = f"the installed CRD allows other API groups in {field} than the options of this command"
+            same = "use the same --bootstrap-group and --infrastructure-group as the controller"
+            fix = f"{same}, or change the CRD: 5spot crds {options} | kubectl apply --server-side -f -"
+            return warning(kind.name, message, fix)
+    return None
+
+
+def _api_version_pattern(schema: Any, template: str) -> Any:
+    for name in ("spec", template, "apiVersion"):
+        schema = (schema.get("properties") or {}).get(name) or {}
+    return schema.get("pattern")
+
+
+def _schema_of_version(definition: Mapping[str, Any], version: str) -> Any:
+    versions = definition.get("spec", {}).get("versions", [])
+    found: Mapping[str, Any] = next((entry for entry in versions if entry.get("name") == version), {})
+    return found.get("schema", {}).get("openAPIV3Schema", {})
+
+
+def _missing_fields(wanted: Any, installed: Any, path: str) -> Iterator[str]:
+    if not isinstance(installed, Mapping) or installed.get("x-kubernetes-preserve-unknown-fields"):
+        return
+    for keyword in ("items", "additionalProperties"):
+        if isinstance(wanted.get(keyword), Mapping) and isinstance(installed.get(keyword), Mapping):
+            yield from _missing_fields(wanted[keyword], installed[keyword], path)
+    installed_fields = installed.get("properties") or {}
+    for name, schema in (wanted.get("properties") or {}).items():
+        field_path = f"{path}.{name}" if path else name
+        if name not in installed_fields:
+            yield field_path
+        else:
+            yield from _missing_fields(schema, installed_fields[name], field_path)
+
+
+def leader(
+    name: str,
+    holder: str,
+    renewed: datetime | None,
+    lasts: timedelta,
+    now: datetime,
+    *,
+    process: str = "controller",
+) -> CheckResult:
+    """Check whether a controller or a provider is the leader, and still renews its Lease.
+
+    Args:
+        name: the namespace and name of the Lease.
+        holder: the identity that holds the Lease; empty if it was released.
+        renewed: the time of the last renewal, by the holder's clock.
+        lasts: how long the Lease is valid without a renewal.
+        now: the current time, by our clock.
+        process: the kind of process that holds such a Lease.
+    """
+    subject = f"Lease {name}"
+    fix = f"is a {process} running? see its log"
+    if not holder:
+        return warning(subject, f"no {process} is the leader", fix)
+    if not is_renewed(renewed, lasts, now):
+        since = f"since {renewed:%Y-%m-%dT%H:%M:%SZ}" if renewed is not None else "yet"
+        return warning(subject, f"{holder} is the leader, but has not renewed the Lease {since}", fix)
+    return ok(subject, f"{holder} is the leader")
+
+
+def is_renewed(renewed: datetime | None, lasts: timedelta, now: datetime) -> bool:
+    """Return whether a Lease was renewed within its duration `lasts`, plus an allowance for clock skew."""
+    return renewed is not None and now - renewed <= lasts + _CLOCK_SKEW
+
+
+def specs(machines: Iterable[MachineView]) -> list[CheckResult]:
+    """Find the machines with an invalid spec, which a lax or older CRD has accepted."""
+    fix = "correct the spec; until then, the machine is not created"
+    return [failed("specs", f"{it.metadata.key}: {it.problems[0]}", fix) for it in machines if it.problems]
+
+
+def providers(found: Providers, now: datetime, *, by_kind: bool = False) -> list[CheckResult]:
+    """Check whether each provider in use has an answer, and whether its controller keeps it current.
+
+    An overdue member gets a result in place of its composites. With `by_kind`, the overdue providers of a
+    kind share one result, because they share their controller.
+    """
+    verdicts = [
+        (namespace, reference, verdict_of(provider, reference))
+        for (namespace, reference), provider in sorted(found.items(), key=lambda entry: str(entry[0]))
+    ]
+    overdue = grouped(
+        overdue_providers(verdicts, now), lambda each: (each.kind, each.is_failure) if by_kind else each
+    )
+    problems = [_overdue_result(group) for group in overdue.values()]
+    healthy_by_kind = Counter[str]()
+    for namespace, reference, verdict in verdicts:
+        if verdict.resolved and missed_change(verdict, now) is None:
+            healthy_by_kind[reference.kind] += 1
+        elif not verdict.resolved and not has_only_overdue_members(verdict):
+            row = row_of(verdict.reason)
+            subject = f"{reference.kind} {namespace}/{reference.name}"
+            fix = f"{row.remedy}; until then, {messages.FAIL_SAFE}"
+            problems.append(CheckResult(level_of(row.severity), subject, verdict.message, fix))
+    healthy = (
+        ok(kind, f"{count} in use, {'with an answer' if count == 1 else 'all with an answer'}")
+        for kind, count in sorted(healthy_by_kind.items())
+    )
+    return [*sorted(problems, key=lambda each: each.subject), *healthy]
+
+
+def _overdue_result(group: Sequence[OverdueProvider]) -> CheckResult:
+    first = min(group, key=lambda each: each.due_at)
+    subject = f"{first.kind} {first.key}"
+    text = messages.missed_change(first.due_at)
+    if others := [each.key for each in group if each is not first]:
+        text += f" (also overdue: {join_first_names(others, _MAX_LISTED)})"
+    fix = f"is the controller of {first.kind} running{messages.provider_commands(first.kind)}?"
+    if first.is_failure:
+        return failed(subject, text, fix)
+    return remark(subject, f"{text}; no loan begins that depends on this member", fix)

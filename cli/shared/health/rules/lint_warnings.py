@@ -1,0 +1,59 @@
+"""The warnings of `lint` about the objects in a cluster, for sites that have neither files nor alerts.
+
+The end of a calendar needs a person. Any other warning is about a spec that may be meant, so it is a note.
+"""
+
+from collections.abc import Iterator
+from datetime import datetime
+from typing import Final
+
+import attrs
+
+from fivespot.cli.shared.health.rules.checks import CheckResult, note, remark
+from fivespot.core.api.kinds import SCHEDULED_MACHINE
+from fivespot.core.library.fleet import Fleet
+from fivespot.core.library.linting.findings import Finding, Level, findings_beyond_status
+from fivespot.core.library.remarks import grouped
+from fivespot.core.library.simulation.schedules import Providers
+from fivespot.core.schedule.calendar_end import END_FIELDS
+from fivespot.core.texts.phrases import join_first_names
+
+_NEW_CALENDAR: Final = "renew the calendar, and apply it: docs/schedules.md#calendars-that-end"
+_EDIT: Final = "if that is not meant, correct the manifest and apply it again"
+
+
+def lint_warnings(fleet: Fleet, now: datetime, *, has_all_machines: bool = False) -> Iterator[CheckResult]:
+    """Yield the results for the machines, and for the schedules that they follow at any depth.
+
+    If the fleet `has_all_machines`, the end of an unused calendar is a note, because its alert still fires.
+    Invalid objects are left out: other checks report them.
+    """
+    providers = Providers(fleet.providers)
+    followed = providers.at_or_below(key for each in fleet.machines if (key := each.provider_key))
+    unused = {each.label for each in fleet.providers if each.key not in followed}
+    checked = [
+        each
+        for each in fleet.providers
+        if not providers[each.key].refusal and (has_all_machines or each.key in followed)
+    ]
+    advice = []
+    for finding in findings_beyond_status(attrs.evolve(fleet, providers=checked), now):
+        if finding.field not in END_FIELDS:
+            if finding.level is Level.WARNING and finding.object not in unused:
+                advice.append(finding)
+        elif finding.object in unused:
+            yield note(finding.object, f"no machine follows it, and {finding.text}", "")
+        else:
+            yield remark(finding.object, finding.text, _NEW_CALENDAR)
+    yield from map(_shared_note, grouped(advice, lambda each: (_kind(each), each.field, each.text)).values())
+
+
+def _kind(finding: Finding) -> str:
+    return finding.object.partition(" ")[0]
+
+
+def _shared_note(findings: list[Finding]) -> CheckResult:
+    first = findings[0]
+    keys = tuple(each.object.partition(" ")[2] for each in findings)
+    result = note(f"{_kind(first)} {join_first_names(keys)}", f"{first.field}: {first.text}", _EDIT)
+    return attrs.evolve(result, machines=keys) if _kind(first) == SCHEDULED_MACHINE.name else result

@@ -1,0 +1,68 @@
+"""What `init`, `doctor` and `explain` say of the foreign taints that keep a borrower's pod off a Node.
+
+A machine's status has only the faults among them, and only during a loan. So these commands read the Nodes.
+"""
+
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Final
+
+import attrs
+
+from fivespot.cli.shared.health.rules.checks import CheckLevel, CheckResult, note, remark
+from fivespot.core.api import reasons
+from fivespot.core.api.machine_status import reason_of
+from fivespot.core.decision.node.foreign_taints import foreign_taints, says_not_ready, taint_text
+from fivespot.core.decision.node.takes_no_pods import REASON_BY_PRESSURE_TAINT
+from fivespot.core.decision.observation import FoundTaint, MachineView, NodeView
+from fivespot.core.library.remarks import grouped
+from fivespot.core.names import OUT_OF_SERVICE
+from fivespot.core.texts.phrases import join_first_names
+
+NodeAndTaint = tuple[NodeView, FoundTaint]
+_MAX_NAMES: Final = 10
+_OWN_REASONS: Final = {**REASON_BY_PRESSURE_TAINT, OUT_OF_SERVICE: reasons.NODE_OUT_OF_SERVICE}
+
+
+def taints_of_machines(machines: Iterable[MachineView], nodes: Mapping[str, NodeView]) -> list[NodeAndTaint]:
+    """Return the foreign taints of the machines' Nodes, but none whose own reason a status reports."""
+    found = []
+    for machine in machines:
+        if (node := nodes.get(machine.host_node_name)) is None:
+            continue
+        reported = reason_of(machine.status, reasons.NODE_UNDISTURBED)
+        taints = foreign_taints(node, machine.node_taints)
+        found += [(node, taint) for taint in taints if _OWN_REASONS.get(taint.key) != reported]
+    return found
+
+
+def taint_remarks(found: Iterable[NodeAndTaint], subject_suffix: str = "") -> list[CheckResult]:
+    """Return a remark for each taint, which names its Nodes. `subject_suffix` names their cluster."""
+    by_taint = grouped(found, lambda each: (each[1].key, each[1].effect, says_not_ready(each[1])))
+    return [_remark(by_taint[key], subject_suffix) for key in sorted(by_taint)]
+
+
+def as_sentence(result: CheckResult) -> str:
+    """Return a result of `taint_remarks` for a command that has no column for its fix."""
+    return f"the {result.subject} {result.message}; {result.fix}"
+
+
+def _remark(found: Sequence[NodeAndTaint], subject_suffix: str) -> CheckResult:
+    taint = found[0][1]
+    if any(each.value != taint.value for _, each in found):
+        taint = attrs.evolve(taint, value=None)
+    names = {node.name for node, _ in found}
+    subject = f"taint {taint_text(taint)}{subject_suffix}"
+    text = f"keeps borrowers' pods off {join_first_names(names, _MAX_NAMES)}"
+    target = min(names) if len(names) == 1 else "NAME"
+    removal = f"kubectl taint node {target} {taint.key}:{taint.effect}-"
+    # A sleeping host keeps such taints, which needs no action.
+    level = CheckLevel.WARNING if any(node.ready for node, _ in found) else CheckLevel.OK
+    if taint.key == OUT_OF_SERVICE:
+        return remark(subject, text, f"when the host is on again, run: {removal}", level)
+    if reason := REASON_BY_PRESSURE_TAINT.get(taint.key):
+        return remark(subject, text, reasons.row_of(reason).remedy, level)
+    if says_not_ready(found[0][1]):
+        text += ", which is a fault after two minutes of a loan"
+        return remark(subject, text, f"if it stays, {reasons.row_of(reasons.NOT_READY_TAINT).remedy}", level)
+    text += " unless they tolerate it, but that time counts as lent"
+    return note(subject, text, f"if the taint is not meant, run: {removal}")

@@ -1,0 +1,32 @@
+"""After a command has reported a missing permission, name the role that has it (ADR/0077)."""
+
+import contextlib
+from collections.abc import Iterator, Sequence
+
+import click
+
+from fivespot.adapters.kube.client.denials import reported_denials
+from fivespot.cli.shared.installation.rules.roles import command_of, role_notes
+from fivespot.core.errors import FivespotError
+
+
+@contextlib.contextmanager
+def noting_roles(arguments: Sequence[str], notes: list[str]) -> Iterator[None]:
+    """Append to `notes` the roles that the command in the block has lacked, however it ends."""
+    command = command_of(arguments)
+    if command is None:
+        yield
+        return
+    aborted = False
+    with reported_denials() as denials:
+        try:
+            yield
+        except (FivespotError, click.ClickException) as error:
+            aborted = True
+            str(error)  # this records its denial; the caller prints the message only after the block
+            raise
+        finally:
+            if denials:
+                from fivespot.adapters.files.installation import shipped_objects  # noqa: PLC0415 - loads YAML
+
+                notes += role_notes(command, denials, shipped_objects("roles"), aborted=aborted)

@@ -1,0 +1,113 @@
+"""Click parameter types for times, durations and zones, and the instant that a typed time means."""
+
+from collections.abc import Callable
+from datetime import UTC, datetime
+from typing import TYPE_CHECKING, Final, TypeVar
+
+import click
+
+from fivespot.cli.shared.printing.output import format_local_time
+from fivespot.core.errors import InvalidSpec, short_repr_for_message
+from fivespot.core.times import typed_time
+from fivespot.core.times.instant import format_instant
+from fivespot.core.times.typed_time import TypedTime
+from fivespot.core.times.zones import DEFAULT_ZONE, zone
+
+if TYPE_CHECKING:
+    from fivespot.adapters.kube.client.gateway import Gateway
+    from fivespot.core.library.fleet import Fleet
+
+T = TypeVar("T")
+_SANDBOX_TIME: Final = "fivespot.sandbox_time"
+
+
+class Typed(click.ParamType[T]):
+    """A click parameter type whose text is parsed by a function of `core/times/typed_time.py`.
+
+    `--help` calls the type `name`. `parse` raises InvalidSpec for an invalid text.
+    """
+
+    def __init__(self, name: str, parse: Callable[[str], T]) -> None:
+        self.name = name
+        self._parse = parse
+
+    def convert(self, value: T | str, param: click.Parameter | None, ctx: click.Context | None) -> T:
+        """Read the value, or fail with a usage error."""
+        try:
+            return self._parse(value) if isinstance(value, str) else value
+        except InvalidSpec as error:
+            self.fail(f"{short_repr_for_message(value)}: {error.remedy}", param, ctx)
+
+
+def current_time() -> datetime:
+    """Return the time in whole seconds: the sandbox's, if `use_sandbox_clock_if_any` has found one.
+
+    Commands use this instead of `datetime.now`, because the cluster of `5spot sandbox` has a simulated clock.
+    """
+    ctx = click.get_current_context(silent=True)
+    of_sandbox: datetime | None = ctx.meta.get(_SANDBOX_TIME) if ctx else None
+    return (of_sandbox or datetime.now(UTC)).replace(microsecond=0)
+
+
+async def use_sandbox_clock_if_any(gateway: "Gateway") -> None:
+    """If the cluster is a sandbox, make `current_time` return its simulated time from now on."""
+    from fivespot.cli.shared.fleets.server_time import sandbox_time  # noqa: PLC0415 - not for --help
+
+    click.get_current_context().meta[_SANDBOX_TIME] = await sandbox_time(gateway)
+
+
+def instant_of(
+    typed: TypedTime,
+    flag: str,
+    fleet: "Fleet",
+    *,
+    after: datetime | None = None,
+    display_tz: str | None = None,
+) -> datetime:
+    """Return the instant of a TIME option. If it lacks date or zone, print the instant on standard error.
+
+    Args:
+        typed: the value of the option.
+        flag: the name of the option, for messages.
+        fleet: the time zone of its schedules applies to a time without a zone.
+        after: the instant from which a relative time, such as `1h30m` or `friday`, counts; by default now.
+        display_tz: the time zone to use if the schedules have none, or several.
+
+    Raises:
+        click.BadParameter: the time is ambiguous, or does not exist.
+    """
+    from fivespot.core.library.selection import zones_of  # noqa: PLC0415 - commands without a TIME do not need it
+
+    zones = zones_of(fleet) if typed.needs_zone else set()
+    if display_tz and len(zones) != 1:
+        zones = {display_tz}
+    try:
+        at = typed.resolve(current_time(), zones, after=after)
+    except InvalidSpec as error:
+        raise click.BadParameter(f"{typed.text!r}: {error.remedy}", param_hint=f"'{flag}'") from error
+    if typed.lacks_date_or_zone:
+        local = typed.zone or zone(min(zones, default=DEFAULT_ZONE))
+        click.echo(
+            f"{flag} {typed.text} is {format_instant(at)} ({format_local_time(at, local)}, {local})", err=True
+        )
+    return at
+
+
+class Zone(click.ParamType[str]):
+    """A click parameter type for the name of an IANA time zone that the pinned tzdata has."""
+
+    name = "zone"
+
+    def convert(self, value: object, param: click.Parameter | None, ctx: click.Context | None) -> str:
+        """Check that the zone exists, or fail with a usage error."""
+        try:
+            zone(str(value))
+        except InvalidSpec as error:
+            self.fail(f"{value!r}: {error.remedy}", param, ctx)
+        return str(value)
+
+
+TIME: Final = Typed("time", typed_time.parse_time)
+SPAN: Final = Typed("duration", typed_time.parse_span)
+SECONDS: Final = Typed("seconds", typed_time.parse_seconds)
+ZONE: Final = Zone()

@@ -1,0 +1,169 @@
+"""Output formats: aligned columns, JSON, YAML, instants and spans. The same input gives the same bytes."""
+
+import functools
+import json
+import re
+import sys
+from collections.abc import Callable, Iterable, Sequence
+from datetime import datetime, timedelta, tzinfo
+from typing import Any, Final
+
+import click
+
+from fivespot.adapters.options import F
+from fivespot.cli.shared.printing.terminal import echo_warning, fold_lines
+from fivespot.core.texts.phrases import WarningText, one_line, warning
+from fivespot.core.times.instant import format_instant
+
+_DAYS: Final = ("Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun")
+_CLOCK_OR_DATE: Final = re.compile("[0-9]+[:-][0-9:/-]+")
+_UNITS: Final = (("d", 86_400), ("h", 3600), ("m", 60), ("s", 1))
+
+
+class _Format(click.Choice[str]):
+    """A click choice of output formats that accepts `text` and `table` as synonyms."""
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> str:
+        synonym = {"text": "table", "table": "text"}.get(value)
+        return super().convert(synonym if synonym in self.choices else value, param, ctx)
+
+
+def _fold_on_terminal(_context: click.Context, _option: click.Parameter, output: str) -> str:
+    fold_lines(sys.stdout, output)
+    return output
+
+
+def output_option(*formats: str, default_help: str | None = None) -> Callable[[F], F]:
+    """Return the option `--output` with these formats. The first format is the default.
+
+    `default_help` replaces the default in the help, for a command that sometimes chooses another format.
+    """
+    return click.option(
+        "--output",
+        "-o",
+        type=_Format(formats),
+        default=formats[0],
+        show_default=not default_help,
+        callback=_fold_on_terminal,
+        help="Output format." + (f"  [default: {default_help}]" if default_help else ""),
+    )
+
+
+def echo_remarks(remarks: Iterable[str] = (), *, warnings: Iterable[str] = ()) -> None:
+    """Print warnings and notes on standard error, the warnings first, each after `Warning: `.
+
+    An entry of `remarks` is a note, unless `phrases.warning` has made it. It may have several lines.
+    """
+    texts = [*map(warning, warnings), *remarks]
+    for text in texts:
+        if isinstance(text, WarningText):
+            echo_warning(text)
+    for text in texts:
+        if not isinstance(text, WarningText):
+            click.echo(text, err=True)
+
+
+def echo_json(value: Any) -> None:
+    """Print a value as JSON."""
+    click.echo(json.dumps(value, indent=2, ensure_ascii=False))
+
+
+def echo_json_list(objects: Iterable[Any]) -> None:
+    """Print Kubernetes objects as one List, as `kubectl get -o json` does."""
+    echo_json({"apiVersion": "v1", "kind": "List", "items": list(objects)})
+
+
+def echo_manifests(objects: Iterable[Any], output: str) -> None:
+    """Print Kubernetes objects as YAML documents, or as one List if `output` is `json`."""
+    if output == "json":
+        echo_json_list(objects)
+    else:
+        click.echo("---\n".join(map(yaml_text, objects)), nl=False)
+
+
+def echo_yaml(value: Any) -> None:
+    """Print a value as YAML that kubectl reads as the same value."""
+    click.echo(yaml_text(value), nl=False)
+
+
+def yaml_text(value: Any, *, bulk: bool = False) -> str:
+    """Return the text that `echo_yaml` prints.
+
+    With `bulk`, use libyaml if it is installed: it is faster, but escapes more.
+    """
+    return _yaml_writer(bulk=bulk)(value)
+
+
+@functools.cache
+def _yaml_writer(*, bulk: bool) -> Callable[[Any], str]:
+    """Return a function that dumps a value as YAML, and quotes each string that a reader could misread."""
+    import yaml  # noqa: PLC0415 - only where YAML is asked for
+
+    from fivespot.adapters.files.scalars import Loader  # noqa: PLC0415
+
+    class Dumper(yaml.CSafeDumper if bulk and yaml.__with_libyaml__ else yaml.SafeDumper):  # type: ignore[misc]
+        """Quotes times and dates, because some YAML readers do not read `09:30` and `2026-12-25` as text."""
+
+    # PyYAML quotes a string only if one of its resolvers takes it for another type. kubectl also reads `12e4`
+    # as a number and `y` as a boolean, so add the resolvers of our Loader, which reads as kubectl does.
+    for first_character, resolvers in Loader.yaml_implicit_resolvers.items():
+        for tag, pattern in resolvers:
+            Dumper.add_implicit_resolver(tag, pattern, [first_character])
+
+    def represent_text(dumper: yaml.SafeDumper, value: str) -> yaml.ScalarNode:
+        style = '"' if _CLOCK_OR_DATE.fullmatch(value) or not value.replace("\n", "").isprintable() else None
+        return dumper.represent_scalar("tag:yaml.org,2002:str", value, style=style)
+
+    Dumper.add_representer(str, represent_text)
+    return lambda value: yaml.dump(value, Dumper=Dumper, sort_keys=False, allow_unicode=True, width=120)
+
+
+def instant_or_null(at: datetime | None) -> str | None:
+    """Return an instant as RFC 3339 text for JSON and YAML, or None for None."""
+    return format_instant(at) if at is not None else None
+
+
+def aligned_lines(rows: Iterable[Sequence[str]], *, indent: str = "") -> Iterable[str]:
+    """Yield the rows as lines with aligned columns. The last column is not padded."""
+    # A line end in a cell would look like another row.
+    table = [[cell if cell.isprintable() else one_line(cell) for cell in row] for row in rows]
+    widths = [max(map(len, column)) for column in zip(*table, strict=True)]
+    for row in table:
+        cells = [cell.ljust(width) for cell, width in zip(row[:-1], widths, strict=False)]
+        yield f"{indent}{'  '.join([*cells, row[-1]])}".rstrip()
+
+
+def format_local_time(at: datetime, zone: tzinfo) -> str:
+    """Format an instant in a zone's local time, with weekday and offset: `Mon 2026-03-02 09:00:00 +00:00`.
+
+    If the local time is before year 1 or after year 9999, UTC is shown.
+    """
+    try:
+        local = at.astimezone(zone)
+    except OverflowError:
+        local = at
+    # strftime is slow, and writes the year 900 with three digits.
+    offset_seconds = round((local.utcoffset() or timedelta()).total_seconds())
+    minutes, seconds = divmod(abs(offset_seconds), 60)
+    sign = "-" if offset_seconds < 0 else "+"
+    offset = f"{sign}{minutes // 60:02}:{minutes % 60:02}"
+    if seconds:
+        offset += f":{seconds:02}"
+    day = f"{_DAYS[local.weekday()]} {local.year:04}-{local.month:02}-{local.day:02}"
+    return f"{day} {local.hour:02}:{local.minute:02}:{local.second:02} {offset}"
+
+
+@functools.lru_cache(maxsize=4096)
+def format_duration(length: timedelta) -> str:
+    """Format a span of time to the second, without units that are zero: `3d4h`, `11h59m30s`, `0s`."""
+    rest = round(length.total_seconds())
+    text = ""
+    for unit, size in _UNITS:
+        count, rest = divmod(rest, size)
+        text += f"{count}{unit}" if count else ""
+    return text or "0s"
+
+
+def hours(value: float) -> str:
+    """Format hours with one decimal: `64.9 h`."""
+    return f"{value:.1f} h"

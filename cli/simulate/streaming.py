@@ -1,0 +1,38 @@
+"""Print JSON or YAML one machine at a time. The whole text of a large fleet takes hundreds of megabytes."""
+
+import json
+from collections.abc import Iterable, Mapping
+from typing import Any, Final
+
+import click
+
+from fivespot.cli.shared.printing.output import yaml_text
+
+_PLACEHOLDER: Final = "ENTRIES-OF-MACHINES"
+
+
+def entry_text(value: Any, output: str) -> str:
+    """Return one machine as `json` or `yaml`, indented for the list `machines`."""
+    if output == "yaml":
+        return yaml_text([value], bulk=True)
+    return json.dumps(value, indent=2, ensure_ascii=False).replace("\n", "\n    ")
+
+
+def echo_with_machines(value: Mapping[str, Any], entries: Iterable[str], output: str) -> None:
+    """Print `value` as JSON or YAML, and stream the results of `entry_text` into its list `machines`.
+
+    `value` is rendered with a placeholder in that list, and the entries are printed in its place.
+    """
+    entries = iter(entries)
+    first = next(entries, "")
+    frame = {**value, "machines": [_PLACEHOLDER] if first else []}
+    text = (
+        yaml_text(frame, bulk=True)
+        if output == "yaml"
+        else f"{json.dumps(frame, indent=2, ensure_ascii=False)}\n"
+    )
+    head, _, tail = text.partition(entry_text(_PLACEHOLDER, output))
+    click.echo(head + first, nl=False)
+    for entry in entries:
+        click.echo(entry if output == "yaml" else f",\n    {entry}", nl=False)
+    click.echo(tail, nl=False)

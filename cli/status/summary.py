@@ -1,0 +1,172 @@
+"""`5spot status` as text and as JSON."""
+
+import math
+import textwrap
+from collections.abc import Iterator, Sequence
+from datetime import timedelta
+from itertools import islice
+from typing import Any, Final
+
+from rich.text import Text
+
+from fivespot.cli.shared.health.findings import finding_as_json, level_label_and_style
+from fivespot.cli.shared.health.rules.checks import CheckResult, note
+from fivespot.cli.shared.printing.output import aligned_lines, format_duration
+from fivespot.cli.shared.printing.words import (
+    format_day_and_time,
+    format_hours_number,
+    name_ranges,
+    owners_away_suffix,
+)
+from fivespot.cli.shared.views.rules.activity import Activity
+from fivespot.cli.shared.views.rules.overview import FORECAST, Overview
+from fivespot.cli.shared.views.rules.timelines import machine_hours, main_zone
+from fivespot.cli.shared.views.symbols import legend
+from fivespot.core.texts.phrases import count_with_noun, one_line
+from fivespot.core.times.instant import format_instant
+
+_MAX_CHANGES_SHOWN: Final = 5
+_MAX_REMARKS_SHOWN: Final = 5
+_UNKNOWN: Final = ("?   ", "dim")
+_INDENT: Final = " " * 8
+_MINUTE: Final = timedelta(minutes=1)
+
+
+def as_text(
+    overview: Overview, display_tz: str | None, scope: str, width: int, *, on_terminal: bool = False
+) -> Iterator[Text]:
+    """Yield the lines: the totals, what needs attention, and the next changes. All times are in one zone.
+
+    `scope` names the selection, such as `namespace floor-2`. Without `on_terminal`, the `caveats` and the
+    remarks are left out, and the caller prints them on standard error.
+    """
+    is_uncertain = on_terminal and bool(overview.warnings)
+    timezone = display_tz or main_zone(overview.groups)
+    machines = count_with_noun(len(overview.fleet.machines), "machine")
+    yield Text.assemble(
+        (f"{machines} in {scope}", "bold"), f", {format_day_and_time(overview.start, timezone)} ({timezone})"
+    )
+    if overview.fleet.machines:
+        totals = [
+            (activity, f"{count} {activity.value}")
+            for activity in Activity
+            if (count := overview.totals.get(activity))
+        ]
+        yield legend(totals, width)
+        hours = format_hours_number(machine_hours(overview.groups))
+        assumption = owners_away_suffix(overview.fleet.awaits_owners)
+        doubt = " (uncertain, see below)" if is_uncertain else ""
+        yield Text(f"{hours} machine-hours to be lent in the next {FORECAST.days} days{assumption}{doubt}")
+    if overview.fleet.machines or overview.attention:
+        yield Text()
+        yield from _attention(overview, width, on_terminal=on_terminal)
+        yield Text()
+        yield from _next_changes(overview, timezone, is_uncertain=is_uncertain)
+    if on_terminal and overview.notes:
+        yield Text()
+        yield Text("Notes", "bold")
+        yield from _findings(shown_notes(overview), width, mark=("note", "dim"))
+    if is_uncertain:
+        yield Text()
+        yield Text("The forecast is uncertain", "bold")
+        yield from (_marked(_UNKNOWN, text, width) for text in caveats(overview))
+
+
+def shown_notes(overview: Overview) -> list[CheckResult]:
+    """Return the first few notes. Each of a thousand schedules may have one."""
+    shown = list(overview.notes[:_MAX_REMARKS_SHOWN])
+    if len(overview.notes) > len(shown):
+        shown.append(note("lint", f"there are {len(overview.notes)} notes", "to read all, add -o json"))
+    return shown
+
+
+def caveats(overview: Overview) -> list[str]:
+    """Return the first few sentences on what the forecast does not know, each on one line."""
+    shown = [one_line(text) for text in overview.warnings[:_MAX_REMARKS_SHOWN]]
+    if len(overview.warnings) > len(shown):
+        shown.append(f"-o json has all {len(overview.warnings)} warnings about the forecast")
+    return shown
+
+
+def _attention(overview: Overview, width: int, *, on_terminal: bool) -> Iterator[Text]:
+    if shown := [each for each in overview.attention if on_terminal or not each.is_remark]:
+        yield Text("Needs attention", "bold")
+        yield from _findings(shown, width)
+    elif overview.attention:
+        yield Text("Needs attention: see the warnings on standard error.", "bold")
+    if overview.unchecked:
+        yield Text("Unknown" if overview.attention else "No problem was found, but this is unknown", "bold")
+        yield from _findings(overview.unchecked, width, mark=_UNKNOWN)
+    if not overview.attention and not overview.unchecked:
+        yield Text("Nothing needs attention.", "green")
+
+
+def _findings(
+    findings: Sequence[CheckResult], width: int, mark: tuple[str, str] | None = None
+) -> Iterator[Text]:
+    """Yield each result, and below it its fix. `mark` replaces the label and the style of its level."""
+    for finding in findings:
+        message = one_line(f"{finding.subject}: {finding.message}")
+        yield _marked(mark or level_label_and_style(finding.level), message, width)
+        # The remedy stays on one line, so that its command can be copied.
+        yield Text(f"{_INDENT}fix: {one_line(finding.fix)}", "cyan")
+
+
+def _marked(mark: tuple[str, str], message: str, width: int) -> Text:
+    lines = textwrap.wrap(
+        message, max(width - len(_INDENT), 1), break_long_words=False, break_on_hyphens=False
+    )
+    return Text.assemble("  ", mark, "  ", f"\n{_INDENT}".join(lines))
+
+
+def _next_changes(overview: Overview, timezone: str, *, is_uncertain: bool) -> Iterator[Text]:
+    rows = []
+    for change in islice(overview.next_changes(), _MAX_CHANGES_SHOWN):
+        minutes = math.ceil((change.at - overview.start) / _MINUTE)
+        singular, plural = ("joins", "join") if change.joins else ("leaves", "leave")
+        rows.append(
+            (
+                format_day_and_time(change.at, timezone),
+                f"in {format_duration(minutes * _MINUTE)}",
+                count_with_noun(len(change.machines), singular, plural),
+                name_ranges(change.machines, limit=1),
+            )
+        )
+    if not rows:
+        yield Text(
+            f"It is unknown whether a machine joins or leaves in the next {FORECAST.days} days."
+            if is_uncertain
+            else f"No change is foreseen in the next {FORECAST.days} days."
+        )
+        return
+    yield Text(f"Next changes{owners_away_suffix(overview.fleet.awaits_owners)}", "bold")
+    yield from map(Text, aligned_lines(rows, indent="  "))
+
+
+def as_json(overview: Overview) -> dict[str, Any]:
+    """Return the facts of `as_text` as a JSON value. Each change has the names of all its machines."""
+    # Earlier releases had no total for WITH_OWNER. A fleet that does not use `awayFor` keeps their JSON keys.
+    shows_owner_total = overview.fleet.awaits_owners or Activity.WITH_OWNER in overview.totals
+    activities = [each for each in Activity if shows_owner_total or each is not Activity.WITH_OWNER]
+    return {
+        "at": format_instant(overview.start),
+        "machines": len(overview.fleet.machines),
+        "totals": {_camel_case(each.value): overview.totals.get(each, 0) for each in activities},
+        "hoursForecast": round(machine_hours(overview.groups), 4),
+        "attention": [*map(finding_as_json, overview.attention)],
+        "unchecked": [*map(finding_as_json, overview.unchecked)],
+        **({"notes": [*map(finding_as_json, overview.notes)]} if overview.notes else {}),
+        "nextChanges": [
+            {
+                "at": format_instant(each.at),
+                "change": "join" if each.joins else "leave",
+                "machines": each.machines,
+            }
+            for each in islice(overview.next_changes(), _MAX_CHANGES_SHOWN)
+        ],
+        "warnings": list(overview.warnings),
+    }
+
+
+def _camel_case(words: str) -> str:
+    return words[0] + words.title().replace(" ", "")[1:]
