@@ -4,9 +4,10 @@ import shlex
 
 import pytest
 
+from fivespot.agent.main import cli as agent
 from tests.cli.running import ROOT
+from tests.docs.command_lines import parse
 from tests.docs.pages import commands
-from tests.docs.test_manual import agent, parse
 
 SEARCHED = {"systemctl", "reboot"}
 """RHEL's sudo searches only /usr/bin and /usr/sbin."""

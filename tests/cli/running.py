@@ -14,6 +14,7 @@ import attrs
 import yaml
 
 from fivespot.cli.main import run as run_command
+from tests.support.fake_terminal import Terminal
 
 ROOT = Path(__file__).parents[2]
 EXAMPLES = ROOT / "deploy" / "examples"
@@ -87,3 +88,9 @@ def line_number(text: str, needle: str) -> int:
 def ids(cases: Iterable[Any]) -> list[str]:
     """Return the ids of cases."""
     return [case.id for case in cases]
+
+
+def on_terminal(line: str) -> str:
+    with contextlib.redirect_stdout(Terminal()) as screen, contextlib.redirect_stderr(io.StringIO()):
+        run_command(line.split())
+    return re.sub(r"\x1b\[[\d;?]*[a-zA-Z]", "", screen.getvalue())

@@ -5,12 +5,8 @@ from pathlib import Path
 import pytest
 import yaml
 
+from tests.cli.calendar_runs import ZONE, defined, event, other_remarks
 from tests.cli.running import Ended, one_line, run
-from tests.cli.test_calendar_events import ZONE, defined, other_remarks
-
-
-def event(lines: str, name: str = "Audit", kind: str = "VEVENT") -> str:
-    return "\n".join([f"BEGIN:{kind}", f"UID:{name}", f"SUMMARY:{name}", *lines.split(), f"END:{kind}\n"])
 
 
 def convert(folder: Path, body: str, *arguments: str) -> Ended:

@@ -7,6 +7,7 @@ import yaml
 from hypothesis import given
 from hypothesis import strategies as st
 
+from tests.cli.init_runs import PLAIN, init
 from tests.cli.running import EXAMPLES, run, written
 from tests.support import builders
 from tests.support.sizes import examples
@@ -14,12 +15,6 @@ from tests.support.sizes import examples
 TAINT = "node.5spot.finos.org/lent=true:NoSchedule"
 LENT = {"key": "node.5spot.finos.org/lent", "value": "true", "effect": "NoSchedule"}
 GPU = {"key": "gpu", "effect": "NoSchedule"}
-PLAIN = "name,address\ndesk-1,10.0.0.1\ndesk-2,desk-2.example.com\n"
-
-
-def init(folder, text, *flags, encoding="utf-8"):
-    (folder / "hosts.csv").write_bytes(text.encode(encoding))
-    return run("init", folder / "hosts.csv", "--cluster", "night", *flags)
 
 
 def assert_passes_lint(folder, done):

@@ -2,7 +2,6 @@
 
 import json
 from pathlib import Path
-from typing import Any
 
 import pytest
 from anyio.from_thread import start_blocking_portal
@@ -10,30 +9,20 @@ from anyio.from_thread import start_blocking_portal
 from fivespot.cli.init.rules.existing import full_spec
 from fivespot.core.names import CLAIMED_BY_ANNOTATION, CONSENT_LABEL, LAST_APPLIED
 from tests.cli.floors import Floors, on_floors, provider, reference
+from tests.cli.init_runs import HOURS, add_node, live, names, printed
 from tests.cli.running import Ended, one_line, run, written
-from tests.cli.test_init_nodes import add_node, printed
 from tests.support.builders import changed
 from tests.support.desks import nights, plain_desk
 from tests.support.faultyapi import fake_api
 from tests.support.faultyapi.faults import Answer
 
 INIT = "init --nodes desk-7 --program steam --taint --rejoin next-window"
-HOURS = "out-of-hours"
-MACHINES = "scheduledmachines.5spot.finos.org"
-
-
-def names(ended: Ended) -> list[str]:
-    return [one["metadata"]["name"] for one in printed(ended)]
 
 
 def apply(floors: Floors, ended: Ended) -> None:
     for body in printed(ended):
         recorded = {**body["metadata"], "annotations": {LAST_APPLIED: json.dumps(body)}}
         floors.add(recorded["namespace"], {**body, "metadata": recorded})
-
-
-def live(floors: Floors, name: str, resource: str = MACHINES) -> Any:
-    return floors.server.world.store.get(resource, ("default", name))
 
 
 @pytest.mark.quick(0)

@@ -2,8 +2,8 @@
 
 import yaml
 
+from tests.cli.init_runs import PLAIN, init
 from tests.cli.running import written
-from tests.cli.test_init import PLAIN, init
 from tests.support import builders
 
 TYPE = "#TYPE Selected.Microsoft.ActiveDirectory.Management.ADComputer"

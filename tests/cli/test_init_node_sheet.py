@@ -6,9 +6,8 @@ import pytest
 
 from fivespot.core.names import CONSENT_LABEL
 from tests.cli.floors import Floors, on_floors
+from tests.cli.init_runs import add_node, printed, store
 from tests.cli.running import Ended, lines, one_line, run, written
-from tests.cli.test_init_nodes import add_node, printed
-from tests.cli.test_init_sheet_cluster import store
 
 SHEET = "node,room,programs\ndesk-1,a101,matlab; blender\ndesk-2,b202,matlab\n"
 FORMS = {

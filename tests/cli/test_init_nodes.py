@@ -2,7 +2,6 @@
 
 import json
 from pathlib import Path
-from typing import Any
 
 import pytest
 import yaml
@@ -17,21 +16,12 @@ from fivespot.core.names import (
     NODE_MACHINE_ANNOTATION,
 )
 from tests.cli.floors import Floors, on_floors
-from tests.cli.running import Ended, lines, one_line, run, written
+from tests.cli.init_runs import add_node, printed
+from tests.cli.running import lines, one_line, run, written
 from tests.support import builders
 
 DESKS = "init --nodes role=desk --timezone UTC"
 LONG = f"{'a' * 53}.floor-2.example.com"
-
-
-def add_node(floors: Floors, name: str, *labels: tuple[str, str], **metadata: Any) -> None:
-    body = {"name": name, "labels": {"role": "desk", **dict(labels)}, **metadata}
-    floors.server.create("v1", "nodes", {"metadata": body})
-
-
-def printed(ended: Ended) -> list[dict[str, Any]]:
-    assert ended.status == 0, ended.err
-    return list(yaml.safe_load_all(ended.out))
 
 
 @on_floors

@@ -8,7 +8,7 @@ import pytest
 
 from fivespot.cli.init.rules.columns import COLUMNS
 from fivespot.cli.init.rules.sheet import BadSheet, LeftOut, read_sheet
-from tests.cli.test_init import init
+from tests.cli.init_runs import init
 from tests.support.sizes import seeds
 
 

@@ -11,8 +11,8 @@ import yaml
 
 from fivespot.core.names import OVERRIDE_OF, PROVIDER_GROUP
 from tests.cli.floors import Floors, on_floors, provider
+from tests.cli.init_runs import add_node, printed
 from tests.cli.running import EXAMPLES, Ended, lines, manifests, one_line, run, written
-from tests.cli.test_init_nodes import add_node, printed
 from tests.support.builders import changed
 from tests.support.desks import nights, plain_desk
 

@@ -9,10 +9,8 @@ import yaml
 from fivespot.cli.init.rules.existing import full_spec
 from fivespot.cli.shared.fleets.rules.apply_patch import with_last_applied
 from tests.cli.floors import Floors, on_floors, provider, reference
+from tests.cli.init_runs import HOURS, init, live, names, printed, store
 from tests.cli.running import Ended, one_line, run
-from tests.cli.test_init import init
-from tests.cli.test_init_existing import HOURS, live, names
-from tests.cli.test_init_nodes import printed
 from tests.support.desks import nights
 
 SHEET = "name,address,programs\nlab-1,192.0.2.201,java\nlab-2,192.0.2.202,java\n"
@@ -24,12 +22,6 @@ def beside(floors: Floors, sheet: str, *flags: str) -> Ended:
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("KUBECONFIG", str(floors.kubeconfig))
         return init(floors.kubeconfig.parent, sheet, *flags)
-
-
-def store(floors: Floors, ended: Ended) -> None:
-    """Create the printed objects, as `kubectl apply` does."""
-    for body in printed(ended):
-        floors.add(body["metadata"].get("namespace", "default"), with_last_applied(body))
 
 
 @on_floors

@@ -7,10 +7,9 @@ import pytest
 from fivespot.cli.init.rules.columns import program_entries
 from fivespot.cli.shared.printing.output import echo_remarks
 from fivespot.cli.shared.printing.terminal import escaped_output
+from tests.cli.init_runs import init, printed
 from tests.cli.running import lines, one_line, written
-from tests.cli.test_init import init
-from tests.cli.test_init_nodes import printed
-from tests.cli.test_whole_words import Terminal
+from tests.support.fake_terminal import Terminal
 
 
 def with_columns(folder, headings, cells, *flags):

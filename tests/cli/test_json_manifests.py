@@ -5,8 +5,8 @@ from pathlib import Path
 
 import yaml
 
+from tests.cli.calendar_runs import FREEZE
 from tests.cli.running import EXAMPLES, run
-from tests.cli.test_calendar_events import FREEZE
 
 
 def test_json_has_the_objects_of_yaml(tmp_path: Path) -> None:

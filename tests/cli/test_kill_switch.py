@@ -9,8 +9,8 @@ from fivespot.cli.shared.fleets.in_cluster import MACHINES
 from fivespot.cli.shared.fleets.rules.apply_patch import with_last_applied
 from fivespot.core.names import LEADER_LEASE, OVERRIDE, RECLAIM_REASON, RECLAIM_RELEASE
 from tests.cli.floors import HELD, Floors, on_floors
+from tests.cli.plain_desks import add_desk
 from tests.cli.running import FIVESPOT, one_line
-from tests.cli.test_plain_nodes import add_desk
 from tests.support import builders
 from tests.support.controlplane.waiting import wait_until
 from tests.support.desks import add_leader

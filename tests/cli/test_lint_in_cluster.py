@@ -11,8 +11,7 @@ import pytest
 from fivespot.cli.shared.health.rules.lint_warnings import lint_warnings
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.names import CALENDAR_DAYS
-from tests.cli.running import one_line, run
-from tests.cli.test_whole_words import on_terminal
+from tests.cli.running import on_terminal, one_line, run
 from tests.support import builders
 from tests.support.desks import desks, nights, serving, stored
 

@@ -8,8 +8,8 @@ import pytest
 from fivespot.cli.uninstall.rules.node_cleanup import cleanup_notes, cleanup_of
 from fivespot.core import names
 from tests.cli.floors import Floors, on_floors
+from tests.cli.plain_desks import CLOSED, add_desk, controller, plain
 from tests.cli.running import one_line
-from tests.cli.test_plain_nodes import CLOSED, add_desk, controller, plain
 from tests.support.site.site import MACHINES
 
 GPU = {"key": "example.com/gpu", "effect": "NoExecute", "timeAdded": "2026-03-02T19:00:00Z"}

@@ -4,8 +4,7 @@ import re
 
 import pytest
 
-from tests.cli.running import ROOT, lines, run, written
-from tests.cli.test_whole_words import on_terminal
+from tests.cli.running import ROOT, lines, on_terminal, run, written
 from tests.docs.sections import blocks
 from tests.support.builders import manual
 from tests.support.desks import desks, nights, placed

@@ -7,8 +7,8 @@ import pytest
 import yaml
 
 from fivespot.core.names import CALENDAR_DAYS
+from tests.cli.calendar_runs import event
 from tests.cli.running import Ended, lines, one_line, run, written
-from tests.cli.test_calendar_remarks import event
 from tests.support.desks import plain_desk
 
 CLASS = "DTSTART:20251013T080000Z DURATION:PT2H RRULE:FREQ=WEEKLY"

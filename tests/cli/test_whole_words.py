@@ -17,17 +17,13 @@ from fivespot.cli.main import run as run_command
 from fivespot.cli.sandbox.table import _Shortened
 from fivespot.cli.shared.printing.terminal import console
 from fivespot.core.texts.folding import folded_comments, wrapped_to_width
-from tests.cli.running import run, written
+from tests.cli.running import on_terminal, run, written
 from tests.support.builders import changed
 from tests.support.desks import desks, nights, placed, reclaimed, serving, stored
+from tests.support.fake_terminal import Terminal
 
 HOME = "third-floor-of-the-north-wing"
 DAY = "--from 2026-03-02T12:00Z --to 2026-03-03T12:00Z"
-
-
-class Terminal(io.StringIO):
-    def isatty(self) -> bool:
-        return True
 
 
 def contexts(context: click.Context) -> Iterator[click.Context]:
@@ -41,12 +37,6 @@ def words(text: str) -> list[str]:
     """Return the words without the marks of folding, and without numbers: some depend on the present."""
     plain = re.sub(r"\d[\w.]*| \\(?=\n)", "", text)
     return plain.replace("\n# ", "\n").split()
-
-
-def on_terminal(line: str) -> str:
-    with contextlib.redirect_stdout(Terminal()) as screen, contextlib.redirect_stderr(io.StringIO()):
-        run_command(line.split())
-    return re.sub(r"\x1b\[[\d;?]*[a-zA-Z]", "", screen.getvalue())
 
 
 @pytest.fixture(autouse=True)

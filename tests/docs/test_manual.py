@@ -5,7 +5,6 @@ import shlex
 import shutil
 from pathlib import Path
 
-import click
 import pytest
 import yaml
 
@@ -13,6 +12,7 @@ from fivespot.agent.main import cli as agent
 from fivespot.cli.main import cli
 from fivespot.core import Fleet
 from tests.cli.running import EXAMPLES, ROOT, run
+from tests.docs.command_lines import parse
 from tests.docs.command_reference import command_reference
 from tests.docs.pages import PAGES, anchor_of, blocks, commands, prose
 
@@ -57,24 +57,6 @@ def simple_commands(page):
             elif words:
                 yield words, next(tokens) if word == ">" else None
                 words = []
-
-
-def parse(command, words):
-    """Check flags and values, and return the files that the command reads."""
-    ctx = click.Context(command, help_option_names=["-h", "--help"])
-    if isinstance(command, click.Group) and not words[0].startswith("-"):
-        return parse(command.resolve_command(ctx, words)[1], words[1:])
-    values, surplus, _ = command.make_parser(ctx).parse_args(list(words))
-    assert not surplus
-    found = []
-    for param in command.params:
-        given = values.get(param.name)
-        for text in given if isinstance(given, list | tuple) else [given]:
-            if isinstance(text, str) and isinstance(param.type, click.Path | click.File):
-                found += [text] * (param.name != "output")
-            elif isinstance(text, str) and not re.search(r"\$|\b[A-Z]{4,}\b", text):
-                param.type.convert(text, param, ctx)
-    return found
 
 
 def test_links_and_paths_lead_somewhere():

@@ -5,8 +5,7 @@ import re
 import pytest
 import yaml
 
-from tests.cli.running import ROOT
-from tests.cli.test_whole_words import on_terminal
+from tests.cli.running import ROOT, on_terminal
 from tests.docs.sections import blocks
 
 README = "../README.md"

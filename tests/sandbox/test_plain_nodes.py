@@ -19,7 +19,7 @@ from fivespot.core.decision.reading import read_node
 from fivespot.core.library.simulation.deviations import deviations
 from fivespot.core.names import AGENT_HEARTBEAT, NODE_AGENT
 from tests.cli.running import one_line, process, written
-from tests.sandbox.test_random_fleets import play
+from tests.sandbox.script_events import play
 from tests.support.desks import MONDAY, nights, plain_desk
 
 SCHEDULE = nights("00:05", "00:35", "UTC")

@@ -9,11 +9,11 @@ from fivespot.cli.sandbox.actions import Actions
 from fivespot.cli.sandbox.controllers import Manifests, sandbox
 from fivespot.cli.sandbox.local_cluster.virtual_time import IdleSelector, VirtualClock, run
 from fivespot.cli.sandbox.phases import Phases
-from fivespot.cli.shared.fleets.in_cluster import MACHINES
-from fivespot.core import Delays, FivespotError, Fleet, Phase, simulate
+from fivespot.core import Delays, Fleet, Phase, simulate
 from fivespot.core.api.allowed import DEFAULT_GROUPS
 from fivespot.core.library.simulation.deviations import deviations
-from fivespot.core.names import CAPI_PAUSED_ANNOTATION, OVERRIDE, PROVIDER_GROUP
+from fivespot.core.names import CAPI_PAUSED_ANNOTATION, OVERRIDE
+from tests.sandbox.script_events import play
 from tests.support import builders
 from tests.support.sizes import seeds, sized
 
@@ -92,22 +92,6 @@ def random_script(chance, names):
         ]
         script.append({"at": START + timedelta(minutes=15 * quarter + 9), **chance.choice(events)})
     return script
-
-
-async def play(event, gateway, actions):
-    """Do what an event of a script says, as a user would. Return whether it was possible."""
-    if "edit" in event:
-        schedules = await gateway.resolve(PROVIDER_GROUP, "TimeBasedSpotSchedule")
-        resource = schedules if "windows" in event["spec"] else MACHINES
-        await gateway.merge_patch(resource, "default", event["edit"], {"spec": event["spec"]})
-    elif "release" in event:
-        return "is released" in await actions.release(("default", event["release"]))
-    else:
-        try:
-            await actions.start_program(("default", event["reclaim"]))
-        except FivespotError:
-            return False
-    return True
 
 
 @pytest.mark.ci(4)

@@ -6,7 +6,7 @@ import random
 import pytest
 
 from fivespot.core.errors import InvalidSpec
-from tests.cli.calendars.test_ics import APPLE, BERLIN, GOOGLE, OUTLOOK, read, written
+from tests.cli.calendars.ics_files import APPLE, BERLIN, GOOGLE, OUTLOOK, read, written
 from tests.support.sizes import seeds
 
 DAYS = "DTSTART;VALUE=DATE:20260601\nRRULE:FREQ=DAILY;"

@@ -13,8 +13,8 @@ from fivespot.cli.shared.calendars.schedules import exchange_schedule, ics_sched
 from fivespot.core import Fleet, InvalidSpec, explain
 from fivespot.core.api.schedules import MAX_ENTRIES
 from fivespot.core.names import CALENDAR_DAYS
+from tests.cli.calendar_runs import event
 from tests.cli.running import one_line, run
-from tests.cli.test_calendar_remarks import event
 from tests.support.desks import nights, plain_desk
 
 NOW = datetime(2026, 11, 2, 12, tzinfo=UTC)

@@ -1,14 +1,9 @@
 """The page of `history -o html`, in a real Chromium."""
 
-# ruff: noqa: F811 - the arguments have the name of the fixture
-
-from pathlib import Path
-
 import pytest
 
 from tests.cli.running import written
-from tests.cli.views.test_history import MORNING, history, office
-from tests.cli.views.test_page import browser, tab  # noqa: F401 - fixtures
+from tests.cli.views.recorded_nights import MORNING, history, office
 from tests.support.browser import Browser
 from tests.support.desks import desks, nights
 from tests.support.records import usual_record

@@ -12,7 +12,7 @@ from fivespot.core import names
 from fivespot.core.protocol.request import KEEP_REASON
 from fivespot.core.times.instant import format_instant
 from tests.cli.running import lines, one_line, run, written
-from tests.cli.views.test_waiting_for_owner import END, KEPT, NOW, settled
+from tests.cli.views.settled_desks import END, KEPT, NOW, settled
 from tests.support import builders
 from tests.support.builders import Manifest
 from tests.support.desks import nights, plain_desk, reclaimed, serving, stored

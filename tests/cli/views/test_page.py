@@ -1,6 +1,5 @@
 """The page of `-o html`, in a real Chromium."""
 
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -11,24 +10,10 @@ from fivespot.cli.shared.views.rules.overview import of_cluster
 from fivespot.core import simulate
 from fivespot.core.library.fleet import Fleet
 from tests.cli.views.screenshot import NOW, bank, page_of
-from tests.support.browser import DOWN, ENTER, ESCAPE, TAB, UP, Browser, chromium
+from tests.support.browser import DOWN, ENTER, ESCAPE, TAB, UP, Browser
 from tests.support.desks import EVENING, WEEK, all_different, desks, nights, reclaimed, stored
 
 pytestmark = [pytest.mark.slow, pytest.mark.xdist_group("test_page")]
-
-
-@pytest.fixture(scope="module")
-def tab() -> Iterator[Browser]:
-    with chromium() as found:
-        yield found
-
-
-@pytest.fixture
-def browser(tab: Browser) -> Iterator[Browser]:
-    """The browser. No test may leave a message in its console, or make it load anything."""
-    yield tab
-    assert tab.console() == []
-    assert tab.value("performance.getEntriesByType('resource')") == []
 
 
 @pytest.fixture(scope="module")

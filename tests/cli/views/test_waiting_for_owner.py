@@ -1,13 +1,12 @@
 """The commands of an operator on desks that wait for their owners. The decisions write the statuses."""
 
 import json
-from collections.abc import Iterator, Mapping
-from datetime import UTC, datetime, timedelta
+from collections.abc import Iterator
+from datetime import timedelta
 from functools import cache
 from pathlib import Path
 from typing import Any
 
-import attrs
 import pytest
 
 from fivespot.cli.doctor.rules.plain_nodes import check_unconfirmed_agents
@@ -15,19 +14,12 @@ from fivespot.cli.shared.health.rules.fleet_health import problems
 from fivespot.cli.shared.views.rules.overview import of_cluster
 from fivespot.cli.status.screen import StatusScreen
 from fivespot.cli.uninstall.rules.node_cleanup import cleanup_notes, cleanup_of
-from fivespot.core import names
-from fivespot.core.agent.config.digest import expected_heartbeat
-from fivespot.core.api.codec import encode
 from fivespot.core.api.common import condition
-from fivespot.core.decision.decide import decide
-from fivespot.core.decision.node.agent_setup import agent_file
-from fivespot.core.decision.observation import HeartbeatAge
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.library.fleet import Fleet
-from fivespot.core.library.simulation.world import World
 from fivespot.core.protocol.request import KEEP_REASON
-from fivespot.core.times.instant import format_instant
 from tests.cli.running import one_line, run, written
+from tests.cli.views.settled_desks import END, KEPT, NOW, settled
 from tests.core.decision.test_judge import gauges
 from tests.support import builders
 from tests.support.builders import Manifest
@@ -35,9 +27,6 @@ from tests.support.desks import plain_desk, reclaimed, serving, stored
 from tests.support.faultyapi.server import FakeApi
 from tests.support.heartbeats import NEVER_LOCKED, THERE
 
-NOW = datetime.now(UTC).replace(microsecond=0)
-END = format_instant(NOW + timedelta(hours=9))
-KEPT = {names.KEPT_UNTIL_ANNOTATION: END}
 HEALTHY = ("waiting", "kept", "held", "kept-lent")
 FAULTY = {"silent": "AgentSilent", "older": "AgentNotSeen", "unlocked": "LockNotReported"}
 
@@ -45,34 +34,6 @@ FAULTY = {"silent": "AgentSilent", "older": "AgentNotSeen", "unlocked": "LockNot
 def desk(name: str, **reclaim: Any) -> Manifest:
     always = builders.reference("toggle", "ManualSpotSchedule")
     return plain_desk(name, schedule=always, killIfCommands=["steam"], reclaim={"awayFor": "10m", **reclaim})
-
-
-def settled(
-    machine: Manifest,
-    words: tuple[str, ...] | None,
-    marks: Mapping[str, str] = {},
-    *schedules: Manifest,
-    age: int = 0,
-) -> Manifest:
-    """Return a machine after five hours with a heartbeat that has these words and this age in minutes."""
-    world = World.of(Fleet.from_documents([builders.manual(), *schedules, machine]), NOW)
-    ((key, place),) = world.places.items()
-    fake, spec = place.fake, place.fake.machine.spec
-    world.providers.advance_one(place.provider, NOW)
-    beat = "" if words is None else " ".join((expected_heartbeat(agent_file(spec)).words, *words))
-    for now in [NOW - timedelta(hours=hours) for hours in (*[5] * 8, 4, 3, 2, 1, 0, 0)]:
-        annotations = {**fake.node.annotations, **marks, names.AGENT_HEARTBEAT: beat}
-        fake.node = attrs.evolve(fake.node, annotations={k: v for k, v in annotations.items() if v})
-        seen = fake.observe(world.provider_seen_by(key))
-        decision = decide(
-            attrs.evolve(seen, heartbeat=HeartbeatAge(age=timedelta(minutes=age), renewed=True)), now
-        )
-        for action in (action for group in decision.groups for action in group.actions):
-            fake.perform(action, now)
-        fake.machine = attrs.evolve(fake.machine, status=decision.status)
-    applied = {names.LAST_APPLIED: json.dumps({"spec": machine["spec"]})}
-    meta = {**machine["metadata"], "namespace": "default", "generation": 1, "annotations": applied}
-    return {**machine, "metadata": meta, "status": encode(fake.machine.status) | {"observedGeneration": 1}}
 
 
 @cache

@@ -1,0 +1,47 @@
+"""Input for the commands that read an iCalendar file, and a filter for their remarks."""
+
+from tests.cli.running import Ended
+
+FREEZE = """\
+BEGIN:VCALENDAR
+VERSION:2.0
+PRODID:-//test//EN
+BEGIN:VEVENT
+UID:1
+SUMMARY:Year end freeze
+DTSTART;VALUE=DATE:20261221
+DTEND;VALUE=DATE:20270104
+END:VEVENT
+BEGIN:VEVENT
+UID:2
+SUMMARY:Wartung
+DTSTART;TZID=Europe/Berlin:20260316T180000
+DTEND;TZID=Europe/Berlin:20260317T000000
+RRULE:FREQ=WEEKLY;COUNT=3
+END:VEVENT
+BEGIN:VEVENT
+UID:3
+SUMMARY:not at all
+STATUS:CANCELLED
+DTSTART;VALUE=DATE:20260701
+END:VEVENT
+END:VCALENDAR
+"""
+
+
+ZONE = ("--timezone", "Europe/Berlin")
+
+
+def defined(name: str) -> str:
+    rule = "BEGIN:STANDARD\nDTSTART:16010101T020000\nTZOFFSETFROM:-0700\nTZOFFSETTO:-0800\nEND:STANDARD"
+    return f"BEGIN:VTIMEZONE\nTZID:{name}\n{rule}\nEND:VTIMEZONE"
+
+
+def other_remarks(done: Ended) -> list[str]:
+    """Return the lines of standard error, but for those about the last event, a gap and the end."""
+    about_days = ("the last event ends", "there is no event on", "the calendar end")
+    return [line for line in done.err.splitlines() if not any(words in line for words in about_days)]
+
+
+def event(lines: str, name: str = "Audit", kind: str = "VEVENT") -> str:
+    return "\n".join([f"BEGIN:{kind}", f"UID:{name}", f"SUMMARY:{name}", *lines.split(), f"END:{kind}\n"])

@@ -1,0 +1,46 @@
+"""Run `5spot init`, read the objects that it prints, and store them in a cluster."""
+
+from typing import Any
+
+import yaml
+
+from fivespot.cli.shared.fleets.rules.apply_patch import with_last_applied
+from tests.cli.floors import Floors
+from tests.cli.running import Ended, run
+
+PLAIN = "name,address\ndesk-1,10.0.0.1\ndesk-2,desk-2.example.com\n"
+
+
+HOURS = "out-of-hours"
+
+
+MACHINES = "scheduledmachines.5spot.finos.org"
+
+
+def init(folder, text, *flags, encoding="utf-8"):
+    (folder / "hosts.csv").write_bytes(text.encode(encoding))
+    return run("init", folder / "hosts.csv", "--cluster", "night", *flags)
+
+
+def add_node(floors: Floors, name: str, *labels: tuple[str, str], **metadata: Any) -> None:
+    body = {"name": name, "labels": {"role": "desk", **dict(labels)}, **metadata}
+    floors.server.create("v1", "nodes", {"metadata": body})
+
+
+def printed(ended: Ended) -> list[dict[str, Any]]:
+    assert ended.status == 0, ended.err
+    return list(yaml.safe_load_all(ended.out))
+
+
+def names(ended: Ended) -> list[str]:
+    return [one["metadata"]["name"] for one in printed(ended)]
+
+
+def live(floors: Floors, name: str, resource: str = MACHINES) -> Any:
+    return floors.server.world.store.get(resource, ("default", name))
+
+
+def store(floors: Floors, ended: Ended) -> None:
+    """Create the printed objects, as `kubectl apply` does."""
+    for body in printed(ended):
+        floors.add(body["metadata"].get("namespace", "default"), with_last_applied(body))
