@@ -7,7 +7,7 @@ import pytest
 
 from fivespot.core.decision.plain_node.messages import close_command
 from tests.cli.running import FIVESPOT, lines, one_line
-from tests.cli.terminals import SECONDS, terminal
+from tests.cli.services import SECONDS, service_cluster
 
 pytestmark = pytest.mark.quick(0)
 TRIAL = "controller run --with-providers"
@@ -16,7 +16,10 @@ TRIAL = "controller run --with-providers"
 def test_hangup_names_only_open_nodes(tmp_path: Path) -> None:
     # The tests may run under nohup.
     command = ("env", "--default-signal=HUP", *FIVESPOT)
-    with terminal(tmp_path) as here, here.running(f"{TRIAL} --log-level error", command=command) as process:
+    with (
+        service_cluster(tmp_path) as here,
+        here.running(f"{TRIAL} --log-level error", command=command) as process,
+    ):
         here.add_desk("desk-7")
         here.add_desk("desk-8", active=False)
         here.wait_for_phase("desk-7", "Active")
@@ -32,7 +35,10 @@ def test_hangup_names_only_open_nodes(tmp_path: Path) -> None:
 def test_pod_ends_without_naming_nodes(tmp_path: Path) -> None:
     """A standby or the next pod takes over."""
     line = f"{TRIAL} --metrics-port 0 --health-port 0"
-    with terminal(tmp_path) as here, here.running(line, {"KUBERNETES_SERVICE_HOST": "127.0.0.1"}) as process:
+    with (
+        service_cluster(tmp_path) as here,
+        here.running(line, {"KUBERNETES_SERVICE_HOST": "127.0.0.1"}) as process,
+    ):
         here.add_desk("desk-7")
         here.wait_for_phase("desk-7", "Active")
         process.terminate()

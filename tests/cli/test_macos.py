@@ -12,7 +12,7 @@ from click.testing import CliRunner
 from fivespot.agent.main import cli
 from fivespot.agent.packaging.archive import build
 from tests.cli.running import ROOT, one_line
-from tests.cli.terminals import SECONDS, terminal
+from tests.cli.services import SECONDS, service_cluster
 
 pytestmark = pytest.mark.quick(0)
 MACOS = (sys.executable, "-P", str(ROOT / "tests/support/macos.py"))
@@ -30,7 +30,7 @@ def test_trial_needs_no_linux(tmp_path: Path) -> None:
     main = "fivespot.cli.main"
     assert "CustomResourceDefinition" in on_macos(main, "manifests", "--trial")
     with (
-        terminal(tmp_path) as here,
+        service_cluster(tmp_path) as here,
         here.running("controller run --with-providers", command=(*MACOS, main)) as process,
     ):
         here.add_desk("desk-7")

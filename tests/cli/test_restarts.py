@@ -13,7 +13,7 @@ from fivespot.adapters.kube.client.resources import Object, Resource
 from fivespot.cli.shared.process import restarts_on_lost_lease
 from fivespot.core.names import LEADER_LEASE, RECLAIM_REQUESTED, SYSTEM_NAMESPACE
 from tests.cli.running import lines, run
-from tests.cli.terminals import LEASES, SECONDS, Terminal, terminal
+from tests.cli.services import LEASES, SECONDS, ServiceCluster, service_cluster
 from tests.support.controlplane.waiting import wait_until
 from tests.support.faultyapi.faults import Answer
 
@@ -21,7 +21,7 @@ TIMING = "--lease-duration 3600 --renew-deadline 2 --retry-period 0.2"
 """No Lease expires during a test, so a restart has to recognize its own."""
 
 
-def patch(here: Terminal, resource: Resource, namespace: str | None, name: str, change: Object) -> None:
+def patch(here: ServiceCluster, resource: Resource, namespace: str | None, name: str, change: Object) -> None:
     async def send() -> None:
         async with await Gateway.connect(kubeconfig=here.folder / "admin") as gateway:
             await gateway.merge_patch(resource, namespace, name, change)
@@ -30,18 +30,18 @@ def patch(here: Terminal, resource: Resource, namespace: str | None, name: str, 
     here.portal.call(send)
 
 
-def hand_lease_to(here: Terminal, holder: str) -> None:
+def hand_lease_to(here: ServiceCluster, holder: str) -> None:
     patch(here, resources.LEASES, SYSTEM_NAMESPACE, LEADER_LEASE, {"spec": {"holderIdentity": holder}})
 
 
-def wait_for_answer(here: Terminal, desk: str) -> None:
+def wait_for_answer(here: ServiceCluster, desk: str) -> None:
     """Add a desk, and wait until the provider has published its answer."""
     here.add_desk(desk)
     schedule = ("manualspotschedules.spotschedules.5spot.finos.org", "default", desk)
     wait_until(lambda: here.stored(*schedule).get("status"), seconds=SECONDS, what="an answer")
 
 
-def reclaim(here: Terminal, node: str) -> None:
+def reclaim(here: ServiceCluster, node: str) -> None:
     patch(here, resources.NODES, None, node, {"metadata": {"annotations": {RECLAIM_REQUESTED: "true"}}})
 
 
@@ -73,7 +73,10 @@ def test_only_a_person_gets_restarts_by_default(
 
 @pytest.mark.quick(0)
 def test_trial_outlasts_an_outage_and_another_leader(tmp_path: Path) -> None:
-    with terminal(tmp_path) as here, here.running(f"controller run --with-providers {TIMING}") as process:
+    with (
+        service_cluster(tmp_path) as here,
+        here.running(f"controller run --with-providers {TIMING}") as process,
+    ):
         here.add_desk("desk-7")
         here.wait_for_phase("desk-7", "Active")
         here.portal.call(here.server.stop)
@@ -108,7 +111,7 @@ def test_trial_outlasts_an_outage_and_another_leader(tmp_path: Path) -> None:
 @pytest.mark.quick(0)
 @pytest.mark.parametrize(("option", "status"), [("", 1), ("--on-lost-lease restart", 0)])
 def test_outage_ends_only_a_supervised_provider(option: str, status: int, tmp_path: Path) -> None:
-    with terminal(tmp_path) as here, here.running(f"provider run manual {option} {TIMING}") as process:
+    with service_cluster(tmp_path) as here, here.running(f"provider run manual {option} {TIMING}") as process:
         wait_for_answer(here, "desk-7")
         here.portal.call(here.server.stop)
         if option:
@@ -120,7 +123,7 @@ def test_outage_ends_only_a_supervised_provider(option: str, status: int, tmp_pa
 
 @pytest.mark.quick(0)
 def test_trial_ends_if_its_first_start_fails(tmp_path: Path) -> None:
-    with terminal(tmp_path) as here:
+    with service_cluster(tmp_path) as here:
         here.portal.call(here.server.stop)
         done = run("controller", "run", "--with-providers", "--kubeconfig", here.kubeconfig)
     assert (done.status, done.err.count("\n")) == (1, 1)

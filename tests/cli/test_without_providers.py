@@ -5,14 +5,14 @@ from pathlib import Path
 import pytest
 
 from tests.cli.running import one_line, run
-from tests.cli.terminals import terminal
+from tests.cli.services import service_cluster
 
 COMMANDS = "`5spot provider run`, or `5spot controller run --with-providers`"
 
 
 @pytest.mark.quick(0)
 def test_new_machine_names_the_provider_controller(tmp_path: Path) -> None:
-    with terminal(tmp_path) as here, here.running("controller run"):
+    with service_cluster(tmp_path) as here, here.running("controller run"):
         here.add_desk("desk-1")
         here.wait_for_phase("desk-1", "Inactive")
         assert here.is_closed("desk-1")

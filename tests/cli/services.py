@@ -25,7 +25,7 @@ LEASES = "leases.coordination.k8s.io"
 
 
 @attrs.frozen
-class Terminal:
+class ServiceCluster:
     """An API server in a thread, and the folder with its kubeconfig and the log of a command."""
 
     server: FakeApi
@@ -90,11 +90,11 @@ class Terminal:
 
 
 @contextlib.contextmanager
-def terminal(folder: Path) -> Iterator[Terminal]:
+def service_cluster(folder: Path) -> Iterator[ServiceCluster]:
     """Run an API server that has our CRDs, and the namespace of the Leases."""
     with start_blocking_portal() as portal, portal.wrap_async_context_manager(fake_api()) as server:
         server.install(map(crd, KINDS))
         server.create("v1", "namespaces", {"metadata": {"name": SYSTEM_NAMESPACE}})
-        made = Terminal(server, portal, folder)
+        made = ServiceCluster(server, portal, folder)
         made.kubeconfig.write_text(server.kubeconfig())
         yield made
