@@ -95,9 +95,9 @@ if TYPE_CHECKING:
     from fivespot.core.library.linting import lint as lint
     from fivespot.core.library.simulation.delays import Delays as Delays
     from fivespot.core.library.simulation.history import Change as Change
+    from fivespot.core.library.simulation.machine_story import MachineStory as MachineStory
+    from fivespot.core.library.simulation.machine_story import PhaseInterval as PhaseInterval
     from fivespot.core.library.simulation.results import AnswerInterval as AnswerInterval
-    from fivespot.core.library.simulation.results import MachineStory as MachineStory
-    from fivespot.core.library.simulation.results import PhaseInterval as PhaseInterval
     from fivespot.core.library.simulation.results import ProviderStory as ProviderStory
     from fivespot.core.library.simulation.results import Run as Run
     from fivespot.core.library.simulation.run import simulate as simulate
@@ -133,7 +133,8 @@ _HOMES = {
     "library.linting": ("Finding", "Level", "lint"),
     "schedule": ("Interval", "Schedule", "compile_schedule"),
     "library.simulation.delays": ("Delays",),
-    "library.simulation.results": ("AnswerInterval", "MachineStory", "PhaseInterval", "ProviderStory", "Run"),
+    "library.simulation.machine_story": ("MachineStory", "PhaseInterval"),
+    "library.simulation.results": ("AnswerInterval", "ProviderStory", "Run"),
     "library.simulation.run": ("simulate",),
     "library.simulation.history": ("Change",),
     "library.simulation.script.entries": ("ScriptEntry",),

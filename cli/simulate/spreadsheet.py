@@ -17,7 +17,7 @@ def print_records(run: Run) -> None:
 
     Times are RFC 3339 in UTC. Lines are written in batches, so that the whole text is never in memory.
     """
-    lines = (csv_line(record.values()) for record in records_of(run))
-    click.echo(csv_line(columns_of(run)))
+    lines = (csv_line(record.values()) for record in records_of(run.machines, run.groups))
+    click.echo(csv_line(columns_of(run.machines)))
     while batch := list(islice(lines, _BATCH)):
         click.echo("\n".join(batch))

@@ -14,7 +14,8 @@ from fivespot.cli.simulate.streaming import echo_with_machines, entry_text
 from fivespot.core.decision.want.messages import VERDICT_NAMES
 from fivespot.core.library.simulation.as_json import as_json, story_as_json
 from fivespot.core.library.simulation.grouping import once_per_group
-from fivespot.core.library.simulation.results import MachineStory, ProviderStory, Run
+from fivespot.core.library.simulation.machine_story import MachineStory
+from fivespot.core.library.simulation.results import ProviderStory, Run
 from fivespot.core.texts.phrases import count_with_noun, warning
 from fivespot.core.times.instant import format_instant
 from fivespot.core.times.zones import zone

@@ -14,7 +14,7 @@ from fivespot.core.decision.owner.ends import ends_of_hold
 from fivespot.core.decision.plan import required
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.reclaim.messages import reclaim_held
-from fivespot.core.decision.records import reclaim_record
+from fivespot.core.decision.status_fields import reclaim_record
 from fivespot.core.names import FINALIZER
 
 

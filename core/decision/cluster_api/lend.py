@@ -17,7 +17,7 @@ from fivespot.core.decision.node.labels import withdraw_hours
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plan import Plan, best_effort, read_live_first
 from fivespot.core.decision.reclaim import request as reclaims
-from fivespot.core.decision.records import new_reclaim, reclaim_events
+from fivespot.core.decision.status_fields import new_reclaim, reclaim_events
 
 
 def plan_for(context: CapiContext) -> Plan | Decision:

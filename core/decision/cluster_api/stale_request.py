@@ -12,7 +12,7 @@ from fivespot.core.decision.actions import ClearReclaimRequest, Event
 from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.reclaim import messages
-from fivespot.core.decision.records import reclaim_record
+from fivespot.core.decision.status_fields import reclaim_record
 
 
 def stale_request(context: CapiContext, machine_uid: str) -> tuple[Reclaim | None, tuple[Event, ...]]:

@@ -13,7 +13,7 @@ from fivespot.core.decision.node import messages
 from fivespot.core.decision.node.labels import withdraw_hours
 from fivespot.core.decision.phase import Existence, Goal
 from fivespot.core.decision.plan import Plan, best_effort, groups_of
-from fivespot.core.decision.records import last_node, node_reference, reclaim_record
+from fivespot.core.decision.status_fields import last_node, node_reference, reclaim_record
 from fivespot.core.times.instant import add_clamped
 
 URGENT_REASON_PLACEHOLDER: Final = ""

@@ -12,7 +12,7 @@ from fivespot.core.decision.plain_node import pods, steps
 from fivespot.core.decision.plain_node.context import PlainContext
 from fivespot.core.decision.plain_node.waking import wake_annotation_renewal_at
 from fivespot.core.decision.plan import Plan, best_effort, groups_of
-from fivespot.core.decision.records import last_node, reclaim_record
+from fivespot.core.decision.status_fields import last_node, reclaim_record
 
 
 def keep_closed(context: PlainContext, node: NodeView, state: Existence, reason: str, message: str) -> Plan:

@@ -34,7 +34,7 @@ from fivespot.core.decision.plain_node.pods import grace_period_cuts
 from fivespot.core.decision.plan import Plan, best_effort, groups_of, read_live_first, required
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.reclaim.messages import reclaim_in_progress
-from fivespot.core.decision.records import new_reclaim, reclaim_events, reclaim_record
+from fivespot.core.decision.status_fields import new_reclaim, reclaim_events, reclaim_record
 from fivespot.core.decision.want.target import Target
 from fivespot.core.decision.want.verdict import STALE_GRACE, Verdict
 from fivespot.core.names import LENT_SINCE

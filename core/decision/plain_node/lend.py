@@ -21,8 +21,8 @@ from fivespot.core.decision.plain_node.context import PlainContext
 from fivespot.core.decision.plain_node.opening import begin_loan, is_out_of_service, keep_lent
 from fivespot.core.decision.plan import ConditionState, Findings, Plan, best_effort, groups_of, required
 from fivespot.core.decision.reclaim.request import held
-from fivespot.core.decision.records import reclaim_record
 from fivespot.core.decision.returned import drop_finalizer, hold_after_reclaim, why_not_lent
+from fivespot.core.decision.status_fields import reclaim_record
 from fivespot.core.names import CLAIMED_BY_ANNOTATION
 from fivespot.core.times.instant import add_clamped
 

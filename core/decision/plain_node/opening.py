@@ -16,7 +16,7 @@ from fivespot.core.decision.plain_node import messages, pods, steps
 from fivespot.core.decision.plain_node.closed import keep, keep_closed
 from fivespot.core.decision.plain_node.context import PlainContext
 from fivespot.core.decision.plan import ConditionState, Plan, groups_of, required
-from fivespot.core.decision.records import node_reference
+from fivespot.core.decision.status_fields import node_reference
 from fivespot.core.names import AGENT_HEARTBEAT, OUT_OF_SERVICE
 from fivespot.core.times.instant import add_clamped
 

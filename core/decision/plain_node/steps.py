@@ -18,7 +18,7 @@ from fivespot.core.decision.plain_node.pods import pod_annotations
 from fivespot.core.decision.plain_node.question import owner_annotations
 from fivespot.core.decision.plain_node.waking import recheck_at_value, wake_at_value
 from fivespot.core.decision.reclaim.hold_copy import copy_for_host
-from fivespot.core.decision.records import reclaim_record
+from fivespot.core.decision.status_fields import reclaim_record
 from fivespot.core.protocol import node_metadata
 from fivespot.core.protocol.keys import KeyLocation, NodeStep, removed_by
 from fivespot.core.times.instant import format_instant

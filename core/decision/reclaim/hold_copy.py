@@ -22,7 +22,7 @@ from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.owner.ends import ends_of_hold, is_hold_over
 from fivespot.core.decision.reclaim import messages
 from fivespot.core.decision.reclaim import request as reclaims
-from fivespot.core.decision.records import reclaim_record
+from fivespot.core.decision.status_fields import reclaim_record
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import RECLAIM_HOLD
 from fivespot.core.protocol.request import REASON_LENGTH

@@ -4,7 +4,8 @@ from collections.abc import Mapping
 from typing import Any
 
 from fivespot.core.errors import as_json_scalar
-from fivespot.core.library.simulation.results import MachineStory, Run
+from fivespot.core.library.simulation.machine_story import MachineStory
+from fivespot.core.library.simulation.results import Run
 from fivespot.core.times.instant import format_instant
 
 

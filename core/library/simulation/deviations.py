@@ -6,7 +6,8 @@ from datetime import datetime, timedelta
 import attrs
 
 from fivespot.core.decision.phase import Phase
-from fivespot.core.library.simulation.results import MachineStory, Run
+from fivespot.core.library.simulation.machine_story import MachineStory
+from fivespot.core.library.simulation.results import Run
 from fivespot.core.times.instant import add_clamped, format_instant
 
 

@@ -1,31 +1,31 @@
 """A run as flat records of built-in types: one for each phase of each machine."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from datetime import timedelta
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from fivespot.core.library.simulation.grouping import once_per_group
-
-if TYPE_CHECKING:
-    from fivespot.core.library.simulation.results import MachineStory, Run
+from fivespot.core.library.simulation.machine_story import MachineStory
 
 FIELDS: Final = ("machine", "namespace", "name", "phase", "start", "end", "hours", "cause", "verdict")
 _HOUR: Final = timedelta(hours=1)
 
 
-def columns_of(run: "Run") -> list[str]:
+def columns_of(machines: Sequence[MachineStory]) -> list[str]:
     """Return the column names for a table of a simulation's phases: the fixed ones, then the labels.
 
     The keys of labels begin with `labels.`, since a label may be called like a field, such as `name`.
     """
-    return [*FIELDS, *sorted({f"labels.{key}" for story in run.machines for key in story.labels})]
+    return [*FIELDS, *sorted({f"labels.{key}" for story in machines for key in story.labels})]
 
 
-def records_of(run: "Run") -> Iterator[dict[str, Any]]:
+def records_of(
+    machines: Sequence[MachineStory], groups: Sequence[Sequence[MachineStory]]
+) -> Iterator[dict[str, Any]]:
     """Yield a flat record for each phase of each machine, for CSV or pandas. A missing label is None."""
-    blank_record = dict.fromkeys(columns_of(run))
+    blank_record = dict.fromkeys(columns_of(machines))
     # The machines of a group behave alike, so they share the phases of one simulated machine.
-    with_phases = once_per_group(run.machines, run.groups, lambda story: _phase_records(story.representative))
+    with_phases = once_per_group(machines, groups, lambda story: _phase_records(story.representative))
     for story, phases in with_phases:
         machine_columns = {
             **blank_record,
@@ -40,7 +40,7 @@ def records_of(run: "Run") -> Iterator[dict[str, Any]]:
             yield {**machine_columns, **phase, "cause": causes_with_names[phase["cause"]]}
 
 
-def _phase_records(story: "MachineStory") -> list[dict[str, Any]]:
+def _phase_records(story: MachineStory) -> list[dict[str, Any]]:
     return [
         {
             "phase": it.phase.value,

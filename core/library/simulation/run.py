@@ -14,9 +14,10 @@ from fivespot.core.library.simulation.announcements import read_by, with_read_ti
 from fivespot.core.library.simulation.delays import Delays
 from fivespot.core.library.simulation.grouping import MachineGroup, Script, group_machines, is_one_reclaim
 from fivespot.core.library.simulation.history import Shift
+from fivespot.core.library.simulation.machine_story import MachineStory
 from fivespot.core.library.simulation.place import Place
 from fivespot.core.library.simulation.reclaim_times import ReclaimSeries
-from fivespot.core.library.simulation.results import AnswerInterval, MachineStory, ProviderStory, Run
+from fivespot.core.library.simulation.results import AnswerInterval, ProviderStory, Run
 from fivespot.core.library.simulation.run_warnings import run_warnings
 from fivespot.core.library.simulation.script.entries import ScriptArgument
 from fivespot.core.library.simulation.script.events import ENDING_VERB_OF, ScriptEvent

@@ -6,7 +6,8 @@ from datetime import datetime
 from typing import Final
 
 from fivespot.core.library.intervals import Interval, clipped, hours_of, merged, within, without
-from fivespot.core.library.simulation.results import MachineStory, ProviderStory, Run
+from fivespot.core.library.simulation.machine_story import MachineStory
+from fivespot.core.library.simulation.results import ProviderStory, Run
 from fivespot.core.library.simulation.schedules import ProviderKey, Providers
 from fivespot.core.texts.phrases import count_with_noun, join_first_names
 from fivespot.core.times.instant import format_instant

@@ -15,7 +15,8 @@ from fivespot.core.decision.phase import Phase
 from fivespot.core.library.intervals import Interval, clipped, hours_of, merged
 from fivespot.core.library.remarks import grouped, meaning_of
 from fivespot.core.library.simulation.history import Change
-from fivespot.core.library.simulation.results import MachineStory, ProviderStory, Run
+from fivespot.core.library.simulation.machine_story import MachineStory
+from fivespot.core.library.simulation.results import ProviderStory, Run
 from fivespot.core.library.simulation.schedules import ProviderKey
 from fivespot.core.library.simulation.script.events import ScriptEvent
 from fivespot.core.library.simulation.unanswered import followed_providers, unanswered_intervals

@@ -35,7 +35,7 @@ from fivespot.core.decision.node.leaving import URGENT_REASON_PLACEHOLDER, leavi
 from fivespot.core.decision.phase import Existence
 from fivespot.core.decision.plan import ConditionState, Plan, best_effort, groups_of
 from fivespot.core.decision.reclaim.messages import reclaim_in_progress
-from fivespot.core.decision.records import new_reclaim, reclaim_events, reclaim_record
+from fivespot.core.decision.status_fields import new_reclaim, reclaim_events, reclaim_record
 from fivespot.core.times.instant import add_clamped
 
 

@@ -36,7 +36,7 @@ from fivespot.core.decision.node.drain_step import (
 from fivespot.core.decision.node.stop_work import pod_deletions
 from fivespot.core.decision.observation import NodeView, PodView, machine_named_by, names_of
 from fivespot.core.decision.plan import ConditionState, best_effort, groups_of
-from fivespot.core.decision.records import last_node
+from fivespot.core.decision.status_fields import last_node
 from fivespot.core.times.instant import add_clamped
 
 

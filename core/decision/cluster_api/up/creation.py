@@ -38,7 +38,7 @@ from fivespot.core.decision.plan import (
     read_live_first,
     required,
 )
-from fivespot.core.decision.records import reclaim_record
+from fivespot.core.decision.status_fields import reclaim_record
 from fivespot.core.names import HOST_IN_USE
 
 _CREATE_FAILURE_REASONS: Final = (

@@ -17,7 +17,7 @@ from fivespot.core.decision.messages import paused
 from fivespot.core.decision.observation import CapiMachineView, NodeView
 from fivespot.core.decision.phase import PHASES_WITHOUT_OBJECTS, Existence
 from fivespot.core.decision.plan import ConditionState, Plan, best_effort
-from fivespot.core.decision.records import last_node, node_reference
+from fivespot.core.decision.status_fields import last_node, node_reference
 from fivespot.core.deprecated.removal import cancelled_shutdown
 
 
