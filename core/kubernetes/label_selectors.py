@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Collection, Mapping
-from typing import Final
+from typing import Any, Final
 
 import attrs
 
@@ -30,6 +30,13 @@ class Requirement:
         """Return whether these labels meet the requirement."""
         matches = self.key in labels and (self.values is None or labels[self.key] in self.values)
         return not matches if self.negated else matches
+
+
+def requirement_of(expression: Mapping[str, Any]) -> Requirement:
+    """Return the requirement of an entry of `matchExpressions`, with In, NotIn, Exists or DoesNotExist."""
+    operator = expression["operator"]
+    values = (expression.get("values") or ()) if operator in ("In", "NotIn") else None
+    return Requirement(expression["key"], values, negated=operator not in ("In", "Exists"))
 
 
 def parse_selector(text: str) -> list[Requirement]:

@@ -7,6 +7,8 @@ from collections.abc import Mapping
 from typing import Any, Final, NamedTuple
 
 from fivespot.core.kubernetes.bodies import labels_of, name_of
+from fivespot.core.kubernetes.label_selectors import requirement_of
+from fivespot.core.kubernetes.tolerations import toleration_for
 
 Object = Mapping[str, Any]
 
@@ -32,13 +34,8 @@ def blocking_taints(node: Object) -> list[Barrier]:
 
 
 def tolerates(pod: Object, taint: Barrier) -> bool:
-    """Whether a pod tolerates a taint. A toleration without a key or effect matches any key or effect."""
-    return any(
-        (each.get("key") or taint.key) == taint.key
-        and (each.get("effect") or taint.effect) == taint.effect
-        and (each.get("operator") == "Exists" or each.get("value", "") == taint.value)
-        for each in pod.get("tolerations", ())
-    )
+    """Whether a pod tolerates a taint."""
+    return toleration_for(pod.get("tolerations", ()), taint.key, taint.value, taint.effect) is not None
 
 
 def selects(pod: Object, node: Object) -> bool:
@@ -66,13 +63,11 @@ def meets(requirement: Object, attributes: Mapping[str, str]) -> bool:
     """Whether labels or fields, `attributes`, meet one requirement of a node or label selector."""
     key = requirement["key"]
     operator = requirement["operator"]
-    if operator in ("In", "NotIn"):
-        return (attributes.get(key) in requirement["values"]) is (operator == "In")
-    if operator in ("Gt", "Lt"):
+    if operator in ("Gt", "Lt"):  # only node selectors have these
         try:
             value = int(attributes.get(key, ""))
             limit = int(requirement["values"][0])
         except ValueError:
             return False
         return value > limit if operator == "Gt" else value < limit
-    return (key in attributes) is (operator == "Exists")
+    return requirement_of(requirement).holds(attributes)

@@ -9,7 +9,7 @@ from fivespot.cli.sandbox.apiserver.events import core_event
 from fivespot.cli.sandbox.apiserver.kinds import CORE_EVENT, ApiKind
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.kubernetes.bodies import labels_of, value_at
-from fivespot.core.kubernetes.label_selectors import Requirement, parse_selector
+from fivespot.core.kubernetes.label_selectors import parse_selector, requirement_of
 
 Selector: TypeAlias = Callable[[Object], bool]
 
@@ -37,10 +37,7 @@ def matches_label_selector(wanted: Mapping[str, Any] | None, item: Object) -> bo
     labels = labels_of(item)
     if any(labels.get(key) != value for key, value in (wanted.get("matchLabels") or {}).items()):
         return False
-    return all(
-        _satisfies_expression(labels, rule["key"], rule["operator"].lower(), rule.get("values") or [])
-        for rule in wanted.get("matchExpressions") or []
-    )
+    return all(_satisfies_expression(labels, rule) for rule in wanted.get("matchExpressions") or [])
 
 
 def _label_predicates(text: str) -> list[Selector]:
@@ -53,12 +50,10 @@ def _label_predicates(text: str) -> list[Selector]:
     return [lambda item: all(requirement.holds(labels_of(item)) for requirement in requirements)]
 
 
-def _satisfies_expression(labels: Mapping[str, str], key: str, operator: str, values: list[str]) -> bool:
-    if operator in ("in", "notin"):
-        return Requirement(key, values, negated=operator == "notin").holds(labels)
-    if operator in ("exists", "doesnotexist"):
-        return Requirement(key, values=None, negated=operator == "doesnotexist").holds(labels)
-    raise NotUnderstood(f"the label operator {operator}")
+def _satisfies_expression(labels: Mapping[str, str], rule: Mapping[str, Any]) -> bool:
+    if rule["operator"] not in ("In", "NotIn", "Exists", "DoesNotExist"):
+        raise NotUnderstood(f"the label operator {rule['operator']}")
+    return requirement_of(rule).holds(labels)
 
 
 def _field_predicate(kind: ApiKind, text: str) -> Selector:

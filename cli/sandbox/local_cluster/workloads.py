@@ -16,6 +16,7 @@ from fivespot.cli.sandbox.apiserver.evicting import is_ready
 from fivespot.cli.sandbox.apiserver.kinds import BUDGET, NODE, POD
 from fivespot.cli.sandbox.apiserver.selectors import matches_label_selector
 from fivespot.cli.sandbox.apiserver.store import Key, ObjectStore, Revision
+from fivespot.core.kubernetes.tolerations import toleration_for
 from fivespot.core.names import NOT_READY_TAINT
 
 EVENTS: Final = "events.events.k8s.io"
@@ -105,15 +106,8 @@ def _fits(pod: Object, node: Object) -> bool:
 
 
 def _is_tolerated(taint: Object, pod_spec: Object) -> bool:
-    return any(_tolerates(toleration, taint) for toleration in pod_spec.get("tolerations") or [])
-
-
-def _tolerates(toleration: Object, taint: Object) -> bool:
-    accepts_any_value = toleration.get("operator") == "Exists"
-    if not accepts_any_value and toleration.get("value", "") != taint.get("value", ""):
-        return False
-    # An empty key or effect matches all.
-    return all(not toleration.get(field) or toleration[field] == taint[field] for field in ("key", "effect"))
+    tolerations = pod_spec.get("tolerations") or []
+    return toleration_for(tolerations, taint["key"], taint.get("value", ""), taint["effect"]) is not None
 
 
 def _budget_status(budget: Object, pods: Iterable[Object]) -> Object:

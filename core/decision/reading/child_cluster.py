@@ -18,6 +18,7 @@ from fivespot.core.decision.reading.fields import (
 from fivespot.core.decision.reading.managed_fields import bypassed_scheduler, requested_at
 from fivespot.core.decision.reading.size import read_size
 from fivespot.core.kubernetes.distributions import CONTROL_PLANE_LABELS
+from fivespot.core.kubernetes.tolerations import toleration_for
 from fivespot.core.protocol.keys import TABLE
 from fivespot.core.times.instant import instant_or_none
 
@@ -176,10 +177,8 @@ def _tolerated_seconds(spec: Mapping[str, Any], taint_key: str) -> int | None:
 
     As in Kubernetes' taint eviction, the first matching toleration counts. Without one, the result is 0.
     """
-    for toleration in entries(spec, "tolerations"):
-        key_matches = text_of(toleration, "key") in {"", taint_key}
-        value_matches = text_of(toleration, "operator") == "Exists" or not text_of(toleration, "value")
-        if key_matches and value_matches and text_of(toleration, "effect") in {"", "NoExecute"}:
-            seconds = toleration.get("tolerationSeconds")
-            return seconds if isinstance(seconds, int) else None
-    return 0
+    toleration = toleration_for(entries(spec, "tolerations"), taint_key, "", "NoExecute")
+    if toleration is None:
+        return 0
+    seconds = toleration.get("tolerationSeconds")
+    return seconds if isinstance(seconds, int) else None
