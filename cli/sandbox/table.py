@@ -22,7 +22,6 @@ from fivespot.core.api.reasons import SPOT_SCHEDULE_RESOLVED
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.reading.fields import condition_in, mapping_field
-from fivespot.core.decision.want.messages import answer
 from fivespot.core.texts.phrases import count_with_noun, natural_order, one_line
 from fivespot.core.times.instant import format_instant, parse_instant
 from fivespot.core.times.zones import zone
@@ -218,12 +217,12 @@ def _provider_fault(item: Object) -> str:
 
 
 def _why_cell(item: Object) -> Text:
-    message = one_line(mapping_field(item, "status").get("message") or "")
-    schedule = item["spec"]["schedule"]
-    if message == answer(f"{schedule['kind']}/{schedule['name']}", active=False):
-        # Shorten the usual message of an inactive schedule: the provider's kind would fill the column.
-        message = answer(schedule["name"], active=False)
+    status = mapping_field(item, "status")
+    message = one_line(status.get("message") or "")
     fault = _provider_fault(item)
+    if status.get("phase") == Phase.INACTIVE.value and not fault:
+        # The provider's kind would fill the column.
+        message = message.removeprefix(f"{item['spec']['schedule']['kind']}/")
     return Text.assemble((f"{fault}: " if fault else "", "red"), message)
 
 

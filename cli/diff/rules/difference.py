@@ -208,14 +208,18 @@ def _effects_of_other_answers(old: Fleet, new: Fleet, difference: Difference) ->
     """
     certain_effects = _effects_in_words(difference)
     possible = dict[str, str]()
+    immediate = set[str]()
     for scenario in scenarios(_unpaused(old), _unpaused(new)):
         in_scenario = _compare_lent_time(scenario.old, scenario.new, difference.start, difference.end, "UTC")
         for key, effect in _effects_in_words(in_scenario).items():
             if effect == certain_effects.get(key):
                 continue
             # Report one effect for each machine: the first that happens right now, else the first of all.
-            if key not in possible or (_NOW in effect and _NOW not in possible[key]):
+            is_immediate = key in in_scenario.leaving or key in in_scenario.joining
+            if key not in possible or (is_immediate and key not in immediate):
                 possible[key] = f"if {scenario.condition(key)}: {effect}"
+            if is_immediate:
+                immediate.add(key)
         # For a machine with too many unknown answers, the scenarios cover only some combinations. Say so,
         # but only if the change edits a spec.
         if difference.edited:
