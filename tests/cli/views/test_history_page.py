@@ -1,5 +1,7 @@
 """The page of `history -o html`, in a real Chromium."""
 
+from pathlib import Path
+
 import pytest
 
 from tests.cli.running import written
