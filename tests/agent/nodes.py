@@ -9,8 +9,18 @@ from typing import Any
 
 import attrs
 
+from fivespot.core import names
 from fivespot.core.agent.node import HostIdentity
-from fivespot.core.names import CLAIMED_BY_ANNOTATION, RECLAIM_REASON, RECLAIM_REQUESTED, RECLAIM_REQUESTED_AT
+from fivespot.core.names import (
+    AGENT_LABEL,
+    CLAIMED_BY_ANNOTATION,
+    CLOSED_TAINT,
+    CONSENT_LABEL,
+    LENT_SINCE,
+    RECLAIM_REASON,
+    RECLAIM_REQUESTED,
+    RECLAIM_REQUESTED_AT,
+)
 from fivespot.core.times.instant import format_instant
 from tests.agent.running import AGENT, RunningAgent, agent
 from tests.agent.stepped import HostClocks, SteppedAgent
@@ -122,3 +132,30 @@ def run(story: Callable[[Scene], Awaitable[None]], folder: Path, **options: Any)
             await story(made)
 
     asyncio.run(main())
+
+
+def words(scene: Scene) -> list[str]:
+    return scene.annotations().get(names.AGENT_HEARTBEAT, "").split()[1:-1]
+
+
+def close(scene: Scene, **annotations: str) -> None:
+    """Let the Node be old and claimed, have the taint and the agent's label, and only these annotations."""
+    stored = scene.api.world.store.get("nodes", ("", "desk-7"))
+    assert isinstance(stored, dict)
+    stored["spec"] = {"taints": [{"key": CLOSED_TAINT, "effect": "NoSchedule"}]}
+    labels = {AGENT_LABEL: "enabled", CONSENT_LABEL: "default"}
+    scene.set_age(10**6, labels=labels, annotations={CLAIMED_BY_ANNOTATION: "default/desk-7", **annotations})
+
+
+def lend(scene: Scene, ago: float = 0, **annotations: str) -> None:
+    """Begin a loan. Before the opening and during a drain, the Node looks like this."""
+    close(scene, **{LENT_SINCE: format_instant(datetime.now(UTC) - timedelta(seconds=ago))}, **annotations)
+
+
+def delete_node(scene: Scene) -> None:
+    scene.api.world.store.remove("nodes", ("", "desk-7"))
+
+
+def register(scene: Scene) -> None:
+    scene.api.create("v1", "nodes", node())
+    scene.set_age(0)

@@ -90,3 +90,7 @@ def agent(
             # `unshare --fork` ignores the signal; the agent below it does not.
             with suppress(ProcessLookupError):
                 os.killpg(process.pid, signal.SIGTERM)
+
+
+def command(*arguments: str | Path) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([AGENT, *arguments], capture_output=True, text=True, timeout=240, check=False)

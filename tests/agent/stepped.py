@@ -10,6 +10,8 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from types import SimpleNamespace
 
+import attrs
+
 from fivespot.adapters.node.detector import Choice
 from fivespot.adapters.node.loan_file import LoanFile
 from fivespot.adapters.node.local_socket import Caller
@@ -31,6 +33,7 @@ from fivespot.core.agent.rules.requests import expects_request
 from fivespot.core.agent.state import AgentState, Clocks, Settings
 from fivespot.core.agent.view import loan_of
 from tests.adapters.node.started import fake_process
+from tests.core.agent.owner.states import CLOSED
 
 ROOT = Asker(0, is_privileged=True)
 STEAM = 'match_commands = ["steam"]\n'
@@ -228,3 +231,6 @@ class SteppedAgent:
     def _new_client(self) -> NodeClient:
         self._clients.append(NodeClient("desk-7", self._access))
         return self._clients[-1]
+
+
+LENT = attrs.evolve(CLOSED, closed=False, has_agent_label=False, lent_since="x")

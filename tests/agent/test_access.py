@@ -14,20 +14,11 @@ from fivespot.adapters.kube.client.errors import Unavailable
 from fivespot.agent.kube.access import NoAccess, NotJoined, find_access
 from fivespot.agent.kube.client import NodeClient
 from fivespot.core.errors import FivespotError
+from tests.agent.kubeconfigs import kubeconfig
 from tests.agent.nodes import Scene, node, run
 from tests.support.certs import CertificateAuthority
 from tests.support.faultyapi import fake_api
 from tests.support.faultyapi.faults import Answer, Cut
-
-
-def kubeconfig(path: Path, server: str = "https://10.0.0.1", **user: Any) -> str:
-    entries = {
-        "clusters": [{"name": "a", "cluster": {"server": server}}],
-        "users": [{"name": "a", "user": user}],
-    }
-    contexts = [{"name": "a", "context": {"cluster": "a", "user": "a"}}]
-    path.write_text(json.dumps({**entries, "contexts": contexts, "current-context": "a"}))
-    return str(path)
 
 
 def test_credentials_are_found_in_the_documented_order(

@@ -9,10 +9,9 @@ from fivespot.core.names import AGENT_LABEL, KEPT_UNTIL_ANNOTATION, RECLAIM_REAS
 from fivespot.core.protocol.request import KEEP_REASON
 from fivespot.core.times.instant import format_instant
 from tests.adapters.node.started import fake_process
-from tests.agent.nodes import NO_NODE, Scene, run
+from tests.agent.asking import MORNING
+from tests.agent.nodes import NO_NODE, Scene, close, lend, run
 from tests.agent.stepped import STEAM
-from tests.agent.test_away import MORNING
-from tests.agent.test_closed_node import close, lend
 from tests.core.agent.corpus import SYSTEMD_POD
 from tests.support.faultyapi.faults import Answer
 from tests.support.logind_replay import Logind

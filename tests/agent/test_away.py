@@ -14,18 +14,12 @@ from fivespot.core.agent.owner.keeping import CANCELLED_KEEP_END
 from fivespot.core.protocol.request import KEEP_REASON
 from fivespot.core.times.instant import format_instant, parse_instant
 from tests.adapters.node.started import program, running, unique
-from tests.agent.nodes import NO_NODE, Scene, run
+from tests.agent.asking import MORNING, ask, until
+from tests.agent.nodes import NO_NODE, Scene, close, lend, run, words
 from tests.agent.stepped import SteppedAgent
-from tests.agent.test_closed_node import close, lend, until
-from tests.agent.test_owner_commands import ask
 from tests.support.faultyapi.faults import Answer
 
 ASKED = {names.AWAY_FOR_ANNOTATION: "10s", names.WANTED_UNTIL_ANNOTATION: "2999-01-01T00:00:00Z"}
-MORNING = (datetime.now(UTC) + timedelta(hours=13)).replace(microsecond=0)
-
-
-def words(scene: Scene) -> list[str]:
-    return scene.annotations().get(names.AGENT_HEARTBEAT, "").split()[1:-1]
 
 
 def test_closed_node_gets_an_answer_only_while_it_asks(tmp_path: Path) -> None:

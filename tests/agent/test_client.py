@@ -21,10 +21,9 @@ from fivespot.core.agent.node import NodeState
 from fivespot.core.names import AGENT_HEARTBEAT, KEPT_UNTIL_ANNOTATION
 from fivespot.core.protocol.heartbeat import Heartbeat
 from fivespot.core.times.instant import format_instant
-from tests.agent.nodes import Scene, run
-from tests.agent.test_access import kubeconfig
-from tests.agent.test_away import MORNING
-from tests.agent.test_closed_node import close, lend
+from tests.agent.asking import MORNING
+from tests.agent.kubeconfigs import kubeconfig
+from tests.agent.nodes import Scene, close, lend, run
 from tests.support.faultyapi.faults import Answer
 
 

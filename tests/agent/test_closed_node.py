@@ -2,10 +2,7 @@
 
 import asyncio
 import os
-from collections.abc import Callable
-from datetime import UTC, datetime, timedelta
 from pathlib import Path
-from typing import Any
 
 import pytest
 
@@ -13,40 +10,15 @@ from fivespot.core.agent.install.units import EXIT_CODE_REMOVED
 from fivespot.core.agent.node import HostIdentity
 from fivespot.core.names import (
     AGENT_HEARTBEAT,
-    AGENT_LABEL,
-    CLAIMED_BY_ANNOTATION,
-    CLOSED_TAINT,
-    CONSENT_LABEL,
     HAS_PODS_ANNOTATION,
     LENT_SINCE,
     RECLAIM_REASON,
     RECLAIM_REQUESTED,
 )
-from fivespot.core.times.instant import format_instant
 from tests.adapters.node.started import fake_process
-from tests.agent.nodes import Scene, run
-from tests.agent.running import RunningAgent
-from tests.agent.test_owner_commands import ask
-from tests.support.controlplane.waiting import wait_until
+from tests.agent.asking import ask, says
+from tests.agent.nodes import Scene, close, lend, run
 from tests.support.faultyapi.faults import Answer
-
-
-def close(scene: Scene, **annotations: str) -> None:
-    """Let the Node be old and claimed, have the taint and the agent's label, and only these annotations."""
-    stored = scene.api.world.store.get("nodes", ("", "desk-7"))
-    assert isinstance(stored, dict)
-    stored["spec"] = {"taints": [{"key": CLOSED_TAINT, "effect": "NoSchedule"}]}
-    labels = {AGENT_LABEL: "enabled", CONSENT_LABEL: "default"}
-    scene.set_age(10**6, labels=labels, annotations={CLAIMED_BY_ANNOTATION: "default/desk-7", **annotations})
-
-
-def lend(scene: Scene, ago: float = 0, **annotations: str) -> None:
-    """Begin a loan. Before the opening and during a drain, the Node looks like this."""
-    close(scene, **{LENT_SINCE: format_instant(datetime.now(UTC) - timedelta(seconds=ago))}, **annotations)
-
-
-async def until(condition: Callable[[], Any]) -> None:
-    await asyncio.to_thread(wait_until, condition, seconds=240, what="the agent's answer")
 
 
 def test_closed_node_gets_no_request_and_no_heartbeat(tmp_path: Path) -> None:
@@ -172,10 +144,6 @@ def test_build_on_a_closed_node_causes_few_reads(tmp_path: Path) -> None:
         assert len(scene.api.audit) == 3, "one in each second"
 
     run(story, tmp_path)
-
-
-async def says(watching: RunningAgent, question: str, text: str) -> None:
-    await until(lambda: (said := ask(question, watching.socket))[0] == 0 and text in said[1])
 
 
 def test_day_and_evenings_of_a_whole_agent(tmp_path: Path) -> None:

@@ -11,9 +11,9 @@ from fivespot.agent.kube.access import find_access
 from fivespot.agent.telemetry import Telemetry
 from fivespot.core.agent.config.config_map import config_map_data
 from fivespot.core.names import SYSTEM_NAMESPACE
+from tests.agent.asking import until
 from tests.agent.nodes import Scene, run
 from tests.agent.stepped import STEAM
-from tests.agent.test_closed_node import until
 from tests.support.controlplane.waiting import wait_until
 from tests.support.faultyapi.faults import Answer
 

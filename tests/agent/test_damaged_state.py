@@ -23,12 +23,11 @@ from fivespot.core.agent.owner.keeping import Keep
 from fivespot.core.agent.resources.own_pods import OwnPods
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import AGENT_CONFIG_ANNOTATION
-from tests.adapters.node.test_weights import GROUPS, V2, mounted
+from tests.adapters.node.cgroup_weights import GROUPS, V2, mounted
+from tests.agent.asking import MORNING, ask
 from tests.agent.nodes import Scene, run
 from tests.agent.running import AGENT
 from tests.agent.stepped import SteppedAgent
-from tests.agent.test_away import MORNING
-from tests.agent.test_owner_commands import ask
 
 
 def _huge(path: Path) -> None:

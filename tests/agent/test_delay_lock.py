@@ -13,7 +13,7 @@ from jeepney.io.blocking import open_dbus_connection
 from fivespot.adapters.node.sleep import StopSignal, delay_sleep_and_shutdown, stop_signals
 from fivespot.core.agent.events import Tick
 from fivespot.core.agent.install.network_hook import NETWORK_HOOK_SCRIPT
-from tests.agent.test_sleep_lock import WANTED, Laptop
+from tests.agent.laptop import WANTED, Laptop
 from tests.support.controlplane.waiting import wait_until
 from tests.support.gobuild.programs import skip_or_fail
 from tests.support.logind_replay import Logind, replayed_logind

@@ -6,9 +6,8 @@ from pathlib import Path
 import pytest
 
 from fivespot.core.names import AGENT_CONFIG_ANNOTATION, RECLAIM_REQUESTED
-from tests.agent.nodes import Scene, node, run
+from tests.agent.nodes import Scene, close, delete_node, node, register, run
 from tests.agent.stepped import STEAM
-from tests.agent.test_closed_node import close
 
 
 async def requests_in(scene: Scene, seconds: float) -> int:
@@ -25,15 +24,6 @@ async def requests_in(scene: Scene, seconds: float) -> int:
     before = len(scene.api.audit)
     await asyncio.to_thread(work)
     return len(scene.api.audit) - before
-
-
-def delete_node(scene: Scene) -> None:
-    scene.api.world.store.remove("nodes", ("", "desk-7"))
-
-
-def register(scene: Scene) -> None:
-    scene.api.create("v1", "nodes", node())
-    scene.set_age(0)
 
 
 def come_back_cordoned(scene: Scene) -> None:

@@ -20,13 +20,11 @@ from fivespot.core.names import (
     RECLAIM_REASON,
 )
 from fivespot.core.times.instant import format_instant, parse_instant
+from tests.adapters.node.socket_client import CLIENT, as_root
 from tests.adapters.node.started import program, running, unique
-from tests.adapters.node.test_local_socket import CLIENT, as_root
-from tests.agent.nodes import Scene, run
+from tests.agent.asking import MORNING, ask
+from tests.agent.nodes import Scene, close, run
 from tests.agent.stepped import SteppedAgent
-from tests.agent.test_away import MORNING
-from tests.agent.test_closed_node import close
-from tests.agent.test_owner_commands import ask
 from tests.support.controlplane.waiting import wait_until
 from tests.support.logind_replay import replayed_logind
 

@@ -15,11 +15,9 @@ from fivespot.core.agent.owner.ending_pods import leftover_lines
 from fivespot.core.kubernetes.distributions import DISTRIBUTIONS
 from fivespot.core.names import K0SMOTRON_MACHINE
 from tests.adapters.node.started import fake_process, running, unique
-from tests.agent.nodes import Scene, run
-from tests.agent.test_closed_node import close
-from tests.agent.test_joins import delete_node, register
+from tests.agent.nodes import Scene, close, delete_node, register, run
 from tests.core.agent.corpus import POD_UID
-from tests.core.agent.owner.test_ending_pods import K0S, LEFT, OWN_CLUSTERS, container, kill_in
+from tests.core.agent.owner.pod_processes import K0S, LEFT, OWN_CLUSTERS, container, kill_in
 from tests.support.controlplane.waiting import wait_until
 from tests.support.faultyapi.faults import Answer
 from tests.support.node.host import cgroup

@@ -7,7 +7,7 @@ import attrs
 from fivespot.core.agent.actions import Exit
 from fivespot.core.agent.events import Tick
 from tests.agent.stepped import SteppedAgent
-from tests.core.agent.owner.test_presence import CLOSED
+from tests.core.agent.owner.states import CLOSED
 
 UNLABELLED = attrs.evolve(CLOSED, has_agent_label=False)
 REMOVED = [Exit(is_removed=True)]

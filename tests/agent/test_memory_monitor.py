@@ -8,13 +8,10 @@ from fivespot.adapters.node.originals import kernel_text
 from fivespot.adapters.node.weights import SHORTAGE_REPORT_FILE
 from fivespot.core.agent.node import HostIdentity
 from fivespot.core.agent.resources.own_pods import OWN_PODS_NAME, OwnPods, own_pods_in
-from tests.agent.nodes import Scene, run
-from tests.agent.stepped import SteppedAgent
-from tests.agent.test_away import words
-from tests.agent.test_closed_node import close, lend, until
-from tests.agent.test_owner_commands import ask
-from tests.agent.test_watcher import LENT
-from tests.core.agent.owner.test_presence import CLOSED
+from tests.agent.asking import ask, until
+from tests.agent.nodes import Scene, close, lend, run, words
+from tests.agent.stepped import LENT, SteppedAgent
+from tests.core.agent.owner.states import CLOSED
 from tests.support.controlplane.waiting import wait_until
 from tests.support.faultyapi.faults import Silence
 

@@ -15,10 +15,10 @@ from fivespot.core.agent.install.units import agent_unit, follows_node
 from fivespot.core.names import AGENT_CONFIG_ANNOTATION, AGENT_HEARTBEAT, LENT_SINCE, RECLAIM_REASON
 from fivespot.core.protocol.features import UNLOCK
 from tests.adapters.node.started import fake_process
-from tests.agent.nodes import HOST, Scene, run
+from tests.agent.asking import says, until
+from tests.agent.nodes import HOST, Scene, close, lend, run
 from tests.agent.stepped import SteppedAgent
-from tests.agent.test_closed_node import close, lend, says, until
-from tests.core.agent.owner.test_presence import CLOSED
+from tests.core.agent.owner.states import CLOSED
 from tests.support.faultyapi.faults import Answer
 
 JAVA, STEAM = 'match_commands = ["java"]\n', 'match_commands = ["steam"]\n'

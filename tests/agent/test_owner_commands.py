@@ -9,24 +9,18 @@ from uuid import uuid4
 
 import attrs
 import pytest
-from click.testing import CliRunner
 
 from fivespot.adapters.node.local_socket import listen
-from fivespot.agent.main import cli
 from fivespot.core.agent.matching.process import ProcessFacts
 from fivespot.core.agent.owner.by_hand import refusal
 from fivespot.core.agent.owner.status import LAST_RESORT
 from fivespot.core.names import AGENT_LABEL, RECLAIM_REASON
 from tests.adapters.node.started import fake_process, program, running, unique
+from tests.agent.asking import ask
 from tests.agent.nodes import NO_NODE, Scene, run
 from tests.core.agent.corpus import SYSTEMD_POD
 from tests.support.controlplane.waiting import wait_until
 from tests.support.faultyapi.faults import Answer
-
-
-def ask(command: str, socket: Path, *options: str) -> tuple[int, str]:
-    done = CliRunner().invoke(cli, [command, "--socket", str(socket), *options], catch_exceptions=False)
-    return done.exit_code, done.output
 
 
 def test_status_follows_the_loan_and_its_request(tmp_path: Path) -> None:

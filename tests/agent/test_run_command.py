@@ -4,7 +4,6 @@ import asyncio
 import json
 import signal
 import socket
-import subprocess
 import sys
 from pathlib import Path
 
@@ -15,10 +14,10 @@ from fivespot.adapters.node.host import host_identity
 from fivespot.adapters.node.local_socket import listen
 from fivespot.core.names import ON_LOAD_ANNOTATION, RECLAIM_REASON
 from tests.adapters.node.started import program, running, unique
-from tests.agent.nodes import Scene, run
-from tests.agent.running import AGENT, agent
+from tests.agent.asking import until
+from tests.agent.nodes import Scene, close, run
+from tests.agent.running import agent, command
 from tests.agent.stepped import STEAM
-from tests.agent.test_closed_node import close, until
 from tests.support.controlplane.ports import free_ports
 from tests.support.faultyapi.faults import Answer, Silence
 
@@ -28,10 +27,6 @@ def write(path: Path, *names: str) -> None:
     new = path.with_suffix(".new")
     new.write_text(f"match_commands = {list(names)}\n")
     new.replace(path)
-
-
-def command(*arguments: str | Path) -> subprocess.CompletedProcess[str]:
-    return subprocess.run([AGENT, *arguments], capture_output=True, text=True, timeout=240, check=False)
 
 
 @pytest.mark.quick(0)

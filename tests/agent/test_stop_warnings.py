@@ -6,7 +6,7 @@ import pytest
 
 from fivespot.adapters.node.stop_settings import read_stop_settings
 from fivespot.core.agent.owner.stopping import StopSettings, stop_warnings
-from tests.agent.test_run_command import command
+from tests.agent.running import command
 from tests.support.logind_replay import Logind
 
 _LONGER = ["NODE_NAME=", "FIVESPOT_STOP_DELAY=15"]

@@ -22,7 +22,7 @@ from fivespot.core.agent.actions import Log, ReadNode, ScheduleTick, SetProblem
 from fivespot.core.agent.events import NodeRead, StatusAsked, Tick
 from fivespot.core.agent.view import loan_of
 from tests.agent.stepped import SteppedAgent
-from tests.core.agent.owner.test_presence import CLOSED
+from tests.core.agent.owner.states import CLOSED
 from tests.support.controlplane.waiting import wait_until
 from tests.support.gobuild.programs import skip_or_fail
 

@@ -23,15 +23,14 @@ from fivespot.core.agent.rules.scans import scan_result
 from fivespot.core.agent.view import status_of
 from fivespot.core.protocol.pods import ClosedPods
 from fivespot.core.protocol.request import RequestCause, cause_in
+from tests.adapters.node.cgroup_usage import V2, groups
 from tests.adapters.node.hanging import hang, release
 from tests.adapters.node.started import fake_process
-from tests.adapters.node.test_processor_time import V2, groups
-from tests.agent.stepped import SteppedAgent
-from tests.core.agent.owner.test_presence import ASKED, CLOSED
+from tests.agent.stepped import LENT, SteppedAgent
+from tests.core.agent.owner.states import ASKED, CLOSED
 from tests.support.controlplane.waiting import wait_until
 from tests.support.logind_replay import Logind, replayed_logind
 
-LENT = attrs.evolve(CLOSED, closed=False, has_agent_label=False, lent_since="x")
 ON_UNLOCK = "on_unlock = true"
 
 

@@ -16,7 +16,15 @@ from itertools import chain
 import pytest
 
 from tests.bench import fleets
-from tests.bench.test_opening import TURNS, kill_all, plane, reclaim_all, shown, until_deleted, with_crowd  # noqa: F401
+from tests.bench.crowd_timing import (
+    TURNS,
+    kill_all,
+    plane,  # noqa: F401
+    reclaim_all,
+    shown,
+    until_deleted,
+    with_crowd,
+)
 from tests.live.product import IN_CHILD, ROOT
 
 COMMIT = os.environ.get("FIVESPOT_BENCH_COMMIT", "")

@@ -26,9 +26,13 @@ from fivespot.core.times.instant import format_instant
 from tests.adapters.node.started import program, running, unique
 from tests.agent import running as agents
 from tests.agent.nodes import ANNOTATIONS
-from tests.bench.test_agent import ExecTimes, at, service  # noqa: F401 - a fixture
-from tests.live.test_agent_detection import run
-from tests.live.test_agent_request import kubelet, register
+from tests.bench.agent_measures import (
+    ExecTimes,
+    at,
+    service,  # noqa: F401 - a fixture
+)
+from tests.live.detection import run
+from tests.live.own_node import kubelet, register
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.waiting import wait_until
 from tests.support.logind_replay import replayed_logind

@@ -20,9 +20,9 @@ from tests.adapters.node.started import program, running, unique
 from tests.agent.running import agent
 from tests.bench import fleets
 from tests.bench.bus_relay import relayed
-from tests.bench.test_plain_nodes import add_desk
+from tests.bench.plain_desks import add_desk
 from tests.live import product
-from tests.live.test_agent_request import kubelet
+from tests.live.own_node import kubelet
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.waiting import wait_until

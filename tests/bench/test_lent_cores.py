@@ -17,7 +17,7 @@ import pytest
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import NODES
 from tests.bench import fleets
-from tests.bench.test_plain_nodes import add_desk, count_closed
+from tests.bench.plain_desks import add_desk, count_closed
 from tests.live import product
 from tests.live.shipped_jobs import shipped, with_cpu_request
 from tests.support.controlplane.controlplane import ControlPlane

@@ -16,7 +16,12 @@ import pytest
 
 from fivespot.adapters.kube.client.gateway import Gateway
 from tests.bench import crowds, fleets
-from tests.bench.test_opening import instead, no_machine, plane, running  # noqa: F401
+from tests.bench.crowd_timing import (
+    instead,
+    no_machine,
+    plane,  # noqa: F401
+    running,  # noqa: F401
+)
 from tests.live.product import CONTROLLER
 
 TURNS = {100: 7, 1000: 3}

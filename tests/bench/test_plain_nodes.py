@@ -17,13 +17,13 @@ import pytest
 
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import EVENTS, NODES, Object
-from fivespot.core.names import CLOSED_TAINT, CONSENT_LABEL
+from fivespot.core.names import CONSENT_LABEL
 from tests.adapters.node.started import running, unique
 from tests.bench import fleets
+from tests.bench.plain_desks import add_desk, count_closed, plain_machine
 from tests.live import managed, product
 from tests.live.desk import NAME, NAMESPACE, Desk, desk
 from tests.live.product import ADMINS, CONTROLLER
-from tests.support import builders
 from tests.support.clusterapi.pytest_plugin import MakeClusterApi
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.pytest_plugin import StartControlPlane
@@ -42,13 +42,6 @@ _WITH_BODIES = {
     "omitStages": ["RequestReceived"],
     "rules": [{"level": "Request", "users": [CONTROLLER]}, {"level": "Metadata"}],
 }
-
-
-def plain_machine(namespace: str, name: str, **spec: object) -> Object:
-    """Return a machine for the Node of its name, on the schedule `nights`."""
-    return product.machine(namespace, name) | {
-        "spec": {"node": {"name": name}, "schedule": builders.reference(), **spec}
-    }
 
 
 @pytest.fixture
@@ -138,22 +131,6 @@ def test_pool_while_a_thousand_nodes_open(plane: ControlPlane, tmp_path: Path) -
 
     with fleets.controller(plane, tmp_path, "--no-leader-elect") as controller:
         asyncio.run(scenario(controller))
-
-
-async def add_desk(gateway: Gateway, name: str) -> None:
-    """Create a Ready Node that has consented, and its machine."""
-    ready = {"type": "Ready", "status": "True", "reason": "KubeletReady"}
-    status = {"conditions": [ready], "nodeInfo": fleets.node_info(name), "allocatable": fleets.ALLOCATABLE}
-    metadata = {"name": name, "labels": {CONSENT_LABEL: "default"}}
-    await gateway.create(NODES, None, {"metadata": metadata, "status": status})
-    # This replaces the taint `not-ready`, which each new Node gets.
-    closed = {"key": CLOSED_TAINT, "effect": "NoSchedule"}
-    await gateway.merge_patch(NODES, None, name, {"spec": {"taints": [closed]}})
-    await gateway.create(fleets.SM, "default", plain_machine("default", name))
-
-
-def count_closed(plane: ControlPlane) -> int:
-    return plane.kubectl("get", "nodes", "-o=jsonpath={..spec.taints}").count(CLOSED_TAINT)
 
 
 def requests_since(plane: ControlPlane, since: datetime) -> list[Object]:

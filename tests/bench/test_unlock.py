@@ -14,8 +14,8 @@ from fivespot.core.names import AGENT_LABEL
 from tests.adapters.node.started import unique
 from tests.agent.nodes import ANNOTATIONS
 from tests.agent.running import agent
-from tests.bench.test_agent import at, at_rest, shown
-from tests.live.test_agent_request import kubelet, register
+from tests.bench.agent_measures import at, at_rest, shown
+from tests.live.own_node import kubelet, register
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.desktop import Desktop
 from tests.support.nodeagent.systemd_host import SystemdHost

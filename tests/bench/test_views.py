@@ -3,7 +3,7 @@
 from datetime import UTC, datetime
 from pathlib import Path
 
-from tests.bench.test_large_file import FLOORS, MACHINES, exported, fleet_text, measure
+from tests.bench.large_files import FLOORS, MACHINES, exported, fleet_text, measure
 from tests.cli.views.screenshot import NOW, page_of
 from tests.support.browser import chromium
 from tests.support.desks import all_different, serving

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 import yaml
 
-from tests.adapters.files.test_yaml_as_kubectl import read, table
+from tests.adapters.files.kubectl_tables import read, table
 from tests.cli.running import line_number, manifests, one_line, process, run, written
 from tests.support import builders
 

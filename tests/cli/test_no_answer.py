@@ -6,7 +6,7 @@ import pytest
 
 from fivespot.core import Fleet, simulate
 from tests.cli.running import run, written
-from tests.core.library.simulation.test_providers import composite, machine_on, manual, nights, provider
+from tests.core.library.simulation.provider_manifests import composite, machine_on, manual, nights, provider
 
 START = datetime(2026, 3, 2, 12, tzinfo=UTC)
 NOON = START.isoformat()

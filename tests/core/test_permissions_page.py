@@ -1,21 +1,10 @@
 """The permissions in docs/threat-model.md and the RBAC manifests say the same."""
 
-import re
-
 import pytest
 import yaml
 
 from tests.cli.running import ROOT
-from tests.docs.sections import section
-
-
-def table(heading: str) -> dict[str, set[str]]:
-    """Return the verbs of each resource in the table below a heading of the page."""
-    text = section("threat-model.md", heading)
-    return {
-        name: set(verbs.split(", "))
-        for name, verbs in re.findall(r"^\| `(.+?)` \| (.+?) \|", text, re.MULTILINE)
-    }
+from tests.core.permission_tables import table
 
 
 @pytest.mark.parametrize(

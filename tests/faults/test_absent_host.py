@@ -4,9 +4,9 @@ import pytest
 
 from fivespot.core.names import AGENT_TAINT, CAPI_DRAIN_LABEL, RECLAIM_REQUESTED, UNREACHABLE_TAINT
 from fivespot.core.times.instant import format_instant
-from tests.faults.test_away_for import lend as lend_desk
-from tests.faults.test_away_for import run
-from tests.faults.test_away_for import say as say_desk
+from tests.faults.away_desk import lend as lend_desk
+from tests.faults.away_desk import run
+from tests.faults.away_desk import say as say_desk
 from tests.live.shipped_jobs import shipped
 from tests.support.faultyapi.faults import Answer
 from tests.support.heartbeats import THERE, heartbeat

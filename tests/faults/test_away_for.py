@@ -1,68 +1,24 @@
 """`awayFor`, `request --until` and `keepAwake` with the whole controller. The test plays the agent."""
 
-from collections.abc import Awaitable, Callable
 from datetime import timedelta
-from typing import Any
 
 import pytest
 
 from fivespot.core import names
-from fivespot.core.agent.config.node_list import config_in_annotation
 from fivespot.core.agent.node import node_state
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.library.simulation.plain_nodes import owner_from_status
 from fivespot.core.protocol.features import KEEP_AWAKE, UNLOCK
 from fivespot.core.protocol.request import KEEP_REASON, reason_by_hand
 from fivespot.core.times.instant import format_instant
-from tests.core.decision.test_judge import gauges
-from tests.support.heartbeats import AWAY, NEVER_LOCKED, THERE, heartbeat
+from tests.core.decision.machine_gauges import gauges
+from tests.faults.away_desk import beat, lend, marks, plain_only, request, run, say
+from tests.support.heartbeats import AWAY, NEVER_LOCKED, THERE
 from tests.support.site.lab import Lab, lab
 from tests.support.site.plain_node import PROGRAM, PlainNode
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
-plain_only = pytest.mark.one_way("with Cluster API, there is no Node between two loans")
 WAITING = ("Inactive", "WaitingForOwner", "True")
-
-
-def run(story: Callable[[Lab, PlainNode], Awaitable[None]], *, closed: bool = True, **reclaim: Any) -> None:
-    async def whole(clock: VirtualClock) -> None:
-        async with lab(clock) as here:
-            desk = PlainNode(here, closed=closed)
-            await here.live()
-            desk.add_machine(killIfCommands=[PROGRAM], reclaim={"awayFor": "10m"} | reclaim)
-            await here.rest(5)
-            await story(here, desk)
-            await here.end()
-
-    run_virtually(whole)
-
-
-def marks(node: dict) -> dict[str, str]:
-    return node["metadata"].get("annotations") or {}
-
-
-def beat(here: Lab, node: dict, *words: str) -> dict[str, str]:
-    return heartbeat(
-        config_in_annotation(marks(node)[names.AGENT_CONFIG_ANNOTATION]), here.clock.now(), *words
-    )
-
-
-async def say(desk: PlainNode, *words: str, then: float = 2) -> None:
-    desk.change(annotations=beat(desk.here, desk.body, *words))
-    await desk.here.rest(then)
-
-
-async def lend(desk: PlainNode) -> None:
-    await say(desk, *AWAY)
-    assert (desk.is_lent, desk.is_open) == (True, False)
-    await say(desk, *AWAY)
-    assert desk.is_open
-
-
-async def request(desk: PlainNode, reason: str) -> None:
-    desk.change(annotations={names.RECLAIM_REQUESTED: "true", names.RECLAIM_REASON: reason})
-    await desk.here.rest(10)
-    assert (desk.here.phase(), desk.is_lent) == ("Disabled", False)
 
 
 def state(here: Lab) -> tuple[str, str, str]:

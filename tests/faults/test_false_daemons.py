@@ -3,7 +3,7 @@
 import pytest
 
 from tests.crashes.stories import ask_for_the_host
-from tests.faults.test_memory_shortage import beat, lend, news
+from tests.faults.memory_desk import beat, lend, news
 from tests.support.faultyapi.faults import Answer, Delay, Effect, Silence
 from tests.support.site.lab import Lab, story_of_a_lab
 from tests.support.site.plain_node import PlainNode

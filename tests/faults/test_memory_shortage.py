@@ -1,42 +1,20 @@
 """The controller's part when the owner needs the memory. The test writes the agent's heartbeats."""
 
-from collections.abc import Iterable
-
 import pytest
 
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.status.judge import find_troubles
 from fivespot.core.names import CAPI_DRAIN_LABEL, MEMORY_PRESSURE, MEMORY_TAINT
-from tests.support.heartbeats import heartbeat
+from tests.faults.memory_desk import beat, lend, news
 from tests.support.site.lab import Lab, story_of_a_lab
 
 pytestmark = pytest.mark.usefixtures("way")
-
-
-async def lend(here: Lab) -> None:
-    here.add_agent_namespace()
-    await here.live()
-    here.add_machine(killIfCommands=["java"], reclaim={"ownerFirst": True})
-    await here.until_phase("Active")
-
-
-async def beat(here: Lab, *named: str, short: bool) -> None:
-    uids = [
-        pod["metadata"]["uid"] for (_, name), pod in here.child.world.store.items("pods") if name in named
-    ]
-    words = ("owner-first", *["memory-short"] * short, *(f"end={uid}" for uid in uids))
-    here.change_node(annotations=heartbeat("java", here.clock.now(), *words))
-    await here.rest(5)
 
 
 def state(here: Lab) -> tuple[bool, list[str]]:
     """Return whether the Node has the taint, and what needs a person."""
     tainted = any(taint["key"] == MEMORY_TAINT for taint in here.node()["spec"].get("taints") or ())
     return tainted, [it.reason for it in find_troubles(read_machine(here.machine()).status, here.clock.now())]
-
-
-def news(here: Lab, resource: str) -> Iterable[dict]:
-    return (change.new for change in here.changes if change.resource.startswith(resource) and change.new)
 
 
 @story_of_a_lab

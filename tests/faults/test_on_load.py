@@ -5,7 +5,7 @@ import pytest
 from fivespot.core.agent.node import node_state
 from fivespot.core.agent.owner.load import BUSY
 from fivespot.core.protocol.features import LOAD
-from tests.faults.test_away_for import lend, plain_only, request, run, say
+from tests.faults.away_desk import lend, plain_only, request, run, say
 from tests.support.heartbeats import AWAY, THERE
 from tests.support.site.lab import Lab
 from tests.support.site.plain_node import PROGRAM, PlainNode

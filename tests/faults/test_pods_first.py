@@ -3,7 +3,7 @@
 import pytest
 
 from tests.crashes.stories import ask_for_the_host, going, has_pod, runs, up
-from tests.faults.test_memory_shortage import news
+from tests.faults.memory_desk import news
 from tests.support.faultyapi.faults import Answer, Cut, Delay, Silence
 from tests.support.site.lab import Lab, story_of_a_lab
 from tests.support.site.scenario import DESK

@@ -12,35 +12,14 @@ from fivespot.adapters.kube.control.machine.controller import MachineController
 from fivespot.cli.sandbox.apiserver import definitions
 from fivespot.core import names
 from fivespot.core.api import kinds
-from fivespot.core.decision.reading import read_machine
-from fivespot.core.library.history import TIME_USE_NAMES, MachineHistory, history_of
 from fivespot.core.protocol.request import request_annotations
+from tests.faults.recorded_loans import history, lend, minutes
 from tests.support.records import LOST, record_of
 from tests.support.site.lab import Lab, lab, story_of_a_lab
-from tests.support.site.scenario import DESK, NOON
+from tests.support.site.scenario import NOON
 from tests.support.site.virtual_time import run_virtually
 
 pytestmark = pytest.mark.usefixtures("way")
-
-
-def history(here: Lab, name: str = DESK) -> MachineHistory:
-    return history_of(read_machine(here.machine(name)), here.clock.now())
-
-
-def minutes(here: Lab) -> list[dict[str, int]]:
-    """Return the uses of each window that took more than half a minute, with the reasons of the faults."""
-    found = []
-    for window in history(here).windows:
-        seconds = {use: getattr(window, use) for use in TIME_USE_NAMES[1:] if use != "fault"}
-        seconds |= {each.reason: each.seconds for each in window.faults}
-        found.append({use: round(each / 60) for use, each in seconds.items() if round(each / 60)})
-    return found
-
-
-async def lend(here: Lab) -> None:
-    await here.live()
-    here.add_machine(reclaim={})
-    await here.until_phase("Active")
 
 
 def taint(here: Lab, *keys: str) -> None:

@@ -12,7 +12,7 @@ from fivespot.adapters.kube.control.machine.controller import MachineController
 from fivespot.adapters.kube.runtime.election.election_state import Timing
 from fivespot.core import names
 from fivespot.core.protocol.request import request_annotations
-from tests.faults.test_record import history, lend, minutes
+from tests.faults.recorded_loans import history, lend, minutes
 from tests.support.faultyapi.faults import Answer, Silence
 from tests.support.site.lab import Lab, story_of_a_lab
 from tests.support.site.scenario import DESK, NOON

@@ -10,7 +10,7 @@ from fivespot.core.agent.owner.waking import loan_alarms
 from fivespot.core.protocol.features import KEEP_AWAKE, WAKE_UP
 from fivespot.core.protocol.request import reason_by_hand
 from fivespot.core.times.instant import format_instant, instant_or_none
-from tests.faults.test_away_for import lend, plain_only, request, run, say
+from tests.faults.away_desk import lend, plain_only, request, run, say
 from tests.support.heartbeats import AWAY
 from tests.support.site.lab import Lab
 from tests.support.site.plain_node import PROGRAM, PlainNode

@@ -24,17 +24,23 @@ from pathlib import Path
 from typing import Any
 
 import attrs
+import pytest
 
 from fivespot.core.names import CLOSED_TAINT, LENT_SINCE
 from tests.docs import sections
 from tests.live import product
 from tests.live.product import Process
+from tests.support.controlplane.commands import DEFAULT_CONTROLLERS
 from tests.support.controlplane.controlplane import ControlPlane
+from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.waiting import wait_until
 from tests.support.desktop import Desktop
 from tests.support.gobuild.programs import skip_or_fail
 from tests.support.kubeadm.cluster import KubeadmCluster
+from tests.support.node.binaries import NodePrograms
 from tests.support.node.node import Node
+from tests.support.node.scheduler import Scheduler
+from tests.support.nodeagent import sleeping
 from tests.support.nodeagent.systemd_host import SystemdHost
 from tests.support.shipped import copy_sources
 
@@ -259,3 +265,31 @@ def prepare_terminal(folder: Path, plane: Plane, kubectl: Path, host: SystemdHos
         "KUBECONFIG": str(plane.admin_kubeconfig),
         "KUBECACHEDIR": str(folder / "kubectl"),
     }
+
+
+@pytest.fixture
+def office(
+    start_control_plane: StartControlPlane,
+    control_plane_programs: Path,
+    node_programs: NodePrograms,
+    start_systemd: type[SystemdHost],
+    debian_13: Path,
+    tmp_path: Path,
+) -> Iterator[Office]:
+    """What the quick start assumes: a cluster with an ordinary Node, and a shell with pipx and kubectl."""
+    with (
+        start_control_plane(controllers=("*", *DEFAULT_CONTROLLERS)) as plane,
+        Scheduler(plane, node_programs),
+        start_systemd(debian_13, sleeping.prepare) as host,
+        Node(
+            plane,
+            node_programs,
+            name=NAME,
+            provider_id="",
+            inside=(*host.beside, "unshare", "--mount", "--mount-proc"),
+        ) as node,
+    ):
+        prepare_desk(host, node)
+        plane.kubectl("wait", "--for=condition=Ready", "node", NAME, "--timeout=300s")
+        with open_office(plane, Desktop(host), node, control_plane_programs, tmp_path) as found:
+            yield found

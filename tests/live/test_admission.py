@@ -23,13 +23,13 @@ from fivespot.core.names import (
     MACHINE_API_VERSION,
     MACHINE_KIND,
     RECLAIM_HOLD,
-    RECLAIM_REASON,
     RECLAIM_REQUESTED,
     SYSTEM_NAMESPACE,
 )
 from fivespot.core.protocol.keys import KEPT_UNTIL, TABLE, Key, KeyLocation, Writer
-from tests.core.protocol.test_policy import GUARDED, OF_CLOSING, OF_KUBELET
+from tests.core.protocol.guarded_keys import GUARDED, OF_CLOSING, OF_KUBELET
 from tests.live import product
+from tests.live.node_patches import agent_on, refused
 from tests.live.product import ROOT
 from tests.support import builders
 from tests.support.controlplane.controlplane import ControlPlane
@@ -39,10 +39,6 @@ from tests.support.controlplane.waiting import wait_until
 from tests.support.standins import crds
 
 pytestmark = pytest.mark.oldest
-
-AGENT = "5spot-reclaim-agent"
-AGENTS = "5spot-node-agent"
-REQUEST = {"metadata": {"annotations": {RECLAIM_REQUESTED: "true", RECLAIM_REASON: "java"}}}
 
 
 @pytest.fixture(scope="module")
@@ -79,39 +75,6 @@ def _lax_crd() -> dict[str, Any]:
 def foreign(name: str) -> dict[str, Any]:
     """Return a machine whose schedule belongs to an API group that is not trusted."""
     return builders.changed(builders.scheduled_machine(name), {"spec.schedule.apiVersion": "example.com/v1"})
-
-
-def refused(plane: ControlPlane, node: str, patch: Mapping[str, Any], user: Path, *more: str) -> str:
-    """Patch a Node as this user. Return the reason of a refusal, or an empty text if it was accepted."""
-    try:
-        plane.kubectl(
-            *("patch", "node", node, "--type=merge", "-p", json.dumps(patch), *more), kubeconfig=user
-        )
-    except KubectlFailed as error:
-        return str(error)
-    return ""
-
-
-def agent_on(plane: ControlPlane, node: str, folder: Path) -> Path:
-    """Return a kubeconfig with the token of an agent's pod on this Node."""
-    pod = {
-        "apiVersion": "v1",
-        "kind": "Pod",
-        "metadata": {"name": f"agent-{node}", "namespace": AGENTS},
-        "spec": {
-            "nodeName": node,
-            "serviceAccountName": AGENT,
-            "containers": [{"name": "agent", "image": "agent"}],
-        },
-    }
-    plane.kubectl("apply", "-f", "-", input=json.dumps(pod))
-    bound = ("--bound-object-kind=Pod", f"--bound-object-name=agent-{node}")
-    token = plane.kubectl("create", "token", AGENT, "-n", AGENTS, *bound).strip()
-    config = yaml.safe_load(plane.kubeconfig_text("replaced"))
-    config["users"][0]["user"] = {"token": token}
-    path = folder / node
-    path.write_text(yaml.safe_dump(config))
-    return path
 
 
 def setting(key: Key[Any], value: str | None) -> dict[str, Any]:

@@ -18,7 +18,7 @@ from fivespot.adapters.node.service import (
 )
 from fivespot.core.agent.config.node_list import COPY_PATH
 from tests.agent.running import AGENT
-from tests.live.test_agent_installation import Installer, await_log
+from tests.live.agent_installer import Installer, await_log
 from tests.support.nodeagent.systemd_host import SystemdHost
 
 SYSTEM = Path("/usr/bin/python3").resolve()

@@ -7,12 +7,11 @@ from pathlib import Path
 from fivespot.core.names import AGENT_HEARTBEAT, AGENT_LABEL, CLOSED_TAINT, LENT_SINCE
 from fivespot.core.times.instant import format_instant
 from tests.adapters.node.started import program, running, unique
-from tests.agent.running import agent
-from tests.agent.test_owner_commands import ask
-from tests.agent.test_run_command import command
+from tests.agent.asking import ask
+from tests.agent.running import agent, command
 from tests.live import product
-from tests.live.test_admission import REQUEST, agent_on, refused
-from tests.live.test_agent_request import register, requested, stored
+from tests.live.node_patches import REQUEST, agent_on, refused
+from tests.live.own_node import register, requested, stored
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.waiting import wait_until
 

@@ -8,8 +8,7 @@ import sys
 import threading
 import urllib.request
 import zipfile
-from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack
 from pathlib import Path
 from uuid import uuid4
 
@@ -17,30 +16,18 @@ import psutil
 import pytest
 
 from tests.adapters.node.started import program, running, script, unique
-from tests.agent.running import RunningAgent, agent
+from tests.agent.running import agent
+from tests.live.detection import busy_machine, reported
 from tests.support.controlplane.ports import free_ports
 from tests.support.controlplane.waiting import wait_until
 
 pytestmark = pytest.mark.skipif(os.getuid() != 0, reason="the process connector and namespaces need root")
-
-CPUS = os.cpu_count() or 1
 
 
 def config(folder: Path, *names: str) -> Path:
     path = folder / "reclaim.toml"
     path.write_text(f"match_commands = {list(names)}\n")
     return path
-
-
-def reported(agent: RunningAgent, last: str) -> list[dict[str, object]]:
-    """Return the reported matches before that of `last`, the program that started last."""
-    found = []
-    for line in agent.lines():
-        if line["message"] == f"{last} runs":
-            return found
-        if line["message"].endswith(" runs"):
-            found.append(line)
-    raise AssertionError("the agent has ended")
 
 
 def wait_until_asleep(pids: list[int]) -> None:
@@ -50,34 +37,6 @@ def wait_until_asleep(pids: list[int]) -> None:
     """
     asleep = psutil.STATUS_SLEEPING
     wait_until(lambda: all(psutil.Process(pid).status() == asleep for pid in pids), seconds=10, what=asleep)
-
-
-def run(path: bytes, *arguments: bytes) -> int:
-    """Run a program until it ends, and return its process id."""
-    pid = os.posix_spawn(path, [path, *arguments], {})
-    os.waitpid(pid, 0)
-    return pid
-
-
-@contextmanager
-def busy_machine(other: bytes) -> Iterator[None]:
-    """During the block, keep all cores busy, and start another program again and again."""
-    done = threading.Event()
-
-    def storm() -> None:
-        while not done.is_set():
-            run(other, b"0")
-
-    thread = threading.Thread(target=storm)
-    with ExitStack() as burning:
-        for _ in range(CPUS):
-            burning.enter_context(running(["sh", "-c", "while :; do :; done"]))
-        thread.start()
-        try:
-            yield
-        finally:
-            done.set()
-            thread.join()
 
 
 @pytest.mark.ci(0)

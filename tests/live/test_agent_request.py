@@ -2,62 +2,35 @@
 
 import functools
 import json
-import os
 import subprocess
 import urllib.request
 from contextlib import suppress
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import Any
 
 import pytest
 import yaml
 
 from fivespot.adapters.kube.client.errors import ApiError
-from fivespot.adapters.node.host import host_identity
 from fivespot.agent.kube.access import find_access
 from fivespot.agent.kube.client import NodeClient
-from fivespot.core.names import RECLAIM_REASON
 from fivespot.core.protocol.node_metadata import node_patch
 from fivespot.core.protocol.request import request_annotations
 from tests.adapters.node.started import program, running, unique
-from tests.agent.nodes import ANNOTATIONS, node
+from tests.agent.nodes import ANNOTATIONS
 from tests.agent.running import AGENT, agent
+from tests.live.own_node import SCRIPT, kubelet, register, requested, script_environment, stored
 from tests.live.product import wait_until_allowed
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.ports import free_ports
 from tests.support.controlplane.waiting import wait_until
 
-SCRIPT = Path(__file__).parents[2] / "deploy/node-agent/reclaim-on-match.sh"
 RIGHTS = {
     "apiVersion": "rbac.authorization.k8s.io/v1",
     "kind": "ClusterRole",
     "metadata": {"name": "reclaim-agent"},
     "rules": [{"apiGroups": [""], "resources": ["nodes"], "verbs": ["get", "patch"]}],
 }
-
-
-def register(plane: ControlPlane, name: str) -> None:
-    """Create the Node of this host, as its kubelet would."""
-    body = {"apiVersion": "v1", "kind": "Node", **node(name, host_identity())}
-    plane.kubectl("create", "-f", "-", input=json.dumps(body))
-    status = json.dumps({"status": body["status"]})
-    plane.kubectl("patch", "node", name, "--subresource=status", "--type=merge", "-p", status)
-
-
-def kubelet(plane: ControlPlane, name: str) -> Path:
-    return plane.kubeconfig(f"system:node:{name}", ["system:nodes"])
-
-
-def script_environment(plane: ControlPlane, programs: Path, name: str) -> dict[str, str]:
-    """Return the environment for SCRIPT: the path of kubectl, the kubeconfig and the name of the Node."""
-    return {
-        # Without it, kubectl writes its cache into the working directory.
-        "HOME": str(Path.home()),
-        "PATH": f"{programs}:{os.environ['PATH']}",
-        "KUBECONFIG": str(plane.admin_kubeconfig),
-        "NODE_NAME": name,
-    }
 
 
 def bound_token(plane: ControlPlane, name: str, folder: Path) -> Path:
@@ -90,16 +63,6 @@ def bound_token(plane: ControlPlane, name: str, folder: Path) -> Path:
     path = folder / "kubeconfig"
     path.write_text(yaml.safe_dump(config))
     return path
-
-
-def stored(plane: ControlPlane, name: str) -> dict[str, Any]:
-    found: dict[str, Any] = plane.get("node", name)
-    return found["metadata"]
-
-
-def requested(plane: ControlPlane, name: str) -> str | None:
-    reason: str | None = stored(plane, name).get("annotations", {}).get(RECLAIM_REASON)
-    return reason
 
 
 @pytest.mark.parametrize("credentials", ["kubelet", "bound token"])

@@ -21,7 +21,7 @@ from fivespot.core.decision.plain_node.messages import left_closed
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.names import CLOSED_TAINT, CONSENT_LABEL
 from tests.cli.running import run
-from tests.core.decision.test_judge import gauges
+from tests.core.decision.machine_gauges import gauges
 from tests.live import product
 from tests.live.product import ADMINS, IN_CHILD, ROOT, World, machine
 from tests.support import provider_crds

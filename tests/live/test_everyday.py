@@ -17,7 +17,7 @@ import pytest
 from fivespot.core import names
 from tests.docs import pages, sections
 from tests.live.product import ROOT
-from tests.live.test_after_the_trial import TRIAL, Trial, check_metrics, server, trial
+from tests.live.trial_cluster import TRIAL, Trial, check_metrics, server, trial
 from tests.support.controlplane.waiting import wait_until
 from tests.support.nodeagent.systemd_host import SystemdHost
 

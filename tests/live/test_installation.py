@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from tests.cli.running import run
-from tests.core.test_permissions_page import table
+from tests.core.permission_tables import table
 from tests.live import installed, product
 from tests.live.installed import ACCOUNTS
 from tests.live.product import ADMINS, IN_CHILD, ROOT, World, machine

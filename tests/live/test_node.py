@@ -16,12 +16,12 @@ from pathlib import Path
 import psutil
 import pytest
 
+from tests.live.busy_node import begin
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.waiting import wait_until
 from tests.support.node import host
 from tests.support.node.binaries import NodePrograms
 from tests.support.node.node import Node
-from tests.support.node.pods import NEVER_ENDS, pod
 
 # Run these tests one after the other, because they compare the state of the whole machine before and after.
 pytestmark = pytest.mark.xdist_group("node")
@@ -34,7 +34,7 @@ import json, sys, time
 from pathlib import Path
 from tests.support.controlplane.binaries import find_or_build
 from tests.support.controlplane.controlplane import ControlPlane
-from tests.live.test_node import begin
+from tests.live.busy_node import begin
 from tests.support.node import binaries
 with ControlPlane(find_or_build(print)) as plane:
     node = begin(plane, binaries.find_or_build(print))
@@ -42,22 +42,6 @@ with ControlPlane(find_or_build(print)) as plane:
     while True:
         time.sleep(0.1)
 """
-
-
-def begin(plane: ControlPlane, programs: NodePrograms, name: str = "real-1") -> Node:
-    """Start a node with two pods that ignore SIGTERM. One of them uses the host's network."""
-    node = Node(plane, programs, name=name, provider_id=f"test://{name}")
-    plane.kubectl("wait", "--for=create", "serviceaccount/default", "-n", "default", "--timeout=300s")
-    made = [
-        pod("default", f"{name}-a", name, does=NEVER_ENDS, grace=600),
-        pod("default", f"{name}-b", name, does=NEVER_ENDS, grace=600, hostNetwork=True),
-    ]
-    plane.kubectl("apply", "-f", "-", input=json.dumps({"apiVersion": "v1", "kind": "List", "items": made}))
-    plane.kubectl("wait", "--for=condition=Ready", f"node/{name}", "--timeout=300s")
-    plane.kubectl(
-        "wait", "--for=condition=Ready", f"pod/{name}-a", f"pod/{name}-b", "-n", "default", "--timeout=300s"
-    )
-    return node
 
 
 # This list is written by hand, not taken from `host`.

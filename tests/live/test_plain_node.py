@@ -13,7 +13,6 @@ import contextlib
 import json
 import time
 from collections.abc import Iterator
-from pathlib import Path
 
 import pytest
 
@@ -36,8 +35,7 @@ from tests.live.office import (
     annotations,
     is_closed,
     is_open,
-    open_office,
-    prepare_desk,
+    office,
     until,
 )
 from tests.live.shipped_jobs import (
@@ -49,49 +47,16 @@ from tests.live.shipped_jobs import (
     right_sums,
     short_job,
 )
-from tests.support.controlplane.commands import DEFAULT_CONTROLLERS
 from tests.support.controlplane.errors import KubectlFailed
-from tests.support.controlplane.pytest_plugin import StartControlPlane
-from tests.support.desktop import SLEEP_LOCK, Desktop
-from tests.support.node.binaries import NodePrograms
-from tests.support.node.node import Node
+from tests.support.desktop import SLEEP_LOCK
 from tests.support.node.pods import pod
-from tests.support.node.scheduler import Scheduler
-from tests.support.nodeagent import sleeping
-from tests.support.nodeagent.systemd_host import SystemdHost
+
+__all__ = ["office"]  # fixtures
 
 # Run these tests one after the other, because `test_node.py` compares the state of the whole machine.
 pytestmark = pytest.mark.xdist_group("node")
 
 _OUTAGE = 30
-
-
-@pytest.fixture
-def office(
-    start_control_plane: StartControlPlane,
-    control_plane_programs: Path,
-    node_programs: NodePrograms,
-    start_systemd: type[SystemdHost],
-    debian_13: Path,
-    tmp_path: Path,
-) -> Iterator[Office]:
-    """What the quick start assumes: a cluster with an ordinary Node, and a shell with pipx and kubectl."""
-    with (
-        start_control_plane(controllers=("*", *DEFAULT_CONTROLLERS)) as plane,
-        Scheduler(plane, node_programs),
-        start_systemd(debian_13, sleeping.prepare) as host,
-        Node(
-            plane,
-            node_programs,
-            name=NAME,
-            provider_id="",
-            inside=(*host.beside, "unshare", "--mount", "--mount-proc"),
-        ) as node,
-    ):
-        prepare_desk(host, node)
-        plane.kubectl("wait", "--for=condition=Ready", "node", NAME, "--timeout=300s")
-        with open_office(plane, Desktop(host), node, control_plane_programs, tmp_path) as found:
-            yield found
 
 
 @contextlib.contextmanager

@@ -12,8 +12,14 @@ import pytest
 from fivespot.core.agent.owner.load import BUSY, WINDOW
 from fivespot.core.names import LENT_LABEL_AND_TAINT
 from tests.docs import sections
-from tests.live.office import NAME, QUICK_START, Office, is_open, until
-from tests.live.test_plain_node import office  # noqa: F401 - a fixture
+from tests.live.office import (
+    NAME,
+    QUICK_START,
+    Office,
+    is_open,
+    office,  # noqa: F401 - a fixture
+    until,
+)
 from tests.support.node.pods import pod
 
 pytestmark = [pytest.mark.xdist_group("node"), pytest.mark.ci(0)]

@@ -16,7 +16,7 @@ from fivespot.core.agent.owner.sessions import UNLOCK
 from fivespot.core.agent.owner.sleep import Sleep
 from fivespot.core.times.instant import format_instant
 from tests.agent.nodes import Scene, run
-from tests.packaging.test_desk_service import Desk, until
+from tests.packaging.service_desk import Desk, until
 from tests.support.desktop import Desktop
 from tests.support.nodeagent import sleeping
 from tests.support.nodeagent.systemd_host import SystemdHost

@@ -11,7 +11,7 @@ from fivespot.adapters.prometheus.client import Prometheus
 from fivespot.core.provider.prometheus import read_prometheus
 from fivespot.core.provider.query import QueryError
 from tests.adapters.kube.scripted import scripted
-from tests.adapters.prometheus.test_client import answer_true
+from tests.adapters.prometheus.answers import answer_true
 from tests.cli.running import run
 from tests.support import builders
 

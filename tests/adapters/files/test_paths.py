@@ -10,17 +10,8 @@ import pytest
 
 from fivespot.adapters.files.paths import MAX_BYTES
 from fivespot.core.library.fleet import Problem
+from tests.adapters.files.manifest_files import machine, put
 from tests.support.documents import read_documents
-
-
-def machine(name: str) -> str:
-    return f"apiVersion: 5spot.finos.org/v1alpha1\nkind: ScheduledMachine\nmetadata: {{name: {name}}}\n"
-
-
-def put(path: Path, text: str | bytes) -> Path:
-    path.parent.mkdir(parents=True, exist_ok=True)
-    path.write_bytes(text.encode() if isinstance(text, str) else text)
-    return path
 
 
 def names(*paths: Path | str) -> list[str]:

@@ -4,7 +4,7 @@ import os
 from pathlib import Path
 
 from fivespot.adapters.files.fleet import load, read_contents
-from tests.adapters.files.test_paths import machine, put
+from tests.adapters.files.manifest_files import machine, put
 
 
 def test_entries_that_may_hold_manifests_are_named(tmp_path: Path) -> None:

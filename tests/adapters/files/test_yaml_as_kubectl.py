@@ -5,27 +5,19 @@
 `refused` is its error. `differs` names the class of ADR/0027 for which our answer is another one.
 """
 
-import json
 import subprocess
 import sys
 import tracemalloc
 from collections.abc import Iterator
-from pathlib import Path
 from typing import Any
 
 import pytest
 import yaml
 
 from fivespot.adapters.files.encoding import as_utf8
-from fivespot.adapters.files.unreadable import MAX_DEPTH, Unreadable
+from fivespot.adapters.files.unreadable import MAX_DEPTH
 from fivespot.adapters.files.yaml import read_text
-
-HERE = Path(__file__).parent
-REFUSED = "refused"
-
-
-def table(name: str) -> list[dict[str, Any]]:
-    return [json.loads(line) for line in (HERE / name).read_text(encoding="utf-8").splitlines()]
+from tests.adapters.files.kubectl_tables import REFUSED, read, table
 
 
 def answers() -> Iterator[tuple[str, Any, str | None]]:
@@ -52,11 +44,6 @@ def comparable(value: Any) -> Any:
             return float(value)
         case _:
             return type(value), value
-
-
-def read(text: str) -> Any:
-    found = list(read_text(as_utf8(text.encode())))
-    return REFUSED if any(isinstance(it, Unreadable) for it in found) else [it[0] for it in found]  # type: ignore[index]
 
 
 def same(text: str, answer: Any) -> bool:

@@ -14,10 +14,10 @@ import psutil
 import pytest
 
 from fivespot.adapters.node.local_socket import ask, listen
+from tests.adapters.node.socket_client import CLIENT, as_root
 from tests.support.controlplane.waiting import wait_until
 
 pytestmark = pytest.mark.quick(0)
-as_root = pytest.mark.skipif(os.getuid() != 0, reason="only root can choose the user of a process")
 
 SERVER = """
 import pathlib, sys, time
@@ -28,12 +28,6 @@ def answer(question, caller):
 server = listen(pathlib.Path(sys.argv[1]))
 print(flush=True)
 serve(server, answer)
-"""
-CLIENT = """
-import os, pathlib, socket, sys
-from fivespot.adapters.node.local_socket import ask
-os.setuid(int(sys.argv[2]))
-print(ask(pathlib.Path(sys.argv[1]), sys.argv[3].encode(), 120).decode())
 """
 FLOOD = """
 import contextlib, os, socket, sys

@@ -9,7 +9,7 @@ from fivespot.adapters.node.memory import MemoryLimits
 from fivespot.adapters.node.weights import SHORTAGE_REPORT_FILE, Weights, is_owner_first_in_force
 from fivespot.core.agent.resources.own_pods import OwnPods
 from fivespot.core.errors import FivespotError
-from tests.adapters.node.test_weights import GROUPS, V1, V2, mounted
+from tests.adapters.node.cgroup_weights import GROUPS, V1, V2, mounted
 
 GIB = 2**30
 JOB, PLUGIN = "kubepods/podjob", "kubepods/burstable/podplugin"

@@ -12,12 +12,7 @@ from fivespot.adapters.prometheus.client import Prometheus
 from fivespot.cli.sandbox.apiserver.certs import CertificateAuthority
 from fivespot.core.provider.query import QueryError, QueryResult
 from tests.adapters.kube.scripted import Handler, Reply, Request, scripted
-
-TRUE = {"status": "success", "data": {"resultType": "scalar", "result": [0, "1"]}}
-
-
-async def answer_true(_: Request, reply: Reply) -> None:
-    await reply.json(TRUE)
+from tests.adapters.prometheus.answers import answer_true
 
 
 async def result_from(url: str, **options: Any) -> QueryResult:

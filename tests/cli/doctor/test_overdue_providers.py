@@ -7,8 +7,8 @@ import pytest
 from fivespot.cli.shared.health.rules import checks
 from fivespot.cli.shared.health.rules.checks import CheckLevel, CheckResult
 from fivespot.core.decision.knowledge import Absent
+from tests.core.provider.namespace import LOCK, NOW, Namespace
 from tests.core.provider.neighbours import COMPOSITE, MANUAL, ref
-from tests.core.provider.test_overdue_members import LOCK, NOW, Namespace
 
 LONG_AGO = NOW - timedelta(hours=3)
 

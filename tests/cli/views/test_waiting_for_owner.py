@@ -20,7 +20,7 @@ from fivespot.core.library.fleet import Fleet
 from fivespot.core.protocol.request import KEEP_REASON
 from tests.cli.running import one_line, run, written
 from tests.cli.views.settled_desks import END, KEPT, NOW, settled
-from tests.core.decision.test_judge import gauges
+from tests.core.decision.machine_gauges import gauges
 from tests.support import builders
 from tests.support.builders import Manifest
 from tests.support.desks import plain_desk, reclaimed, serving, stored

@@ -3,7 +3,6 @@
 from datetime import datetime, timedelta
 from typing import Any
 
-import attrs
 import pytest
 
 from fivespot.adapters.telemetry.fleet import FleetGauges
@@ -14,10 +13,10 @@ from fivespot.core.api.codec import encode
 from fivespot.core.api.common import Condition
 from fivespot.core.api.reasons import CONDITION_TYPES, REASONS, ReasonSeverity
 from fivespot.core.decision.actions import Event
-from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.status.judge import as_wanted, find_troubles
 from fivespot.core.library.fleet import Fleet
+from tests.core.decision.machine_gauges import Stopped, gauges
 from tests.model.scenarios import Told
 from tests.model.situations import SITUATIONS
 from tests.releases.stored import RELEASES, objects_of
@@ -34,22 +33,6 @@ MORNING = EVENING + timedelta(hours=11, minutes=45)
 MINUTE = timedelta(minutes=1)
 NO_FAULT_BUT_LISTED = {"held", "second attempt", "drain blocked", "paused"}
 NOT_JOINING = {"installation failed", "second attempt", "host off", "no Cluster"}
-
-
-@attrs.define
-class Stopped:
-    """A clock that shows one instant."""
-
-    at: datetime
-
-    def now(self) -> datetime:
-        return self.at
-
-
-def gauges(machine: MachineView, now: datetime) -> dict[str, float]:
-    """Return what a standby reports, summed over the labels."""
-    states = FleetGauges({"key": machine}, {}, Stopped(now)).states()
-    return {state.name: sum(sample.value for sample in state.read()) for state in states}
 
 
 def with_condition(of_type: str, reason: str) -> dict[str, Any]:

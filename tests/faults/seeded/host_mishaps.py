@@ -11,7 +11,7 @@ from tests.support.agent_host.network import Link
 from tests.support.agent_host.truth import Blindness
 
 if TYPE_CHECKING:
-    from tests.faults.seeded.test_seeded_owner import Evening
+    from tests.faults.seeded.evening import Evening
 
 # The owner
 

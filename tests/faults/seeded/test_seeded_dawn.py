@@ -24,7 +24,7 @@ from tests.faults.seeded.night import PLAIN, Night
 from tests.faults.seeded.phase_laws import OUR_TAINTS, PhaseLaws, needs_release
 from tests.faults.seeded.referee import SOON, TICK, Referee
 from tests.faults.seeded.replicas import SingleReplica
-from tests.faults.seeded.test_seeded_laws import _seeds
+from tests.faults.seeded.seed_choice import _seeds
 from tests.support.site.lab import lab
 from tests.support.site.plain_node import PROGRAM
 from tests.support.site.virtual_time import VirtualClock, run_virtually

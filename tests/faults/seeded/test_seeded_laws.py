@@ -10,8 +10,6 @@ FIVESPOT_SEEDS=100-2099 runs these seeds instead of the usual ones; only the fir
 from __future__ import annotations
 
 import asyncio
-import os
-from collections.abc import Iterable
 from contextlib import aclosing, closing, suppress
 from random import Random
 
@@ -26,6 +24,7 @@ from tests.faults.seeded.office import CLOSED, KILLED, RECLAIMED, Desk, Office, 
 from tests.faults.seeded.plain_node_mishaps import PLAIN_NODE_MISHAPS
 from tests.faults.seeded.referee import TICK
 from tests.faults.seeded.replicas import Deployment, SingleReplica
+from tests.faults.seeded.seed_choice import _seeds
 from tests.support.site.lab import lab
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 from tests.support.sizes import seeds, sized
@@ -39,13 +38,6 @@ _RESTS = 660.0
 _FOUND_DEFECTS = (20095, 20189, 21241, 22431, 23412, 23451, 24352)
 """Mornings with a pause after a restore, a version given out twice, a lost status, a silent watch, a deleted
 bootstrap object in a stale cache, a 404 of discovery, and a refused status after a restore."""
-
-
-def _seeds(usual: Iterable[int], *, one_in: int = 1) -> list[int]:
-    first, _, last = os.environ.get("FIVESPOT_SEEDS", "").partition("-")
-    if not first:
-        return list(usual)
-    return list(range(int(first), int(first) + (int(last or first) - int(first)) // one_in + 1))
 
 
 async def _settle(office: Office, laws: Laws) -> None:

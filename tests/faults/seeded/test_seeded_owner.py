@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import asyncio
 import math
-from collections.abc import Callable
 from contextlib import aclosing, closing, suppress
 from dataclasses import replace
 from random import Random
@@ -17,16 +16,15 @@ import pytest
 
 from fivespot.adapters.kube.client.backoff import JITTER
 from fivespot.core import names
-from fivespot.core.protocol.heartbeat import Heartbeat
 from tests.faults.seeded import host_mishaps
-from tests.faults.seeded.desk import Desk
+from tests.faults.seeded.evening import _AWAY_FOR, DESK, SERVER, Evening
 from tests.faults.seeded.host_mishaps import owner_cancels, owner_keeps
-from tests.faults.seeded.night import DRAIN, PLAIN, Night
-from tests.faults.seeded.office import annotations_of, random_fault
-from tests.faults.seeded.owner_laws import BY_HAND, OwnerLaws
+from tests.faults.seeded.night import DRAIN, Night
+from tests.faults.seeded.office import random_fault
+from tests.faults.seeded.owner_laws import BY_HAND
 from tests.faults.seeded.phase_laws import is_steady, needs_release
 from tests.faults.seeded.replicas import SingleReplica
-from tests.faults.seeded.test_seeded_laws import _seeds
+from tests.faults.seeded.seed_choice import _seeds
 from tests.support.agent_host import commands
 from tests.support.site.lab import lab
 from tests.support.site.plain_node import PROGRAM
@@ -35,57 +33,8 @@ from tests.support.site.site import MACHINES
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 from tests.support.sizes import seeds
 
-DESK, SERVER = f"{PLAIN}desk", "server"
-"""The desk, and a machine of Cluster API with `keepAwake`."""
-_AWAY_FOR = ("20s", "45s", "2m")
 _RESTS = 250.0
 """Seconds, more than two heartbeats."""
-
-
-class Evening:
-    """What can happen at the desk. `told` has each event with its time."""
-
-    def __init__(self, night: Night) -> None:
-        self.night, self.here, self.chance = night, night.here, night.chance
-        if self.chance.random() < 0.3:
-            night.protected.add(DESK)
-        self.desk = Desk(night.register(DESK))
-        self.laws = OwnerLaws(night, self.desk)
-        self.told: list[str] = []
-        self.reclaim = {"awayFor": self.chance.choice(_AWAY_FOR), "keepAwake": self.chance.random() < 0.5}
-        self.reclaim["requireAgent"] = self.chance.random() < 0.2
-        self.reclaim["wakeUp"] = self.reclaim["keepAwake"]
-        self.reclaim["onUnlock"] = self.chance.random() < 0.5
-        night.add(DESK, killIfCommands=[PROGRAM], reclaim=self.reclaim)
-
-    async def happens(self, *events: Callable[[Evening], object]) -> None:
-        """Let each event happen after a pause, or just when the Node changes."""
-        for event in events:
-            if self.chance.random() < 0.4:
-                await self._next_change()
-            else:
-                await self.night.pause(0, self.chance.choice((10, 60, 60, 400)))
-            self.told.append(f"{self.laws.now():.1f} {event.__name__}")
-            if (waits := event(self)) is not None:
-                await waits
-
-    async def _next_change(self) -> None:
-        def state() -> object:
-            node = self.desk.node
-            return node.is_lent, node.is_open, (self.desk.read().heartbeat or Heartbeat()).is_away
-
-        before = state()
-        with suppress(TimeoutError):
-            async with asyncio.timeout(150):
-                await self.here.until(lambda: state() != before)
-
-    def edit_reclaim(self, **fields: object) -> None:
-        self.reclaim = {key: value for key, value in (self.reclaim | fields).items() if value is not None}
-        self.night.edit(DESK, reclaim=self.reclaim)
-
-    def drop_annotations(self, *keys: str) -> None:
-        found = annotations_of(self.here.machine(DESK))
-        self.here.edit(DESK, annotations={key: text for key, text in found.items() if key not in keys})
 
 
 def owner_comes(it: Evening) -> None:

@@ -14,9 +14,9 @@ from fivespot.adapters.kube.client.backoff import JITTER
 from fivespot.core import names
 from fivespot.core.decision.record.sums import total
 from fivespot.core.protocol.request import request_annotations
+from tests.faults.recorded_loans import history
 from tests.faults.seeded.replicas import Deployment
-from tests.faults.seeded.test_seeded_laws import _seeds
-from tests.faults.test_record import history
+from tests.faults.seeded.seed_choice import _seeds
 from tests.support.faultyapi.faults import Cut, Silence
 from tests.support.site.lab import Lab, lab
 from tests.support.site.plain_node import CLOSED, PlainNode

@@ -5,19 +5,22 @@ import pytest
 
 from fivespot.core.agent.owner.ending_pods import HostProcess, ending_lines, leftover_lines
 from tests.core.agent.corpus import CGROUPFS_POD, CONTAINER, DOCKER, POD_UID, PODMAN, SESSION, SYSTEMD_POD
-from tests.core.agent.owner.test_presence import CLOSED
-from tests.core.agent.owner.test_status import BUSY, JOINED, LENT, loan, requested
+from tests.core.agent.owner.pod_processes import (
+    K0S,
+    KIND,
+    LEFT,
+    OWN_CLUSTERS,
+    POD,
+    container,
+    inside,
+    kill_in,
+)
+from tests.core.agent.owner.states import BUSY, CLOSED, JOINED, LENT, loan, requested
 
 STOP, START = "sudo systemctl stop kubelet.service", "sudo systemctl start kubelet.service"
-POD = f"pod{POD_UID}/{CONTAINER}"
-
-
-def inside(path: str, *, is_kubelet: bool = False) -> HostProcess:
-    return HostProcess(f"0::{path}\n".encode(), is_kubelet)
 
 
 KUBELET = inside("/system.slice/kubelet.service", is_kubelet=True)
-KIND = f"/system.slice/docker-{CONTAINER}.scope"
 OWNERS = [
     *map(HostProcess, (SESSION, DOCKER, PODMAN, b"")),
     inside(f"{KIND}/kubelet.slice/kubelet.service", is_kubelet=True),
@@ -31,10 +34,6 @@ OWNERS = [
 
 def commands(*processes: HostProcess, enabled: str = "") -> list[str]:
     return [line.strip() for line in ending_lines(processes, enabled) if line.startswith("  ")]
-
-
-def kill_in(folder: str) -> str:
-    return f"grep -rh --include=cgroup.procs . /sys/fs/cgroup/{folder} | xargs sudo kill -KILL"
 
 
 @pytest.mark.parametrize(
@@ -95,33 +94,6 @@ def test_stopped_kubelet_leaves_the_remaining_commands():
 )
 def test_no_command_is_guessed(processes):
     assert ending_lines(processes, "") == []
-
-
-K0S = "k0sworker.service"
-OWN_POD = f"pod{'1' * 32}/{CONTAINER}"
-OWN_CLUSTERS = {
-    "k3s": ("/system.slice/k3s.service", f"/kubepods/{OWN_POD}"),
-    "k3s with systemd": (
-        "/system.slice/k3s.service",
-        f"/kubepods.slice/kubepods-pod{'1' * 32}.slice/c.scope",
-    ),
-    "MicroK8s": ("/system.slice/snap.microk8s.daemon-containerd.service", f"/kubepods/burstable/{OWN_POD}"),
-    "k0s": ("/system.slice/k0scontroller.service", f"/kubepods/{OWN_POD}"),
-    "kind": (
-        f"{KIND}/system.slice/containerd.service",
-        f"{KIND}/kubelet.slice/kubelet-kubepods.slice/{OWN_POD}",
-    ),
-    "k3d": (f"/docker/{CONTAINER}/k3s", f"/docker/{CONTAINER}/kubepods/{OWN_POD}"),
-    "k0s in Docker": (f"{KIND}/system.slice/{K0S}", f"{KIND}/kubepods/{OWN_POD}"),
-}
-"""The groups of a shim and of its container."""
-
-
-def container(shim: str, group: str, pid: int = 20) -> list[HostProcess]:
-    return [inside(shim)._replace(pid=pid), inside(group)._replace(pid=pid + 1, parent_pid=pid)]
-
-
-LEFT = container(f"/system.slice/{K0S}", f"/kubepods/burstable/{POD}", 10)
 
 
 def for_leftovers(*processes: HostProcess, service: str = K0S, has_credentials: bool = True) -> list[str]:

@@ -20,8 +20,18 @@ from fivespot.core.agent.owner.status import LAST_RESORT, status_lines
 from fivespot.core.protocol.features import UNLOCK
 from fivespot.core.protocol.pods import ClosedPods
 from fivespot.core.protocol.request import RequestCause
-from tests.core.agent.owner.test_presence import ASKED, CLOSED, NOW
-from tests.core.agent.owner.test_status import BUSY, JOINED, KEPT, LENT, MORNING, loan, requested
+from tests.core.agent.owner.states import (
+    ASKED,
+    BUSY,
+    CLOSED,
+    JOINED,
+    KEPT,
+    LENT,
+    MORNING,
+    NOW,
+    loan,
+    requested,
+)
 
 IS_LENT = "is lent to"
 NOT_LENT = "is not lent"

@@ -7,8 +7,8 @@ from fivespot.core.agent.owner.obstacles import GNOME, Desk, IdleTimes, idle_tim
 from fivespot.core.agent.owner.sleep import Sleep
 from fivespot.core.api.duration import Duration
 from fivespot.core.protocol.request import RequestCause
-from tests.core.agent.owner.test_presence import DESKTOP, NOW
-from tests.core.agent.owner.test_sleep import LENT, MINUTE, WANTED
+from tests.core.agent.owner.sleep_states import LENT, MINUTE, WANTED
+from tests.core.agent.owner.states import DESKTOP, NOW
 
 STOCK = {
     "org.gnome.desktop.session idle-delay": "uint32 300",

@@ -3,11 +3,8 @@
 import pytest
 
 from fivespot.core.agent.owner.power import LID_PROPERTIES, Lid, is_on_battery, lid_of
+from tests.core.agent.owner.power_supplies import DRAINING, MAINS, PORT, UNPLUGGED
 
-DRAINING = {"type": "Battery", "status": "Discharging"}
-MAINS, UNPLUGGED, PORT = (
-    {"type": kind, "online": on} for kind, on in (("Mains", "1"), ("Mains", "0"), ("USB", "2"))
-)
 EMPTY = DRAINING | {"capacity": "4"}
 
 

@@ -2,28 +2,17 @@
 
 import itertools
 import random
-from datetime import UTC, datetime, timedelta
 
 import attrs
 import pytest
 
-from fivespot.core.agent.node import HostIdentity, NodeState
+from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner.presence import LEAST_ABSENCE, Presence, PresenceSign
-from fivespot.core.agent.owner.sessions import Session, is_at_desk, presence_sign_of
+from fivespot.core.agent.owner.sessions import is_at_desk, presence_sign_of
 from fivespot.core.api.duration import Duration
+from tests.core.agent.owner.states import ASKED, DESKTOP, NOW
 from tests.support.sizes import seeds
 
-NOW = datetime(2027, 3, 23, 19, tzinfo=UTC)
-CLOSED = NodeState(
-    uid="u",
-    resource_version="1",
-    has_agent_label=True,
-    has_reclaim_request=False,
-    identity=HostIdentity(),
-    closed=True,
-)
-ASKED = attrs.evolve(CLOSED, away_for=Duration.parse("1m"), wanted_until=NOW + timedelta(hours=12))
-DESKTOP = Session(started=1, type="wayland", role="user", active=True, uid=1000, seat="seat0")
 AWAY, LOCK_UNREPORTED = "owner-away", "lock-unreported"
 
 

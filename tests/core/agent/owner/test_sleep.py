@@ -1,19 +1,13 @@
 """When the cluster asks for the sleep lock, and for the timer that wakes the host."""
 
-from datetime import timedelta
-
 import attrs
 import pytest
 
 from fivespot.core.agent.owner.power import Lid
 from fivespot.core.agent.owner.sleep import Sleep, has_to_suspend, sleep_asked_by
 from fivespot.core.agent.owner.waking import SuspendAlarm, alarm_at_suspend, next_alarm, was_woken
-from fivespot.core.api.duration import Duration
-from tests.core.agent.owner.test_presence import ASKED, CLOSED, DESKTOP, NOW
-
-MINUTE = timedelta(minutes=1)
-LENT = attrs.evolve(CLOSED, closed=False, lent_since="x")
-WANTED = attrs.evolve(CLOSED, wake_at=NOW, away_for=Duration.parse("5m"))
+from tests.core.agent.owner.sleep_states import LENT, MINUTE, WANTED
+from tests.core.agent.owner.states import ASKED, DESKTOP, NOW
 
 
 def test_lock_is_only_for_a_loan_or_the_wait_for_it(subtests: pytest.Subtests) -> None:

@@ -25,22 +25,20 @@ from fivespot.core.agent.owner.sleep import Sleep
 from fivespot.core.agent.owner.status import LAST_RESORT, Loan, status_lines
 from fivespot.core.protocol.pods import ClosedPods
 from fivespot.core.protocol.request import KEEP_REASON, PRESENCE_REASON, RequestCause
-from tests.core.agent.owner.test_presence import ASKED, CLOSED, NOW
+from tests.core.agent.owner.states import (
+    ASKED,
+    BUSY,
+    CLOSED,
+    JOINED,
+    KEPT,
+    LENT,
+    MORNING,
+    NOW,
+    loan,
+    requested,
+)
 
-MORNING = NOW + timedelta(hours=13)
-KEPT = attrs.evolve(CLOSED, kept_until=MORNING)
-LENT = attrs.evolve(CLOSED, closed=False, lent_since="x", lent_seconds=3600)
-BUSY = attrs.evolve(CLOSED, pods=ClosedPods.STOPPABLE)
 HOUR = timedelta(hours=1)
-JOINED = attrs.evolve(CLOSED, closed=False, age=60)
-
-
-def loan(node, **more) -> Loan:
-    return Loan(name="desk-7", now=NOW, node=node, **more)
-
-
-def requested(node, seconds_ago: int):
-    return attrs.evolve(node, has_reclaim_request=True, requested_at=NOW - timedelta(seconds=seconds_ago))
 
 
 @pytest.mark.parametrize(

@@ -22,7 +22,7 @@ from fivespot.core.agent.owner.status import Loan
 from fivespot.core.agent.state import Settings
 from fivespot.core.agent.view import loan_of
 from tests.agent.stepped import HostClocks
-from tests.core.agent.owner.test_presence import CLOSED, NOW
+from tests.core.agent.owner.states import ASKED, CLOSED, NOW
 
 HOUR = timedelta(hours=1)
 LENT = attrs.evolve(CLOSED, closed=False, lent_since="x", lent_seconds=3600)
@@ -89,3 +89,12 @@ class Steps:
     @property
     def loan(self) -> Loan:
         return loan_of(self.state, self.clock(), 0)
+
+
+def away(node=ASKED) -> Steps:
+    """Return an agent that has watched the absence of its owner for `awayFor`."""
+    agent = Steps().answer(node).scan()
+    for _ in range(8):
+        agent.clock.advance(9)
+        agent.scan()
+    return agent

@@ -20,8 +20,8 @@ from fivespot.core.protocol.features import UNLOCK
 from fivespot.core.protocol.heartbeat import Heartbeat
 from fivespot.core.protocol.pods import ClosedPods
 from tests.agent.stepped import ROOT
-from tests.core.agent.owner.test_presence import ASKED, CLOSED, NOW
-from tests.core.agent.rules.steps import CONFLICT, HOUR, LENT, OUTAGE, REFUSED, Steps
+from tests.core.agent.owner.states import ASKED, CLOSED, NOW
+from tests.core.agent.rules.steps import CONFLICT, HOUR, LENT, OUTAGE, REFUSED, Steps, away
 
 ON_UNLOCK = AgentConfig(triggers=(UNLOCK,))
 
@@ -85,15 +85,6 @@ def test_only_a_conflict_is_retried_soon(results: tuple, wait: float) -> None:
 def test_waiting_for_the_owner_costs_no_extra_reads() -> None:
     agent = Steps().answer(ASKED).scan()
     assert (words(agent, ASKED), agent.next_sync_in) == (["away-for"], 10)
-
-
-def away(node=ASKED) -> Steps:
-    """Return an agent that has watched the absence of its owner for `awayFor`."""
-    agent = Steps().answer(node).scan()
-    for _ in range(8):
-        agent.clock.advance(9)
-        agent.scan()
-    return agent
 
 
 def test_node_that_lacks_a_cancel_gets_none() -> None:

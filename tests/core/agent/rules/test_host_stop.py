@@ -19,9 +19,8 @@ from fivespot.core.agent.node import HostIdentity
 from fivespot.core.protocol.heartbeat import read_heartbeat
 from fivespot.core.protocol.pods import ClosedPods
 from tests.agent.stepped import ROOT
-from tests.core.agent.owner.test_presence import ASKED, CLOSED, NOW
-from tests.core.agent.rules.steps import HOUR, JOINED, LENT, OUTAGE, Steps
-from tests.core.agent.rules.test_heartbeats import away
+from tests.core.agent.owner.states import ASKED, CLOSED, NOW
+from tests.core.agent.rules.steps import HOUR, JOINED, LENT, OUTAGE, Steps, away
 
 SLEEP = StopAnnounced(is_sleep=True)
 SHUTDOWN = StopAnnounced(is_sleep=False)

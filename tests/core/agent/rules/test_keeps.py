@@ -9,7 +9,7 @@ from fivespot.core.agent.node import HostIdentity
 from fivespot.core.agent.owner.authors import Asker
 from fivespot.core.agent.owner.keeping import CANCELLED_KEEP_END, Keep
 from tests.agent.stepped import ROOT
-from tests.core.agent.owner.test_presence import CLOSED, NOW
+from tests.core.agent.owner.states import CLOSED, NOW
 from tests.core.agent.rules.steps import CONFLICT, HOUR, JOINED, LENT, OUTAGE, REFUSED, Steps
 
 END = NOW + 3 * HOUR

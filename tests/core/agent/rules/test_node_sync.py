@@ -31,7 +31,7 @@ from fivespot.core.agent.rules.triggers import load_limit
 from fivespot.core.agent.view import has_synced_since, loan_of, was_requested
 from fivespot.core.protocol.features import UNLOCK
 from fivespot.core.protocol.pods import ClosedPods
-from tests.core.agent.owner.test_presence import CLOSED, NOW
+from tests.core.agent.owner.states import CLOSED, NOW
 from tests.core.agent.rules.steps import CONFLICT, HOUR, JOINED, LENT, OUTAGE, REFUSED, Steps
 
 JAVA = Matched("java", "/bin/java")

@@ -20,7 +20,7 @@ from fivespot.core.agent.owner.sleep import Sleep
 from fivespot.core.agent.rules.sleep_lock import heartbeat_part
 from fivespot.core.protocol.pods import ClosedPods
 from tests.agent.stepped import ROOT
-from tests.core.agent.owner.test_presence import CLOSED, DESKTOP, NOW
+from tests.core.agent.owner.states import CLOSED, DESKTOP, NOW
 from tests.core.agent.rules.steps import HOUR, LENT, Steps
 
 AWAKE = attrs.evolve(LENT, awake_until=NOW + HOUR)

@@ -20,7 +20,7 @@ from fivespot.core.agent.rules.scans import scan_result
 from fivespot.core.agent.view import status_of
 from fivespot.core.protocol.features import UNLOCK
 from fivespot.core.protocol.pods import ClosedPods
-from tests.core.agent.owner.test_presence import ASKED, CLOSED
+from tests.core.agent.owner.states import ASKED, CLOSED
 from tests.core.agent.rules.steps import LENT, STEAM, Steps
 
 JAVA = 'match_commands = ["java"]'

@@ -2,50 +2,18 @@
 
 import json
 import random
-from datetime import UTC, datetime, timedelta
+from datetime import timedelta
 
-import attrs
 import pytest
 
 from fivespot.core import Delays, Fleet, simulate
-from fivespot.core.library.simulation.script.reading import read_script
-from fivespot.core.library.simulation.world import World
 from fivespot.core.names import CAPI_PAUSED_ANNOTATION, OVERRIDE
 from tests.cli.running import ROOT
+from tests.core.library.simulation.checked_runs import START, checked, groups_of, on_host
 from tests.support import builders
 from tests.support.desks import EVENING, desks, nights, plain_desk, stored
 from tests.support.documents import read_documents
 from tests.support.sizes import seeds
-
-START = datetime(2026, 11, 30, 11, 5, tzinfo=UTC)
-
-
-def checked(fleet, start=START, script=(), *, length=timedelta(days=2), delays=None):
-    """Return the run of a fleet, after comparing it with a world that takes no shortcut."""
-    run = simulate(fleet, start=start, end=start + length, script=script, delays=delays)
-    world = World.of(fleet, start, delays=delays)
-    for place in world.places.values():
-        place.shares_host = True
-    world.run(run.end, read_script(script, fleet, start))
-    for story in run.machines:
-        place = world.places[key := f"{story.namespace}/{story.name}"]
-        steps = [(it.at, attrs.astuple(it)[2:]) for it in story.changes]
-        assert steps == [(at, step[:-1]) for at, step in place.history.steps(run.end)]  # without `hold`
-        assert list(story.notices) == place.history.notices
-        assert [it.ignored for it in run.script if it.machine == key] == place.ignored
-        assert story.hours_active == pytest.approx(
-            sum((it.end - it.start).total_seconds() for it in story.intervals if it.phase.value == "Active")
-            / 3600
-        )
-    return run
-
-
-def groups_of(*arguments):
-    return [[story.name for story in group] for group in checked(*arguments).groups]
-
-
-def on_host(machine, address):
-    return builders.changed(machine, {"spec.infrastructureSpec.spec.address": address})
 
 
 @pytest.mark.quick(0)

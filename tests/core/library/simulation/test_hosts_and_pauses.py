@@ -7,7 +7,7 @@ import pytest
 from fivespot.cli.diff.rules.difference import compare
 from fivespot.core import Fleet, simulate
 from fivespot.core.names import CAPI_PAUSED_ANNOTATION
-from tests.core.library.simulation.test_grouping import on_host
+from tests.core.library.simulation.checked_runs import on_host
 from tests.support import builders
 from tests.support.desks import EVENING, desks, nights, placed, stored
 

@@ -9,7 +9,7 @@ from fivespot.core import Fleet, InvalidSpec, Phase, explain
 from fivespot.core.api import reasons
 from fivespot.core.library.simulation.as_json import as_json
 from fivespot.core.protocol.request import KEEP_REASON
-from tests.core.library.simulation.test_grouping import checked
+from tests.core.library.simulation.checked_runs import checked
 from tests.support import builders
 from tests.support.builders import changed
 from tests.support.desks import MONDAY, nights, plain_desk, reclaimed

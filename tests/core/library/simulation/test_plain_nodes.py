@@ -11,7 +11,7 @@ from fivespot.core.decision.reading import read_machine
 from fivespot.core.library.fleet import Machine
 from fivespot.core.library.simulation.prerequisites import missing_objects
 from fivespot.core.names import CAPI_PAUSED_ANNOTATION, FINALIZER
-from tests.core.library.simulation.test_grouping import checked, groups_of
+from tests.core.library.simulation.checked_runs import checked, groups_of
 from tests.support.builders import changed, scheduled_machine
 from tests.support.desks import EVENING, MONDAY, nights, placed, plain_desk, reclaimed, stored
 from tests.support.sizes import sized

@@ -15,7 +15,7 @@ from fivespot.core.library.simulation.shortcuts import (
     may_copy_windows,
 )
 from fivespot.core.names import CAPI_PAUSED_ANNOTATION, OVERRIDE
-from tests.core.library.simulation.test_grouping import checked
+from tests.core.library.simulation.checked_runs import checked
 from tests.support import builders
 from tests.support.desks import plain_desk, stored
 from tests.support.sizes import seeds, sized

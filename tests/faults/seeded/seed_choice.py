@@ -1,0 +1,13 @@
+"""The seeds of a test: its usual ones, or the range in FIVESPOT_SEEDS."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterable
+
+
+def _seeds(usual: Iterable[int], *, one_in: int = 1) -> list[int]:
+    first, _, last = os.environ.get("FIVESPOT_SEEDS", "").partition("-")
+    if not first:
+        return list(usual)
+    return list(range(int(first), int(first) + (int(last or first) - int(first)) // one_in + 1))
