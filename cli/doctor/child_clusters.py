@@ -15,6 +15,7 @@ from fivespot.cli.doctor.pods import check_pods
 from fivespot.cli.doctor.pool import check_pool
 from fivespot.cli.doctor.rules.permissions import node_cluster_rights
 from fivespot.cli.shared.fleets.child_gateway import child_gateway
+from fivespot.cli.shared.fleets.server_time import sandbox_time
 from fivespot.cli.shared.health.policies import admission_policies
 from fivespot.cli.shared.health.rules import admission
 from fivespot.cli.shared.health.rules.checks import CheckLevel, CheckResult, failed
@@ -28,7 +29,7 @@ _AT_ONCE: Final = 8
 
 
 async def child_clusters(
-    management: Gateway, machines: list[MachineView], *, allow_local: bool, in_sandbox: bool
+    management: Gateway, machines: list[MachineView], *, allow_local: bool
 ) -> list[CheckResult]:
     """Check the Secret, the connection and the permissions of each cluster that machines join."""
     by_cluster: dict[ChildKey, list[MachineView]] = {}
@@ -40,9 +41,7 @@ async def child_clusters(
 
     async def check(key: ChildKey) -> list[CheckResult]:
         async with slots:
-            return await _check_child_cluster(
-                management, key, by_cluster[key], allow_local=allow_local, in_sandbox=in_sandbox
-            )
+            return await _check_child_cluster(management, key, by_cluster[key], allow_local=allow_local)
 
     keys = sorted(by_cluster, key=lambda key: (key.namespace, key.secret, key.entry))
     results = await asyncio.gather(*map(check, keys))
@@ -50,7 +49,7 @@ async def child_clusters(
 
 
 async def _check_child_cluster(
-    management: Gateway, key: ChildKey, machines: list[MachineView], *, allow_local: bool, in_sandbox: bool
+    management: Gateway, key: ChildKey, machines: list[MachineView], *, allow_local: bool
 ) -> list[CheckResult]:
     subject = f"Secret {key.namespace}/{key.secret}"
     try:
@@ -67,17 +66,15 @@ async def _check_child_cluster(
     async with gateway:
         # These refusals concern the account in the Secret. No role of our user would mend them.
         with reported_denials():
-            return await _check_connected(gateway, machines, subject, in_sandbox=in_sandbox)
+            return await _check_connected(gateway, machines, subject)
 
 
-async def _check_connected(
-    gateway: Gateway, machines: list[MachineView], subject: str, *, in_sandbox: bool
-) -> list[CheckResult]:
+async def _check_connected(gateway: Gateway, machines: list[MachineView], subject: str) -> list[CheckResult]:
     reached = attrs.evolve(await check_connection(gateway), subject=subject)
     if reached.level is CheckLevel.FAILED:
         return [reached]
     findings = await check_permissions(gateway, node_cluster_rights(machines), f"permissions by {subject}")
-    if not in_sandbox:
+    if await sandbox_time(gateway) is None:
         findings += await check_authorization(gateway, f" by {subject}")
     if any(machine.intent.reclaim_enabled for machine in machines):
         policies_subject = f"{admission.SUBJECT} by {subject}"

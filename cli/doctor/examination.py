@@ -153,9 +153,7 @@ class Examination:
         in_child_clusters = [machine for machine in managed if not machine.intent.in_own_cluster]
         if in_child_clusters:
             allow_local = self.allow_local or in_sandbox
-            findings = await child_clusters(
-                self.gateway, in_child_clusters, allow_local=allow_local, in_sandbox=in_sandbox
-            )
+            findings = await child_clusters(self.gateway, in_child_clusters, allow_local=allow_local)
             yield Section(title="child clusters", findings=tuple(findings))
 
     async def roles(self) -> list[dict[str, Any]]:

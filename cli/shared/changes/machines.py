@@ -113,10 +113,12 @@ async def chosen_machines(
     users whose only permission is to patch them. If the cluster is a sandbox, the command uses its simulated
     time from here on.
     """
-    from fivespot.cli.shared.fleets.in_cluster import read_machines  # noqa: PLC0415 - not for --help
+    from fivespot.adapters.kube.client.gateway import Gateway  # noqa: PLC0415 - not for --help
+    from fivespot.cli.shared.fleets.in_cluster import get_by_patch, read_machines  # noqa: PLC0415
 
     stored: list[Mapping[str, Any]] = []
-    fleet = await read_machines(gateway, selection, by_patch=by_patch, seen=stored.append)
+    get = get_by_patch if by_patch else Gateway.get
+    fleet = await read_machines(gateway, selection, get=get, seen=stored.append)
     if not fleet.machines and not fleet.problems:
         scope = selection.scope(gateway.namespace)
         which = f" with the labels {selection.selector}" if selection.selector else ""
@@ -132,16 +134,14 @@ async def change_selected_machines(
     doing: str,
     change: Callable[["Gateway", MachineView, Mapping[str, Any]], Awaitable[MachineResult]],
     lease: tuple[str, str | None],
-    *,
-    by_patch: bool = False,
 ) -> Outcomes:
     """Connect, call `change` with each selected machine and its stored object, and return the results.
 
-    `doing` is the text of the spinner. For `by_patch`, see `chosen_machines`.
+    `doing` is the text of the spinner.
     """
     async with await cluster.connect(announce=True) as gateway:
         with progress(doing):
-            fleet, stored = await chosen_machines(gateway, selection, by_patch=by_patch)
+            fleet, stored = await chosen_machines(gateway, selection)
             return await change_each(
                 gateway, fleet, lambda one: change(gateway, one, stored[one.metadata.key]), lease
             )

@@ -5,7 +5,7 @@ The cluster has accepted these objects, so a machine or provider with an invalid
 """
 
 import asyncio
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Awaitable, Callable, Iterable, Mapping
 from typing import Any, Final
 
 import attrs
@@ -47,18 +47,25 @@ async def read_fleet(
     return await with_providers(gateway, fleet, namespaces)
 
 
+_Get = Callable[[Gateway, Resource, str, str], Awaitable[Object]]
+
+
+async def get_by_patch(gateway: Gateway, resource: Resource, namespace: str, name: str) -> Object:
+    """Read an object with an empty patch, for users whose only permission is to patch it."""
+    return await gateway.merge_patch(resource, namespace, name, {})
+
+
 async def read_machines(
     gateway: Gateway,
     selection: Selection,
     allowed: AllowedGroups = DEFAULT_GROUPS,
     *,
-    by_patch: bool = False,
+    get: _Get = Gateway.get,
     seen: Callable[[Object], None] | None = None,
 ) -> Fleet:
     """Return the selected machines, without providers. `problems` has those with bad metadata or status.
 
-    `by_patch` reads named machines with an empty patch, for users whose only permission is to patch them.
-    `seen` is called with each object that was read.
+    `get` reads one named machine. `seen` is called with each object that was read.
 
     Raises:
         UnknownMachine: a named machine does not exist, or several namespaces have one of that name.
@@ -67,9 +74,7 @@ async def read_machines(
     keys = selection.full_names(gateway.namespace)  # empty if the selection names no machine
     if keys and all("/" in key for key in keys):
         # Each name has its namespace, so get the machines one by one, and apply the label selector locally.
-        fleet = _decode_machines(
-            [await _get_machine(gateway, key, by_patch=by_patch) for key in keys], allowed, seen
-        )
+        fleet = _decode_machines([await _get_machine(gateway, key, get) for key in keys], allowed, seen)
         return Selection(selector=selection.selector).of(fleet)
     listed = await gateway.list(MACHINES, selection.scope(gateway.namespace), selection.selector)
     fleet = _decode_machines(listed.each(), allowed, seen)
@@ -137,12 +142,10 @@ async def patch_machine(
     )
 
 
-async def _get_machine(gateway: Gateway, key: str, *, by_patch: bool) -> Object:
+async def _get_machine(gateway: Gateway, key: str, get: _Get) -> Object:
     namespace, name = key.split("/")
     try:
-        if by_patch:
-            return await gateway.merge_patch(MACHINES, namespace, name, {})
-        return await gateway.get(MACHINES, namespace, name)
+        return await get(gateway, MACHINES, namespace, name)
     except NotFound as error:
         if error.kind_not_served:
             raise
