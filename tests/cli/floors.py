@@ -1,6 +1,5 @@
 """A cluster with two floors of desks, for tests of commands that take several machines."""
 
-import asyncio
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -9,7 +8,8 @@ from fivespot.core.api.kinds import KINDS, SCHEDULED_MACHINE, TIME_BASED, crd
 from fivespot.core.names import PROVIDER_GROUP
 from tests.cli.running import Ended, run
 from tests.support import builders
-from tests.support.faultyapi import FakeApi, fake_api
+from tests.support.command_server import command_server
+from tests.support.faultyapi import FakeApi
 
 PROVIDERS = f"{PROVIDER_GROUP}/{TIME_BASED.version}"
 HELD = {"reclaim": {"state": "Held", "reason": "java", "observedAt": "2026-03-02T06:30:00Z"}}
@@ -19,9 +19,9 @@ _MACHINES = f"{SCHEDULED_MACHINE.plural}.{SCHEDULED_MACHINE.group}"
 class Floors:
     """In `tokyo` and `delhi`: desk-1 and desk-2 (label row=a) are lent, desk-3 (row=b) is reclaimed."""
 
-    def __init__(self, server: FakeApi, folder: Path) -> None:
-        self.server, self.kubeconfig = server, folder / "kubeconfig"
-        self.kubeconfig.write_text(server.kubeconfig())
+    def __init__(self, server: FakeApi, kubeconfig: Path) -> None:
+        self.server = server
+        self.kubeconfig = kubeconfig
         server.install([crd(kind) for kind in KINDS])
         for floor, zone in (("tokyo", "Asia/Tokyo"), ("delhi", "Asia/Kolkata")):
             server.create("v1", "namespaces", {"metadata": {"name": floor}})
@@ -69,13 +69,11 @@ def provider(kind: str, name: str, **spec: Any) -> dict[str, Any]:
 
 
 def on_floors(test: Callable[[Floors], None]) -> Callable[[Path], None]:
-    """Run a test in a thread, while the server runs."""
-
-    async def scenario(folder: Path) -> None:
-        async with fake_api() as server:
-            await asyncio.to_thread(test, Floors(server, folder))
+    """Run a test with new `Floors` as its only argument."""
 
     def wrapped(tmp_path: Path) -> None:
-        asyncio.run(scenario(tmp_path))
+        kubeconfig = tmp_path / "kubeconfig"
+        with command_server(kubeconfig) as server:
+            test(Floors(server, kubeconfig))
 
     return wrapped

@@ -13,13 +13,14 @@ from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.core.names import CLOSED_TAINT, CONSENT_LABEL, FINALIZER
 from tests.cli.floors import Floors
 from tests.support import builders
+from tests.support.desks import plain_desk
 
 CLOSED = {"key": CLOSED_TAINT, "effect": "NoSchedule"}
 
 
 def plain(name: str, node: str = "", **spec: Any) -> dict[str, Any]:
-    whole = {"node": {"name": node or name}, "schedule": builders.reference(), **spec}
-    return {**builders.scheduled_machine(name), "spec": whole}
+    """Return a machine that, by default, lends the Node of the same name."""
+    return plain_desk(name, node or name, **spec)
 
 
 def add_desk(floors: Floors, name: str, status: object = None, *, consent: str = "default") -> None:

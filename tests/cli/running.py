@@ -91,6 +91,7 @@ def ids(cases: Iterable[Any]) -> list[str]:
 
 
 def on_terminal(line: str) -> str:
+    """Return the standard output of a command on a terminal, without escape sequences."""
     with contextlib.redirect_stdout(Terminal()) as screen, contextlib.redirect_stderr(io.StringIO()):
         run_command(line.split())
     return re.sub(r"\x1b\[[\d;?]*[a-zA-Z]", "", screen.getvalue())

@@ -15,9 +15,10 @@ from fivespot.core.api.kinds import KINDS, MANUAL, SCHEDULED_MACHINE, crd
 from fivespot.core.names import CLOSED_TAINT, CONSENT_LABEL, SYSTEM_NAMESPACE
 from tests.cli.floors import provider, reference
 from tests.cli.running import FIVESPOT
+from tests.support.command_server import command_server
 from tests.support.controlplane.waiting import wait_until
 from tests.support.desks import plain_desk
-from tests.support.faultyapi import FakeApi, fake_api
+from tests.support.faultyapi import FakeApi
 
 SECONDS = 120
 """For each wait: a busy machine may need long to start a process."""
@@ -92,9 +93,7 @@ class ServiceCluster:
 @contextlib.contextmanager
 def service_cluster(folder: Path) -> Iterator[ServiceCluster]:
     """Run an API server that has our CRDs, and the namespace of the Leases."""
-    with start_blocking_portal() as portal, portal.wrap_async_context_manager(fake_api()) as server:
+    with start_blocking_portal() as portal, command_server(folder / "kubeconfig", portal) as server:
         server.install(map(crd, KINDS))
         server.create("v1", "namespaces", {"metadata": {"name": SYSTEM_NAMESPACE}})
-        made = ServiceCluster(server, portal, folder)
-        made.kubeconfig.write_text(server.kubeconfig())
-        yield made
+        yield ServiceCluster(server, portal, folder)

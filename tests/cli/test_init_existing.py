@@ -4,7 +4,6 @@ import json
 from pathlib import Path
 
 import pytest
-from anyio.from_thread import start_blocking_portal
 
 from fivespot.cli.init.rules.existing import full_spec
 from fivespot.core.names import CLAIMED_BY_ANNOTATION, CONSENT_LABEL, LAST_APPLIED
@@ -12,8 +11,8 @@ from tests.cli.floors import Floors, on_floors, provider, reference
 from tests.cli.init_runs import HOURS, add_node, live, names, printed
 from tests.cli.running import Ended, one_line, run, written
 from tests.support.builders import changed
+from tests.support.command_server import command_server
 from tests.support.desks import nights, plain_desk
-from tests.support.faultyapi import fake_api
 from tests.support.faultyapi.faults import Answer
 
 INIT = "init --nodes desk-7 --program steam --taint --rejoin next-window"
@@ -145,9 +144,9 @@ def test_crd_that_is_not_served_yet_is_awaited(floors: Floors) -> None:
 
 
 def test_cluster_without_crds_has_nothing_to_harm(tmp_path: Path) -> None:
-    with start_blocking_portal() as portal, portal.wrap_async_context_manager(fake_api()) as server:
+    kubeconfig = tmp_path / "kubeconfig"
+    with command_server(kubeconfig) as server:
         server.create("v1", "nodes", {"metadata": {"name": "desk-7"}})
-        (kubeconfig := tmp_path / "kubeconfig").write_text(server.kubeconfig())
         assert names(run(*INIT.split(), "--kubeconfig", kubeconfig)) == [HOURS, "desk-7"]
 
 

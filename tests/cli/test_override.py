@@ -1,6 +1,5 @@
 """`5spot override`: its arguments, the annotation that it writes, and its output."""
 
-import asyncio
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
@@ -12,8 +11,8 @@ from fivespot.core.decision.want.override import Override, override_of
 from fivespot.core.names import MACHINE_API_VERSION, OVERRIDE
 from tests.cli.running import Ended, run
 from tests.support import builders
+from tests.support.command_server import command_server
 from tests.support.desks import add_leader
-from tests.support.faultyapi import fake_api
 
 SHOWN = "sm/desk-7 in namespace default"
 PROVIDER = "TimeBasedSpotSchedule/nights"
@@ -64,24 +63,20 @@ def applied(folder: Path, *lines: str, allowed: bool = True, **spec: Any) -> tup
     Return the result of the last one, and the annotations of the machine.
     """
 
-    async def scenario() -> tuple[Ended, dict[str, str]]:
-        async with fake_api() as server:
-            server.install([crd(SCHEDULED_MACHINE)])
-            add_leader(server)
-            server.authorizer = lambda _, asked: allowed or asked.verb != "patch"
-            machine = builders.scheduled_machine("desk-7", **spec)
-            machine["metadata"]["annotations"] = {"other": "kept"}
-            server.create(MACHINE_API_VERSION, SCHEDULED_MACHINE.plural, machine, "default")
-            kubeconfig = folder / "kubeconfig"
-            kubeconfig.write_text(server.kubeconfig())
-            for line in lines:
-                done = await asyncio.to_thread(run, "override", *line.split(), "--kubeconfig", kubeconfig)
-            label = f"{SCHEDULED_MACHINE.plural}.{SCHEDULED_MACHINE.group}"
-            found = server.world.store.get(label, ("default", "desk-7"))
-            assert found is not None
-            return done.without_contexts(), found["metadata"]["annotations"]
-
-    return asyncio.run(scenario())
+    kubeconfig = folder / "kubeconfig"
+    with command_server(kubeconfig) as server:
+        server.install([crd(SCHEDULED_MACHINE)])
+        add_leader(server)
+        server.authorizer = lambda _, asked: allowed or asked.verb != "patch"
+        machine = builders.scheduled_machine("desk-7", **spec)
+        machine["metadata"]["annotations"] = {"other": "kept"}
+        server.create(MACHINE_API_VERSION, SCHEDULED_MACHINE.plural, machine, "default")
+        for line in lines:
+            done = run("override", *line.split(), "--kubeconfig", kubeconfig)
+        label = f"{SCHEDULED_MACHINE.plural}.{SCHEDULED_MACHINE.group}"
+        found = server.world.store.get(label, ("default", "desk-7"))
+        assert found is not None
+        return done.without_contexts(), found["metadata"]["annotations"]
 
 
 def test_override_until_an_instant_sets_the_annotation(tmp_path: Path) -> None:

@@ -1,6 +1,5 @@
 """`uninstall`, `reclaim`, `override`, `lint` and `migrate` for machines with `spec.node`."""
 
-import asyncio
 from pathlib import Path
 
 import pytest
@@ -12,7 +11,7 @@ from tests.cli.floors import HELD, Floors, on_floors
 from tests.cli.plain_desks import CLOSED, add_desk, controller, plain
 from tests.cli.running import lines, one_line, run, written
 from tests.support import builders
-from tests.support.faultyapi import fake_api
+from tests.support.command_server import command_server
 from tests.support.site.site import MACHINES
 
 
@@ -74,14 +73,10 @@ def test_uninstall_says_if_it_may_not_read_nodes(floors: Floors) -> None:
 @on_floors
 def test_request_goes_to_the_own_cluster(floors: Floors) -> None:
     add_desk(floors, "desk-7")
-
-    async def with_another_child() -> str:
-        async with fake_api() as child:
-            (path := floors.kubeconfig.with_name("child")).write_text(child.kubeconfig())
-            line = "reclaim request desk-7 --reason java --child-kubeconfig"
-            return (await asyncio.to_thread(floors.run, line, str(path))).out
-
-    assert asyncio.run(with_another_child()).endswith("will close its Node: java\n")
+    child = floors.kubeconfig.with_name("child")
+    with command_server(child):
+        done = floors.run("reclaim request desk-7 --reason java --child-kubeconfig", str(child))
+    assert done.out.endswith("will close its Node: java\n")
     assert floors.annotated(RECLAIM_REASON, "nodes") == {"desk-7": "java"}
 
 

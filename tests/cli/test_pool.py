@@ -12,7 +12,7 @@ from fivespot.core.pool.count import pool_of
 from fivespot.core.pool.offers import Offer
 from tests.cli.running import run
 from tests.support import builders, pools
-from tests.support.faultyapi import fake_api
+from tests.support.command_server import command_server
 from tests.support.site.scenario import NAMESPACE
 from tests.support.site.site import site
 
@@ -38,13 +38,13 @@ async def run_on(server, folder, *arguments):
 
 @pytest.fixture
 def pool(tmp_path):
-    async def show(data, *options):
-        async with fake_api() as server:
+    def show(data, *options):
+        with command_server(tmp_path / "kubeconfig") as server:
             if data is not None:
                 publish(server, data)
-            return await run_on(server, tmp_path, "pool", *options)
+            return run("pool", *options, "--kubeconfig", tmp_path / "kubeconfig")
 
-    return lambda *arguments: asyncio.run(show(*arguments))
+    return show
 
 
 def test_pool_is_shown_in_the_readers_zone(pool):

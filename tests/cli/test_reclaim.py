@@ -1,6 +1,5 @@
 """`5spot reclaim`: the request on the Node, the release, and the list of reclaimed machines."""
 
-import asyncio
 import json
 import re
 from collections.abc import Mapping
@@ -20,8 +19,8 @@ from fivespot.core.names import (
 )
 from tests.cli.running import Ended, run
 from tests.support import builders
+from tests.support.command_server import command_server
 from tests.support.desks import add_leader
-from tests.support.faultyapi import fake_api
 
 SHOWN = "sm/desk-7 in namespace default"
 HELD = {
@@ -43,29 +42,22 @@ class Result:
 def reclaim(line: str, folder: Path, status: Mapping[str, Any], **spec: Any) -> Result:
     """Run `5spot reclaim` on a server with one machine. In `status`, `NODE` means the uid of its Node."""
 
-    async def scenario() -> Result:
-        async with fake_api() as server, fake_api() as child:
-            server.install([crd(SCHEDULED_MACHINE)])
-            add_leader(server)
-            node = child.create("v1", "nodes", {"metadata": {"name": "desk-7"}})
-            machine = builders.scheduled_machine("desk-7", **spec)
-            stored = server.create(MACHINE_API_VERSION, SCHEDULED_MACHINE.plural, machine, "default")
-            written = json.loads(json.dumps(status).replace("NODE", node["metadata"]["uid"]))
-            store = server.world.store
-            store.put(MACHINES, ("default", "desk-7"), {**stored, "status": written})
-            options = {"--kubeconfig": server} | (
-                {"--child-kubeconfig": child} if line.startswith("request") else {}
-            )
-            for option, cluster in options.items():
-                (folder / option).write_text(cluster.kubeconfig())
-            files = (part for option in options for part in (option, folder / option))
-            ended = await asyncio.to_thread(run, "reclaim", *line.split(), *files)
-            found = store.get(MACHINES, ("default", "desk-7")), child.world.store.get("nodes", ("", "desk-7"))
-            return Result(
-                ended.without_contexts(), *((body or {})["metadata"].get("annotations", {}) for body in found)
-            )
-
-    return asyncio.run(scenario())
+    kubeconfig = folder / "kubeconfig"
+    with command_server(kubeconfig) as server, command_server(folder / "child") as child:
+        server.install([crd(SCHEDULED_MACHINE)])
+        add_leader(server)
+        node = child.create("v1", "nodes", {"metadata": {"name": "desk-7"}})
+        machine = builders.scheduled_machine("desk-7", **spec)
+        stored = server.create(MACHINE_API_VERSION, SCHEDULED_MACHINE.plural, machine, "default")
+        written = json.loads(json.dumps(status).replace("NODE", node["metadata"]["uid"]))
+        store = server.world.store
+        store.put(MACHINES, ("default", "desk-7"), {**stored, "status": written})
+        to_child = ("--child-kubeconfig", folder / "child") if line.startswith("request") else ()
+        ended = run("reclaim", *line.split(), "--kubeconfig", kubeconfig, *to_child)
+        found = store.get(MACHINES, ("default", "desk-7")), child.world.store.get("nodes", ("", "desk-7"))
+        return Result(
+            ended.without_contexts(), *((body or {})["metadata"].get("annotations", {}) for body in found)
+        )
 
 
 def test_request_is_written_to_the_node(tmp_path: Path) -> None:

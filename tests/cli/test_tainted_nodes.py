@@ -2,7 +2,6 @@
 
 import asyncio
 import contextlib
-import io
 import json
 from collections.abc import Callable, Iterator
 from datetime import UTC, datetime, timedelta
@@ -15,6 +14,7 @@ from fivespot.core.names import SYSTEM_NAMESPACE
 from tests.cli.running import Ended, lines, one_line, run, written
 from tests.support import builders
 from tests.support.desks import LEASES, lease, nights, plain_desk, serving
+from tests.support.fake_terminal import Terminal
 from tests.support.site import scenario
 from tests.support.site.scenario import DESK, NAMESPACE, HandClock
 from tests.support.site.site import Site, running, site
@@ -24,11 +24,6 @@ DEDICATED = {"key": "dedicated", "value": "physics", "effect": "NoSchedule"}
 IN_SPEC = {"key": "example.com/nights", "effect": "NoSchedule"}
 SOFT = {"key": "example.com/soft", "effect": "PreferNoSchedule"}
 NAMED = ["node.cilium.io/agent-not-ready:NoExecute", "dedicated=physics:NoSchedule"]
-
-
-class Terminal(io.StringIO):
-    def isatty(self) -> bool:
-        return True
 
 
 def with_tainted_desk(folder: Path, seconds: float, check: Callable[[Site, list[str]], None]) -> None:

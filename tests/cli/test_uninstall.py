@@ -1,6 +1,5 @@
 """`5spot uninstall`: its output, and the objects that it leaves in the cluster."""
 
-import asyncio
 import json
 from pathlib import Path
 from typing import Any
@@ -12,8 +11,9 @@ from fivespot.core.decision.cluster_api.messages import host_unreachable
 from fivespot.core.names import FINALIZER, MACHINE_API_VERSION
 from tests.cli.running import one_line, run
 from tests.support import builders
+from tests.support.command_server import command_server
 from tests.support.desks import desks, nights, serving, stored
-from tests.support.faultyapi import FakeApi, fake_api
+from tests.support.faultyapi import FakeApi
 from tests.support.site.scenario import NAMESPACE, install
 from tests.support.site.site import BOOTSTRAPS, CAPI, HOSTS, MACHINES
 
@@ -37,49 +37,39 @@ def _machine(server: FakeApi, name: str) -> None:
 
 
 def test_uninstall_leaves_machines_and_asks_first(tmp_path: Path) -> None:
-    async def scenario() -> None:
-        async with fake_api() as server:
-            install(server)
-            for name in ("desk-1", "desk-2"):
-                _machine(server, name)
-            kubeconfig = tmp_path / "kubeconfig"
-            kubeconfig.write_text(server.kubeconfig())
-            shown = await asyncio.to_thread(run, "uninstall", "--kubeconfig", kubeconfig)
-            assert (shown.status, len(server.writes)) == (0, 0)
-            assert f"{NAMESPACE}/desk-1  Active  Machine desk-1 with Node node-desk-1" in shown.out
-            done = await asyncio.to_thread(run, "uninstall", "--yes", "--kubeconfig", kubeconfig)
-            assert (done.status, "2 ScheduledMachines deleted" in done.out) == (0, True)
-            assert "kubectl delete -k" in done.out
-            assert server.world.store.items(MACHINES) == []
-            left = server.world.store.items(CAPI)
-            assert [item["metadata"]["ownerReferences"] for _, item in left] == [[], []]
-
-    asyncio.run(scenario())
+    kubeconfig = tmp_path / "kubeconfig"
+    with command_server(kubeconfig) as server:
+        install(server)
+        for name in ("desk-1", "desk-2"):
+            _machine(server, name)
+        shown = run("uninstall", "--kubeconfig", kubeconfig)
+        assert (shown.status, len(server.writes)) == (0, 0)
+        assert f"{NAMESPACE}/desk-1  Active  Machine desk-1 with Node node-desk-1" in shown.out
+        done = run("uninstall", "--yes", "--kubeconfig", kubeconfig)
+        assert (done.status, "2 ScheduledMachines deleted" in done.out) == (0, True)
+        assert "kubectl delete -k" in done.out
+        assert server.world.store.items(MACHINES) == []
+        left = server.world.store.items(CAPI)
+        assert [item["metadata"]["ownerReferences"] for _, item in left] == [[], []]
 
 
 @pytest.mark.parametrize(
     ("tenant", "said"), [(False, "1 ScheduledMachine is left in lab"), (True, "could not be checked")]
 )
 def test_crds_must_stay_for_other_namespaces(tmp_path: Path, tenant: bool, said: str) -> None:
-    async def scenario() -> None:
-        async with fake_api() as server:
-            install(server)
-            _machine(server, "desk-1")
-            server.create("v1", "namespaces", {"metadata": {"name": "lab"}})
-            server.create(MACHINE_API_VERSION, SCHEDULED_MACHINE.plural, builders.scheduled_machine(), "lab")
-            if tenant:
-                server.authorizer = lambda _, asked: asked.is_document or asked.namespace == NAMESPACE
-            kubeconfig = tmp_path / "kubeconfig"
-            kubeconfig.write_text(server.kubeconfig())
-            done = await asyncio.to_thread(
-                run, "uninstall", "--yes", "-n", NAMESPACE, "--kubeconfig", kubeconfig
-            )
-            assert done.status == 0, done.err
-            assert said in done.out
-            assert "kubectl delete" not in done.out
-            assert [key for key, _ in server.world.store.items(MACHINES)] == [("lab", "desk-042")]
-
-    asyncio.run(scenario())
+    kubeconfig = tmp_path / "kubeconfig"
+    with command_server(kubeconfig) as server:
+        install(server)
+        _machine(server, "desk-1")
+        server.create("v1", "namespaces", {"metadata": {"name": "lab"}})
+        server.create(MACHINE_API_VERSION, SCHEDULED_MACHINE.plural, builders.scheduled_machine(), "lab")
+        if tenant:
+            server.authorizer = lambda _, asked: asked.is_document or asked.namespace == NAMESPACE
+        done = run("uninstall", "--yes", "-n", NAMESPACE, "--kubeconfig", kubeconfig)
+        assert done.status == 0, done.err
+        assert said in done.out
+        assert "kubectl delete" not in done.out
+        assert [key for key, _ in server.world.store.items(MACHINES)] == [("lab", "desk-042")]
 
 
 def test_missed_reset_is_printed_on_standard_error(tmp_path: Path) -> None:
@@ -101,28 +91,20 @@ def test_missed_reset_is_printed_on_standard_error(tmp_path: Path) -> None:
 def test_uninstall_orphans_the_objects_itself_if_it_may(tmp_path: Path, refused: str) -> None:
     """A refused deletion interrupts the command. A user who may not read Machines needs the collector."""
 
-    async def scenario() -> None:
-        async with fake_api() as server:
-            install(server)
-            _machine(server, "desk-1")
-            kubeconfig = tmp_path / "kubeconfig"
-            kubeconfig.write_text(server.kubeconfig())
-            command = ("uninstall", "--yes", "--kubeconfig", kubeconfig)
-            server.authorizer = lambda _, asked: (
-                asked.is_document
-                or (
-                    asked.verb != "delete"
-                    if refused == "delete"
-                    else asked.resource == SCHEDULED_MACHINE.plural
-                )
-            )
-            first = await asyncio.to_thread(run, *command)
-            assert (first.status, first.err.count("Warning: ")) == ((1, 0) if refused == "delete" else (0, 3))
-            left = [item for kind in (CAPI, BOOTSTRAPS, HOSTS) for _, item in server.world.store.items(kind)]
-            owners = [item["metadata"].get("ownerReferences") or [] for item in left]
-            assert owners == [[], [_OTHER_OWNER], [_OTHER_OWNER]]
-            server.authorizer = lambda _, asked: True
-            assert (await asyncio.to_thread(run, *command)).status == 0
-            assert server.world.store.items(MACHINES) == []
-
-    asyncio.run(scenario())
+    kubeconfig = tmp_path / "kubeconfig"
+    with command_server(kubeconfig) as server:
+        install(server)
+        _machine(server, "desk-1")
+        command = ("uninstall", "--yes", "--kubeconfig", kubeconfig)
+        server.authorizer = lambda _, asked: (
+            asked.is_document
+            or (asked.verb != "delete" if refused == "delete" else asked.resource == SCHEDULED_MACHINE.plural)
+        )
+        first = run(*command)
+        assert (first.status, first.err.count("Warning: ")) == ((1, 0) if refused == "delete" else (0, 3))
+        left = [item for kind in (CAPI, BOOTSTRAPS, HOSTS) for _, item in server.world.store.items(kind)]
+        owners = [item["metadata"].get("ownerReferences") or [] for item in left]
+        assert owners == [[], [_OTHER_OWNER], [_OTHER_OWNER]]
+        server.authorizer = lambda _, asked: True
+        assert run(*command).status == 0
+        assert server.world.store.items(MACHINES) == []

@@ -1,6 +1,5 @@
 """`5spot override` with the flags of the first release, on the override that it has stored."""
 
-import asyncio
 from collections.abc import Callable
 from pathlib import Path
 from typing import NamedTuple
@@ -12,7 +11,8 @@ from fivespot.adapters.kube.client.resources import Object
 from fivespot.core.names import OVERRIDE, PROVIDER_GROUP
 from tests.cli.running import Ended, run
 from tests.releases.stored import FIRST, restore
-from tests.support.faultyapi import FakeApi, fake_api
+from tests.support.command_server import command_server
+from tests.support.faultyapi import FakeApi
 from tests.support.site.scenario import NAMESPACE, install
 from tests.support.site.site import MACHINES
 
@@ -36,21 +36,17 @@ def _stored(server: FakeApi, resource: str, name: str = NAME) -> Object:
 def override(
     folder: Path, line: str, prepare: Callable[[FakeApi], object] = lambda _: None
 ) -> tuple[Ended, State]:
-    async def scenario() -> tuple[Ended, State]:
-        async with fake_api() as server:
-            install(server)
-            restore(FIRST, server, server)
-            prepare(server)
-            kubeconfig = folder / "kubeconfig"
-            kubeconfig.write_text(server.kubeconfig())
-            words = f"override sm/overridden -n {NAMESPACE} {line}".split()
-            done = await asyncio.to_thread(run, *words, "--kubeconfig", kubeconfig)
-            machine = _stored(server, MACHINES, "overridden")
-            annotations = machine["metadata"].get("annotations") or {}
-            left = sum(bool(_stored(server, resource)) for resource in (COMPOSITES, MANUALS))
-            return done, State(machine["spec"]["schedule"]["name"], annotations.get(OVERRIDE), left)
-
-    return asyncio.run(scenario())
+    kubeconfig = folder / "kubeconfig"
+    with command_server(kubeconfig) as server:
+        install(server)
+        restore(FIRST, server, server)
+        prepare(server)
+        words = f"override sm/overridden -n {NAMESPACE} {line}".split()
+        done = run(*words, "--kubeconfig", kubeconfig)
+        machine = _stored(server, MACHINES, "overridden")
+        annotations = machine["metadata"].get("annotations") or {}
+        left = sum(bool(_stored(server, resource)) for resource in (COMPOSITES, MANUALS))
+        return done, State(machine["spec"]["schedule"]["name"], annotations.get(OVERRIDE), left)
 
 
 @pytest.mark.quick(0)

@@ -7,8 +7,6 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 
-from anyio.from_thread import start_blocking_portal
-
 from fivespot.core.api.codec import encode
 from fivespot.core.api.kinds import KINDS, crd, kind_of
 from fivespot.core.library.fleet import Fleet
@@ -17,7 +15,8 @@ from fivespot.core.library.simulation.world import World
 from fivespot.core.names import LAST_APPLIED, LEADER_LEASE, SYSTEM_NAMESPACE
 from tests.support import builders
 from tests.support.builders import Manifest
-from tests.support.faultyapi.server import FakeApi, fake_api
+from tests.support.command_server import command_server
+from tests.support.faultyapi.server import FakeApi
 
 MONDAY = datetime(2026, 3, 2, tzinfo=UTC)
 EVENING = MONDAY + timedelta(hours=18, minutes=45)
@@ -114,7 +113,7 @@ def add_leader(server: FakeApi) -> None:
 @contextlib.contextmanager
 def serving(objects: Iterable[Manifest], kubeconfig: Path) -> Iterator[FakeApi]:
     """Run an API server in a thread, with the objects of `stored`. Its leader does nothing."""
-    with start_blocking_portal() as portal, portal.wrap_async_context_manager(fake_api()) as server:
+    with command_server(kubeconfig) as server:
         server.install(map(crd, KINDS))
         namespaces = {"default"}
         for each in objects:
@@ -127,7 +126,6 @@ def serving(objects: Iterable[Manifest], kubeconfig: Path) -> Iterator[FakeApi]:
             key = (namespace, each["metadata"]["name"])
             server.world.store.get(f"{kind.plural}.{kind.group}", key)["status"] = each["status"]
         add_leader(server)
-        kubeconfig.write_text(server.kubeconfig())
         yield server
         # Like a sandbox, this server has no dry run of a patch. `diff` then says that it guesses.
         server.problems[:] = [each for each in server.problems if "patch with dryRun" not in str(each)]

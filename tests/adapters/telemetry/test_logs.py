@@ -9,15 +9,11 @@ from typing import Any
 import pytest
 
 from fivespot.adapters.telemetry.logs import LONGEST, STRUCK, Format, configure, sanitize_for_log
+from tests.support.fake_terminal import Terminal
 
 JWT = "eyJhbGciOiJSUzI1NiIsImtpZCI6IngifQ.eyJpc3MiOiJrdWJlcm5ldGVzIn0.c2lnbmF0dXJl"
 PEM = "-----BEGIN RSA PRIVATE KEY-----\nMIIEpAIBAAKCAQEA\n-----END RSA PRIVATE KEY-----"
 LOG = logging.getLogger("fivespot.tests")
-
-
-class Terminal(io.StringIO):
-    def isatty(self) -> bool:
-        return True
 
 
 @pytest.fixture(autouse=True)

@@ -14,11 +14,7 @@ from fivespot.cli.shared.views.symbols import SYMBOLS
 from tests.cli.running import EXAMPLES, WEEK, one_line, run, written
 from tests.support.builders import changed
 from tests.support.desks import desks, nights
-
-
-class Terminal(io.StringIO):
-    def isatty(self) -> bool:
-        return True
+from tests.support.fake_terminal import Terminal
 
 
 @pytest.mark.quick(0)

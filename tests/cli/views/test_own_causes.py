@@ -1,7 +1,6 @@
 """The cause stays visible: for each waiting machine on the page, and for `explain` on a small screen."""
 
 import contextlib
-import io
 from pathlib import Path
 
 import pytest
@@ -16,11 +15,7 @@ from fivespot.core.library.simulation.run import simulate
 from tests.cli.running import run, written
 from tests.support.builders import changed
 from tests.support.desks import EVENING, WEEK, desks, nights, reclaimed, stored
-
-
-class Terminal(io.StringIO):
-    def isatty(self) -> bool:
-        return True
+from tests.support.fake_terminal import Terminal
 
 
 @pytest.mark.quick(0)
