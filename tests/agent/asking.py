@@ -12,18 +12,18 @@ from fivespot.agent.main import cli
 from tests.agent.running import RunningAgent
 from tests.support.controlplane.waiting import wait_until
 
+MORNING = (datetime.now(UTC) + timedelta(hours=13)).replace(microsecond=0)
+
 
 def ask(command: str, socket: Path, *options: str) -> tuple[int, str]:
     done = CliRunner().invoke(cli, [command, "--socket", str(socket), *options], catch_exceptions=False)
     return done.exit_code, done.output
 
 
-async def until(condition: Callable[[], Any]) -> None:
+async def until_in_thread(condition: Callable[[], Any]) -> None:
+    """Poll in a thread: the condition may block, and the event loop runs the API server."""
     await asyncio.to_thread(wait_until, condition, seconds=240, what="the agent's answer")
 
 
 async def says(watching: RunningAgent, question: str, text: str) -> None:
-    await until(lambda: (said := ask(question, watching.socket))[0] == 0 and text in said[1])
-
-
-MORNING = (datetime.now(UTC) + timedelta(hours=13)).replace(microsecond=0)
+    await until_in_thread(lambda: (said := ask(question, watching.socket))[0] == 0 and text in said[1])

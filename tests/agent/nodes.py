@@ -9,9 +9,9 @@ from typing import Any
 
 import attrs
 
-from fivespot.core import names
 from fivespot.core.agent.node import HostIdentity
 from fivespot.core.names import (
+    AGENT_HEARTBEAT,
     AGENT_LABEL,
     CLAIMED_BY_ANNOTATION,
     CLOSED_TAINT,
@@ -135,7 +135,7 @@ def run(story: Callable[[Scene], Awaitable[None]], folder: Path, **options: Any)
 
 
 def words(scene: Scene) -> list[str]:
-    return scene.annotations().get(names.AGENT_HEARTBEAT, "").split()[1:-1]
+    return scene.annotations().get(AGENT_HEARTBEAT, "").split()[1:-1]
 
 
 def close(scene: Scene, **annotations: str) -> None:

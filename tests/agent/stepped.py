@@ -36,6 +36,7 @@ from tests.adapters.node.started import fake_process
 from tests.core.agent.owner.states import CLOSED
 
 ROOT = Asker(0, is_privileged=True)
+LENT = attrs.evolve(CLOSED, closed=False, has_agent_label=False, lent_since="x")
 STEAM = 'match_commands = ["steam"]\n'
 
 
@@ -231,6 +232,3 @@ class SteppedAgent:
     def _new_client(self) -> NodeClient:
         self._clients.append(NodeClient("desk-7", self._access))
         return self._clients[-1]
-
-
-LENT = attrs.evolve(CLOSED, closed=False, has_agent_label=False, lent_since="x")

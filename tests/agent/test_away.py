@@ -14,7 +14,7 @@ from fivespot.core.agent.owner.keeping import CANCELLED_KEEP_END
 from fivespot.core.protocol.request import KEEP_REASON
 from fivespot.core.times.instant import format_instant, parse_instant
 from tests.adapters.node.started import program, running, unique
-from tests.agent.asking import MORNING, ask, until
+from tests.agent.asking import MORNING, ask, until_in_thread
 from tests.agent.nodes import NO_NODE, Scene, close, lend, run, words
 from tests.agent.stepped import SteppedAgent
 from tests.support.faultyapi.faults import Answer
@@ -54,10 +54,12 @@ def test_owner_is_away_only_after_the_program_has_ended(tmp_path: Path) -> None:
         close(scene, **ASKED)
         with scene.agent(f'match_commands = ["{name}"]', "--poll") as watching:
             with running([program(tmp_path, name), "600"]):
-                await until(lambda: "one of your programs runs" in ask("status", watching.socket)[1])
-                await until(lambda: words(scene) == ["away-for"])
+                await until_in_thread(
+                    lambda: "one of your programs runs" in ask("status", watching.socket)[1]
+                )
+                await until_in_thread(lambda: words(scene) == ["away-for"])
                 ended = time.monotonic()
-            await until(lambda: "owner-away" in words(scene))
+            await until_in_thread(lambda: "owner-away" in words(scene))
         assert time.monotonic() - ended >= 10
         assert names.RECLAIM_REQUESTED not in scene.annotations()
 

@@ -11,7 +11,7 @@ from fivespot.agent.kube.access import find_access
 from fivespot.agent.telemetry import Telemetry
 from fivespot.core.agent.config.config_map import config_map_data
 from fivespot.core.names import SYSTEM_NAMESPACE
-from tests.agent.asking import until
+from tests.agent.asking import until_in_thread
 from tests.agent.nodes import Scene, run
 from tests.agent.stepped import STEAM
 from tests.support.controlplane.waiting import wait_until
@@ -99,7 +99,7 @@ def test_deleted_configuration_is_not_installed_again(tmp_path: Path) -> None:
             assert await asyncio.to_thread(next, setups) == HostSetup(narrow.encode(), owner_first=False)
             write()
             second = asyncio.ensure_future(asyncio.to_thread(next, setups))
-            await until(lambda: "has no key" in telemetry.readiness()[1])
+            await until_in_thread(lambda: "has no key" in telemetry.readiness()[1])
             write(**config_map_data(STEAM))
             assert (await second).text == STEAM.encode()
 

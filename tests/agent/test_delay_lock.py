@@ -19,7 +19,7 @@ from tests.support.gobuild.programs import skip_or_fail
 from tests.support.logind_replay import Logind, replayed_logind
 
 
-def until(laptop: Laptop, what: str, done) -> None:
+def tick_until(laptop: Laptop, what: str, done) -> None:
     wait_until(lambda: laptop.send(Tick()) and done(), seconds=20, what=what, every=0.005)
 
 
@@ -34,10 +34,10 @@ def test_stop_goes_on_when_the_timer_is_set(logind: Logind, tmp_path: Path, stop
         laptop.pull_plug()
     assert logind.is_delayed
     logind.prepare_for(stop)
-    until(laptop, "the end of the delay", lambda: not logind.is_delayed)
+    tick_until(laptop, "the end of the delay", lambda: not logind.is_delayed)
     assert (laptop.state.host_is_stopping, logind.timer[11:16]) == (True, timer)
     logind.prepare_for(stop, begins=False)
-    until(laptop, "the next lock", lambda: logind.is_delayed)
+    tick_until(laptop, "the next lock", lambda: logind.is_delayed)
     laptop.close()
 
 
@@ -50,8 +50,8 @@ def test_signals_are_followed_again_after_a_lost_bus(tmp_path: Path, monkeypatch
             laptop.at(1, WANTED)
             for begins in (True, False):
                 logind.prepare_for("Sleep", begins=begins)
-                until(laptop, "the signal", lambda begins=begins: logind.is_delayed is not begins)
-        until(laptop, "the end of the lock", lambda: not laptop.state.host_stop.has_lock)
+                tick_until(laptop, "the signal", lambda begins=begins: logind.is_delayed is not begins)
+        tick_until(laptop, "the end of the lock", lambda: not laptop.state.host_stop.has_lock)
     laptop.close()
 
 

@@ -25,7 +25,7 @@ from tests.support.node.host import cgroup
 COMMANDS = [f"sudo systemctl stop {K0S}", kill_in(f"kubepods/burstable/pod{POD_UID}")]
 
 
-class Desk:
+class DeskWithPods:
     """A host with a pod of k0s, and with its owner's MicroK8s."""
 
     def __init__(self, scene: Scene) -> None:
@@ -65,7 +65,7 @@ class Desk:
 @pytest.mark.parametrize("credentials", ["stale", "none", "the owner's"])
 def test_status_shows_how_to_end_leftover_pods(tmp_path: Path, credentials: str, restarts: bool) -> None:
     async def story(scene: Scene) -> None:
-        desk = Desk(scene)
+        desk = DeskWithPods(scene)
         await desk.have_loan()
         if credentials != "stale":
             desk.kubeconfigs["k0s"].unlink()
@@ -84,7 +84,7 @@ def test_status_shows_how_to_end_leftover_pods(tmp_path: Path, credentials: str,
 
 def test_loan_of_another_boot_gives_no_command(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
-        desk = Desk(scene)
+        desk = DeskWithPods(scene)
         await desk.have_loan()
         desk.restart(boot_id="the next boot")
         assert await desk.commands() == []
@@ -94,7 +94,7 @@ def test_loan_of_another_boot_gives_no_command(tmp_path: Path) -> None:
 
 def test_outage_does_not_end_a_loan(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
-        desk = Desk(scene)
+        desk = DeskWithPods(scene)
         await desk.have_loan()
         scene.api.faults.add(Answer(503), times=None)
         desk.restart()
@@ -106,7 +106,7 @@ def test_outage_does_not_end_a_loan(tmp_path: Path) -> None:
 @pytest.mark.parametrize("is_closed", [False, True], ids=["the owner's k0s", "a closed Node"])
 def test_node_that_was_not_lent_leaves_no_command(tmp_path: Path, is_closed: bool) -> None:
     async def story(scene: Scene) -> None:
-        desk = Desk(scene)
+        desk = DeskWithPods(scene)
         desk.join("k0s")
         if is_closed:
             close(scene)
@@ -119,7 +119,7 @@ def test_node_that_was_not_lent_leaves_no_command(tmp_path: Path, is_closed: boo
 
 def test_request_to_the_owners_cluster_gives_no_command(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
-        desk = Desk(scene)
+        desk = DeskWithPods(scene)
         desk.end_pod()
         desk.join("MicroK8s")
         await scene.ask("request")

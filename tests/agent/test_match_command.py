@@ -14,12 +14,8 @@ import pytest
 from fivespot._version import VERSION
 from fivespot.agent.main import main
 from tests.adapters.node.started import fake_process, program, running, script, started, unique
-from tests.agent.running import AGENT
+from tests.agent.running import AGENT, command
 from tests.core.agent.corpus import SYSTEMD_POD
-
-
-def process(*arguments: str | Path) -> subprocess.CompletedProcess[str]:
-    return subprocess.run([AGENT, *arguments], capture_output=True, text=True, timeout=240, check=False)
 
 
 def agent(*arguments: str | Path) -> subprocess.CompletedProcess[str]:
@@ -55,14 +51,14 @@ def answers(*arguments: str | Path, run=agent) -> dict[str, Any]:
 
 @pytest.mark.quick(0)
 def test_version_is_that_of_the_distribution() -> None:
-    assert process("--version").stdout == f"5spot-agent {VERSION}\n"
+    assert command("--version").stdout == f"5spot-agent {VERSION}\n"
 
 
 def test_match_shows_a_program_with_its_pattern_and_field(tmp_path: Path) -> None:
     name = unique()
     path = program(tmp_path, name)
     with running([path, "60"]) as pid:
-        lines = table("--config", config(tmp_path, "unheard-of", name), run=process)
+        lines = table("--config", config(tmp_path, "unheard-of", name), run=command)
     assert lines[0] == ["PID", "COMM", "ANSWER", "PATTERN", "FIELD", "EXECUTABLE", "USER", "STARTED"]
     assert lines[1][:-1] == [str(pid), name, "fires", name, "exe", path.decode(), getpass.getuser()]
     # Rows of other processes may come between: one that starts just now is undecided.
@@ -75,7 +71,7 @@ def test_match_shows_near_misses_with_the_reason(tmp_path: Path) -> None:
     path = program(tmp_path, name)
     with running([shouted, "60"]) as other_case, running(["timeout", "60", path, "60"]) as wrapper:
         started(path)
-        found = answers("--config", config(tmp_path, name), run=process)
+        found = answers("--config", config(tmp_path, name), run=command)
     assert [each["comm"] for each in found["fires"]] == [name], "the program that the wrapper started"
     assert {each["pid"]: each["why"] for each in found["nearMisses"]} == {
         other_case: "case",
@@ -87,8 +83,8 @@ def test_match_compares_arguments_without_showing_them(tmp_path: Path) -> None:
     name = unique()
     file = config(tmp_path, more='match_argv_substrings = ["password=hunter"]\n')
     with running([script(tmp_path, name), "--password=hunter2"]) as pid:
-        found = answers("--config", file, run=process)
-        shown = process("match", "--config", file).stdout
+        found = answers("--config", file, run=command)
+        shown = command("match", "--config", file).stdout
     assert [(each["pid"], each["field"]) for each in found["fires"]] == [(pid, "argv")]
     assert "hunter2" not in json.dumps(found) + shown
 
@@ -177,8 +173,8 @@ def test_match_refuses_a_folder_that_is_not_proc(tmp_path: Path, root: str) -> N
 
 @pytest.mark.quick(0)
 def test_reader_that_stops_early_is_no_error(tmp_path: Path) -> None:
-    command = f"'{AGENT}' match --config '{config(tmp_path, 'sh', 'python3')}' | true"
-    done = subprocess.run(["sh", "-c", command], capture_output=True, text=True, check=True)
+    pipeline = f"'{AGENT}' match --config '{config(tmp_path, 'sh', 'python3')}' | true"
+    done = subprocess.run(["sh", "-c", pipeline], capture_output=True, text=True, check=True)
     assert done.stderr == ""
 
 
@@ -201,7 +197,7 @@ def test_escape_codes_do_not_reach_the_terminal(tmp_path: Path) -> None:
     name = f"{unique()}\x1b]0;x\x07"
     file = config(tmp_path, name)
     with running([program(tmp_path, name), "60"]):
-        logged = process("run", "--once", "--dry-run", "--poll", "--log-format", "text", "--config", file)
+        logged = command("run", "--once", "--dry-run", "--poll", "--log-format", "text", "--config", file)
     file.write_text(f"{json.dumps(name)} = 1")
     for printed in (logged.stderr, agent("match", "--config", file).stderr):
         assert r"\u001b]0;x\u0007" in printed

@@ -8,7 +8,7 @@ from fivespot.adapters.node.originals import kernel_text
 from fivespot.adapters.node.weights import SHORTAGE_REPORT_FILE
 from fivespot.core.agent.node import HostIdentity
 from fivespot.core.agent.resources.own_pods import OWN_PODS_NAME, OwnPods, own_pods_in
-from tests.agent.asking import ask, until
+from tests.agent.asking import ask, until_in_thread
 from tests.agent.nodes import Scene, close, lend, run, words
 from tests.agent.stepped import LENT, SteppedAgent
 from tests.core.agent.owner.states import CLOSED
@@ -31,14 +31,16 @@ def test_agent_and_unit_share_pods_and_shortage(tmp_path: Path) -> None:
         lend(scene)
         with scene.agent('match_commands = ["exact:none"]', f"--owner-first-dir={tmp_path}") as agent:
             file = agent.socket.with_name(OWN_PODS_NAME)
-            await until(lambda: own_pods_in(kernel_text(file)) == OwnPods(own))
+            await until_in_thread(lambda: own_pods_in(kernel_text(file)) == OwnPods(own))
             (tmp_path / SHORTAGE_REPORT_FILE).write_text("memory-short end=u")
-            await until(lambda: words(scene) == ["memory-short", "end=u"])
+            await until_in_thread(lambda: words(scene) == ["memory-short", "end=u"])
             (tmp_path / SHORTAGE_REPORT_FILE).unlink()
-            await until(lambda: words(scene) == [])
+            await until_in_thread(lambda: words(scene) == [])
             close(scene)
             # The question makes the agent read its Node.
-            await until(lambda: ask("status", agent.socket) and own_pods_in(kernel_text(file)).closed)
+            await until_in_thread(
+                lambda: ask("status", agent.socket) and own_pods_in(kernel_text(file)).closed
+            )
             assert own_pods_in(kernel_text(file)).uids == own
 
     run(story, tmp_path)

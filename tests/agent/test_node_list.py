@@ -15,7 +15,7 @@ from fivespot.core.agent.install.units import agent_unit, follows_node
 from fivespot.core.names import AGENT_CONFIG_ANNOTATION, AGENT_HEARTBEAT, LENT_SINCE, RECLAIM_REASON
 from fivespot.core.protocol.features import UNLOCK
 from tests.adapters.node.started import fake_process
-from tests.agent.asking import says, until
+from tests.agent.asking import says, until_in_thread
 from tests.agent.nodes import HOST, Scene, close, lend, run
 from tests.agent.stepped import SteppedAgent
 from tests.core.agent.owner.states import CLOSED
@@ -136,7 +136,7 @@ def test_agent_follows_edits_and_outlasts_a_boot(tmp_path: Path) -> None:
 
             close(scene, **{AGENT_CONFIG_ANNOTATION: JAVA, LENT_SINCE: "2026-01-01T00:00:00Z"})
             await says(watching, "status", "is lent")
-            await until(lambda: AGENT_HEARTBEAT in scene.annotations())
+            await until_in_thread(lambda: AGENT_HEARTBEAT in scene.annotations())
             assert (scene.annotations()[AGENT_HEARTBEAT]).split()[0] == expected_heartbeat(JAVA).digest
 
             put(scene, STEAM)
@@ -147,7 +147,7 @@ def test_agent_follows_edits_and_outlasts_a_boot(tmp_path: Path) -> None:
         with scene.follower("--poll", f"--proc-root={proc}") as watching:
             await asyncio.to_thread(watching.expect, "steam runs")
             outage.remove()
-            await until(lambda: RECLAIM_REASON in scene.annotations())
+            await until_in_thread(lambda: RECLAIM_REASON in scene.annotations())
             close(scene)
             await says(watching, "status", "the agent has no list yet")
             assert not scene.list_copy.exists()

@@ -14,7 +14,7 @@ from fivespot.adapters.node.host import host_identity
 from fivespot.adapters.node.local_socket import listen
 from fivespot.core.names import ON_LOAD_ANNOTATION, RECLAIM_REASON
 from tests.adapters.node.started import program, running, unique
-from tests.agent.asking import until
+from tests.agent.asking import until_in_thread
 from tests.agent.nodes import Scene, close, run
 from tests.agent.running import agent, command
 from tests.agent.stepped import STEAM
@@ -147,7 +147,7 @@ def test_next_process_delivers_a_request_by_itself(tmp_path: Path) -> None:
         with scene.agent(STEAM, *options) as watching:
             await asyncio.to_thread(watching.expect, "get nodes")
             outage.remove()
-            await until(lambda: RECLAIM_REASON in scene.annotations())
+            await until_in_thread(lambda: RECLAIM_REASON in scene.annotations())
 
     run(story, tmp_path)
 

@@ -14,13 +14,13 @@ import psutil
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import PODS
 from tests.bench.fleets import in_parallel
-from tests.live.desk import NAMESPACE, Desk
+from tests.live.desk import NAMESPACE, KubeletDesk
 from tests.live.product import DIES_WITH_US, ROOT
 from tests.support.controlplane.waiting import wait_for_exits
 
 
 @contextmanager
-def bare_client(at: Desk) -> Iterator[Callable[[list[psutil.Process]], float]]:
+def bare_client(at: KubeletDesk) -> Iterator[Callable[[list[psutil.Process]], float]]:
     """Start the client as a process of its own, like the controller.
 
     Yield a function that lets it delete the pods, and returns the seconds until these containers have ended.

@@ -8,8 +8,8 @@ import pytest
 
 from fivespot.adapters.node.service import AGENT_UNIT_PATH
 from tests.live.gnome_office import gnome_office, run_first_pod, trial  # noqa: F401 - a fixture
-from tests.live.office import Office, until
-from tests.support.controlplane.waiting import wait_for_exits
+from tests.live.office import Office
+from tests.support.controlplane.waiting import until, wait_for_exits
 from tests.support.nodeagent import sleeping
 
 _ROUNDS = 10

@@ -15,7 +15,7 @@ import pytest
 from fivespot.adapters.kube.client.resources import NODES
 from fivespot.core import names
 from tests.k0s import page, rack
-from tests.k0s.desk import Desk
+from tests.k0s.desk import K0sDesk
 from tests.support.clusterapi.binaries import Found
 from tests.support.k0s.programs import K0sPrograms
 from tests.support.node.pods import NEVER_ENDS
@@ -28,14 +28,14 @@ RUNS = 5
 @pytest.fixture
 def desk(
     k0s_programs: K0sPrograms, control_plane_programs: Path, cluster_api_programs: Found, tmp_path: Path
-) -> Iterator[Desk]:
+) -> Iterator[K0sDesk]:
     kubernetes = control_plane_programs.resolve()
     with rack.running(k0s_programs, kubernetes, cluster_api_programs, tmp_path, hosts=1) as started:
-        yield Desk(started, page.DESK)
+        yield K0sDesk(started, page.DESK)
 
 
 @pytest.mark.timeout(3600)
-def test_ways_out_of_k0s(desk: Desk) -> None:
+def test_ways_out_of_k0s(desk: K0sDesk) -> None:
     seconds = defaultdict(list)
     for _ in range(RUNS):
         for measure in (reclaim, kill_switch, join_beside_java):
@@ -48,20 +48,20 @@ def test_ways_out_of_k0s(desk: Desk) -> None:
         print(f"{step:45} median {statistics.median(values):5.2f}  of {runs}")
 
 
-def reclaim(desk: Desk) -> dict[str, float]:
+def reclaim(desk: K0sDesk) -> dict[str, float]:
     seconds = _removal(desk, "java", desk.host.start_java)
     desk.wait_until_out("Disabled")
     return seconds
 
 
-def kill_switch(desk: Desk) -> dict[str, float]:
+def kill_switch(desk: K0sDesk) -> dict[str, float]:
     """Count from the write, without the start of the command `5spot`."""
     seconds = _removal(desk, "the kill switch", lambda: desk.describe({"killSwitch": True}))
     desk.wait_until_out("Terminated")
     return seconds
 
 
-def join_beside_java(desk: Desk) -> dict[str, float]:
+def join_beside_java(desk: K0sDesk) -> dict[str, float]:
     desk.host.start_java()
     desk.describe()
     begun = time.monotonic()
@@ -77,7 +77,7 @@ def join_beside_java(desk: Desk) -> dict[str, float]:
     return {"the list on the Node to the request": requested - listed}
 
 
-def _removal(desk: Desk, cause: str, begin: Callable[[], None]) -> dict[str, float]:
+def _removal(desk: K0sDesk, cause: str, begin: Callable[[], None]) -> dict[str, float]:
     desk.join()
     desk.run_pods(*[NEVER_ENDS] * PODS)
     steps = {

@@ -24,7 +24,7 @@ import pytest
 from fivespot.adapters.node.weights import is_owner_first_in_force
 from tests.adapters.node.started import unique
 from tests.bench.bare_reclaim import bare_client
-from tests.live.desk import NAME, Desk, desk
+from tests.live.desk import NAME, KubeletDesk, desk
 from tests.support.clusterapi.pytest_plugin import MakeClusterApi
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.waiting import wait_until
@@ -52,7 +52,7 @@ CASES = {
 class Workstation:
     """The desk, and the control groups of its owner, its services, and the rest of the cluster."""
 
-    at: Desk
+    at: KubeletDesk
     folder: Path
     owner: Path
     system: Path

@@ -22,7 +22,7 @@ from tests.adapters.node.started import running, unique
 from tests.bench import fleets
 from tests.bench.plain_desks import add_desk, count_closed, plain_machine
 from tests.live import managed, product
-from tests.live.desk import NAME, NAMESPACE, Desk, desk
+from tests.live.desk import NAME, NAMESPACE, KubeletDesk, desk
 from tests.live.product import ADMINS, CONTROLLER
 from tests.support.clusterapi.pytest_plugin import MakeClusterApi
 from tests.support.controlplane.controlplane import ControlPlane
@@ -221,7 +221,7 @@ def forget_pods(child: ControlPlane) -> None:
     child.kubectl("delete", "pods", "-A", f"--field-selector=spec.nodeName={NAME}", "--force")
 
 
-def reclaim(at: Desk) -> float:
+def reclaim(at: KubeletDesk) -> float:
     """Fill the desk with busy pods, and start the owner's program. Return the seconds until they end."""
     at.join(PODS)
     containers = at.burn()

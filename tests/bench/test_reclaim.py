@@ -11,7 +11,7 @@ import pytest
 
 from tests.adapters.node.started import unique
 from tests.bench.bare_reclaim import bare_client
-from tests.live.desk import Desk, desk
+from tests.live.desk import KubeletDesk, desk
 from tests.support.clusterapi.pytest_plugin import MakeClusterApi
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.node.binaries import NodePrograms
@@ -28,13 +28,13 @@ def at(
     node_programs: NodePrograms,
     image: Path,
     tmp_path: Path,
-) -> Iterator[Desk]:
+) -> Iterator[KubeletDesk]:
     with desk(start_control_plane, make_cluster_api, node_programs, image, tmp_path, unique()) as made:
         yield made
 
 
 @pytest.mark.timeout(0)
-def test_reclaims_of_a_busy_node(at: Desk) -> None:
+def test_reclaims_of_a_busy_node(at: KubeletDesk) -> None:
     seconds: dict[str, list[float]] = {}
     for _ in range(RUNS):
         at.join(PODS)

@@ -13,7 +13,7 @@ import statistics
 import pytest
 
 from fivespot.core.names import LENT_LABEL_AND_TAINT
-from tests.live.guest_desk import Desk, cgroup_driver, desk, until  # noqa: F401 - fixtures
+from tests.live.guest_desk import GuestDesk, cgroup_driver, desk, until  # noqa: F401 - fixtures
 from tests.support.guest.system import NAME
 from tests.support.node.pods import pod
 
@@ -30,13 +30,13 @@ for _ in range(int(sys.argv[1])):
 """
 
 
-def measure(desk: Desk, runs: int) -> float:
+def measure(desk: GuestDesk, runs: int) -> float:
     """Return how long a login of the owner takes to start Python, as a multiple of its processor time."""
     printed = desk.type(f"ssh {NAME} {shlex.quote(shlex.join(['python3', '-c', _PROGRAM, str(runs)]))}")
     return statistics.median(map(float, printed.split()))
 
 
-def start_waiting_pods(desk: Desk) -> None:
+def start_waiting_pods(desk: GuestDesk) -> None:
     each = {
         "does": _BURN,
         "tolerations": [{"key": LENT_LABEL_AND_TAINT, "operator": "Exists"}],
@@ -54,7 +54,7 @@ def start_waiting_pods(desk: Desk) -> None:
 
 
 @pytest.mark.timeout(3600)
-def test_owners_program_without_a_controller(desk: Desk) -> None:
+def test_owners_program_without_a_controller(desk: GuestDesk) -> None:
     """The target: at most 1.2 times as long as on the empty host."""
     empty = measure(desk, 11)
     desk.lend()

@@ -20,7 +20,7 @@ from fivespot.core.names import (
     RECLAIM_REQUESTED_AT,
     SYSTEM_NAMESPACE,
 )
-from tests.faults.seeded.desk import Desk
+from tests.faults.seeded.desk import AgentDesk
 from tests.support import builders
 from tests.support.site.lab import Lab
 from tests.support.site.plain_node import PROGRAM
@@ -490,7 +490,7 @@ async def it_is_created_again_under_a_hold(here: Lab) -> None:
 async def it_waits_for_its_owner(here: Lab) -> None:
     """The owner leaves, plays a game, and leaves again."""
     here.add_machine(killIfCommands=[PROGRAM], reclaim={"awayFor": "10s"})
-    desk = Desk(here.way.nodes[DESK])
+    desk = AgentDesk(here.way.nodes[DESK])
     agent = asyncio.ensure_future(desk.run())
     for reason in ("WaitingForOwner", "EmergencyReclaimDisabledSchedule"):
         desk.owner_comes()

@@ -103,7 +103,7 @@ async def providers(here: Lab) -> AsyncIterator[None]:
             await asyncio.gather(*running, return_exceptions=True)
 
 
-async def until(here: Lab, minutes: float) -> None:
+async def sleep_to_minute(here: Lab, minutes: float) -> None:
     await asyncio.sleep((at(minutes) - here.clock.now()).total_seconds())
 
 
@@ -137,13 +137,13 @@ async def test_no_loan_begins_until_the_member_answers(here: Lab, kind: str) -> 
     here.add_machine(schedule=LEND)
     await here.live()
     async with providers(here):
-        await until(here, 7)
+        await sleep_to_minute(here, 7)
         assert attention(here) == [f"{kind} {NAMESPACE}/freeze"]
         assert here.condition("AsWanted")["reason"] == "ProviderStale"
     async with providers(here):
-        await until(here, 9)
+        await sleep_to_minute(here, 9)
         here.add_machine("new", schedule=LEND)
-        await until(here, 11)
+        await sleep_to_minute(here, 11)
         assert here.way.loans() == 0
         assert attention(here) == [f"{kind} {NAMESPACE}/freeze"]
         assert f"{kind}/freeze" in here.condition("SpotScheduleResolved")["message"]
@@ -151,7 +151,7 @@ async def test_no_loan_begins_until_the_member_answers(here: Lab, kind: str) -> 
         assert all(f"{kind}/freeze" in each for each in warnings(here))
         old_time = format_instant(at(EARLY))
         publish(here, kind, active=False, nextTransitionTime=old_time, lastTransitionTime=old_time)
-        await until(here, 13)
+        await sleep_to_minute(here, 13)
         assert sorted(here.way.lent()) == [DESK, "new"]
         assert not attention(here)
 
@@ -163,11 +163,11 @@ async def test_running_loan_is_late_and_ends_in_the_morning(here: Lab, kind: str
     here.add_machine(schedule=LEND)
     await here.live()
     async with providers(here):
-        await until(here, IN_THE_NIGHT + 6)
+        await sleep_to_minute(here, IN_THE_NIGHT + 6)
         assert here.way.lent() == [DESK]
         assert sorted(attention(here)) == sorted([f"{kind} {NAMESPACE}/freeze", "LentTooLong"])
         assert f"{kind}/freeze" in here.condition("ReturnedOnTime")["message"]
-        await until(here, 18)
+        await sleep_to_minute(here, 18)
         assert here.way.is_back()
         assert here.way.loans() == 1
 
@@ -183,12 +183,12 @@ async def test_held_answer_begins_no_loan(here: Lab, kind: str) -> None:
     here.add_machine(schedule=LEND, enabled=False)
     await here.live()
     async with providers(here):
-        await until(here, 9)
+        await sleep_to_minute(here, 9)
     store, key = here.management.world.store, (NAMESPACE, "lend")
     found = store.get(label(COMPOSITE), key)
     store.put(label(COMPOSITE), key, {**found, "metadata": {**found["metadata"], "generation": 2}})
     here.edit(enabled=True)
-    await until(here, 11)
+    await sleep_to_minute(here, 11)
     assert here.way.loans() == 0
 
 
@@ -198,9 +198,9 @@ async def test_deleted_composite_begins_no_loan(here: Lab) -> None:
     here.add_machine(schedule=LEND)
     await here.live()
     async with providers(here):
-        await until(here, 9)
+        await sleep_to_minute(here, 9)
         here.management.world.store.remove(label(COMPOSITE), (NAMESPACE, "lend"))
-        await until(here, 11)
+        await sleep_to_minute(here, 11)
     assert here.way.loans() == 0
 
 
@@ -212,7 +212,7 @@ async def test_third_party_that_a_machine_names_still_decides(here: Lab) -> None
     here.add_machine("other", schedule=composite(here, "lend", "allOf", member))
     await here.live()
     async with providers(here):
-        await until(here, 2)
+        await sleep_to_minute(here, 2)
     assert here.way.lent() == [DESK]
     assert any("overdue" in each for each in warnings(here))
     expected = [f"{LOCK} {NAMESPACE}/freeze", "LentTooLong"]

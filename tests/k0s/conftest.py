@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from tests.k0s import page
-from tests.k0s.desk import Desk
+from tests.k0s.desk import K0sDesk
 from tests.k0s.rack import Rack, running
 from tests.support.clusterapi.binaries import Found
 from tests.support.k0s.programs import K0sPrograms
@@ -25,7 +25,7 @@ def rack(
 
 
 @pytest.fixture
-def desk(rack: Rack) -> Iterator[Desk]:
-    made = Desk(rack, page.DESK)
+def desk(rack: Rack) -> Iterator[K0sDesk]:
+    made = K0sDesk(rack, page.DESK)
     yield made
     made.remove()

@@ -29,7 +29,7 @@ WORK = "sleep 1000000"
 """The program that each container of `tests.support.node.pods` runs."""
 
 
-class Desk:
+class K0sDesk:
     """A host, and the machine and the schedule of the same name."""
 
     def __init__(self, rack: Rack, number: int) -> None:

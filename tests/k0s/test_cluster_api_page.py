@@ -5,11 +5,11 @@ import re
 from tests.bench.fleets import SM
 from tests.docs import sections
 from tests.k0s import page
-from tests.k0s.desk import Desk
+from tests.k0s.desk import K0sDesk
 from tests.support.node.pods import NEVER_ENDS
 
 
-def test_host_of_the_page_is_lent_and_reclaimed(desk: Desk) -> None:
+def test_host_of_the_page_is_lent_and_reclaimed(desk: K0sDesk) -> None:
     terminal = desk.rack.terminal
     *install, _controller = page.commands(page.MACHINE)
     assert "rack/desk-7 should be up" in terminal.type(*install, *page.commands(page.LOAN))
@@ -30,7 +30,7 @@ def test_host_of_the_page_is_lent_and_reclaimed(desk: Desk) -> None:
     desk.require_reset()
 
 
-def test_java_from_before_the_join_reclaims_the_host(desk: Desk) -> None:
+def test_java_from_before_the_join_reclaims_the_host(desk: K0sDesk) -> None:
     desk.host.start_java()
     desk.describe()
     desk.open_window()

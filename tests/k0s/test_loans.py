@@ -16,7 +16,7 @@ import pytest
 
 from fivespot.cli.sandbox.local_cluster.clusterapi import MACHINES
 from tests.bench.fleets import SM
-from tests.k0s.desk import WITH_SUDO, Desk
+from tests.k0s.desk import WITH_SUDO, K0sDesk
 from tests.k0s.rack import HOSTS, Rack
 from tests.support.node.pods import ENDS_AT_ONCE, NEVER_ENDS
 from tests.support.sizes import SEED
@@ -27,25 +27,25 @@ class Ending:
     """A way to end a loan. `phase` is its result, and `grace` the pods' grace period in seconds."""
 
     name: str
-    begin: Callable[[Desk], object]
+    begin: Callable[[K0sDesk], object]
     phase: str | None
     grace: int = 600
     drain_timeout: str = "5m"
 
 
-def _blocked_morning(desk: Desk) -> None:
+def _blocked_morning(desk: K0sDesk) -> None:
     desk.forbid_evictions()
     desk.close_window()
 
 
 ENDINGS = (
-    Ending("morning", Desk.close_window, "Inactive", grace=3),
+    Ending("morning", K0sDesk.close_window, "Inactive", grace=3),
     Ending("drain time-out", _blocked_morning, "Inactive", drain_timeout="5s"),
     Ending("reclaim", lambda desk: desk.host.start_java(), "Disabled"),
     Ending("kill switch", lambda desk: desk.type("5spot kill-switch --yes"), "Terminated"),
     Ending("deletion", lambda desk: desk.type("kubectl delete --wait=false sm"), None, grace=3),
 )
-STEPS: dict[str, Callable[[Desk], bool]] = {
+STEPS: dict[str, Callable[[K0sDesk], bool]] = {
     "the removal has begun": lambda desk: desk.phase != "Active",
     "the pods are deleted": lambda desk: not desk.pods(),
     "the Machine is deleted": lambda desk: (
@@ -88,15 +88,15 @@ def _nights(random: Random) -> list[list[Loan]]:
 
 
 @pytest.fixture(scope="module")
-def desks(rack: Rack) -> Iterator[list[Desk]]:
-    made = [Desk(rack, number) for number in rack.workers]
+def desks(rack: Rack) -> Iterator[list[K0sDesk]]:
+    made = [K0sDesk(rack, number) for number in rack.workers]
     yield made
     for desk in made:
         desk.remove()
 
 
 @pytest.mark.parametrize("night", _nights(Random(SEED)))
-def test_no_pod_outlives_its_loan(desks: list[Desk], night: list[Loan], subtests: pytest.Subtests) -> None:
+def test_no_pod_outlives_its_loan(desks: list[K0sDesk], night: list[Loan], subtests: pytest.Subtests) -> None:
     restarting = Lock()
     with ThreadPoolExecutor(len(desks)) as pool:
         list(pool.map(_lend, desks, night))
@@ -107,7 +107,7 @@ def test_no_pod_outlives_its_loan(desks: list[Desk], night: list[Loan], subtests
         list(pool.map(_prepare_next_night, desks))
 
 
-def _lend(desk: Desk, loan: Loan) -> None:
+def _lend(desk: K0sDesk, loan: Loan) -> None:
     if loan.mishap is Mishap.FAILED_RESET:
         desk.host.hide_k0s_from_sudo()
     desk.join({"nodeDrainTimeout": loan.ending.drain_timeout} | (WITH_SUDO if loan.with_sudo else {}))
@@ -116,7 +116,7 @@ def _lend(desk: Desk, loan: Loan) -> None:
         desk.host.refuse_ssh()
 
 
-def _end(desk: Desk, loan: Loan, restarting: Lock) -> None:
+def _end(desk: K0sDesk, loan: Loan, restarting: Lock) -> None:
     loan.ending.begin(desk)
     if loan.crash:
         desk.wait(loan.crash, lambda: STEPS[loan.crash](desk))
@@ -137,7 +137,7 @@ def _end(desk: Desk, loan: Loan, restarting: Lock) -> None:
     assert desk.containers() == 0, desk.report()
 
 
-def _prepare_next_night(desk: Desk) -> None:
+def _prepare_next_night(desk: K0sDesk) -> None:
     desk.repair()
     desk.close_window()
     if desk.phase is not None:

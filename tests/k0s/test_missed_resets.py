@@ -8,7 +8,7 @@ from fivespot.core.api.merge_patch import merged
 from tests.bench.fleets import SM
 from tests.docs import sections
 from tests.k0s import page
-from tests.k0s.desk import WITH_SUDO, Desk
+from tests.k0s.desk import WITH_SUDO, K0sDesk
 from tests.live.k0smotron.workstation import infrastructure
 from tests.support.k0smotron.hosts import COMMAND_FAILED
 from tests.support.kubeadm.hosts import WITH_CONTROLLERS
@@ -16,12 +16,12 @@ from tests.support.node.pods import NEVER_ENDS
 from tests.support.standins.cache import condition_of
 
 
-def _end_the_night(desk: Desk) -> None:
+def _end_the_night(desk: K0sDesk) -> None:
     desk.close_window()
     desk.wait_until_out("Inactive")
 
 
-def test_sudo_of_the_manual_resets_with_a_short_path(desk: Desk) -> None:
+def test_sudo_of_the_manual_resets_with_a_short_path(desk: K0sDesk) -> None:
     (lines,) = sections.blocks(page.PAGE, "With sudo", "yaml")
     desk.host.hide_k0s_from_sudo()
     desk.join(merged(infrastructure(**yaml.safe_load(lines)), WITH_SUDO))
@@ -30,7 +30,7 @@ def test_sudo_of_the_manual_resets_with_a_short_path(desk: Desk) -> None:
     desk.require_reset()
 
 
-def test_node_that_registers_again_shows_the_missed_reset(desk: Desk) -> None:
+def test_node_that_registers_again_shows_the_missed_reset(desk: K0sDesk) -> None:
     desk.join()
     desk.host.refuse_ssh()
     _end_the_night(desk)
@@ -42,7 +42,7 @@ def test_node_that_registers_again_shows_the_missed_reset(desk: Desk) -> None:
     assert (condition["status"], condition["reason"]) == ("False", "NodeRegisteredAgain")
 
 
-def test_failed_join_names_the_missed_reset(desk: Desk) -> None:
+def test_failed_join_names_the_missed_reset(desk: K0sDesk) -> None:
     desk.host.hide_k0s_from_sudo()
     desk.join(WITH_SUDO)
     _end_the_night(desk)
@@ -62,7 +62,7 @@ def test_failed_join_names_the_missed_reset(desk: Desk) -> None:
     desk.join(WITH_SUDO)
 
 
-def test_owner_ends_the_pod_that_a_failed_reset_left(desk: Desk) -> None:
+def test_owner_ends_the_pod_that_a_failed_reset_left(desk: K0sDesk) -> None:
     def advised() -> list[str]:
         answer = desk.host.shell("runuser --user owner 5spot-agent status || true")
         return [line.strip() for line in answer.splitlines() if line.startswith("  ")]

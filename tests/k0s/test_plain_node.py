@@ -7,13 +7,13 @@ import pytest
 
 from fivespot.adapters.kube.client.resources import NODES
 from tests.docs import sections
-from tests.k0s.desk import Desk
+from tests.k0s.desk import K0sDesk
 from tests.support.k0s.worker import LOAD_IMAGE
 from tests.support.node.pods import ENDS_AT_ONCE, NEVER_ENDS
 
 
 @pytest.fixture
-def worker(desk: Desk) -> Iterator[Desk]:
+def worker(desk: K0sDesk) -> Iterator[K0sDesk]:
     """The desk, which has joined by hand."""
     (desk.host.root / "etc/k0s.token").write_text(desk.rack.server.shell("k0s token create --role=worker"))
     desk.host.shell(LOAD_IMAGE, "k0s install worker --token-file /etc/k0s.token", "k0s start")
@@ -29,7 +29,7 @@ def _for_the_host(line: str, address: str) -> str:
     return line.replace("desk-7", address) if line.startswith(("ssh", "scp")) else line
 
 
-def test_plain_node_is_reclaimed_and_drained(worker: Desk) -> None:
+def test_plain_node_is_reclaimed_and_drained(worker: K0sDesk) -> None:
     terminal = worker.rack.terminal.in_child
     uid = worker.get(NODES)["metadata"]["uid"]
     wait_for = "kubectl wait sm/desk-7 --timeout=5m --for=jsonpath={.status.phase}="

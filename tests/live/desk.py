@@ -1,7 +1,7 @@
 """A desk lent to a cluster: a real kubelet and containerd, busy pods, the node agent, and Cluster API.
 
-Management and child cluster have separate API servers. `Desk.reclaim` starts a program of the owner, and
-yields the time of each step of the reclaim.
+Management and child cluster have separate API servers. `KubeletDesk.reclaim` starts a program of the owner,
+and yields the time of each step of the reclaim.
 """
 
 from __future__ import annotations
@@ -44,7 +44,7 @@ _BUSY: Final = "trap '' TERM; read _ </desk/start; while :; do :; done"
 
 
 @attrs.frozen
-class Desk:
+class KubeletDesk:
     """The machine `desk-7`. A reclaim starts when its owner runs `program`.
 
     Attributes:
@@ -231,7 +231,7 @@ def desk(
     image: Path,
     folder: Path,
     name: str,
-) -> Iterator[Desk]:
+) -> Iterator[KubeletDesk]:
     """Start all components, and bring the machine into the cluster. `name` names the owner's program."""
     with contextlib.ExitStack() as stack:
         enter = stack.enter_context
@@ -253,7 +253,7 @@ def desk(
         )
         program(folder, name)
         os.mkfifo(folder / "start")
-        yield Desk(world, hosts, folder / name)
+        yield KubeletDesk(world, hosts, folder / name)
 
 
 def _name(process: psutil.Process) -> str:

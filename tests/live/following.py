@@ -19,6 +19,7 @@ from fivespot.adapters.kube.runtime.watch_state import Key, version_of, whole
 from fivespot.core.ports import Clock
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.relay import Relay
+from tests.support.controlplane.waiting import eventually
 
 GONE: Final = ""
 """Stands for the resourceVersion of an object that does not exist."""
@@ -124,19 +125,6 @@ async def running(*reflectors: Reflector[Object]) -> AsyncIterator[None]:
         await asyncio.gather(*tasks, return_exceptions=True)
 
 
-async def until(check: Callable[[], bool], what: str, seconds: float = 240) -> float:
-    """Wait until `check` returns true.
-
-    Returns:
-        The duration in seconds.
-    """
-    begun = time.monotonic()
-    while not check():
-        assert time.monotonic() - begun < seconds, what
-        await asyncio.sleep(0.02)
-    return time.monotonic() - begun
-
-
 async def tried(attempt: Callable[[], Awaitable[Any]], *errors: type[Exception], seconds: float = 240) -> Any:
     """Repeat `attempt` until it raises none of `errors`, and return its result."""
     deadline = time.monotonic() + seconds
@@ -190,7 +178,7 @@ async def cache_is_right(
     """
     fresh = await tried(lambda: gateway.list(reflector.resource, namespace), Exception)
     wanted = {_key(item): version_of(item) for item in fresh.items}
-    return await until(
+    return await eventually(
         lambda: {_key(item): version_of(item) for item in reflector.items()} == wanted,
         "the cache is what the list says",
         seconds,

@@ -16,8 +16,9 @@ import pytest
 import yaml
 
 from tests.docs import sections
-from tests.live.office import NAME, QUICK_START, Office, add_owner, open_office, until
+from tests.live.office import NAME, QUICK_START, Office, add_owner, open_office
 from tests.support import gnome
+from tests.support.controlplane.waiting import until
 from tests.support.kubeadm.binaries import KubeadmPrograms
 from tests.support.kubeadm.cluster import KubeadmCluster
 from tests.support.kubeadm.hosts import KubeadmHost

@@ -52,7 +52,7 @@ def until(what: str, done: Callable[[], Any]) -> Any:
 
 
 @attrs.frozen
-class Desk:
+class GuestDesk:
     plane: ControlPlane
     guest: Guest
     folder: Path
@@ -159,7 +159,7 @@ def cgroup_driver() -> str:
 @pytest.fixture
 def desk(
     start_control_plane, control_plane_programs, node_programs, guest_system, cgroup_driver, tmp_path
-) -> Iterator[Desk]:
+) -> Iterator[GuestDesk]:
     """The desk after the quick start's commands. Its owner is logged in, and has locked the screen."""
     with (
         start_control_plane(controllers=(*DEFAULT_CONTROLLERS, "job-controller")) as plane,
@@ -173,7 +173,7 @@ def desk(
         variables = {"PATH": path, "KUBECONFIG": str(plane.admin_kubeconfig), "KUBECACHEDIR": str(tmp_path)}
         _pipx, *commands, run = QUICK_START
         controller = product.Process(["bash", "-c", f"exec {run}"], tmp_path / "controller.log", variables)
-        desk = Desk(plane, guest, tmp_path, os.environ | variables, controller)
+        desk = GuestDesk(plane, guest, tmp_path, os.environ | variables, controller)
         for file, text in _PATIENT.items():
             guest.write(file, text)
         guest.run("systemctl restart systemd-logind")

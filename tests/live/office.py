@@ -18,7 +18,7 @@ import os
 import shutil
 import signal
 import subprocess
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
@@ -33,7 +33,7 @@ from tests.live.product import Process
 from tests.support.controlplane.commands import DEFAULT_CONTROLLERS
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.pytest_plugin import StartControlPlane
-from tests.support.controlplane.waiting import wait_until
+from tests.support.controlplane.waiting import until, wait_until
 from tests.support.desktop import Desktop
 from tests.support.gobuild.programs import skip_or_fail
 from tests.support.kubeadm.cluster import KubeadmCluster
@@ -186,10 +186,6 @@ class Office:
             return next((event["message"] for event in found if containing in event["message"]), "")
 
         return wait_until(message, seconds=60, what=f"the Event {reason} {containing}", every=0.5)
-
-
-def until(what: str, done: Callable[[], object]) -> None:
-    wait_until(done, seconds=120, what=what, every=0.3)
 
 
 def annotations(node: Object) -> dict[str, str]:

@@ -6,7 +6,7 @@ import shlex
 
 import pytest
 
-from tests.live.guest_desk import INDEXES, MARKS, Desk, desk, until  # noqa: F401 - a fixture
+from tests.live.guest_desk import INDEXES, MARKS, GuestDesk, desk, until  # noqa: F401 - a fixture
 from tests.support.guest.system import IMAGE_ARCHIVE, NAME
 from tests.support.node import images
 
@@ -18,17 +18,17 @@ def commands_in(answer: str) -> list[str]:
     return [line.strip() for line in answer.splitlines() if line.startswith("  ")]
 
 
-def as_owner(desk: Desk, command: str) -> str:
+def as_owner(desk: GuestDesk, command: str) -> str:
     return desk.type(f"ssh {NAME} {shlex.quote(command)}", check=False)
 
 
-def start_own_container(desk: Desk) -> None:
+def start_own_container(desk: GuestDesk) -> None:
     """Docker uses the kubelet's containerd in this way."""
     ctr = "ctr --namespace=moby"
     desk.guest.run(f"{ctr} images import {IMAGE_ARCHIVE} && {ctr} run --null-io -d {images.NAME} own {_OWN}")
 
 
-def answer_the_request(desk: Desk) -> None:
+def answer_the_request(desk: GuestDesk) -> None:
     desk.controller.start()
     until("the request is answered", lambda: desk.status.get("phase") == "Disabled")
 
@@ -37,7 +37,7 @@ def answer_the_request(desk: Desk) -> None:
     ("cgroup_driver", "killer", "is_undone_first"),
     [("systemd", "systemctl kill", False), ("cgroupfs", "cgroup.procs", True)],
 )
-def test_owner_ends_the_pods_and_the_job_goes_on(desk: Desk, killer: str, is_undone_first: bool) -> None:
+def test_owner_ends_the_pods_and_the_job_goes_on(desk: GuestDesk, killer: str, is_undone_first: bool) -> None:
     start_own_container(desk)
     desk.lend()
     desk.start_job()

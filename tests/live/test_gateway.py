@@ -43,9 +43,10 @@ from fivespot.adapters.kube.client.resources import (
 )
 from fivespot.adapters.kube.runtime.reflector import Reflector
 from fivespot.adapters.kube.runtime.watch_state import whole
-from tests.live.following import tried, until
+from tests.live.following import tried
 from tests.support.applying import apply
 from tests.support.controlplane.controlplane import ControlPlane
+from tests.support.controlplane.waiting import eventually
 from tests.support.resources import NAMESPACES
 
 PDBS = Resource("policy", "v1", "poddisruptionbudgets", "PodDisruptionBudget", namespaced=True)
@@ -426,7 +427,7 @@ def test_reflector_caches_own_writes_at_once(control_plane: ControlPlane) -> Non
                 assert seen.changes == [("added", "a")]
                 await gateway.create(CONFIG_MAPS, ns, config_map("b", set="mine"))
                 await gateway.create(CONFIG_MAPS, ns, config_map("c", set="other"))
-                await until(lambda: reflector.get(ns, "b") is not None, "b")
+                await eventually(lambda: reflector.get(ns, "b") is not None, "b")
                 patched = await gateway.merge_patch(CONFIG_MAPS, ns, "b", {"data": {"k": "1"}})
                 reflector.feed(patched)
                 assert reflector.get(ns, "b") == patched
@@ -435,7 +436,7 @@ def test_reflector_caches_own_writes_at_once(control_plane: ControlPlane) -> Non
                 assert reflector.get(ns, "a") is None
                 # For a watch with a selector, an object that no longer matches is deleted.
                 await gateway.merge_patch(CONFIG_MAPS, ns, "b", {"metadata": {"labels": {"set": "other"}}})
-                await until(lambda: len(reflector) == 0, "b leaves")
+                await eventually(lambda: len(reflector) == 0, "b leaves")
                 assert seen.changes == [
                     ("added", "a"),
                     ("added", "b"),
@@ -477,7 +478,7 @@ def test_unserved_kind_is_never_a_deletion(control_plane: ControlPlane) -> None:
 
             heard = reflector._last_response_at
             stream = asyncio.create_task(reflector.step())
-            await until(lambda: reflector._last_response_at > heard, "the stream is open")
+            await eventually(lambda: reflector._last_response_at > heard, "the stream is open")
             await gateway.delete(CRDS, None, f"oddities.{group}")
             await stream
             # The server first deletes all objects, and reports that.

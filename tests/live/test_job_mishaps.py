@@ -38,7 +38,7 @@ Object = dict[str, Any]
 
 
 @attrs.frozen
-class Desk(Lender):
+class JobDesk(Lender):
     node: Node
 
     def create(self, job: Object) -> None:
@@ -81,14 +81,14 @@ class Desk(Lender):
 
 
 @pytest.fixture(scope="module")
-def desk(start_control_plane, node_programs, tmp_path_factory) -> Iterator[Desk]:
+def desk(start_control_plane, node_programs, tmp_path_factory) -> Iterator[JobDesk]:
     """A desk that is lent for six hours. A drain on it has no timeout."""
     with (
         start_control_plane(controllers=(*DEFAULT_CONTROLLERS, "job-controller")) as plane,
         Scheduler(plane, node_programs),
         Node(plane, node_programs, name=NAME, provider_id="") as node,
     ):
-        desk = Desk(plane, node)
+        desk = JobDesk(plane, node)
         node.load_busybox(IMAGE)
         with desk.lending(
             NAME, folder=tmp_path_factory.mktemp("product"), notice="0s", onDrainTimeout="Hold"
@@ -108,7 +108,7 @@ def run_of_cronjob(name: str, program: str) -> Object:
     }
 
 
-def morning(desk: Desk) -> None:
+def morning(desk: JobDesk) -> None:
     """The Job's finalizer outlasts a pod for a while. This one stays, and must not keep the desk."""
     kept = {"metadata": {"finalizers": ["example.com/kept"]}}
     desk.plane.kubectl("patch", "pod", min(desk.running("sums")), "-p", json.dumps(kept))
@@ -117,18 +117,18 @@ def morning(desk: Desk) -> None:
     desk.end_window_in(6)
 
 
-def reclaim(desk: Desk) -> None:
+def reclaim(desk: JobDesk) -> None:
     desk.command("reclaim", "request", NAME, "--reason", "a game")
     desk.reach("Disabled")
     desk.command("reclaim", "release", NAME)
 
 
-def power_cut(desk: Desk) -> None:
+def power_cut(desk: JobDesk) -> None:
     desk.node.cut_power()
     desk.until("the kubelet reports 255", lambda: "'exitCode': 255" in str(desk.pods("sums")))
 
 
-def late_restart_of_kubelet(desk: Desk) -> None:
+def late_restart_of_kubelet(desk: JobDesk) -> None:
     """The kubelet rejects a pod with a required affinity, which shows that it has checked all pods."""
     control = run_of_cronjob("affinity", LONG_WORK)
     term = {"matchExpressions": [{"key": HOURS_LEFT_LABEL, "operator": "Gt", "values": ["3"]}]}
@@ -149,7 +149,7 @@ def late_restart_of_kubelet(desk: Desk) -> None:
     desk.end_window_in(6)
 
 
-def suspension(desk: Desk) -> None:
+def suspension(desk: JobDesk) -> None:
     for job in SURVIVORS:
         desk.change("job", job, suspend=True)
     desk.until("the pods have ended", lambda: not desk.running(*SURVIVORS))
@@ -157,7 +157,7 @@ def suspension(desk: Desk) -> None:
         desk.change("job", job, suspend=False)
 
 
-def test_unchanged_job_meets_every_mishap_and_completes(desk: Desk) -> None:
+def test_unchanged_job_meets_every_mishap_and_completes(desk: JobDesk) -> None:
     """A run of the CronJob, which has asked for four hours, meets the same."""
     desk.plane.kubectl("apply", "--warnings-as-errors", "-f", str(FOLDER / "job.yaml"))
     desk.create(extended(run_of_cronjob("report", LONG_WORK), "Require remaining hours"))
@@ -175,7 +175,7 @@ def test_unchanged_job_meets_every_mishap_and_completes(desk: Desk) -> None:
     assert desk.tries_used(*SURVIVORS) == [*SURVIVORS.values()], "only the power cut uses tries"
 
 
-def test_wrong_program_fails_and_none_is_tried_for_ever(desk: Desk) -> None:
+def test_wrong_program_fails_and_none_is_tried_for_ever(desk: JobDesk) -> None:
     tries = {}
     for status, count in ((1, 4), (137, 4)):
         job = shipped("job.yaml", ("name: sums", f"name: job-{status}"), ("sleep 1", f"exit {status}"))

@@ -27,17 +27,7 @@ from fivespot.core.names import (
     RECLAIM_REQUESTED,
 )
 from tests.docs import sections
-from tests.live.office import (
-    NAME,
-    QUICK_START,
-    Object,
-    Office,
-    annotations,
-    is_closed,
-    is_open,
-    office,
-    until,
-)
+from tests.live.office import NAME, QUICK_START, Object, Office, annotations, is_closed, is_open, office
 from tests.live.shipped_jobs import (
     IMAGE,
     PODS_AT_ONCE,
@@ -48,6 +38,7 @@ from tests.live.shipped_jobs import (
     short_job,
 )
 from tests.support.controlplane.errors import KubectlFailed
+from tests.support.controlplane.waiting import until
 from tests.support.desktop import SLEEP_LOCK
 from tests.support.node.pods import pod
 

@@ -18,8 +18,8 @@ from tests.live.office import (
     Office,
     is_open,
     office,  # noqa: F401 - a fixture
-    until,
 )
+from tests.support.controlplane.waiting import until
 from tests.support.node.pods import pod
 
 pytestmark = [pytest.mark.xdist_group("node"), pytest.mark.ci(0)]

@@ -47,13 +47,12 @@ from tests.live.following import (
     running,
     through,
     tried,
-    until,
 )
 from tests.live.product import ADMINS, CONTROLLER, Process, World, machine
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.relay import Relay, relay
-from tests.support.controlplane.waiting import wait_until
+from tests.support.controlplane.waiting import eventually, wait_until
 from tests.support.resources import NAMESPACES
 
 SCHEDULED = Resource("5spot.finos.org", "v1beta1", "scheduledmachines", "ScheduledMachine", namespaced=True)
@@ -201,12 +200,12 @@ def test_compacted_version_causes_one_list_and_no_loss(forgetful: ControlPlane) 
             reflector = told.reflector(gateway, CONFIG_MAPS, HurriedClock(), namespace=here.namespace)
             async with running(reflector):
                 opened = await here.put(CONFIG_MAPS, "stays", k="2")
-                await until(lambda: told.versions()["stays"][-1] == opened, "the stream delivers")
+                await eventually(lambda: told.versions()["stays"][-1] == opened, "the stream delivers")
                 before = len(told.changes)
                 seen = reflector._state.version
                 assert seen is not None
                 await line.cut()
-                await until(lambda: reflector.failing is not None, "the stream breaks")
+                await eventually(lambda: reflector.failing is not None, "the stream breaks")
                 for name in ("goes", "is-replaced"):
                     await here.drop(CONFIG_MAPS, name)
                 for name in ("changes", "comes", "is-replaced"):
@@ -221,7 +220,7 @@ def test_compacted_version_causes_one_list_and_no_loss(forgetful: ControlPlane) 
                     ("is-replaced", "changed"),
                 ]
                 last = await here.put(CONFIG_MAPS, "stays", k="3")
-                await until(lambda: told.versions()["stays"][-1:] == [last], "the new stream delivers")
+                await eventually(lambda: told.versions()["stays"][-1:] == [last], "the new stream delivers")
                 assert (reflector.failing, len(told.changes)) == (None, before + 5)
             assert codes(asked(forgetful, here.user, "list", "configmaps")) == [200, 200]
 
@@ -320,7 +319,7 @@ def test_watches_that_end_normally_resume_without_a_list(plane: ControlPlane) ->
                         versions.append(await here.put(SECRETS, name, turn=str(turn)))
                     turn += 1
                 last = await here.put(SECRETS, "last")
-                await until(lambda: told.versions().get("last") == [last], "the last change is told")
+                await eventually(lambda: told.versions().get("last") == [last], "the last change is told")
                 assert reflector.restart_reasons == {"end": reflector.restart_reasons.total()}
                 assert told.versions() == {**written, "last": [last]}, "every change once, in order"
                 print(f"natural ends: {reflector.restart_reasons.total()}, {turn} changes")
@@ -349,16 +348,16 @@ def test_bookmarks_keep_an_idle_watch_current(plane: ControlPlane) -> None:
             async with running(reflector):
                 for turn in range(20):
                     busy = await here.put(SECRETS, "busy", turn=str(turn))
-                await until(
+                await eventually(
                     lambda: int(reflector._state.version or 0) >= int(busy), "a bookmark moves the version"
                 )
                 assert told.changes == []
                 ended = reflector.restart_reasons.total()
-                await until(lambda: reflector.restart_reasons.total() > ended, "the watch ends")
+                await eventually(lambda: reflector.restart_reasons.total() > ended, "the watch ends")
                 await here.admin.create(
                     SECRETS, here.namespace, {"metadata": {"name": "quiet", "labels": {"quiet": "yes"}}}
                 )
-                await until(lambda: told.kinds() == [("quiet", "added")], "the stream goes on")
+                await eventually(lambda: told.kinds() == [("quiet", "added")], "the stream goes on")
                 assert reflector.restart_reasons["gone"] == 0
             assert codes(asked(plane, here.user, "list", "secrets")) == [200]
 
@@ -446,7 +445,7 @@ def test_token_replaced_in_time_interrupts_nothing(account: Account) -> None:
             reflector = told.reflector(gateway, CONFIG_MAPS, namespace=account.namespace, lasting=(2.0, 3.0))
             async with running(reflector):
                 workers = [asyncio.create_task(work(number)) for number in range(len(rounds))]
-                await until(lambda: all(rounds), "the old token works")
+                await eventually(lambda: all(rounds), "the old token works")
                 account.give(await asyncio.to_thread(account.new_token, "new"))
                 await asyncio.to_thread(account.invalidate, "old")
                 await refused(
@@ -455,15 +454,15 @@ def test_token_replaced_in_time_interrupts_nothing(account: Account) -> None:
                     "the server refuses the old token",
                 )
                 done, ends = list(rounds), reflector.restart_reasons.total()
-                await until(
+                await eventually(
                     lambda: all(now >= then + 5 for now, then in zip(rounds, done, strict=True)),
                     "the requests go on",
                 )
-                await until(
+                await eventually(
                     lambda: reflector.restart_reasons.total() > ends, "a stream begins with the new token"
                 )
                 account.plane.kubectl("create", "configmap", "late", "-n", account.namespace)
-                await until(lambda: ("late", "added") in told.kinds(), "the stream tells")
+                await eventually(lambda: ("late", "added") in told.kinds(), "the stream tells")
                 stop.set()
                 await asyncio.gather(*workers)
                 assert reflector.restart_reasons == {"end": reflector.restart_reasons.total()}
@@ -494,7 +493,7 @@ def test_token_replaced_late_is_used_by_the_next_request(account: Account) -> No
                 account.invalidate("old")
                 await refused(get, Unauthorized, "the server refuses the old token")
                 account.plane.kubectl("create", "configmap", "late", "-n", account.namespace)
-                await until(lambda: ("late", "added") in told.kinds(), "the open watch goes on")
+                await eventually(lambda: ("late", "added") in told.kinds(), "the open watch goes on")
                 account.give(account.new_token("new"))
                 await asyncio.gather(*(get("b") for _ in range(8)))
                 answers = account.answers_to("b")
@@ -537,7 +536,7 @@ def test_lost_permission_stops_one_watch_and_keeps_its_cache(plane: ControlPlane
                 async with running(reflector, neighbour):
                     before = len(told.changes)
                     _take_away(plane, f"{here.namespace}-secrets")
-                    await until(
+                    await eventually(
                         lambda: isinstance(reflector.failing, Forbidden), "the next stream is refused"
                     )
                     assert (
@@ -547,7 +546,7 @@ def test_lost_permission_stops_one_watch_and_keeps_its_cache(plane: ControlPlane
                     await here.drop(SECRETS, "goes")
                     await here.put(SECRETS, "changes", k="2")
                     await here.put(CONFIG_MAPS, "comes")
-                    await until(lambda: ("comes", "added") in other.kinds(), "other kinds go on")
+                    await eventually(lambda: ("comes", "added") in other.kinds(), "other kinds go on")
                     assert sorted(item["metadata"]["name"] for item in reflector.items()) == [
                         "changes",
                         "goes",
@@ -555,7 +554,7 @@ def test_lost_permission_stops_one_watch_and_keeps_its_cache(plane: ControlPlane
                     ]
                     assert told.changes[before:] == []
                     _grant(plane, here.user, f"{here.namespace}-secrets", "list,watch:secrets")
-                    took = await until(lambda: reflector.failing is None, "the stream is granted again")
+                    took = await eventually(lambda: reflector.failing is None, "the stream is granted again")
                     print(f"permission given back: taken up after {took:.1f} s")
                     await cache_is_right(reflector, here.admin, here.namespace)
                     assert told.kinds(before) == [("changes", "changed"), ("goes", "deleted")]
@@ -615,9 +614,9 @@ def test_cache_is_correct_after_a_killed_server(
             async with running(reflector):
                 begun = time.monotonic()
                 changing = [asyncio.create_task(change(worker)) for worker in range(workers)]
-                await until(lambda: len(reflector) >= count // 4, "a quarter is there")
+                await eventually(lambda: len(reflector) >= count // 4, "a quarter is there")
                 await asyncio.to_thread(plane.kill, "kube-apiserver")
-                await until(lambda: reflector.failing is not None, "the stream breaks")
+                await eventually(lambda: reflector.failing is not None, "the stream breaks")
                 with pytest.raises(Unavailable) as write:
                     await gateway.delete(SCHEDULED, here.namespace, "m1")
                 assert not write.value.outcome_unknown
@@ -699,7 +698,7 @@ def test_stopped_etcd_is_unavailable_and_no_write_is_repeated(plane: ControlPlan
                     except NotFound:
                         await here.put(SECRETS, name)
                 last = await here.put(SECRETS, "before", k="2")
-                await until(lambda: told.versions()["before"][-1] == last, "the last change is told")
+                await eventually(lambda: told.versions()["before"][-1] == last, "the last change is told")
                 right = time.monotonic() - begun - paused
                 await cache_is_right(reflector, here.admin, here.namespace)
                 print(
@@ -764,14 +763,14 @@ def test_next_version_is_found_if_one_is_no_longer_served(
             heard = Heard()
             watches = heard.watches(here.admin, stream)
             try:
-                await until(lambda: heard.served == [True], "the kind is found")
+                await eventually(lambda: heard.served == [True], "the kind is found")
                 await here.admin.merge_patch(
                     CRDS,
                     None,
                     f"oddities.{group}",
                     {"spec": _crd(group, "v1", "oddities", served=("v2",))["spec"]},
                 )
-                await until(lambda: heard.served[-2:] == [False, True], "it goes, and is found again")
+                await eventually(lambda: heard.served[-2:] == [False, True], "it goes, and is found again")
                 reflector = watches.reflector(stream)
                 assert reflector is not None
                 assert reflector.resource.version == "v2"
@@ -796,9 +795,9 @@ def test_deleted_kind_is_found_under_its_new_plural(plane: ControlPlane) -> None
             heard = Heard()
             watches = heard.watches(here.admin, stream)
             try:
-                await until(lambda: heard.served[-1:] == [True], "the kind is found")
+                await eventually(lambda: heard.served[-1:] == [True], "the kind is found")
                 await here.admin.delete(CRDS, None, f"oddities.{group}")
-                await until(lambda: heard.served[-1] is False, "the kind is gone")
+                await eventually(lambda: heard.served[-1] is False, "the kind is gone")
                 assert watches.reflector(stream) is None
                 await here.admin.create(CRDS, None, _crd(group, "v2", "strangenesses", served=("v2",)))
                 body = {"metadata": {"name": "b"}}
@@ -807,8 +806,8 @@ def test_deleted_kind_is_found_under_its_new_plural(plane: ControlPlane) -> None
                 # A 404 for the old path makes it ask again.
                 with pytest.raises(NotFound):
                     await here.admin.list(old)
-                await until(lambda: heard.served[-1] is True, "the kind is found again")
-                await until(lambda: heard.changes == [("added", "b")], "its objects appear")
+                await eventually(lambda: heard.served[-1] is True, "the kind is found again")
+                await eventually(lambda: heard.changes == [("added", "b")], "its objects appear")
                 reflector = watches.reflector(stream)
                 assert reflector is not None
                 assert reflector.resource == new

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import json
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from datetime import UTC, datetime
 
 import attrs
@@ -18,7 +18,7 @@ from fivespot.core.times.instant import format_instant
 from tests.live import product
 from tests.support import builders
 from tests.support.controlplane.controlplane import ControlPlane
-from tests.support.controlplane.waiting import wait_until
+from tests.support.controlplane.waiting import until
 from tests.support.node.pods import pod
 from tests.support.site.node_controllers import NOT_READY, UNREACHABLE, tolerations
 
@@ -105,10 +105,6 @@ class Trio:
         self.add_pod(node)
         self.report("Unknown", UNREACHABLE, node)
         until("the witness is deleted", lambda: self.first_grace(node))
-
-
-def until(what: str, done: Callable[[], object]) -> None:
-    wait_until(done, seconds=300, what=what, every=0.3)
 
 
 @pytest.fixture(scope="module")

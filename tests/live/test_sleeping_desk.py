@@ -10,14 +10,14 @@ from fivespot.adapters.node.service import NETWORK_HOOK
 from fivespot.core.names import AGENT_HEARTBEAT
 from fivespot.core.times.instant import format_instant
 from tests.live import product
-from tests.live.guest_desk import MARKS, MINUTE, Desk, cgroup_driver, desk, until  # noqa: F401 - fixtures
+from tests.live.guest_desk import MARKS, MINUTE, GuestDesk, cgroup_driver, desk, until  # noqa: F401 - fixtures
 from tests.live.office import annotations, is_closed
 from tests.support.guest.system import NAME
 
 pytestmark = MARKS
 
 
-def wake_for_the_window(desk: Desk) -> datetime:
+def wake_for_the_window(desk: GuestDesk) -> datetime:
     until("the desk has a timer", lambda: "wakes itself" in desk.guest.run("5spot-agent status", check=False))
     opens = product.next_full_minute(at_least=40)
     desk.set_windows((opens, opens + 480 * MINUTE))
@@ -28,7 +28,7 @@ def wake_for_the_window(desk: Desk) -> datetime:
     return opens
 
 
-def suspend_and_wake_by_the_owner(desk: Desk) -> None:
+def suspend_and_wake_by_the_owner(desk: GuestDesk) -> None:
     before = datetime.now(UTC)
     desk.suspend()
     after = datetime.now(UTC)
@@ -48,7 +48,7 @@ def suspend_and_wake_by_the_owner(desk: Desk) -> None:
     desk.await_work()
 
 
-def reboot(desk: Desk) -> None:
+def reboot(desk: GuestDesk) -> None:
     before = desk.guest.boot_id()
     desk.guest.run("systemd-run --on-active=1 systemctl reboot")
     until("the pods have ended", lambda: is_closed(desk.node) and not desk.pods_on_it())
@@ -61,7 +61,7 @@ def reboot(desk: Desk) -> None:
     desk.await_work()
 
 
-def next_window(desk: Desk, opened: datetime) -> None:
+def next_window(desk: GuestDesk, opened: datetime) -> None:
     """The desk sleeps to the end of its window, and learns the next start then."""
     closes = product.next_full_minute(at_least=90)
     opens = closes + 2 * MINUTE
@@ -73,7 +73,7 @@ def next_window(desk: Desk, opened: datetime) -> None:
     until("the desk has learnt the next window", lambda: desk.timers()[-1] > closes + MINUTE)
 
 
-def test_desk_loses_neither_its_nights_nor_its_job(desk: Desk) -> None:
+def test_desk_loses_neither_its_nights_nor_its_job(desk: GuestDesk) -> None:
     opened = wake_for_the_window(desk)
     suspend_and_wake_by_the_owner(desk)
     reboot(desk)

@@ -20,7 +20,8 @@ from fivespot.core.agent.owner.sleep import Sleep
 from fivespot.core.names import WAKE_AT_ANNOTATION
 from tests.docs import sections
 from tests.live.gnome_office import gnome_office, run_first_pod, trial  # noqa: F401 - a fixture
-from tests.live.office import NAME, Office, annotations, is_open, until
+from tests.live.office import NAME, Office, annotations, is_open
+from tests.support.controlplane.waiting import until
 from tests.support.desktop import SLEEP_LOCK
 from tests.support.gnome import LOCK_AFTER, LOCK_ENABLED, SUSPEND_AFTER
 

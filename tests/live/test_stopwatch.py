@@ -7,7 +7,7 @@ import psutil
 import pytest
 
 from tests.adapters.node.started import unique
-from tests.live.desk import Desk, desk
+from tests.live.desk import KubeletDesk, desk
 from tests.support.clusterapi.pytest_plugin import MakeClusterApi
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.node.binaries import NodePrograms
@@ -26,7 +26,7 @@ def at(
     node_programs: NodePrograms,
     image: Path,
     tmp_path_factory: pytest.TempPathFactory,
-) -> Iterator[Desk]:
+) -> Iterator[KubeletDesk]:
     with desk(
         start_control_plane,
         make_cluster_api,
@@ -39,7 +39,7 @@ def at(
 
 
 @pytest.mark.timeout(1800)
-def test_owner_has_the_machine_back_until_it_is_released(at: Desk) -> None:
+def test_owner_has_the_machine_back_until_it_is_released(at: KubeletDesk) -> None:
     at.join(PODS)
     assert len(at.containers()) == PODS
     neighbour = at.neighbour()

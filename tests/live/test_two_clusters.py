@@ -15,12 +15,12 @@ from fivespot.adapters.kube.control.machine.children import Child, ChildKey, Chi
 from fivespot.core.names import LENT_LABEL_AND_TAINT
 from fivespot.core.times.instant import parse_instant
 from tests.live import product
-from tests.live.following import HurriedClock, port_of, through, until
+from tests.live.following import HurriedClock, port_of, through
 from tests.live.product import ADMINS, CONTROLLER, IN_CHILD, PROVIDER, World, machine
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.relay import relay
-from tests.support.controlplane.waiting import wait_until
+from tests.support.controlplane.waiting import eventually, wait_until
 
 NAMESPACE, NAME = "apart", "desk-1"
 CREATED = ("machines.cluster.x-k8s.io", "k0sworkerconfigs", "remotemachines")
@@ -259,15 +259,15 @@ def test_idle_child_is_reachable_after_a_broken_watch(world: World) -> None:
             )
             try:
                 children.want("user", key)
-                await until(lambda: not children.pending(key), "the child is connected")
+                await eventually(lambda: not children.pending(key), "the child is connected")
                 child = children.get(key)
                 assert isinstance(child, Child)
                 nodes = child.nodes
                 assert nodes is not None
-                await until(lambda: nodes.age > 30, "nothing has happened for half a minute")
+                await eventually(lambda: nodes.age > 30, "nothing has happened for half a minute")
                 assert child.lasting_watch_error is None
                 await line.cut()
-                await until(lambda: nodes.failing is not None, "the stream breaks")
+                await eventually(lambda: nodes.failing is not None, "the stream breaks")
                 assert child.lasting_watch_error is None
             finally:
                 await children.close()

@@ -192,7 +192,7 @@ class Life:
     theirs: bool = False
     foreign_cordon: bool = False
     scanned: bool = False
-    desk: owner_laws.Desk | None = None
+    desk: owner_laws.DeskFacts | None = None
     old_beats: int = 0
     unrecorded: bool = False
     fault: str | None = None

@@ -8,7 +8,7 @@ import pytest
 from fivespot.cli.sandbox.apiserver.certs import CertificateAuthority
 from tests.support.controlplane.waiting import wait_until
 from tests.support.prometheus.alertmanager import Alertmanager
-from tests.support.prometheus.around import Desk
+from tests.support.prometheus.around import DeskExporter
 from tests.support.prometheus.cluster import ASLEEP, DEAD, THEIR_ALERTS, THEIR_RULES, series
 from tests.support.prometheus.promtool import promtool
 from tests.support.prometheus.server import PrometheusServer
@@ -85,7 +85,7 @@ def test_alertmanager_pages_only_for_the_dead(dead, prometheus_program, tmp_path
     rules = tmp_path / "rules.yaml"
     rules.write_text(re.sub(r"\b(\d+)m\b", lambda found: f"{2 * int(found[1])}s", ALL_RULES))
     authority = CertificateAuthority()
-    with Desk() as cluster, Alertmanager() as manager:
+    with DeskExporter() as cluster, Alertmanager() as manager:
 
         def show(**nodes) -> None:
             samples = series({"sleeper-1": ASLEEP, "sleeper-2": ASLEEP, "server": (), "lent": (), **nodes})

@@ -3,7 +3,6 @@
 import asyncio
 import subprocess
 import time
-from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
@@ -15,13 +14,13 @@ from fivespot.adapters.node.power import DEVICES
 from fivespot.agent.daemon.answers import STATUS
 from fivespot.core import names
 from tests.agent.nodes import Scene, node
-from tests.support.controlplane.waiting import wait_until
+from tests.support.controlplane.waiting import until
 from tests.support.desktop import Desktop
 from tests.support.nodeagent.systemd_host import SystemdHost
 
 
 @attrs.frozen
-class Desk:
+class ServiceDesk:
     """A host with the agent's service, and the API server of its Node."""
 
     desktop: Desktop
@@ -71,7 +70,3 @@ class Desk:
 
     def await_locks(self, *locks: Any) -> None:
         until(f"logind has the locks {locks}", lambda: self.desktop.inhibitors() == list(locks))
-
-
-def until(what: str, done: Callable[[], object]) -> None:
-    wait_until(done, seconds=120, what=what, every=0.2)

@@ -14,14 +14,15 @@ from fivespot.core.agent.owner.presence import PresenceSign
 from fivespot.core.agent.owner.sleep import Sleep
 from tests.agent.nodes import Scene, run
 from tests.agent.running import AGENT
-from tests.packaging.service_desk import Desk, until
+from tests.packaging.service_desk import ServiceDesk
+from tests.support.controlplane.waiting import until
 from tests.support.desktop import OLD_SLEEP_LOCK, Desktop
 from tests.support.nodeagent.systemd_host import SystemdHost
 
 _ARCHIVE = "/usr/local/5spot-agent.pyz"
 
 
-def stays_awake(desk: Desk) -> None:
+def stays_awake(desk: ServiceDesk) -> None:
     """The Node is one of Cluster API. A new label spares the five seconds until the agent's next check."""
     desk.says("is lent")
     assert desk.desktop.inhibitors() == []
@@ -57,7 +58,7 @@ def stays_awake(desk: Desk) -> None:
     desk.set_network(up=True)
 
 
-def only_the_user_at_the_screen_asks(desk: Desk) -> None:
+def only_the_user_at_the_screen_asks(desk: ServiceDesk) -> None:
     desktop, kept = desk.desktop, lambda: desk.scene.annotations().get(names.KEPT_UNTIL_ANNOTATION)
     desk.close(
         annotations={names.AWAY_FOR_ANNOTATION: "10m", names.WANTED_UNTIL_ANNOTATION: "2999-01-01T00:00:00Z"}
@@ -86,7 +87,7 @@ def only_the_user_at_the_screen_asks(desk: Desk) -> None:
     assert desk.ask(PROGRAM_PATH, "request", user="daemon")[0] == 1
 
 
-def keeps_without_a_network(desk: Desk) -> None:
+def keeps_without_a_network(desk: ServiceDesk) -> None:
     """A reboot empties /run."""
     desk.set_network(up=False)
     status, answer = desk.ask(PROGRAM_PATH, "request", "--until", "3h")
@@ -104,7 +105,7 @@ def keeps_without_a_network(desk: Desk) -> None:
 def test_service_stays_awake_and_obeys_the_owner(
     agent_file: Path, start_systemd: type[SystemdHost], tmp_path: Path
 ) -> None:
-    def steps(desk: Desk) -> None:
+    def steps(desk: ServiceDesk) -> None:
         subprocess.run([AGENT, "pack", tmp_path / "archive"], check=True)
         shutil.copy(tmp_path / "archive", f"{desk.host.root}{_ARCHIVE}")
         desk.install(agent_file)
@@ -115,7 +116,7 @@ def test_service_stays_awake_and_obeys_the_owner(
         assert desk.host.left_of_agent() == []
 
     async def story(scene: Scene) -> None:
-        await asyncio.to_thread(steps, Desk(Desktop(host), scene, asyncio.get_running_loop()))
+        await asyncio.to_thread(steps, ServiceDesk(Desktop(host), scene, asyncio.get_running_loop()))
 
     with start_systemd() as host:
         try:

@@ -16,7 +16,8 @@ from fivespot.core.agent.owner.sessions import UNLOCK
 from fivespot.core.agent.owner.sleep import Sleep
 from fivespot.core.times.instant import format_instant
 from tests.agent.nodes import Scene, run
-from tests.packaging.service_desk import Desk, until
+from tests.packaging.service_desk import ServiceDesk
+from tests.support.controlplane.waiting import until
 from tests.support.desktop import Desktop
 from tests.support.nodeagent import sleeping
 from tests.support.nodeagent.systemd_host import SystemdHost
@@ -24,7 +25,7 @@ from tests.support.nodeagent.systemd_host import SystemdHost
 _ASKED = {names.AWAY_FOR_ANNOTATION: "10m", names.WANTED_UNTIL_ANNOTATION: "2999-01-01T00:00:00Z"}
 
 
-def timer_follows_the_node(desk: Desk) -> None:
+def timer_follows_the_node(desk: ServiceDesk) -> None:
     def timer() -> str:
         return desk.host.run("systemctl", "show", "--property=TimersCalendar,WakeSystem,ActiveState", TIMER)
 
@@ -49,7 +50,7 @@ def timer_follows_the_node(desk: Desk) -> None:
     until("the timer is gone", lambda: "ActiveState=inactive" in timer())
 
 
-def lock_outlasts_logind(desk: Desk, session: str) -> None:
+def lock_outlasts_logind(desk: ServiceDesk, session: str) -> None:
     """The unlock is that of Plasma: nothing but a change of the hint."""
     desktop = desk.desktop
     desk.scene.api.world.store.get("nodes", ("", "desk-7"))["spec"] = {}
@@ -70,7 +71,7 @@ def lock_outlasts_logind(desk: Desk, session: str) -> None:
     desk.says(Sleep.BLOCKED.value)
 
 
-def lock_is_in_nobodys_way(desk: Desk) -> None:
+def lock_is_in_nobodys_way(desk: ServiceDesk) -> None:
     desktop = desk.desktop
     until("the lock", desktop.inhibitors)
     desktop.suspend()
@@ -84,7 +85,7 @@ def lock_is_in_nobodys_way(desk: Desk) -> None:
 def test_service_wakes_the_host_and_lets_it_sleep(
     agent_file: Path, start_systemd: type[SystemdHost], debian_13: Path, logind: int, tmp_path: Path
 ) -> None:
-    def steps(desk: Desk) -> None:
+    def steps(desk: ServiceDesk) -> None:
         assert desk.host.run("systemctl", "--version").split()[1] == str(logind)
         session = desk.desktop.log_in(seat="seat0")
         desk.desktop.set_hint(session, to=True)
@@ -98,7 +99,7 @@ def test_service_wakes_the_host_and_lets_it_sleep(
         assert desk.host.left_of_agent() == []
 
     async def story(scene: Scene) -> None:
-        await asyncio.to_thread(steps, Desk(Desktop(host), scene, asyncio.get_running_loop()))
+        await asyncio.to_thread(steps, ServiceDesk(Desktop(host), scene, asyncio.get_running_loop()))
 
     with start_systemd(debian_13 if logind == 257 else None, sleeping.prepare) as host:
         try:

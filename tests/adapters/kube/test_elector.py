@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import re
-from collections.abc import AsyncIterator, Callable, Coroutine
+from collections.abc import AsyncIterator, Coroutine
 from contextlib import asynccontextmanager
 from datetime import UTC, datetime
 from typing import Any
@@ -20,17 +20,13 @@ from fivespot.adapters.kube.runtime.election.elector import Elector, LeaseNamesp
 from tests.adapters.kube.leases import NAME, NAMESPACE, LeaseServer
 from tests.adapters.kube.scripted import Reply, Request, Scripted, connected, scripted
 from tests.support.clock import FakeClock
+from tests.support.controlplane.waiting import eventually
 
 MICRO_TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z")
 
 
 def run(scenario: Coroutine[Any, Any, None]) -> None:
     asyncio.run(asyncio.wait_for(scenario, 240))
-
-
-async def until(check: Callable[[], object]) -> None:
-    while not check():  # noqa: ASYNC110 - the server has no events to wait for
-        await asyncio.sleep(0.005)
 
 
 @attrs.define
@@ -66,7 +62,7 @@ class Scene:
 
     async def _rest(self) -> None:
         await asyncio.sleep(0.01)
-        await until(lambda: self.clock.sleepers or all(task.done() for task in self.started))
+        await eventually(lambda: self.clock.sleepers or all(task.done() for task in self.started))
 
 
 @asynccontextmanager
@@ -131,7 +127,7 @@ def test_standby_takes_a_released_lease_at_once() -> None:
             await first.wait_to_lead()
             it.running(second)
             waiting = asyncio.create_task(second.wait_to_lead())
-            await until(lambda: any(request.query.get("watch") for request in it.server.requests[-1:]))
+            await eventually(lambda: any(request.query.get("watch") for request in it.server.requests[-1:]))
             running.cancel()
             await asyncio.gather(running, return_exceptions=True)
             await first.release()
@@ -168,7 +164,7 @@ def test_another_holder_ends_leadership_and_is_named() -> None:
             elector = it.elector()
             running = it.running(elector)
             await elector.wait_to_lead()
-            await until(lambda: any(request.query.get("watch") for request in it.server.requests))
+            await eventually(lambda: any(request.query.get("watch") for request in it.server.requests))
             it.leases.held_by("intruder")
             with pytest.raises(
                 LeadershipLost, match=f"Lease {NAMESPACE}/{NAME}.*: intruder is the leader now"
@@ -224,10 +220,10 @@ def test_renewal_without_a_response_is_read_again() -> None:
 
             it.leases.before = cut
             await it.pass_time(2)
-            await until(lambda: cuts)
+            await eventually(lambda: cuts)
             assert elector.seconds_left() == 8.0
             await it.pass_time(2)
-            await until(lambda: elector.seconds_left() == 10.0)
+            await eventually(lambda: elector.seconds_left() == 10.0)
 
     run(scenario())
 
@@ -252,9 +248,9 @@ def test_silent_server_is_asked_again_before_the_deadline() -> None:
             await it.pass_time(0.5)
             await silent.wait()
             # One request may take half of the deadline, in real time.
-            await until(lambda: it.clock.sleepers)
+            await eventually(lambda: it.clock.sleepers)
             it.clock.advance(0.2)
-            await until(lambda: len(it.leases.writes) > 1)
+            await eventually(lambda: len(it.leases.writes) > 1)
             assert elector.leads()
 
     run(scenario())

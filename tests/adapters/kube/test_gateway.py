@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import json
 import time
-from collections.abc import AsyncGenerator, Callable, Coroutine
+from collections.abc import AsyncGenerator, Coroutine
 from contextlib import aclosing
 from pathlib import Path
 from typing import Any
@@ -32,6 +32,7 @@ from fivespot.adapters.kube.client.resources import CONFIG_MAPS, PODS
 from fivespot.adapters.kube.runtime.reflector import Reflector
 from fivespot.adapters.kube.runtime.watch_state import whole
 from tests.adapters.kube.scripted import Reply, Request, connected, scripted
+from tests.support.controlplane.waiting import eventually
 from tests.support.site.scenario import HandClock
 
 GET = ApiRequest("get", "configmaps", "ns", "a")
@@ -58,11 +59,6 @@ async def exhausted(stream: AsyncGenerator[list[bytes], None]) -> None:
     async with aclosing(stream):
         async for _ in stream:
             pass
-
-
-async def until(check: Callable[[], bool]) -> None:
-    while not check():  # noqa: ASYNC110 - the server has no events to wait for
-        await asyncio.sleep(0.01)
 
 
 @pytest.mark.parametrize("size", [1, 7, 1000])
@@ -416,7 +412,7 @@ def test_requests_in_flight_are_limited_except_urgent_ones() -> None:
         async with scripted(handler) as server, connected(server, in_flight=3) as gateway:
             watches = [asyncio.create_task(watched(gateway)) for _ in range(120)]
             gets = [asyncio.create_task(gateway.get(CONFIG_MAPS, "ns", "a")) for _ in range(20)]
-            await until(lambda: len(server.requests) >= 123)
+            await eventually(lambda: len(server.requests) >= 123)
             await gateway.unfenced.get(CONFIG_MAPS, "ns", "urgent")
             release.set()
             await asyncio.gather(*gets, *watches)
@@ -446,7 +442,7 @@ def test_closed_gateway_is_unavailable() -> None:
     async def scenario() -> None:
         async with scripted(handler) as server, connected(server) as gateway:
             watch = asyncio.create_task(watched(gateway))
-            await until(lambda: bool(server.requests))
+            await eventually(lambda: bool(server.requests))
             await gateway.close()
             await gateway.close()
             with pytest.raises(Unavailable):
@@ -542,7 +538,7 @@ def test_broken_watch_resumes_without_a_list() -> None:
                 on_change=lambda *change: changes.append(change),
             )
             task = asyncio.create_task(reflector.run())
-            await until(lambda: len(changes) >= 4)
+            await eventually(lambda: len(changes) >= 4)
             task.cancel()
             await asyncio.gather(task, return_exceptions=True)
             versions = [

@@ -20,15 +20,10 @@ from fivespot.adapters.kube.client.service_account import single_context
 from fivespot.cli.shared.options.cluster import ClusterAccess
 from tests.adapters.kube.scripted import Reply, Request, Scripted, scripted
 from tests.cli.running import FIVESPOT
+from tests.support.controlplane.waiting import eventually
 
 V1 = "client.authentication.k8s.io/v1"
 CONFIG_MAP = {"metadata": {"name": "a", "namespace": "ns", "resourceVersion": "2"}}
-
-
-async def until(check: Callable[[], object]) -> None:
-    async with asyncio.timeout(20):
-        while not check():  # noqa: ASYNC110 - wait for another process
-            await asyncio.sleep(0.01)
 
 
 def access(folder: Path, server: Scripted, user: dict[str, Any]) -> ClusterAccess:
@@ -90,7 +85,7 @@ async def abandon_a_login(login: Login, gateway: Gateway) -> None:
     """Cancel the request that has begun a login, and close its client, as a lost Lease does."""
     async with gateway.second_client() as client:
         request = patch(client)
-        await until(lambda: len(login.runs()) == 2)
+        await eventually(lambda: len(login.runs()) == 2)
         await cancel_and_wait(request)
 
 
@@ -102,7 +97,7 @@ def test_login_outlasts_its_request_and_is_shared(tmp_path: Path, expires: str) 
             await abandon_a_login(login, gateway)
             server.requests.clear()
             requests = [patch(gateway) for _ in range(3)]
-            await until(lambda: len(server.requests) == 3)
+            await eventually(lambda: len(server.requests) == 3)
             login.issue(token="new")
             await asyncio.gather(*requests)
             assert len(login.runs()) == 2
@@ -115,7 +110,7 @@ def test_failure_of_an_abandoned_login_is_logged(tmp_path: Path, caplog: pytest.
         async with logged_out(tmp_path) as (login, gateway, _):
             await abandon_a_login(login, gateway)
             login.issue()
-            await until(lambda: "printed neither a token" in caplog.text)
+            await eventually(lambda: "printed neither a token" in caplog.text)
 
     asyncio.run(scenario())
 
@@ -140,7 +135,7 @@ def test_write_is_fenced_again_after_a_login(tmp_path: Path) -> None:
     async def scenario() -> None:
         async with logged_out(tmp_path) as (login, gateway, server), gateway.second_client() as client:
             request = patch(client)
-            await until(lambda: len(login.runs()) == 2)
+            await eventually(lambda: len(login.runs()) == 2)
             client.fence = not_leading
             login.issue(token="new")
             with pytest.raises(LeadershipLost):
@@ -162,10 +157,10 @@ def test_close_ends_a_request_from_before_a_login(tmp_path: Path) -> None:
         async with scripted(hold_one) as server:
             async with await access(tmp_path, server, login.user).connect() as gateway:
                 held = asyncio.create_task(gateway.merge_patch(CONFIG_MAPS, "ns", "held", {}))
-                await until(lambda: server.requests)
+                await eventually(lambda: server.requests)
                 login.issue(token="new")
                 await patch(gateway)
-            await until(held.done)
+            await eventually(held.done)
             assert isinstance(held.exception(), Unavailable)
 
     asyncio.run(scenario())
@@ -175,7 +170,7 @@ def test_close_ends_a_login(tmp_path: Path) -> None:
     async def scenario() -> None:
         async with logged_out(tmp_path) as (login, gateway, _):
             await abandon_a_login(login, gateway)
-        await until(login.has_ended)
+        await eventually(login.has_ended)
 
     asyncio.run(scenario())
 
@@ -209,12 +204,12 @@ def test_signal_ends_the_first_login(tmp_path: Path, command: str, number: int, 
                     *FIVESPOT, *command.split(), option, stderr=file
                 )
             try:
-                await until(login.runs)
+                await eventually(login.runs)
                 if command == "controller run":
-                    await until(lambda: "waiting for the kubeconfig's exec plugin sh" in log.read_text())
+                    await eventually(lambda: "waiting for the kubeconfig's exec plugin sh" in log.read_text())
                 process.send_signal(number)
                 assert await asyncio.wait_for(process.wait(), 20) == status
-                await until(login.has_ended)
+                await eventually(login.has_ended)
                 assert "Traceback" not in log.read_text()
             finally:
                 with suppress(ProcessLookupError):

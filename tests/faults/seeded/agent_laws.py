@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Callable
 
 from fivespot.core import names
-from tests.faults.seeded.desk import Desk
+from tests.faults.seeded.desk import AgentDesk
 from tests.faults.seeded.night import Night
 from tests.faults.seeded.office import annotations_of
 from tests.faults.seeded.referee import SOON, Referee
@@ -20,7 +20,7 @@ _ANSWER_TIMEOUT = 3.0
 class AgentLaws:
     """Watches the host of one desk, and reports to the referee."""
 
-    def __init__(self, night: Night, desk: Desk, referee: Referee) -> None:
+    def __init__(self, night: Night, desk: AgentDesk, referee: Referee) -> None:
         self._night = night
         self._desk = desk
         self._referee = referee

@@ -24,7 +24,7 @@ ON_ITS_WAY = 4 * LATENCY
 _SHORTEST_WAIT = 0.001
 
 
-class Desk:
+class AgentDesk:
     """The host of a plain Node. Its agent writes to the store, so no fault of the controller's delays it.
 
     Attributes:

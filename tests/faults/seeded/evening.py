@@ -7,7 +7,7 @@ from collections.abc import Callable
 from contextlib import suppress
 
 from fivespot.core.protocol.heartbeat import Heartbeat
-from tests.faults.seeded.desk import Desk
+from tests.faults.seeded.desk import AgentDesk
 from tests.faults.seeded.night import PLAIN, Night
 from tests.faults.seeded.office import annotations_of
 from tests.faults.seeded.owner_laws import OwnerLaws
@@ -15,7 +15,7 @@ from tests.support.site.plain_node import PROGRAM
 
 DESK, SERVER = f"{PLAIN}desk", "server"
 """The desk, and a machine of Cluster API with `keepAwake`."""
-_AWAY_FOR = ("20s", "45s", "2m")
+AWAY_FOR_CHOICES = ("20s", "45s", "2m")
 
 
 class Evening:
@@ -25,10 +25,13 @@ class Evening:
         self.night, self.here, self.chance = night, night.here, night.chance
         if self.chance.random() < 0.3:
             night.protected.add(DESK)
-        self.desk = Desk(night.register(DESK))
+        self.desk = AgentDesk(night.register(DESK))
         self.laws = OwnerLaws(night, self.desk)
         self.told: list[str] = []
-        self.reclaim = {"awayFor": self.chance.choice(_AWAY_FOR), "keepAwake": self.chance.random() < 0.5}
+        self.reclaim = {
+            "awayFor": self.chance.choice(AWAY_FOR_CHOICES),
+            "keepAwake": self.chance.random() < 0.5,
+        }
         self.reclaim["requireAgent"] = self.chance.random() < 0.2
         self.reclaim["wakeUp"] = self.reclaim["keepAwake"]
         self.reclaim["onUnlock"] = self.chance.random() < 0.5

@@ -17,8 +17,8 @@ from tests.faults.seeded.office import (
     OF_SERVERS,
     RECLAIMED,
     TWIN,
-    Desk,
     Office,
+    OfficeDesk,
     annotations_of,
     has_hold,
 )
@@ -63,7 +63,7 @@ class Laws:
                 self._check_report(desk, due=due)
             await asyncio.sleep(_TICK)
 
-    def _check_urgent(self, desk: Desk, *, due: bool) -> None:
+    def _check_urgent(self, desk: OfficeDesk, *, due: bool) -> None:
         name, calm = desk.name, not self._lasts(_of_server)
         due = due and (desk.fate != RECLAIMED or desk.held or self._office.is_requested(desk))
         works = due and self._works(name) and not self._is_being_reset(name)
@@ -85,12 +85,12 @@ class Laws:
             f"law 1: the Node of {name} stays", _PROMPTLY, wrong=due and quiet and bool(self._here.node(name))
         )
 
-    def _check_morning(self, desk: Desk, *, due: bool) -> None:
+    def _check_morning(self, desk: OfficeDesk, *, due: bool) -> None:
         waits = due and self._here.phase(desk.name) == "Active" and not desk.provider_silent
         alone = all(fault.kind == NEIGHBOUR for fault in self._office.weather.ends)
         self._limit(f"the removal of {desk.name} waits for another namespace", 2, wrong=waits and alone)
 
-    def _check_report(self, desk: Desk, *, due: bool) -> None:
+    def _check_report(self, desk: OfficeDesk, *, due: bool) -> None:
         here, name = self._here, desk.name
         due = due and (desk.fate != RECLAIMED or desk.held) and self._is_lent(name)
         unwritable = self._lasts(
@@ -124,7 +124,7 @@ class Laws:
         if (named := self._office.desks.get(change.key[1])) and named.fate == RECLAIMED:
             self._check_hold(named, change)
 
-    def _check_hold(self, desk: Desk, change: Revision) -> None:
+    def _check_hold(self, desk: OfficeDesk, change: Revision) -> None:
         holds = change.resource == MACHINES and bool(change.new) and has_hold(change.new)
         if desk.wanted_back is None:
             if holds and desk.plain and not has_hold(change.old or {}):
@@ -144,7 +144,7 @@ class Laws:
         if not change.new and self._works(desk.name) and not self._lasts(_of_child):
             self.report("law 1: the Node is deleted under a running pod")
 
-    def _excused(self, desk: Desk) -> bool:
+    def _excused(self, desk: OfficeDesk) -> bool:
         """Whether the child cluster has a fault, or the leader could not yet read what the owner wants."""
         known = max(desk.joined, self._office.deployment.leaders[0].started) + _PROMPTLY
         unseen = desk.fate != RECLAIMED or any(

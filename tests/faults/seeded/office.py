@@ -79,7 +79,7 @@ def random_fault(chance: Random) -> Fault:
 
 
 @dataclass
-class Desk:
+class OfficeDesk:
     """What the owner of a desk expects. Times are those of the monotonic clock.
 
     Attributes:
@@ -107,7 +107,7 @@ class Office:
 
     def __init__(self, here: Lab, deployment: Deployment, chance: Random) -> None:
         self.here, self.deployment = here, deployment
-        self.desks = {name: Desk(name, name, chance) for name in (RECLAIMED, KILLED, CLOSED)}
+        self.desks = {name: OfficeDesk(name, name, chance) for name in (RECLAIMED, KILLED, CLOSED)}
         self._servers = (here.management, here.child)
         more = {
             "etcd is restored": self._restore_etcd,
@@ -134,7 +134,7 @@ class Office:
         """Add a desk with `spec.node`. Some are open at first sight, have an agent, or consent late."""
         name, closed, late = f"plain-{fate}", chance.random() < 0.7, chance.random() < 0.15
         node = PlainNode(self.here, name, own=own, closed=closed, consent="" if late else NAMESPACE)
-        self.desks[name] = Desk(name, fate, chance, node)
+        self.desks[name] = OfficeDesk(name, fate, chance, node)
         node.pod_labels, node.scans = self._pod_labels if fate != CLOSED else {}, chance.random() < 0.3
         if own:
             node.cluster.protect_pods()
@@ -164,7 +164,7 @@ class Office:
             desk.joined = self.here.clock.monotonic()
             asyncio.get_running_loop().call_soon(self._add_pod, desk, f"{desk.name}-{desk.joined:.0f}")
 
-    def _add_pod(self, desk: Desk, name: str) -> None:
+    def _add_pod(self, desk: OfficeDesk, name: str) -> None:
         if self.here.node(desk.name):
             by_cluster_api = {
                 "cluster.x-k8s.io/machine": desk.name,
@@ -180,7 +180,7 @@ class Office:
         """Let each owner ask for the host. In some runs, a drain is under way by then."""
         await asyncio.gather(*map(self._come, self.desks.values()))
 
-    async def _come(self, desk: Desk) -> None:
+    async def _come(self, desk: OfficeDesk) -> None:
         here, draining = self.here, desk.chance.random() < 0.2
         await asyncio.sleep(desk.chance.uniform(6, 22))
         if draining and desk.fate != CLOSED:
@@ -194,7 +194,7 @@ class Office:
         if draining and desk.fate != CLOSED:
             here.schedule(active=True, name=desk.name)
 
-    async def _disturb_provider(self, desk: Desk) -> None:
+    async def _disturb_provider(self, desk: OfficeDesk) -> None:
         """In some runs, the provider is down across its announced end, or is unsteady before it."""
         here, draw = self.here, desk.chance.random()
         if draw < 0.02:
@@ -215,7 +215,7 @@ class Office:
             await asyncio.sleep(15)
             self.here.edit(TWIN, enabled=False)
 
-    def _ask(self, desk: Desk) -> None:
+    def _ask(self, desk: OfficeDesk) -> None:
         here = self.here
         if desk.fate == KILLED:
             self._kill(desk)
@@ -233,7 +233,7 @@ class Office:
             return
         desk.wanted_back = here.clock.monotonic()
 
-    def _kill(self, desk: Desk) -> None:
+    def _kill(self, desk: OfficeDesk) -> None:
         if desk.plain or not self._twin_has_switch:
             self.here.edit(desk.name, killSwitch=True)
         elif not self.here.get(MACHINES, _KILLED_TWIN):
@@ -250,13 +250,13 @@ class Office:
                 found = annotations_of(here.machine(desk.name))
                 here.edit(desk.name, annotations={**found, RECLAIM_RELEASE: observed})
 
-    def is_requested(self, desk: Desk) -> bool:
+    def is_requested(self, desk: OfficeDesk) -> bool:
         """Whether the Node of a desk is lent, and has its owner's request."""
         if node := desk.plain:
             return node.is_requested and node.is_lent
         return RECLAIM_REQUESTED in annotations_of(self.here.node(desk.name))
 
-    def _with_fate(self, fate: str) -> list[Desk]:
+    def _with_fate(self, fate: str) -> list[OfficeDesk]:
         return [desk for desk in self.desks.values() if desk.fate == fate]
 
     # Faults

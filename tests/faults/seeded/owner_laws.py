@@ -26,7 +26,7 @@ from fivespot.core.agent.node import node_state
 from fivespot.core.api.duration import Duration
 from fivespot.core.protocol.heartbeat import Heartbeat
 from tests.faults.seeded.agent_laws import AgentLaws
-from tests.faults.seeded.desk import ON_ITS_WAY, READS, Desk
+from tests.faults.seeded.desk import ON_ITS_WAY, READS, AgentDesk
 from tests.faults.seeded.night import SHUTDOWN, Night
 from tests.faults.seeded.office import annotations_of
 from tests.faults.seeded.phase_laws import PhaseLaws, is_offered, is_steady, needs_release
@@ -49,7 +49,7 @@ class OwnerLaws(Referee):
         held_by_hand: whether a hold of an operator's request has begun, and no user has ended it.
     """
 
-    def __init__(self, night: Night, desk: Desk) -> None:
+    def __init__(self, night: Night, desk: AgentDesk) -> None:
         super().__init__(night)
         self._here, self._desk, self._name = night.here, desk, desk.node.name
         self.held_by_hand = False

@@ -6,7 +6,7 @@ import os
 from collections.abc import Iterable
 
 
-def _seeds(usual: Iterable[int], *, one_in: int = 1) -> list[int]:
+def chosen_seeds(usual: Iterable[int], *, one_in: int = 1) -> list[int]:
     first, _, last = os.environ.get("FIVESPOT_SEEDS", "").partition("-")
     if not first:
         return list(usual)

@@ -19,12 +19,12 @@ from fivespot.core import names
 from fivespot.core.protocol.request import KEEP_REASON, request_annotations
 from fivespot.core.reconcile.caps import Caps, Stage
 from fivespot.core.times.instant import format_instant
-from tests.faults.seeded.desk import Desk
+from tests.faults.seeded.desk import AgentDesk
 from tests.faults.seeded.night import PLAIN, Night
 from tests.faults.seeded.phase_laws import OUR_TAINTS, PhaseLaws, needs_release
 from tests.faults.seeded.referee import SOON, TICK, Referee
 from tests.faults.seeded.replicas import SingleReplica
-from tests.faults.seeded.seed_choice import _seeds
+from tests.faults.seeded.seed_choice import chosen_seeds
 from tests.support.site.lab import lab
 from tests.support.site.plain_node import PROGRAM
 from tests.support.site.virtual_time import VirtualClock, run_virtually
@@ -45,7 +45,7 @@ class Dawn:
         self.night, self.here, self.chance = night, night.here, night.chance
         night.protected.update(_DESKS)
         self.here.add_agent_namespace()
-        self.agent = Desk(night.register(ASKED))
+        self.agent = AgentDesk(night.register(ASKED))
         self.referee = Referee(night)
         self._laws = PhaseLaws(night, self.referee)
         self.told: list[str] = []
@@ -183,7 +183,7 @@ async def dawn(clock: VirtualClock, seed: int) -> Dawn:
 
 
 @pytest.mark.quick(0)
-@pytest.mark.parametrize("seed", _seeds(seeds(1, 3)))
+@pytest.mark.parametrize("seed", chosen_seeds(seeds(1, 3)))
 def test_owner_is_heard_in_a_drain_and_in_its_queue(seed: int) -> None:
     it = run_virtually(lambda clock: dawn(clock, seed))
     story = (*it.referee.broken.items(), *it.night.weather.ends.items(), *it.told)

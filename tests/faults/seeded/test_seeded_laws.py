@@ -20,11 +20,11 @@ from tests.faults.seeded.laws import Laws
 from tests.faults.seeded.mishaps import MISHAPS
 from tests.faults.seeded.night import PLAIN, Night
 from tests.faults.seeded.night_laws import NightLaws
-from tests.faults.seeded.office import CLOSED, KILLED, RECLAIMED, Desk, Office, random_fault
+from tests.faults.seeded.office import CLOSED, KILLED, RECLAIMED, Office, OfficeDesk, random_fault
 from tests.faults.seeded.plain_node_mishaps import PLAIN_NODE_MISHAPS
 from tests.faults.seeded.referee import TICK
 from tests.faults.seeded.replicas import Deployment, SingleReplica
-from tests.faults.seeded.seed_choice import _seeds
+from tests.faults.seeded.seed_choice import chosen_seeds
 from tests.support.site.lab import lab
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 from tests.support.sizes import seeds, sized
@@ -44,7 +44,7 @@ async def _settle(office: Office, laws: Laws) -> None:
     """Wait until each desk has reached its target."""
     here = office.here
 
-    def has_arrived(desk: Desk) -> bool:
+    def has_arrived(desk: OfficeDesk) -> bool:
         # While no replica leads, a request waits on its Node.
         asked = desk.wanted_back is not None and office.is_requested(desk)
         reclaimed = "Disabled" if desk.held or asked else "Active"
@@ -89,7 +89,7 @@ async def morning(clock: VirtualClock, seed: int) -> tuple[Office, Laws]:
 
 
 @pytest.mark.ci(8)
-@pytest.mark.parametrize("seed", _seeds([*seeds(2, 24), *sized((), _FOUND_DEFECTS)]))
+@pytest.mark.parametrize("seed", chosen_seeds([*seeds(2, 24), *sized((), _FOUND_DEFECTS)]))
 def test_owners_get_their_machines_back(seed: int) -> None:
     office, laws = run_virtually(lambda clock: morning(clock, seed))
     # The other invariants of the lab do not know pods whose label exempts them from a drain.
@@ -131,7 +131,7 @@ async def night(clock: VirtualClock, seed: int) -> tuple[Night, NightLaws]:
 
 @pytest.mark.quick(0)
 @pytest.mark.ci(10)
-@pytest.mark.parametrize("seed", _seeds(seeds(2, max(len(MISHAPS), len(PLAIN_NODE_MISHAPS))), one_in=3))
+@pytest.mark.parametrize("seed", chosen_seeds(seeds(2, max(len(MISHAPS), len(PLAIN_NODE_MISHAPS))), one_in=3))
 def test_mishaps_of_a_night_break_no_law(seed: int) -> None:
     world, laws = run_virtually(lambda clock: night(clock, seed))
     reports = (f"{name}: {world.here.condition('AsWanted', name)}" for name in world.machines())

@@ -17,14 +17,14 @@ import pytest
 from fivespot.adapters.kube.client.backoff import JITTER
 from fivespot.core import names
 from tests.faults.seeded import host_mishaps
-from tests.faults.seeded.evening import _AWAY_FOR, DESK, SERVER, Evening
+from tests.faults.seeded.evening import AWAY_FOR_CHOICES, DESK, SERVER, Evening
 from tests.faults.seeded.host_mishaps import owner_cancels, owner_keeps
 from tests.faults.seeded.night import DRAIN, Night
 from tests.faults.seeded.office import random_fault
 from tests.faults.seeded.owner_laws import BY_HAND
 from tests.faults.seeded.phase_laws import is_steady, needs_release
 from tests.faults.seeded.replicas import SingleReplica
-from tests.faults.seeded.seed_choice import _seeds
+from tests.faults.seeded.seed_choice import chosen_seeds
 from tests.support.agent_host import commands
 from tests.support.site.lab import lab
 from tests.support.site.plain_node import PROGRAM
@@ -58,7 +58,7 @@ def old_agent_starts(it: Evening) -> None:
 
 
 def away_for_is_edited(it: Evening) -> None:
-    it.edit_reclaim(awayFor=it.chance.choice((*_AWAY_FOR, None)))
+    it.edit_reclaim(awayFor=it.chance.choice((*AWAY_FOR_CHOICES, None)))
 
 
 def keep_awake_is_edited(it: Evening) -> None:
@@ -192,7 +192,7 @@ async def _ends_well(it: Evening) -> None:
     for event in (pause_ends, agent_starts, owner_comes):
         event(it)
     await owner_cancels(it)
-    it.edit_reclaim(awayFor=it.reclaim.get("awayFor", _AWAY_FOR[0]))
+    it.edit_reclaim(awayFor=it.reclaim.get("awayFor", AWAY_FOR_CHOICES[0]))
     await night.until_calm()
     await night.until("the owner gets the desk", lambda: node.is_at(wanted=False))
     await night.until("the provider is steady", lambda: is_steady(here.machine(DESK)))
@@ -255,7 +255,7 @@ async def _stays_awake(it: Evening) -> None:
 
 
 @pytest.mark.ci(4)
-@pytest.mark.parametrize("seed", _seeds(seeds(1, len(_THEMES))))
+@pytest.mark.parametrize("seed", chosen_seeds(seeds(1, len(_THEMES))))
 def test_desk_is_lent_only_while_its_owner_is_away(seed: int) -> None:
     it = run_virtually(lambda clock: evening(clock, seed))
     story = (*it.night.weather.ends.items(), it.reclaim, *it.told)

@@ -16,7 +16,7 @@ from fivespot.core.decision.record.sums import total
 from fivespot.core.protocol.request import request_annotations
 from tests.faults.recorded_loans import history
 from tests.faults.seeded.replicas import Deployment
-from tests.faults.seeded.seed_choice import _seeds
+from tests.faults.seeded.seed_choice import chosen_seeds
 from tests.support.faultyapi.faults import Cut, Silence
 from tests.support.site.lab import Lab, lab
 from tests.support.site.plain_node import CLOSED, PlainNode
@@ -237,6 +237,6 @@ async def nights(clock: VirtualClock, seed: int) -> None:
 
 @pytest.mark.quick(0)
 @pytest.mark.ci(1)
-@pytest.mark.parametrize("seed", _seeds([2, 6]))
+@pytest.mark.parametrize("seed", chosen_seeds([2, 6]))
 def test_recorded_hours_agree_with_the_nodes(seed: int) -> None:
     run_virtually(lambda clock: nights(clock, seed))

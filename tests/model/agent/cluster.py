@@ -13,7 +13,7 @@ from fivespot.core.protocol.heartbeat import read_heartbeat
 from tests.model import model, moves
 from tests.model.life import Life
 from tests.model.plain_node import states
-from tests.model.plain_node.owner_laws import Desk, loan_of
+from tests.model.plain_node.owner_laws import DeskFacts, loan_of
 from tests.support.agent_host.host import Host
 from tests.support.agent_host.network import Link
 
@@ -75,7 +75,7 @@ class ModelCluster:
 
 def add_host(life: Life, link: Link) -> None:
     """Give the machine a host on which the agent runs."""
-    life.desk = Desk(host=Host(cluster=ModelCluster(life), link=link))
+    life.desk = DeskFacts(host=Host(cluster=ModelCluster(life), link=link))
     life.desk.host.start_agent()
 
 

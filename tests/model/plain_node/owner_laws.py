@@ -39,7 +39,7 @@ _AGENT_FAULTS: Final = ("AgentNotSeen", "AgentSilent", "AgentOutdated")
 
 
 @attrs.frozen(kw_only=True)
-class Desk:
+class DeskFacts:
     """What only the host knows.
 
     Attributes:
@@ -324,7 +324,7 @@ def counted_steps(host: Host) -> int:
     return min(2, int(seconds // ABSENCE_STEP))
 
 
-def _desk_mark(desk: Desk) -> Any:
+def _desk_mark(desk: DeskFacts) -> Any:
     host = desk.host
     has_match = host.agent is not None and bool(host.agent.requests.waiting_matches)
     return host.program, counted_steps(host), has_match, "blender" in host.listed, desk.old, desk.requests

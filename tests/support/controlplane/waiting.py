@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import os
 import select
@@ -36,6 +37,22 @@ def wait_until(check: Callable[[], T], *, seconds: float, what: str, every: floa
         time.sleep(max(every, min(4 * (now - asked), (now - begun) / 5, _LONGEST_PAUSE)))
         asked = time.monotonic()
     return answer
+
+
+def until(what: str, done: Callable[[], object]) -> None:
+    """Call `wait_until` with a limit and a pace that suit a real cluster or host."""
+    wait_until(done, seconds=300, what=what, every=0.2)
+
+
+async def eventually(
+    check: Callable[[], object], what: str = "the condition", seconds: float = AT_LEAST
+) -> float:
+    """Poll `check` in the event loop until it is true, and return the seconds that this took."""
+    begun = time.monotonic()
+    while not check():
+        assert time.monotonic() - begun < seconds, f"not within {seconds:g} s: {what}"
+        await asyncio.sleep(0.01)
+    return time.monotonic() - begun
 
 
 def wait_for_exits(pids: Iterable[int]) -> None:

@@ -16,8 +16,8 @@ from tests.live.product import Process
 from tests.support import builders
 from tests.support.controlplane.commands import DEFAULT_CONTROLLERS
 from tests.support.controlplane.controlplane import ControlPlane
-from tests.support.controlplane.waiting import wait_until
-from tests.support.memory.desks import NAME, Desk
+from tests.support.controlplane.waiting import until
+from tests.support.memory.desks import NAME, DeskShell
 from tests.support.node import pods
 from tests.support.node.binaries import NodePrograms
 from tests.support.node.scheduler import Scheduler
@@ -39,7 +39,7 @@ class Cluster:
     """The running cluster. `folder` has the logs, and a file with the watch of each resource."""
 
     plane: ControlPlane
-    desk: Desk
+    desk: DeskShell
     folder: Path
     _seen: dict[str, list[Object]] = attrs.field(factory=dict)
 
@@ -80,10 +80,6 @@ class Cluster:
         )
 
 
-def until(what: str, done: Callable[[], object]) -> None:
-    wait_until(done, seconds=100, what=what, every=0.2)
-
-
 def has(status: Object, condition: str, value: str = "True") -> bool:
     return any((it["type"], it["status"]) == (condition, value) for it in status.get("conditions") or ())
 
@@ -93,7 +89,7 @@ def running(
     control_plane: Path,
     node: NodePrograms,
     folder: Path,
-    start_desk: Callable[[ControlPlane], AbstractContextManager[Desk]],
+    start_desk: Callable[[ControlPlane], AbstractContextManager[DeskShell]],
 ) -> Iterator[Cluster]:
     """Start everything, and yield when the Node is lent. After an error, print the logs."""
     with ExitStack() as stack:

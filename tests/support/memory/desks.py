@@ -42,7 +42,7 @@ _KUBELET: Final = {
 
 
 @attrs.frozen
-class Desk:
+class DeskShell:
     """The desk's shell. `work` is its folder on the desk, and `console` returns its last error messages."""
 
     work: Path
@@ -69,7 +69,7 @@ class Desk:
 
 
 @contextmanager
-def in_group(plane: ControlPlane, programs: NodePrograms, agent: Path) -> Iterator[Desk]:
+def in_group(plane: ControlPlane, programs: NodePrograms, agent: Path) -> Iterator[DeskShell]:
     """Run a desk on this machine's cgroup v1. A limited group without swap stands for the host's memory."""
     assert V1.is_dir(), "the place v1 needs a machine with cgroup v1"
     with Node(plane, programs, name=NAME, provider_id="", configuration=_KUBELET) as node:
@@ -90,7 +90,7 @@ def in_group(plane: ControlPlane, programs: NodePrograms, agent: Path) -> Iterat
 
 
 @contextmanager
-def in_guest(plane: ControlPlane, programs: NodePrograms, agent: Path, kernel: Path) -> Iterator[Desk]:
+def in_guest(plane: ControlPlane, programs: NodePrograms, agent: Path, kernel: Path) -> Iterator[DeskShell]:
     """Run a desk in qemu, with cgroup v2 and swap. The folder `modules` lies beside the kernel."""
     processes = SupervisedProcesses()
     try:
@@ -133,7 +133,7 @@ def in_guest(plane: ControlPlane, programs: NodePrograms, agent: Path, kernel: P
 
 
 @contextmanager
-def _shell(folder: Path, work: Path, console: Callable[[], str]) -> Iterator[Desk]:
+def _shell(folder: Path, work: Path, console: Callable[[], str]) -> Iterator[DeskShell]:
     """Create the pipes shell.in and shell.out, and open our ends."""
     with ExitStack() as stack:
         ends = []
@@ -142,7 +142,7 @@ def _shell(folder: Path, work: Path, console: Callable[[], str]) -> Iterator[Des
             os.mkfifo(folder / name)
             ends.append(os.open(folder / name, mode))
             stack.callback(os.close, ends[-1])
-        yield Desk(work, ends[0], ends[1], console)
+        yield DeskShell(work, ends[0], ends[1], console)
 
 
 def _fill(work: Path, agent: Path, kubeconfig: str) -> None:

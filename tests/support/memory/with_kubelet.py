@@ -19,8 +19,9 @@ from fivespot.core.names import MEMORY_TAINT
 from tests.cli.running import run
 from tests.live.shipped_jobs import shipped
 from tests.support.controlplane import binaries as control_plane
+from tests.support.controlplane.waiting import until
 from tests.support.memory import desks
-from tests.support.memory.cluster import NETWORK, Cluster, Object, has, running, until
+from tests.support.memory.cluster import NETWORK, Cluster, Object, has, running
 from tests.support.node import binaries as node
 
 _KUBELET_LOOKS: Final = 11

@@ -39,7 +39,7 @@ class _Server(StoppedAtTheEnd):
         self._server.server_close()
 
 
-class Desk(_Server):
+class DeskExporter(_Server):
     """A target that exposes the metric `desk_busy`.
 
     Attributes:

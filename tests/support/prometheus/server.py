@@ -16,7 +16,7 @@ from fivespot.cli.sandbox.apiserver.certs import Credential
 from tests.support.controlplane.ports import free_ports
 from tests.support.controlplane.processes import StoppedAtTheEnd, SupervisedProcesses
 from tests.support.controlplane.waiting import wait_until
-from tests.support.prometheus.around import Desk
+from tests.support.prometheus.around import DeskExporter
 
 _NAME = "prometheus"
 _QUESTIONS = 'prometheus_http_requests_total{code="200",handler="/api/v1/query"}'
@@ -40,7 +40,7 @@ class PrometheusServer(StoppedAtTheEnd):
         self._http = build_opener(ProxyHandler({}), HTTPSHandler(context=trusted))
         self._port = free_ports(1)[0]
         self.url = f"https://localhost:{self._port}"
-        self.desk = Desk()
+        self.desk = DeskExporter()
         self._processes = SupervisedProcesses()
         self._folder = self._processes.folder
         target = {"job_name": "desk", "static_configs": [{"targets": [self.desk.address]}]}
