@@ -6,8 +6,10 @@ VENV := .venv
 comma := ,
 VERSION = $(shell sed -n 's/^VERSION = "\(.*\)"/\1/p' src/fivespot/_version.py)
 BIN := $(VENV)/bin
-PYTEST := $(BIN)/python -m pytest -p no:cacheprovider --durations=10 --ignore=tests/bench --ignore=tests/k0s
-FAST := -n logical --dist loadgroup -m "not slow and not release"
+PYTEST := $(BIN)/python -m pytest -p no:cacheprovider --durations=10
+FAST := -n logical --dist loadgroup
+# `make test TIER=fast` has all cases that need no real server, in their full sizes.
+TIER := quick
 LIVE := $(PYTEST) --dist loadgroup
 # On two cores, more workers gain nothing. Each worker starts its own control plane: 700 MB.
 LIVE_WORKERS ?= 4
@@ -32,7 +34,7 @@ test: $(VENV)/.installed ## lint, and the tests that need no real server, in the
 	@$(MAKE) --no-print-directory --jobs 2 lint test-fast
 
 test-fast: $(VENV)/.installed ## these tests without lint; tests/support/sizes.py has the sizes
-	$(PYTEST) $(FAST)
+	$(PYTEST) $(FAST) --tier=$(TIER)
 
 crds: $(VENV)/.installed ## fail if the CRDs of providers are missing; test-slow only skips their tests
 	@$(BIN)/python -m tests.support.provider_crds
@@ -41,7 +43,7 @@ programs: $(VENV)/.installed tools ## build what the slow tests run: Kubernetes,
 	$(BIN)/python -m tests.support.gobuild
 
 test-slow: programs ## what takes a real Kubernetes, Cluster API, node or Prometheus, as far as CI runs it
-	FIVESPOT_SIZE=full $(LIVE) -n $(LIVE_WORKERS) --timeout 1200 -m "slow and not release"
+	$(LIVE) -n $(LIVE_WORKERS) --timeout 1200 --tier=slow
 
 # The parts of `make test-release`, and their paths. A part leaves out the paths of all other parts.
 live-files = $(foreach name,$(1),$(wildcard tests/live/test_$(name).py))
@@ -76,7 +78,7 @@ $(PARTS:%=test-release-%): test-release-%: ## one part, unless it has passed on 
 
 $(HEAVY:%=run-%): export GOGC ?= 400
 $(HEAVY:%=run-%): run-%: crds programs /usr/bin/prometheus-alertmanager /usr/bin/qemu-system-x86_64 /usr/bin/tini /etc/java-17-openjdk /usr/bin/wine
-	FIVESPOT_SIZE=long $(LIVE) -n $(LIVE_WORKERS) --timeout 3600 -m "release or long" -k "$(cases.$*)" $(part.$*) \
+	$(LIVE) -n $(LIVE_WORKERS) --timeout 3600 --tier=release -k "$(cases.$*)" $(part.$*) \
 	  $(addprefix --ignore=,$(foreach other,$(filter-out $*,$(HEAVY)),$(part.$(other))))
 
 # conda-forge has no Alertmanager, and Debian's does not start if it is only unpacked.
@@ -100,20 +102,20 @@ run-newest: $(VENV)/.installed
 	$(PYTHON) -m venv --clear build/newest
 	build/newest/bin/python -m pip install --quiet --upgrade pip
 	build/newest/bin/python -m pip install --quiet --no-compile --group dev --editable '.[agent,exchanges,ical]'
-	FIVESPOT_SIZE=full $(PYTEST:$(BIN)/%=build/newest/bin/%) $(FAST) --timeout 1200
+	$(PYTEST:$(BIN)/%=build/newest/bin/%) $(FAST) --tier=fast --timeout 1200
 
 test-packaging: $(VENV)/.installed ## of the slow tests, only those of wheel, chart, image, agent and release
-	$(PYTEST) -n $(LIVE_WORKERS) --dist loadgroup --timeout 2400 tests/packaging
+	$(PYTEST) -n $(LIVE_WORKERS) --dist loadgroup --timeout 2400 --tier=all tests/packaging
 
 # The oldest Kubernetes that the README promises.
 OLDEST := 1.30
 
 test-oldest: $(VENV)/.installed build/kubernetes-$(OLDEST)/.ready ## installation, admission, a day and a reclaim on that Kubernetes
-	FIVESPOT_CONTROL_PLANE=build/kubernetes-$(OLDEST)/bin $(LIVE) -n 2 --timeout 1200 -m oldest tests/live
+	FIVESPOT_CONTROL_PLANE=build/kubernetes-$(OLDEST)/bin $(LIVE) -n 2 --timeout 1200 --tier=oldest tests/live
 
 test-k0s: $(VENV)/.installed ## loans with the real k0smotron and k0s, whose paths tests/README.md asks for; in no tier
 	@$(BIN)/python -m tests.support.k0s.programs
-	FIVESPOT_REQUIRE_LIVE=1 $(filter-out --ignore=%,$(PYTEST)) --verbose --timeout 1800 tests/k0s
+	FIVESPOT_REQUIRE_LIVE=1 $(PYTEST) --tier=all --verbose --timeout 1800 tests/k0s
 
 # `group` is a limited control group of this machine. `v1` and `v2` are guests in qemu.
 PLACES ?= group v1 v2
@@ -178,7 +180,7 @@ lint: $(VENV)/.installed ## formatting, lint, import contracts, strict types
 	$(BIN)/mypy -p fivespot
 
 bench: $(VENV)/.installed ## figures; never fails on a time
-	$(BIN)/python -m pytest tests/bench -p no:cacheprovider --benchmark-disable-gc -s -q
+	$(BIN)/python -m pytest --tier=all tests/bench -p no:cacheprovider --benchmark-disable-gc -s -q
 
 format: $(VENV)/.ready ## rewrite the sources as lint wants them
 	$(BIN)/ruff format .

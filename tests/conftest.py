@@ -1,9 +1,12 @@
-"""Settings and fixtures of every test, and the markers `slow` and `release`."""
+"""Settings and fixtures of every test, and the option `--tier`."""
 
 from __future__ import annotations
 
 import gc
+import importlib
+import os
 import signal
+import sys
 from collections import Counter
 from collections.abc import Generator
 from contextlib import nullcontext
@@ -13,11 +16,10 @@ from pathlib import Path
 import pytest
 
 from fivespot.adapters.kube.client.backoff import JITTER
-from tests.support.environment import forget_settings, isolated_from_the_user
+from tests.support.environment import SEED, forget_settings, isolated_from_the_user
 from tests.support.site.choice import WAYS, chosen_for, is_excepted
 from tests.support.site.way import Way
-from tests.support.sizes import FULL, SEED
-from tests.support.tiers import left_to_release, quick_cases
+from tests.support.tiers import SLOW_FOLDERS, TIERS, left_to_release, quick_cases
 
 pytest_plugins = [
     "tests.support.gobuild.pytest_plugin",
@@ -36,9 +38,9 @@ pytest_plugins = [
     "tests.support.shipped",
 ]
 
-pytest.register_assert_rewrite("tests.live.k0smotron.cases")
+pytest.register_assert_rewrite("tests.cli", "tests.core.library", "tests.faults.away_desk", "tests.live")
 
-SLOW_FOLDERS = {"crashes", "k0s", "live", "packaging", "models"}
+TESTS = Path(__file__).parent
 FIRST_GROUPS = ("node", "test_thirty_nights", "test_cases", "walks", "contract", "test_objects")
 """These long groups start first. `test_objects` is short: xdist queues it behind the real nodes."""
 
@@ -51,16 +53,30 @@ gc.set_threshold(50_000, 10, 100)
 forget_settings()
 
 
-def _is_fast_run(config: pytest.Config) -> bool:
-    return config.option.markexpr.startswith("not slow")
+def pytest_addoption(parser: pytest.Parser) -> None:
+    text = "which tests to run; by default the quick tier, and all tests of a named file (tests/README.md)"
+    parser.addoption("--tier", choices=list(TIERS), help=text)
+
+
+def _named_files(config: pytest.Config) -> set[Path]:
+    paths = (config.invocation_params.dir / argument.partition("::")[0] for argument in config.args)
+    return {path.resolve() for path in paths if path.is_file()}
+
+
+def _tier(config: pytest.Config) -> str:
+    names_only_files = all(argument.partition("::")[0].endswith(".py") for argument in config.args)
+    return config.option.tier or ("all" if names_only_files else "quick")
 
 
 def _is_slow_run(config: pytest.Config) -> bool:
-    return config.option.markexpr.startswith(("slow", "release"))
+    return _tier(config) in ("slow", "release")
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_configure(config: pytest.Config) -> None:
+    assert "tests.support.sizes" not in sys.modules, "a plugin or conftest has read the size before the tier"
+    os.environ["FIVESPOT_SIZE"] = os.environ.get("FIVESPOT_SIZE") or TIERS[_tier(config)].size
+    importlib.import_module("tests.support.sizes")  # it sets up Hypothesis
     if SEED:
         config.option.hypothesis_seed = SEED
     if _is_slow_run(config):
@@ -85,27 +101,51 @@ def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
     """Do not import the slow folders only to deselect their tests: each worker would pay for it."""
-    return (_is_fast_run(config) and collection_path.name in SLOW_FOLDERS) or None
+    return collection_path.name in TIERS[_tier(config)].skipped_folders or None
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
     """Choose the cases, and mark the slow folders. Each live file has one worker: it shares servers."""
     items[:] = filterfalse(is_excepted, items)
-    if _is_fast_run(config) and not FULL:
-        items[:] = quick_cases(items)
-    else:
-        for item in left_to_release(items):
-            item.add_marker(pytest.mark.release)
-    tests = Path(__file__).parent
+    for item in left_to_release(items):
+        item.add_marker(pytest.mark.release)
     for item in items:
-        folders = item.path.relative_to(tests).parts
+        folders = _folders_of(item)
         if not SLOW_FOLDERS.isdisjoint(folders):
             item.add_marker(pytest.mark.slow)
         if folders[0] == "live" and item.get_closest_marker("xdist_group") is None:
             item.add_marker(pytest.mark.xdist_group(item.path.stem))
+    chosen = _chosen(config, items)
+    config.hook.pytest_deselected(items=[item for item in items if item not in chosen])
+    items[:] = [item for item in items if item in chosen]
     if _is_slow_run(config):
         _start_long_groups_first(items)
+
+
+def _folders_of(item: pytest.Item) -> tuple[str, ...]:
+    return item.path.parts[len(TESTS.parts) :]
+
+
+def _chosen(config: pytest.Config, items: list[pytest.Item]) -> set[pytest.Item]:
+    tier = TIERS[_tier(config)]
+    chosen = {
+        item
+        for item in (quick_cases(items) if _tier(config) == "quick" else items)
+        if tier.takes({mark.name for mark in item.iter_markers()})
+        and tier.skipped_folders.isdisjoint(_folders_of(item))
+    }
+    if not config.option.tier and (files := _named_files(config)):
+        chosen.update(item for item in items if item.path.resolve() in files)
+    return chosen
+
+
+def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
+    if _tier(config) == "quick":
+        terminalreporter.write_line(
+            "The quick tier left out: further cases (--tier=fast), real servers (make test-slow), "
+            "heavy tests (make test-release), benchmarks (make bench)."
+        )
 
 
 def pytest_collection_finish() -> None:

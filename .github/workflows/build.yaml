@@ -12,12 +12,12 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    timeout-minutes: 45
     steps:
     - uses: actions/checkout@v5
       with:
         persist-credentials: false
-    - run: make test
+    - run: make test TIER=fast
 
   packaging:
     if: github.ref_type == 'tag' || github.event_name == 'workflow_dispatch'

@@ -16,17 +16,34 @@ from tests.support.shipped import output_of
 SAMPLED = "tests/sandbox/test_random_fleets.py"
 
 
-def selected(size: str, *options: str) -> set[str]:
-    command = [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", "--collect-only", "-q", SAMPLED]
-    printed = output_of(*command, *options, cwd=ROOT, env=os.environ | {"FIVESPOT_SIZE": size})
-    return {line for line in printed.splitlines() if "::" in line}
+def collected(*arguments: str, size: str = "") -> str:
+    command = [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", "--collect-only", "-q", *arguments]
+    return output_of(*command, cwd=ROOT, env=os.environ | {"FIVESPOT_SIZE": size})
+
+
+def selected(*arguments: str, size: str = "") -> set[str]:
+    return {line for line in collected(*arguments, size=size).splitlines() if "::" in line}
 
 
 def test_release_tier_has_the_cases_that_ci_leaves_out() -> None:
-    in_ci = selected("full", "-m", "not slow and not release")
-    in_release = selected("long", "-m", "release or long")
+    in_ci = selected(SAMPLED, "--tier=fast")
+    in_release = selected(SAMPLED, "--tier=release")
     assert len(in_ci) == 4
-    assert in_release == selected("full") - in_ci != set()
+    assert in_release == selected(SAMPLED, size="full") - in_ci != set()
+
+
+def test_folder_gets_the_quick_tier_whatever_the_markers() -> None:
+    quick = selected("tests/contract", "--tier=quick")
+    assert quick == selected("tests/contract", "-m", "slow or not slow")
+    assert quick < selected("tests/contract", "--tier=all")
+
+
+def test_quick_tier_says_what_it_left_out() -> None:
+    assert "real servers (make test-slow)" in collected("tests/gitops")
+
+
+def test_named_file_has_its_slow_tests() -> None:
+    assert set() < selected(__file__) < selected(__file__, "tests/gitops")
 
 
 def test_missing_crds_are_named_with_their_remedy(tmp_path: Path) -> None:

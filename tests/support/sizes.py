@@ -11,13 +11,14 @@ from typing import TypeVar
 from hypothesis import HealthCheck, settings
 from hypothesis.internal.conjecture import providers
 
+from tests.support.environment import SEED
+
 T = TypeVar("T")
 
 FULL, LONG = {"quick": (False, False), "full": (True, False), "long": (True, True)}[
     os.environ.get("FIVESPOT_SIZE") or "quick"
 ]
 """LONG is for `make test-release`: the tests with the marker `long`, at a length that CI has no time for."""
-SEED = int(os.environ.get("FIVESPOT_SEED") or 0)
 
 
 def sized(quick: T, full: T) -> T:

@@ -2,15 +2,36 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from itertools import groupby
-from typing import TypeVar
+from typing import NamedTuple, TypeVar
 
 import pytest
 
 from tests.support.site.choice import alternating, twins
 
 T = TypeVar("T")
+
+SLOW_FOLDERS = frozenset({"crashes", "k0s", "live", "packaging", "models"})
+_IN_NO_TIER = frozenset({"bench", "k0s"})
+
+
+class Tier(NamedTuple):
+    """A value of `--tier`: its size, the markers that it takes, and the folders that it skips."""
+
+    size: str
+    takes: Callable[[set[str]], bool]
+    skipped_folders: frozenset[str] = _IN_NO_TIER
+
+
+TIERS = {
+    "quick": Tier("quick", lambda marks: "slow" not in marks, _IN_NO_TIER | SLOW_FOLDERS),
+    "fast": Tier("full", lambda marks: not marks & {"slow", "release"}, _IN_NO_TIER | SLOW_FOLDERS),
+    "slow": Tier("full", lambda marks: "slow" in marks and "release" not in marks),
+    "oldest": Tier("quick", lambda marks: "oldest" in marks),
+    "release": Tier("long", lambda marks: bool(marks & {"release", "long"})),
+    "all": Tier("quick", lambda _: True, frozenset()),
+}
 
 
 def spread(cases: Sequence[T], count: int) -> list[T]:

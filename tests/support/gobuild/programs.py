@@ -53,7 +53,7 @@ class Programs(Generic[T]):
         wanted = any(
             not set(self.fixtures).isdisjoint(getattr(item, "fixturenames", ())) for item in session.items
         )
-        if wanted and not session.config.option.collectonly:
+        if wanted and not (session.config.option.collectonly or session.config.option.setupplan):
             self._found(session.config)
 
     def require(self, config: pytest.Config) -> T:
