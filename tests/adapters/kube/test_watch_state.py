@@ -9,6 +9,7 @@ from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, pr
 
 from fivespot.adapters.kube.client.frames import WatchEvent
 from fivespot.adapters.kube.runtime.watch_state import CacheChange, Key, Watching, whole
+from tests.adapters.kube.watch_caches import listed
 from tests.support.sizes import examples
 
 A: Key = ("ns", "a")
@@ -19,12 +20,6 @@ def obj(version: int | str, name: str = "a", uid: str = "u1", **more: Any) -> di
         "metadata": {"namespace": "ns", "name": name, "uid": uid, "resourceVersion": str(version)},
         **more,
     }
-
-
-def listed(*items: dict[str, Any], version: int | str = 10) -> Watching[dict[str, Any]]:
-    watching = Watching(whole)
-    watching.apply_list(items, str(version))
-    return watching
 
 
 def test_list_replaces_the_cache_and_returns_the_changes() -> None:

@@ -1,22 +1,15 @@
 """What `override` and `reclaim request` change on a machine."""
 
-from typing import Any
-
 from fivespot.cli.shared.changes.rules.machine_changes import needs_request, override_patch
 from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.want.override import Override
 from fivespot.core.names import OVERRIDE
-from tests.support import builders
+from tests.cli.stored_machines import machine
 
 NOON = "2026-03-02T12:00:00Z"
 JOINING = {"machineRef": {"name": "desk"}}
 JOINED = JOINING | {"nodeRef": {"name": "node"}}
-
-
-def machine(status: dict[str, Any] | None = None, **metadata: Any) -> dict[str, Any]:
-    made = builders.scheduled_machine()
-    return made | {"metadata": made["metadata"] | metadata, "status": status}
 
 
 def test_override_changes_only_a_machine_that_differs() -> None:

@@ -1,7 +1,5 @@
 """How `uninstall` deletes a machine, and what stays of it."""
 
-from typing import Any
-
 from fivespot.cli.uninstall.rules.machine_deletion import (
     finalizer_patch,
     kinds_that_stay,
@@ -11,16 +9,11 @@ from fivespot.cli.uninstall.rules.machine_deletion import (
 )
 from fivespot.core.names import AGENT_LABEL, FINALIZER, MEMORY_TAINT, ORPHAN_FINALIZER
 from fivespot.core.protocol.keys import KeyLocation, NodeStep, removed_by
-from tests.support import builders
+from tests.cli.stored_machines import machine
 
 NOON = "2026-03-02T12:00:00Z"
 JOINING = {"machineRef": {"name": "desk"}}
 JOINED = JOINING | {"nodeRef": {"name": "node"}}
-
-
-def machine(status: dict[str, Any] | None = None, **metadata: Any) -> dict[str, Any]:
-    made = builders.scheduled_machine()
-    return made | {"metadata": made["metadata"] | metadata, "status": status}
 
 
 def test_uninstall_does_not_keep_a_leaving_machine() -> None:

@@ -7,7 +7,7 @@ import pytest
 
 from fivespot.core.decision.phase import PHASES_WITHOUT_OBJECTS, Phase
 from fivespot.core.library.fleet import Fleet
-from fivespot.core.library.simulation.results import MachineStory
+from fivespot.core.library.simulation.machine_story import MachineStory
 from fivespot.core.library.simulation.run import simulate
 from fivespot.core.times.instant import parse_instant
 from tests.model import life as lives

@@ -14,8 +14,8 @@ from fivespot.core.decision.cluster_api.nodes import (
     recorded_node,
 )
 from fivespot.core.decision.knowledge import Unknown
-from fivespot.core.decision.observation import lookup_keys_of
 from fivespot.core.names import NODE_MACHINE_ANNOTATION
+from tests.core.decision.node_list import NodeList
 from tests.model.observations import CACHED, GONE, MARK, NAME, capi, machine, node, young_capi
 
 _FIRST, _SECOND = node(), node(name="node-2")
@@ -23,15 +23,7 @@ _OTHER = node(name="other", provider_id="metal://other", annotations={NODE_MACHI
 _RECLAIM = Reclaim(node=ReclaimedNode(name="other", uid="uid"))
 
 
-class _Nodes(list):
-    def named(self, name):
-        return next((seen for seen in self if seen.value.name == name), CACHED)
-
-    def matching(self, *tokens):
-        return [seen.value for seen in self if set(tokens) & set(lookup_keys_of(seen.value))]
-
-
-_ALL = _Nodes([_OTHER, _FIRST, _SECOND])
+_ALL = NodeList([_OTHER, _FIRST, _SECOND])
 
 
 def _with(**status):
@@ -58,7 +50,7 @@ def test_machine_names_its_node_if_the_provider_id_does_not():
 
 def test_joining_machine_sees_only_a_node_that_names_it():
     assert find_node(machine(), young_capi().value, _ALL) == _FIRST
-    assert find_node(machine(), young_capi().value, _Nodes([_OTHER])) == GONE
+    assert find_node(machine(), young_capi().value, NodeList([_OTHER])) == GONE
     assert find_node(machine(), young_capi(provider_id="metal://new").value, _ALL) == CACHED
 
 
@@ -70,8 +62,8 @@ def test_last_node_is_looked_up_only_without_a_machine():
 def test_last_node_in_status_comes_first():
     assert find_last_node(_with(last_node=_last("node-2")), None, _ALL, "") == _SECOND
     for view in (_with(last_node=_last("other")), _with(reclaim=_RECLAIM)):
-        assert find_last_node(view, None, _Nodes([_OTHER]), "") == _OTHER
-    assert find_last_node(_with(reclaim=Reclaim()), None, _Nodes([_OTHER]), "") == GONE
+        assert find_last_node(view, None, NodeList([_OTHER]), "") == _OTHER
+    assert find_last_node(_with(reclaim=Reclaim()), None, NodeList([_OTHER]), "") == GONE
 
 
 def test_last_node_is_not_looked_up_in_another_cluster():

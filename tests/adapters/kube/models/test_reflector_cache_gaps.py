@@ -3,20 +3,14 @@
 from typing import Any
 
 from fivespot.adapters.kube.client.frames import WatchEvent
-from fivespot.adapters.kube.client.resources import Object
-from fivespot.adapters.kube.runtime.watch_state import Key, Watching, whole
+from fivespot.adapters.kube.runtime.watch_state import Key
+from tests.adapters.kube.watch_caches import listed
 
 A: Key = ("ns", "a")
 
 
 def obj(version: int, uid: str = "u1") -> dict[str, Any]:
     return {"metadata": {"namespace": "ns", "name": "a", "uid": uid, "resourceVersion": str(version)}}
-
-
-def listed(*items: Object, version: int = 10) -> Watching[Object]:
-    watching = Watching(whole)
-    watching.apply_list(items, str(version))
-    return watching
 
 
 def test_late_response_after_an_expiry_adds_nothing() -> None:
