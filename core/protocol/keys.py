@@ -118,7 +118,7 @@ WANTED_UNTIL: Final = Key(names.WANTED_UNTIL_ANNOTATION, _ANNOTATION, _CONTROLLE
 HAS_PODS: Final = Key(names.HAS_PODS_ANNOTATION, _ANNOTATION, _CONTROLLER, read_closed_pods, _LEND | _LEAVE,
     "a closed Node has pods of borrowers. `true`: its agent writes requests as during a loan; "
     "`staying`: a pod runs on; `ending`: each pod is ending")
-AWAKE_UNTIL: Final = Key(names.AWAKE_UNTIL_ANNOTATION, _LABEL, _CONTROLLER, _unix_time, _RETURN | _LEAVE,
+AWAKE_UNTIL: Final = Key(names.AWAKE_UNTIL_LABEL, _LABEL, _CONTROLLER, _unix_time, _RETURN | _LEAVE,
     "the agent of a lent Node holds the sleep lock until then, in Unix seconds")
 WAKE_AT: Final = Key(names.WAKE_AT_ANNOTATION, _ANNOTATION, _CONTROLLER, instant_or_none, _LEAVE,
     "with `spec.reclaim.wakeUp`, no loan of the plain Node begins before then, so its agent sets a timer; "

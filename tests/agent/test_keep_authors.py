@@ -15,7 +15,7 @@ from fivespot.core.agent.owner.keeping import CANCELLED_KEEP_END
 from fivespot.core.names import (
     AGENT_HEARTBEAT,
     AGENT_LABEL,
-    AWAKE_UNTIL_ANNOTATION,
+    AWAKE_UNTIL_LABEL,
     KEPT_UNTIL_ANNOTATION,
     RECLAIM_REASON,
 )
@@ -142,9 +142,7 @@ def test_next_user_at_the_screen_cannot_cancel(tmp_path: Path, monkeypatch: pyte
 def test_hung_logind_holds_up_no_other_work(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     async def story(scene: Scene) -> None:
         name = unique()
-        scene.set_age(
-            3600, labels={AGENT_LABEL: "enabled", AWAKE_UNTIL_ANNOTATION: f"{MORNING.timestamp():.0f}"}
-        )
+        scene.set_age(3600, labels={AGENT_LABEL: "enabled", AWAKE_UNTIL_LABEL: f"{MORNING.timestamp():.0f}"})
         config = f'match_commands = ["{name}"]\non_unlock = true'
         with scene.agent(config, "--poll") as watching:
             await asyncio.to_thread(watching.expect, "node: ok")

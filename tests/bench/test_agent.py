@@ -291,7 +291,7 @@ def test_budget_of_a_desk(
             desktop.set_hint(session, to=True)
             time.sleep(3)  # a match of the last seconds would count for the loan
             now = datetime.now(UTC)
-            awake = {names.AWAKE_UNTIL_ANNOTATION: str(int(now.timestamp()) + 7200)}
+            awake = {names.AWAKE_UNTIL_LABEL: str(int(now.timestamp()) + 7200)}
             lent = {"labels": awake, "annotations": {names.LENT_SINCE: format_instant(now)}}
             admin.patch({"metadata": lent, "spec": {"taints": None}})
             watching.expect("sleep lock: blocked")

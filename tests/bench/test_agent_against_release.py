@@ -151,7 +151,7 @@ def test_agent_costs_no_more_than_the_release(
                 compare_rest("closed, and the owner works", hosts)
             time.sleep(3)  # a match of the last seconds would count for the loan
             now = datetime.now(UTC)
-            awake = {names.AWAKE_UNTIL_ANNOTATION: str(int(now.timestamp()) + 7200)}
+            awake = {names.AWAKE_UNTIL_LABEL: str(int(now.timestamp()) + 7200)}
             lent = {"labels": awake, "annotations": {names.LENT_SINCE: format_instant(now)}}
             for host in hosts:
                 host.change_node({"metadata": lent, "spec": {"taints": None}})

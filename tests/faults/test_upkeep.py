@@ -26,7 +26,7 @@ async def test_label_hours_switches_only_its_label(here: Lab) -> None:
     for seconds in (5, 3700):
         await here.rest(seconds)
         labels = here.node()["metadata"]["labels"]
-        assert 3600 < int(labels[names.AWAKE_UNTIL_ANNOTATION]) - here.clock.now().timestamp() <= 7200
+        assert 3600 < int(labels[names.AWAKE_UNTIL_LABEL]) - here.clock.now().timestamp() <= 7200
         assert names.HOURS_LEFT_LABEL not in labels
 
 

@@ -34,7 +34,7 @@ from fivespot.core.decision.observation import (
 from fivespot.core.decision.owner.ends import is_hold_over
 from fivespot.core.decision.phase import PHASES_WITHOUT_OBJECTS, Phase, may_follow
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
-from fivespot.core.names import AWAKE_UNTIL_ANNOTATION, CAPI_PAUSED_ANNOTATION, FINALIZER, HOST_IN_USE
+from fivespot.core.names import AWAKE_UNTIL_LABEL, CAPI_PAUSED_ANNOTATION, FINALIZER, HOST_IN_USE
 from fivespot.core.reconcile.caps import Stage, stage_begun_by
 from tests.model.plain_node import decision_laws, states
 from tests.model.plain_node.states import host_stops
@@ -238,7 +238,7 @@ def a_beginning_is_only_stored(seen: Seen) -> str | None:
         for action in seen.actions
         if not isinstance(action, (*_FIRST, act.AnnotateMachine, act.Cordon, act.ForgetHost))
         and not (isinstance(action, act.SetLabels) and action.labels.items() <= HOUR_LABELS_REMOVAL.items())
-        and not (isinstance(action, act.SetLabels) and action.labels.keys() == {AWAKE_UNTIL_ANNOTATION})
+        and not (isinstance(action, act.SetLabels) and action.labels.keys() == {AWAKE_UNTIL_LABEL})
     ]
     return f"begins with {others}" if stage_begun_by and others and not seen.killed else None
 

@@ -62,7 +62,7 @@ class ServiceDesk:
 
     def awake_for(self, seconds: int) -> None:
         until = str(int(time.time()) + seconds)
-        self.scene.change(labels={names.AGENT_LABEL: "enabled", names.AWAKE_UNTIL_ANNOTATION: until})
+        self.scene.change(labels={names.AGENT_LABEL: "enabled", names.AWAKE_UNTIL_LABEL: until})
 
     def set_network(self, *, up: bool) -> None:
         api = self.scene.api

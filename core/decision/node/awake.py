@@ -10,7 +10,7 @@ from fivespot.core.decision.actions import SetLabels
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.node.lease import lease_end, renewal_due_at
 from fivespot.core.decision.observation import NodeView
-from fivespot.core.names import AWAKE_UNTIL_ANNOTATION
+from fivespot.core.names import AWAKE_UNTIL_LABEL
 from fivespot.core.protocol import keys
 from fivespot.core.times.instant import to_unix_seconds
 
@@ -27,7 +27,7 @@ def awake_upkeep(context: ReconcileContext) -> tuple[tuple[SetLabels, ...], tupl
     if context.target.manner is Manner.NOW:
         return (), ()  # the host is needed back at once, and a write of this label would delay that
     if spec.reclaim is None or not spec.reclaim.keep_awake:
-        has_label = AWAKE_UNTIL_ANNOTATION in node.labels  # despite its name, this key is a label
+        has_label = AWAKE_UNTIL_LABEL in node.labels  # despite its name, this key is a label
         return (_set_awake_until(node, value=None) if has_label else ()), ()
     return _renew_awake_until(context, node)
 
@@ -45,4 +45,4 @@ def _renew_awake_until(
 
 
 def _set_awake_until(node: NodeView, value: str | None) -> tuple[SetLabels, ...]:
-    return (SetLabels(node=node.name, uid=node.uid, labels={AWAKE_UNTIL_ANNOTATION: value}),)
+    return (SetLabels(node=node.name, uid=node.uid, labels={AWAKE_UNTIL_LABEL: value}),)

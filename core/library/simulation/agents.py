@@ -13,7 +13,7 @@ from fivespot.core.decision.observation import AgentConfigView, NodeView
 from fivespot.core.decision.plain_node.steps import is_closed
 from fivespot.core.names import (
     AGENT_HEARTBEAT,
-    AWAKE_UNTIL_ANNOTATION,
+    AWAKE_UNTIL_LABEL,
     RECLAIM_REQUESTED,
     WAKE_AT_ANNOTATION,
     WANTED_UNTIL_ANNOTATION,
@@ -114,6 +114,6 @@ def _heartbeat(config: AgentConfigView, node: NodeView, *, away: bool) -> Heartb
         heartbeat = heartbeat | presence_heartbeat(away=away)
     if WAKE_AT_ANNOTATION in node.annotations:
         heartbeat = heartbeat | heartbeat_for_feature(WAKE_UP)
-    if AWAKE_UNTIL_ANNOTATION in node.labels:
+    if AWAKE_UNTIL_LABEL in node.labels:
         heartbeat = heartbeat | heartbeat_for_feature(KEEP_AWAKE)
     return heartbeat

@@ -32,7 +32,7 @@ from fivespot.core.decision.reading import read_capi_machine, read_dependent
 from fivespot.core.library.simulation.agents import ALWAYS_AWAY, SimulatedOwner, agent_writes
 from fivespot.core.names import (
     APPLIED_TAINTS,
-    AWAKE_UNTIL_ANNOTATION,
+    AWAKE_UNTIL_LABEL,
     CAPI_MACHINE_KIND,
     CORDONED_BY,
     FINALIZER,
@@ -304,7 +304,7 @@ def cluster_from_status(machine: MachineView, cluster: ClusterView | None, now: 
 def _concerns_agent(action: act.Action) -> bool:
     if isinstance(action, act.SetLabels):
         # Despite its name, this key is a label, which the simulated agent reads.
-        return AWAKE_UNTIL_ANNOTATION in action.labels
+        return AWAKE_UNTIL_LABEL in action.labels
     return isinstance(action, act.ChangeNode | act.WriteAgentConfig)
 
 

@@ -53,7 +53,7 @@ def test_node_is_read_by_the_clock_of_the_host() -> None:
         "uid": "u",
         "resourceVersion": "1",
         "creationTimestamp": "2027-01-01T00:59:00Z",
-        "labels": {names.AWAKE_UNTIL_ANNOTATION: f"{server.timestamp():.0f}"},
+        "labels": {names.AWAKE_UNTIL_LABEL: f"{server.timestamp():.0f}"},
         "annotations": {**instants, names.CLAIMED_BY_ANNOTATION: "lab/a", names.HAS_PODS_ANNOTATION: "true"},
     }
     status = {"nodeInfo": {"machineID": "m", "systemUUID": "s", "bootID": "b"}}

@@ -35,7 +35,7 @@ def test_late_renewal_labels_no_closed_node():
 
     life = lived("awake", unseen(INACTIVE, drains), happens(mishaps.OUTAGE))
     assert states.is_closed(life.fake.node)
-    assert names.AWAKE_UNTIL_ANNOTATION not in life.fake.node.labels
+    assert names.AWAKE_UNTIL_LABEL not in life.fake.node.labels
 
 
 def test_stripped_node_needs_the_second_answer():

@@ -158,7 +158,7 @@ def only_a_lent_host_is_kept_awake(life: "Life", action: act.Action) -> bool:
     """For two hours at most."""
     if (
         not isinstance(action, act.SetLabels)
-        or action.labels.get(names.AWAKE_UNTIL_ANNOTATION) is None
+        or action.labels.get(names.AWAKE_UNTIL_LABEL) is None
         or life.cache
     ):
         return False
@@ -269,7 +269,7 @@ def a_lent_host_stays_awake(life: "Life") -> bool:
 def no_other_host_stays_awake(life: "Life") -> bool:
     """The Node of a Machine is deleted with it, so its label may stay."""
     node, capi, shutdown = life.fake.node, life.fake.capi, life.view.status.shutdown
-    if node is None or names.AWAKE_UNTIL_ANNOTATION not in node.labels:
+    if node is None or names.AWAKE_UNTIL_LABEL not in node.labels:
         return False
     if not life.lent:
         return life.plain

@@ -125,7 +125,7 @@ class Truth:
         if body and mark_on(body, names.AGENT_CONFIG_ANNOTATION) != self.listed:
             self.listed = mark_on(body, names.AGENT_CONFIG_ANNOTATION)
             self.doubt_at = self.uptime
-        lease = mark_on(body, names.AWAKE_UNTIL_ANNOTATION), mark_on(body, names.WAKE_AT_ANNOTATION)
+        lease = mark_on(body, names.AWAKE_UNTIL_LABEL), mark_on(body, names.WAKE_AT_ANNOTATION)
         if lease != self.lease:
             self.lease = lease
             self.renewed_at = self.uptime

@@ -128,7 +128,7 @@ def test_any_mark_on_the_node_has_a_status(text: str, behind: int) -> None:
             names.KEPT_UNTIL_ANNOTATION,
             names.WANTED_UNTIL_ANNOTATION,
             names.AWAY_FOR_ANNOTATION,
-            names.AWAKE_UNTIL_ANNOTATION,
+            names.AWAKE_UNTIL_LABEL,
         ),
         text,
     )

@@ -38,7 +38,7 @@ QUESTIONS = {
 def node_with(annotations: dict[str, str]) -> NodeView:
     labels = {names.AGENT_LABEL: names.AGENT_LABEL_VALUE}
     if names.LENT_SINCE in annotations:
-        labels[names.AWAKE_UNTIL_ANNOTATION] = str(int(SOON.timestamp()))
+        labels[names.AWAKE_UNTIL_LABEL] = str(int(SOON.timestamp()))
     annotations = {**annotations, names.WAKE_AT_ANNOTATION: format_instant(SOON)}
     return attrs.evolve(states.registered(), labels=labels, annotations=annotations)
 
