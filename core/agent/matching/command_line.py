@@ -24,14 +24,17 @@ class CommandLine(NamedTuple):
     Attributes:
         searched: the original command line; empty if its arguments are about other programs.
         by_path: each path of the program, and the line that begins with this path.
+        whole_folders: whether `/opt/cad` spares `/opt/cad-old/run`.
     """
 
     searched: bytes
     by_path: list[tuple[bytes, bytes]]
+    whole_folders: bool = False
 
     def folded(self, fold: Callable[[bytes], bytes]) -> "CommandLine":
         """Return the command line with `fold` applied to each text, for example to ignore case."""
-        return CommandLine(fold(self.searched), [(fold(path), fold(line)) for path, line in self.by_path])
+        by_path = [(fold(path), fold(line)) for path, line in self.by_path]
+        return CommandLine(fold(self.searched), by_path, self.whole_folders)
 
 
 NO_COMMAND_LINE = CommandLine(b"", [])
@@ -98,14 +101,19 @@ class TextSearch:
         if not self._may_name_program:
             return False
         for path, line_with_path in line.by_path:
-            if self._text in line_with_path and self._starts_in_path(path, line_with_path):
+            if self._text in line_with_path and self._starts_in_path(
+                path, line_with_path, whole_folders=line.whole_folders
+            ):
                 return True
         return False
 
-    def _starts_in_path(self, path: bytes, line: bytes) -> bool:
+    def _starts_in_path(self, path: bytes, line: bytes, *, whole_folders: bool) -> bool:
         """Whether a match of the text in `line` starts within the program's `path`, which begins `line`."""
         match = self._with_boundaries.search(line, 0, len(path) + len(self._text))
         if match is None or match.start() >= len(path):
+            return False
+        ends_inside_folder_name = path.find(b"/", match.end() - 1) > match.end()
+        if whole_folders and ends_inside_folder_name and b"/" in self._text:
             return False
         names_only_folder = match.end() < len(path)
         # A folder such as /usr/local/ must not match k0s or another runtime: they run during every loan.

@@ -74,15 +74,23 @@ def normal_form(
         exe_paths = _executable_paths(facts, started.exe, listed, links, lookups) if lookups else []
         lines = [_line(path, facts.argv[1:]) for path in exe_paths]
         for script, paths in scripts.items():
-            files = [*paths, *_completed_paths(script, lookups)]
-            spellings = [basename(script.path), *files, *_through_links(files, links)]
+            spellings = [
+                *paths,
+                *_through_links(paths, links),
+                *_other_spellings(script, paths, listed, lookups),
+            ]
             lines += _script_lines(facts, [started.exe, *facts.links, *exe_paths], script, spellings)
-    return Form(b"", b"", operands, CommandLine(b"", lines)) if operands or lines else None
+    return (
+        Form(b"", b"", operands, CommandLine(b"", lines, whole_folders=True)) if operands or lines else None
+    )
 
 
 def _script_paths(script: Operand, facts: ProcessFacts, lookups: PathLookups | None) -> list[bytes]:
     paths = [posixpath.normpath(script.path.replace(b"\\", b"/"))]
-    if lookups is None or not script.is_path:
+    if lookups is None:
+        return paths
+    paths += _completed_paths(script, lookups)
+    if not script.is_path:
         return paths
     if unix := wine.unix_path(script.path) if facts.is_of_windows else script.path:
         paths += lookups.paths_of(unix)
@@ -91,10 +99,22 @@ def _script_paths(script: Operand, facts: ProcessFacts, lookups: PathLookups | N
     return list(dict.fromkeys(paths))
 
 
-def _completed_paths(script: Operand, lookups: PathLookups | None) -> list[bytes]:
-    if lookups is None:
-        return []
-    return [path for guess in script.completions for path in lookups.paths_of(guess, is_guess=True)]
+def _completed_paths(script: Operand, lookups: PathLookups) -> list[bytes]:
+    """Return the files of a module. A package is named by its folder, and not by its `__main__.py`."""
+    paths = []
+    for stem, ending in script.completions:
+        found = lookups.paths_of(stem + ending, is_guess=True)
+        paths += [path.removesuffix(ending[1:]) for path in found] if ending.startswith(b"/") else found
+    return paths
+
+
+def _other_spellings(
+    script: Operand, paths: Sequence[bytes], listed: ListedPaths, lookups: PathLookups | None
+) -> list[bytes]:
+    name = basename(script.path)
+    links = lookups.links_named(listed, name) if lookups and len(paths) > 1 else {}
+    in_working_directory = [b"./" + name] if script.is_path and script.path == name else []
+    return [name, *in_working_directory, *(link for link, target in links.items() if target in paths)]
 
 
 def _executable_paths(

@@ -128,7 +128,7 @@ INTERPRETERS: dict[bytes, Grammar] = {
 }
 _COMPLETIONS = {
     **dict.fromkeys(_words("python pypy"), (b".py", b"/__main__.py")),
-    **dict.fromkeys(_words("node nodejs"), (b".js", b"/package.json")),
+    **dict.fromkeys(_words("node nodejs"), (b".js", b"/index.js", b"/package.json")),
     b"java": (b".class",),
 }
 
@@ -199,12 +199,12 @@ class Operand(NamedTuple):
     interpreter: bytes = b""
 
     @property
-    def completions(self) -> list[bytes]:
-        """The files for which the operand may stand, as `train` stands for `train.py` after `python -m`."""
+    def completions(self) -> list[tuple[bytes, bytes]]:
+        """The stem and ending of each file that the operand may mean, as `-m train` means `train.py`."""
         if self.path.startswith(b"/") or self.path.endswith(SUFFIXES):
             return []
         stem = self.path if self.is_path else self.path.replace(b".", b"/")
-        return [stem + ending for ending in _COMPLETIONS.get(self.interpreter, ())]
+        return [(stem, ending) for ending in _COMPLETIONS.get(self.interpreter, ())]
 
 
 def operands_of(

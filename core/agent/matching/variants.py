@@ -40,8 +40,10 @@ def scripts_of(facts: ProcessFacts, exe: bytes) -> list[Operand]:
     if name not in INTERPRETERS:
         started_as = basename(facts.argv[0])
         has_one_name = name == started_as == facts.comm and not facts.is_of_windows
-        if has_one_name or only_mentions(name, comm=b""):
+        if has_one_name:
             return []
+        if only_mentions(name, comm=b""):
+            return _script_by_shebang(facts)  # awk may run a script
         name = WINE if started_as.lower().endswith(b".exe") else _interpreter_of(started_as)
     if name in INTERPRETERS:
         return operands_of(name, facts.argv, _interpreter_of)

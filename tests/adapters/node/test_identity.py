@@ -74,9 +74,10 @@ def test_command_matches_any_path_of_its_script(opt: Path) -> None:
         assert not fires(pid, "sh render.sh 7")
 
 
-def test_script_of_an_unknown_interpreter_has_a_folder(opt: Path) -> None:
-    shutil.copy("/bin/sh", opt / "vm")
-    (opt / "v4/bin/render.sh").write_text(f"#!{opt}/vm -e\nread line\n")
+@pytest.mark.parametrize("name", ["vm", "awk"])
+def test_script_of_an_unknown_interpreter_has_a_folder(opt: Path, name: str) -> None:
+    shutil.copy("/bin/sh", opt / name)
+    (opt / "v4/bin/render.sh").write_text(f"#!{opt}/{name} -e\nread line\n")
     with start(opt, "./render.sh") as pid:
         assert fires(pid, f"{opt}/my cad/")
 
@@ -113,6 +114,7 @@ def test_working_directory_counts_only_with_the_file(opt: Path, command: str, ex
     fake_process(opt / "proc", 5, comm=argv[0], argv=argv, exe=f"/usr/bin/{argv[0].decode()}")
     (opt / "proc/5/cwd").symlink_to(opt / "v4/bin")
     assert fires(5, f"{opt}/v4/bin/", root=opt / "proc") is expected
+    assert fires(5, "v4", root=opt / "proc") is expected
 
 
 def test_exception_follows_links_like_the_entry(opt: Path) -> None:
@@ -128,3 +130,14 @@ def test_match_outlasts_a_moved_link(opt: Path) -> None:
         facts, hit = Procfs().examine(pid, listing(entry))
         (opt / "my cad").unlink()
         assert fires(pid, entry, earlier=EarlierHit(hit, facts.started, facts.exe, facts.comm))
+
+
+def test_folder_without_a_slash_spares_its_sibling(opt: Path) -> None:
+    with start(opt, "sh ../../v4-old/bin/render.sh") as pid:
+        assert (fires(pid, f"{opt}/v4"), fires(pid, f"{opt}/v4-old")) == (False, True)
+
+
+def test_script_counts_by_a_link_on_its_way(opt: Path) -> None:
+    (opt / "v4-old/bin/r").symlink_to(opt / "bin/r")
+    with start(opt, "{opt}/v4-old/bin/r") as pid:
+        assert fires(pid, f"{opt}/bin/")
