@@ -48,7 +48,7 @@ def features_to_confirm(spec: ScheduledMachineSpec, node: NodeView) -> tuple[Age
     """Return the features that the agent has to confirm: the spec's triggers, and those set on the Node."""
     requested = (
         (AWAY_FOR, WANTED_UNTIL_ANNOTATION in node.annotations),
-        (KEEP_AWAKE, AWAKE_UNTIL_LABEL in node.labels),  # this key is a label, in spite of its name
+        (KEEP_AWAKE, AWAKE_UNTIL_LABEL in node.labels),
         (WAKE_UP, WAKE_AT_ANNOTATION in node.annotations),
     )
     return (*spec.triggers, *(feature for feature, is_requested in requested if is_requested))

@@ -27,7 +27,7 @@ def awake_upkeep(context: ReconcileContext) -> tuple[tuple[SetLabels, ...], tupl
     if context.target.manner is Manner.NOW:
         return (), ()  # the host is needed back at once, and a write of this label would delay that
     if spec.reclaim is None or not spec.reclaim.keep_awake:
-        has_label = AWAKE_UNTIL_LABEL in node.labels  # despite its name, this key is a label
+        has_label = AWAKE_UNTIL_LABEL in node.labels
         return (_set_awake_until(node, value=None) if has_label else ()), ()
     return _renew_awake_until(context, node)
 

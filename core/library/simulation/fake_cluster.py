@@ -303,7 +303,7 @@ def cluster_from_status(machine: MachineView, cluster: ClusterView | None, now: 
 
 def _concerns_agent(action: act.Action) -> bool:
     if isinstance(action, act.SetLabels):
-        # Despite its name, this key is a label, which the simulated agent reads.
+        # The simulated agent reads this label.
         return AWAKE_UNTIL_LABEL in action.labels
     return isinstance(action, act.ChangeNode | act.WriteAgentConfig)
 
