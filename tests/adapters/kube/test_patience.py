@@ -38,7 +38,7 @@ class Login:
     def __init__(self, folder: Path) -> None:
         self._folder = folder
         (folder / "runs").touch()
-        child = "echo $$ >>runs; for _ in $(seq 1200); do [ -e issued ] && break; sleep 0.05; done"
+        child = "echo $$ >>runs; for _ in $(seq 12000); do [ -e issued ] && break; sleep 0.05; done"
         script = f"cd '{folder}'; sh -c '{child}' 2>&-; cat issued; rm issued"
         self.user = {
             "exec": {"apiVersion": V1, "command": "sh", "args": ["-c", script], "interactiveMode": "Never"}

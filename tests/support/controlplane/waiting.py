@@ -41,7 +41,7 @@ def wait_until(check: Callable[[], T], *, seconds: float, what: str, every: floa
 
 def until(what: str, done: Callable[[], object]) -> None:
     """Call `wait_until` with a limit and a pace that suit a real cluster or host."""
-    wait_until(done, seconds=300, what=what, every=0.2)
+    wait_until(done, seconds=240, what=what, every=0.2)
 
 
 async def eventually(
