@@ -101,7 +101,7 @@ def _script_paths(script: Operand, facts: ProcessFacts, lookups: PathLookups | N
 
 def _completed_paths(script: Operand, lookups: PathLookups) -> list[bytes]:
     """Return the files of a module. A package is named by its folder, and not by its `__main__.py`."""
-    paths = []
+    paths: list[bytes] = []
     for stem, ending in script.completions:
         found = lookups.paths_of(stem + ending, is_guess=True)
         paths += [path.removesuffix(ending[1:]) for path in found] if ending.startswith(b"/") else found
