@@ -9,10 +9,8 @@ import click
 
 from fivespot.cli.shared.changes.machines import (
     MachineResult,
-    Outcomes,
-    change_each,
     change_options,
-    chosen_machines,
+    change_selected_machines,
     confirm_option,
     exit_if_failed,
     exit_if_unconfirmed,
@@ -29,7 +27,6 @@ from fivespot.cli.shared.health.rules.outages import GIVE_BACK_BY_HAND_REMEDY, w
 from fivespot.cli.shared.options.cluster import ClusterAccess
 from fivespot.cli.shared.options.instants import current_time
 from fivespot.cli.shared.options.selection import machines_argument
-from fivespot.cli.shared.printing.terminal import progress
 from fivespot.cli.shared.printing.words import name_ranges
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.library.selection import Selection
@@ -97,18 +94,12 @@ def command(
             warning=undo_warning(stored, change, alternative),
         )
 
-    async def set_switches() -> Outcomes:
-        async with await cluster.connect(announce=True) as gateway:
-            with progress("setting kill switches"):
-                fleet, stored = await chosen_machines(gateway, selection, by_patch=not dry_run)
-                return await change_each(
-                    gateway,
-                    fleet,
-                    lambda one: set_switch(gateway, one, stored[one.metadata.key]),
-                    (lease_namespace, lease_name),
-                )
-
-    outcomes = asyncio.run(set_switches())
+    lease = (lease_namespace, lease_name)
+    outcomes = asyncio.run(
+        change_selected_machines(
+            cluster, selection, "setting kill switches", set_switch, lease, by_patch=not dry_run
+        )
+    )
     print_outcomes(outcomes, selection, output, dry_run=dry_run)
     if unconfirmed:
         exit_if_unconfirmed(outcomes)

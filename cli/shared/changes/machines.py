@@ -134,14 +134,16 @@ async def change_selected_machines(
     doing: str,
     change: Callable[["Gateway", MachineView, Mapping[str, Any]], Awaitable[MachineResult]],
     lease: tuple[str, str | None],
+    *,
+    by_patch: bool = False,
 ) -> Outcomes:
     """Connect, call `change` with each selected machine and its stored object, and return the results.
 
-    `doing` is the text of the spinner.
+    `doing` is the text of the spinner. For `by_patch`, see `chosen_machines`.
     """
     async with await cluster.connect(announce=True) as gateway:
         with progress(doing):
-            fleet, stored = await chosen_machines(gateway, selection)
+            fleet, stored = await chosen_machines(gateway, selection, by_patch=by_patch)
             return await change_each(
                 gateway, fleet, lambda one: change(gateway, one, stored[one.metadata.key]), lease
             )
