@@ -57,7 +57,10 @@ class HostPaths:
         return real_path(path, self._link)
 
     def recent_link(self, namespace: bytes, root: bytes, path: bytes, guard: bytes = b"") -> bytes | None:
-        """Return `read_link` of a path below `root`, in a mount namespace. Raise Hangs."""
+        """Return `read_link` of a path below `root`, in a mount namespace. Raise Hangs.
+
+        The result is cached briefly. `guard` names the read, so that a folder's files can share one name.
+        """
         valid_until, targets = self._recent
         if (now := time.monotonic()) >= valid_until or len(targets) > _MAX_RECENT_LINKS:
             targets = {}
@@ -120,7 +123,8 @@ class ProcessPaths:
         self._hangs = False
         self._found: dict[bytes, Sequence[bytes]] = {}
         self._namespace: bytes | None = None
-        self._is_followed = True if with_pods else None
+        self._with_pods = with_pods
+        self._is_in_pod: bool | None = None
         self._host = host
         self._files = files
 
@@ -179,9 +183,11 @@ class ProcessPaths:
         return attrs.evolve(facts, read_hangs=True) if self._hangs else facts
 
     def _is_left_out(self) -> bool:
-        if self._is_followed is None:
-            self._is_followed = not is_pod_cgroup(self._files.content("cgroup") or b"")
-        return not self._is_followed
+        if self._with_pods:
+            return False
+        if self._is_in_pod is None:
+            self._is_in_pod = is_pod_cgroup(self._files.content("cgroup") or b"")
+        return self._is_in_pod
 
 
 def _guarded(path: bytes, read: Callable[[], T]) -> T:

@@ -96,7 +96,7 @@ class Shared:
     now: datetime | None = None
 
     def move_to(self, now: datetime) -> None:
-        """Drop what was computed for another present time."""
+        """Empty `predictions` and `by_leaves` if `now` has changed."""
         if self.now != now:
             self.now = now
             self.predictions = {}

@@ -190,7 +190,7 @@ class Composite:
 
 
 def _answer_of(reference: ScheduleReference, members: Members, now: datetime) -> Member:
-    """Return a direct member's answer. A composite that owes a status gets the grace of any other member."""
+    """Return a direct member's answer. A stale composite gets the same grace period as other members."""
     published = read_member(reference, members, now)
     is_composite = isinstance(members.logic_of(reference), Composite)
     if not is_composite or published.verdict.reason == reasons.PROVIDER_STALE:

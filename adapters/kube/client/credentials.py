@@ -168,7 +168,7 @@ class NewestCredentials:
             previous = self.current
             await self._await_renewal(self._reload)
             if self.current is previous and previous.context.plugin is not None:
-                # The 401 that follows must not ask again a person who has just declined.
+                # The login has failed. Without a pause, the next 401 would prompt the user again.
                 self._next_login_at = time.monotonic() + _CHECK_INTERVAL
         return self.current
 

@@ -1,4 +1,4 @@
-"""The result of a check whose read has failed. What is unknown is never an all-clear."""
+"""The warning for a check whose read has failed."""
 
 from fivespot.adapters.kube.client.errors import ApiError, Forbidden
 from fivespot.cli.shared.health.rules.checks import CheckResult, warning

@@ -42,7 +42,7 @@ _FILE_TITLE: Final = re.compile(
     re.VERBOSE,
 )
 """A file that is named after a title. That may have an "and", a comma, an apostrophe or brackets."""
-_PLAIN_FILE: Final = "plainfilename"
+_TITLE_PLACEHOLDER: Final = "plainfilename"
 _MAY_HAVE_TITLE: Final = re.compile(rf"(?!.*[*|;\t\n])(?=.*\s).*(?:[A-Z][a-z]|{_ENDING})")
 _IF_ONE_NAME: Final = f"If that is exactly the program's name or path, put {ARGV_PREFIX} directly before it"
 
@@ -190,10 +190,12 @@ def _first_typo(pattern: Pattern) -> _Typo | None:
     title = _FILE_TITLE.search(pattern.text)
     if title is None or any(unicodedata.category(letter) == "Cf" for letter in title[0]):
         return _typo_in(pattern)
-    typo = _typo_in(read_entry(pattern.qualifiers + pattern.text[: title.start()] + _PLAIN_FILE))
+    typo = _typo_in(read_entry(pattern.qualifiers + pattern.text[: title.start()] + _TITLE_PLACEHOLDER))
     if typo is None:
         return None
-    return typo._replace(corrections=[text.replace(_PLAIN_FILE, title[0]) for text in typo.corrections])
+    return typo._replace(
+        corrections=[text.replace(_TITLE_PLACEHOLDER, title[0]) for text in typo.corrections]
+    )
 
 
 def _typo_in(pattern: Pattern, *, with_titles: bool = True) -> _Typo | None:

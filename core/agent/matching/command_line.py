@@ -41,7 +41,7 @@ NO_COMMAND_LINE = CommandLine(b"", [])
 
 
 def command_line(argv: tuple[bytes, ...], paths: Iterable[bytes], *, mentions_only: bool) -> CommandLine:
-    """Return a command line as it was started, and with each of the executable's `paths`.
+    """Return the original command line, and one line for each of the executable's `paths`.
 
     `mentions_only` means that the arguments only mention other programs, as in `grep java`. A match then has
     to begin in the program's path.

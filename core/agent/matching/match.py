@@ -4,8 +4,8 @@ A command pattern is compared with everything that *names the program*: the exec
 operand of an interpreter. It is not searched in other arguments: `grep java` and `vim java.txt` are not java.
 An argv pattern is searched in the command line, but not in arguments that are about other programs.
 
-A process counts as it was started, or else in its normal form. So the normal form only adds matches, and its
-lookups in the file system delay none of the others.
+The matcher first compares the process's original names and arguments. It computes the normal form only if
+they do not match, so a slow file system cannot delay such a match.
 """
 
 import enum

@@ -19,12 +19,12 @@ from fivespot.core.agent.matching.variants import scripts_of
 
 
 class PathLookups(Protocol):
-    """What the file system tells about one process. A lookup that fails or hangs gives what is known."""
+    """Resolves the paths of one process. A lookup that fails or hangs returns fewer paths."""
 
     def paths_of(self, path: bytes, *, is_guess: bool = False) -> Sequence[bytes]:
-        """Return a path of the process: absolute, with its real folder, and real.
+        """Return a path as an absolute path, with its folder's links resolved, and with all links resolved.
 
-        Return none if a relative path names no file. If that is unknown, only a guess gives none.
+        Return none if a relative path names no file. With `is_guess`, also if that cannot be checked.
         """
 
     def memory_map(self) -> bytes:
@@ -42,7 +42,7 @@ class ListedPaths(NamedTuple):
 
     Attributes:
         possible: each text that may be a file or a folder. A blank may end a path, or be a part of it.
-        folders: what may be a listed folder in PATH: each entry, and its `bin`.
+        folders: the folders that may be in PATH: each entry, and its `bin`.
     """
 
     possible: frozenset[bytes]
@@ -80,9 +80,9 @@ def normal_form(
                 *_other_spellings(script, paths, listed, lookups),
             ]
             lines += _script_lines(facts, [started.exe, *facts.links, *exe_paths], script, spellings)
-    return (
-        Form(b"", b"", operands, CommandLine(b"", lines, whole_folders=True)) if operands or lines else None
-    )
+    if not (operands or lines):
+        return None
+    return Form(exe=b"", comm=b"", operands=operands, line=CommandLine(b"", lines, whole_folders=True))
 
 
 def _script_paths(script: Operand, facts: ProcessFacts, lookups: PathLookups | None) -> list[bytes]:
@@ -92,7 +92,8 @@ def _script_paths(script: Operand, facts: ProcessFacts, lookups: PathLookups | N
     paths += _completed_paths(script, lookups)
     if not script.is_path:
         return paths
-    if unix := wine.unix_path(script.path) if facts.is_of_windows else script.path:
+    unix = wine.unix_path(script.path) if facts.is_of_windows else script.path
+    if unix:
         paths += lookups.paths_of(unix)
     if facts.is_of_windows and (mapped := wine.mapped_program(lookups.memory_map(), script.path)):
         paths.append(mapped)

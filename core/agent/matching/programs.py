@@ -187,7 +187,7 @@ class Operand(NamedTuple):
     """A program that an interpreter runs.
 
     Attributes:
-        path: as it is in the command line.
+        path: the argument that names the program.
         arguments: the rest of the command line.
         is_path: False for a module, a class, an applet, and a command that is sought in PATH.
         interpreter: the key in INTERPRETERS; empty for another interpreter.

@@ -1,4 +1,4 @@
-"""Providers that publish when a test says so, and the operators, stated without the product."""
+"""Providers whose statuses a test publishes one by one, and independent truth tables for composites."""
 
 from datetime import UTC, datetime, timedelta
 from typing import Any
