@@ -3,7 +3,7 @@
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Mapping
 from datetime import datetime
-from typing import TYPE_CHECKING, Any, Protocol, TypeAlias
+from typing import Any, Protocol, TypeAlias
 
 import attrs
 
@@ -12,10 +12,8 @@ from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.decision.knowledge import Known
 from fivespot.core.decision.observation import ProviderView
 from fivespot.core.decision.want.overdue_members import NONE_OVERDUE, OverdueMembers
+from fivespot.core.decision.want.verdict import Verdict
 from fivespot.core.provider.query import Query, QueryHistory
-
-if TYPE_CHECKING:
-    from fivespot.core.provider.member import Member
 
 
 @attrs.frozen(kw_only=True)
@@ -77,6 +75,39 @@ class Nesting:
     cyclic: bool = False
 
 
+@attrs.frozen(kw_only=True)
+class Member:
+    """A member of a composite, and its answer.
+
+    Attributes:
+        grace_ends_at: until when the composite waits for an answer that is about to come; else None.
+        overdue_at: when it will be overdue, unless it answers; None if it is so, or announces no change.
+        overdue: the `kind/name` and the missed time of itself, and of the overdue providers below it.
+        is_unconfirmed: whether its answer, or the lack of one, depends on an overdue provider.
+        has_other_fault: whether it has no answer, for another cause than an overdue provider.
+    """
+
+    name: str
+    verdict: Verdict
+    abstains: bool = False
+    grace_ends_at: datetime | None = None
+    overdue_at: datetime | None = None
+    overdue: tuple[tuple[str, datetime], ...] = ()
+    is_unconfirmed: bool = False
+    has_other_fault: bool = False
+
+    @property
+    def active(self) -> bool | None:
+        """The member's answer; None if it is unknown."""
+        return self.verdict.active
+
+    def if_confirmed(self) -> "Member":
+        """Return the member without its answer, if that is unconfirmed."""
+        if not self.is_unconfirmed:
+            return self
+        return attrs.evolve(self, verdict=attrs.evolve(self.verdict, active=None), abstains=False)
+
+
 @attrs.define(eq=False)
 class Shared:
     """A cache that the composites of a namespace share, so that nested composites cost linear time.
@@ -92,7 +123,7 @@ class Shared:
 
     nestings: dict[str, Nesting] = attrs.field(factory=dict)
     predictions: dict[tuple[str, datetime, bool, bool, bool], Prediction] = attrs.field(factory=dict)
-    by_leaves: "dict[str, Member]" = attrs.field(factory=dict)
+    by_leaves: dict[str, Member] = attrs.field(factory=dict)
     now: datetime | None = None
 
     def move_to(self, now: datetime) -> None:

@@ -21,9 +21,9 @@ from fivespot.core.api.providers import CompositeSpec
 from fivespot.core.decision.want import messages
 from fivespot.core.decision.want.overdue_members import OverdueMembers
 from fivespot.core.decision.want.verdict import TRANSITION_OVERDUE_AFTER, Verdict
-from fivespot.core.provider.answer import Inputs, LogicAnswer, Members, Outlook, Prediction
+from fivespot.core.provider.answer import Inputs, LogicAnswer, Member, Members, Outlook, Prediction
 from fivespot.core.provider.forecast import Forecast
-from fivespot.core.provider.member import Member, read_member
+from fivespot.core.provider.member import read_member
 from fivespot.core.provider.nesting import answer_if_badly_nested
 from fivespot.core.times.instant import add_clamped
 

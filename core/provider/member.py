@@ -23,43 +23,10 @@ from fivespot.core.decision.want.verdict import (
     stale_until,
     verdict_of,
 )
-from fivespot.core.provider.answer import Members
+from fivespot.core.provider.answer import Member, Members
 from fivespot.core.provider.nesting import nesting_of
 from fivespot.core.provider.publish import stored_status
 from fivespot.core.times.instant import add_clamped, format_instant
-
-
-@attrs.frozen(kw_only=True)
-class Member:
-    """A member of a composite, and its answer.
-
-    Attributes:
-        grace_ends_at: until when the composite waits for an answer that is about to come; else None.
-        overdue_at: when it will be overdue, unless it answers; None if it is so, or announces no change.
-        overdue: the `kind/name` and the missed time of itself, and of the overdue providers below it.
-        is_unconfirmed: whether its answer, or the lack of one, depends on an overdue provider.
-        has_other_fault: whether it has no answer, for another cause than an overdue provider.
-    """
-
-    name: str
-    verdict: Verdict
-    abstains: bool = False
-    grace_ends_at: datetime | None = None
-    overdue_at: datetime | None = None
-    overdue: tuple[tuple[str, datetime], ...] = ()
-    is_unconfirmed: bool = False
-    has_other_fault: bool = False
-
-    @property
-    def active(self) -> bool | None:
-        """The member's answer; None if it is unknown."""
-        return self.verdict.active
-
-    def if_confirmed(self) -> "Member":
-        """Return the member without its answer, if that is unconfirmed."""
-        if not self.is_unconfirmed:
-            return self
-        return attrs.evolve(self, verdict=attrs.evolve(self.verdict, active=None), abstains=False)
 
 
 def read_member(reference: ScheduleReference, members: Members, now: datetime) -> Member:
