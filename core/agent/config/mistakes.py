@@ -8,6 +8,7 @@ from typing import Final, NamedTuple
 
 from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.config.patterns import ARGV_PREFIX, EXACT, EXCEPT, NOCASE, Pattern, read_entry
+from fivespot.core.agent.config.titles import file_title, has_only_apostrophes, may_have_title
 from fivespot.core.agent.config.toml_lines import quoted
 
 _PREFIXES: Final = (EXACT, NOCASE, EXCEPT, ARGV_PREFIX)
@@ -33,17 +34,7 @@ _CURLY_QUOTE: Final = re.compile(r"(?<!\w)[\u2018-\u201f`]|[\u2018-\u201f`](?!\w
 _VARIABLE: Final = re.compile(r"(?:^|(?<=\s))(?:~\w*(?=/)|\$\w+|\$\{\w+\})")
 _QUOTE: Final = re.compile(r"""(?<!\w)["']|["'](?!\w)|\\(?=[ .])""")
 _DOUBLE_QUOTE: Final = re.compile(r"""(?<!\w)"|"(?!\w)|\\(?=[ .])""")
-_QUOTED: Final = re.compile(r"^'|(?<!\w)'(?![Nn]').*'(?!\w)")
-_ENDING: Final = r"\.(?i:exe|x86|x86_64|x64|appimage|jar|sh)\b"
-_FILE_TITLE: Final = re.compile(
-    rf"""(?<![^/\\:])(?=[^\W_a-z]|and\ )  # at the start of a file's name, which is no command in lower case
-    (?:(?!{_ENDING}|\s[#]|\s--?\w)[^][/\\:*?"<>|;=$\t\n] | \[[^]*?-]{{3,}}\])+  # no second file, no pattern
-    {_ENDING}$""",
-    re.VERBOSE,
-)
-"""A file that is named after a title. That may have an "and", a comma, an apostrophe or brackets."""
 _TITLE_PLACEHOLDER: Final = "plainfilename"
-_MAY_HAVE_TITLE: Final = re.compile(rf"(?!.*[*|;\t\n])(?=.*\s).*(?:[A-Z][a-z]|{_ENDING})")
 _IF_ONE_NAME: Final = f"If that is exactly the program's name or path, put {ARGV_PREFIX} directly before it"
 
 
@@ -83,7 +74,7 @@ def _warning_for(entry: str, pattern: Pattern, exceptions: list[Pattern]) -> str
     if typo is not None:
         better = " and ".join(map(quoted, _suggested_entries(pattern))) or "the name of each program"
         advice = f"{typo.why}; write {better}"
-        may_be_right = typo.fits_title and _MAY_HAVE_TITLE.match(pattern.text)
+        may_be_right = typo.fits_title and may_have_title(pattern.text)
         return f"{advice}. {_IF_ONE_NAME}" if may_be_right else advice
     if not pattern.is_exception and any(_cancels(exception, pattern) for exception in exceptions):
         return "an exception has the same text, so this entry never counts; remove the exception"
@@ -187,8 +178,8 @@ def _suggested_entries(pattern: Pattern) -> list[str]:
 
 def _first_typo(pattern: Pattern) -> _Typo | None:
     """Return the first typo outside a file's title."""
-    title = _FILE_TITLE.search(pattern.text)
-    if title is None or any(unicodedata.category(letter) == "Cf" for letter in title[0]):
+    title = file_title(pattern.text)
+    if title is None:
         return _typo_in(pattern)
     typo = _typo_in(read_entry(pattern.qualifiers + pattern.text[: title.start()] + _TITLE_PLACEHOLDER))
     if typo is None:
@@ -222,17 +213,13 @@ def _typo_in(pattern: Pattern, *, with_titles: bool = True) -> _Typo | None:
         # Without its wildcard, `[Jj]ava` or `*.exe` is only the end of a name, which matches no program.
         corrections = [] if _END_OF_NAME.search(text) else [longest_literal]
         return _Typo("the node agent knows no wildcards or regular expressions", corrections, is_part=True)
-    quotes = _DOUBLE_QUOTE if with_titles and _has_only_apostrophes(text) else _QUOTE
+    keeps_apostrophes = with_titles and has_only_apostrophes(text) and not _OPTION.search(text)
+    quotes = _DOUBLE_QUOTE if keeps_apostrophes else _QUOTE
     unquoted = " ".join(quotes.sub("", text).split())
     if unquoted != text:
         why = "a command line has no quotes or escapes, and one blank between its arguments"
         return _Typo(why, [unquoted])
     return None
-
-
-def _has_only_apostrophes(text: str) -> bool:
-    """Whether a text is a title such as `Rockin' Racers` or `Rock 'n' Roll`, in which nothing is quoted."""
-    return bool(_MAY_HAVE_TITLE.match(text)) and not _QUOTED.search(text) and not _OPTION.search(text)
 
 
 def _unknown_prefix(pattern: Pattern) -> _Typo | None:
