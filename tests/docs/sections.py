@@ -20,11 +20,20 @@ def blocks(page: str, heading: str, language: str) -> list[str]:
     return pages.blocks(section(page, heading), language)
 
 
-def commands(page: str, heading: str) -> list[str]:
-    """Return the commands between a heading and the next one."""
+def commands(page: str, heading: str, *, without: str | None = None) -> list[str]:
+    """Return the commands between a heading and the next one, except the one that contains `without`."""
     found = pages.commands(section(page, heading))
     assert found, f"{page} has no commands below {heading}"
+    if without is not None:
+        found.remove(command(page, heading, without))
     return found
+
+
+def command(page: str, heading: str, containing: str) -> str:
+    """Return the only command below a heading that contains this text."""
+    found = [line for line in commands(page, heading) if containing in line]
+    assert len(found) == 1, f"{page} needs one command with {containing!r} below {heading}, but has {found}"
+    return found[0]
 
 
 def bash(*lines: str) -> tuple[str, ...]:

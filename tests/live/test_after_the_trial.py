@@ -6,6 +6,7 @@ The server is a container with systemd, which `sudo` enters. Its /opt/5spot is a
 
 import json
 import signal
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -13,7 +14,7 @@ import yaml
 
 from fivespot.core import names
 from tests.docs import sections
-from tests.docs.sections import commands
+from tests.docs.sections import command, commands
 from tests.live import product
 from tests.live.installed import ACCOUNTS
 from tests.live.product import Process
@@ -52,14 +53,14 @@ def test_service_takes_over_and_leaves_nothing(trial: Trial, server: SystemdHost
     terminal.start()
     try:
         trial.reach("Inactive")
-        trial.type(*commands("installing.md", "As a systemd service")[1:])
+        trial.type(*commands("installing.md", "As a systemd service", without="pip install"))
         wait_until(lambda: journal(server).count("standby") >= 2, seconds=120, what="both Leases are seen")
         terminal.popen.send_signal(signal.SIGINT)
         assert terminal.popen.wait(timeout=240) == 0
     finally:
         terminal.stop()
     wait_until(lambda: "leading" in journal(server), seconds=120, what="the service leads")
-    trial.type(*commands("installing.md", "Upgrade the service")[1:])
+    trial.type(*commands("installing.md", "Upgrade the service", without="pip install"))
     wait_until(
         lambda: "leading" in journal(server).partition("Stopped ")[2], seconds=120, what="it leads again"
     )
@@ -67,13 +68,13 @@ def test_service_takes_over_and_leaves_nothing(trial: Trial, server: SystemdHost
     check_metrics(trial, server)
 
     (trial.folder / "first-pod.yaml").write_text(*sections.blocks("trial.md", "Run a first pod", "yaml"))
-    *first_pod, clear, release = commands("trial.md", "Run a first pod")
-    trial.type(*first_pod)
+    first_pod = partial(command, "trial.md", "Run a first pod")
+    trial.type(first_pod("on --until"), first_pod("kubectl apply"), first_pod("kubectl get"))
     trial.reach("Active")
-    status, explain, doctor, *_on_the_host = commands("trial.md", "Verify")
-    assert "1 lent" in trial.type(status)
-    assert "should be up" in trial.type(explain)
-    trial.type(doctor)
+    verify = partial(command, "trial.md", "Verify")
+    assert "1 lent" in trial.type(verify("5spot status"))
+    assert "should be up" in trial.type(verify("5spot explain"))
+    trial.type(verify("5spot doctor"))
     # There is no scheduler.
     binding = {"kind": "Binding", "apiVersion": "v1", "metadata": {"name": "first"}, "target": {"name": DESK}}
     trial.plane.kubectl("create", "-f", "-", input=json.dumps(binding))
@@ -85,7 +86,7 @@ def test_service_takes_over_and_leaves_nothing(trial: Trial, server: SystemdHost
     )
     trial.plane.kubectl("delete", "pod", "first", "--force")
     trial.reach("Disabled")
-    trial.type(clear, release)
+    trial.type(first_pod("--clear"), first_pod("reclaim release"))
     # The evening and the morning need the providers' permissions.
     for schedule, phase in ((product.open_now, "Active"), (product.closed_now, "Inactive")):
         trial.plane.kubectl("apply", "-f", "-", input=json.dumps(schedule("default")))
@@ -93,15 +94,16 @@ def test_service_takes_over_and_leaves_nothing(trial: Trial, server: SystemdHost
 
     requests = [each for each in trial.plane.audit_events() if each["user"].get("username") == ACCOUNTS[0]]
     assert [each["requestURI"] for each in requests if each["responseStatus"]["code"] == 403] == []
-    trial.type(commands("trial.md", "End the trial")[1], *commands("installing.md", "Remove the service"))
+    uninstall = command("trial.md", "End the trial", "5spot uninstall")
+    trial.type(uninstall, *commands("installing.md", "Remove the service"))
     assert (trial.left(), server.run("find", "/etc", "/opt", "-name", "*5spot*")) == ([], "")
 
 
 def takeover(tools: Path, version: str) -> tuple[str, str]:
     """Return the line that chooses this Helm, and the manual's command for it."""
-    (command,) = commands("installing.md", "After a trial")
+    (install,) = commands("installing.md", "After a trial")
     path = f"PATH={tools.parents[1] / version / 'bin'}:$PATH"
-    return path, command.replace(" --server-side=false", "") if version == "helm3" else command
+    return path, install.replace(" --server-side=false", "") if version == "helm3" else install
 
 
 @pytest.mark.parametrize("version", ["tools", "helm3"], ids=["helm4", "helm3"])
@@ -110,7 +112,8 @@ def test_service_works_until_helms_pods_lead(trial: Trial, tools: Path, version:
     helm, install = takeover(tools, version)
     trial.begin()
     trial.consent()
-    trial.type(commands("installing.md", "As a systemd service")[1], "5spot systemd kubeconfig >service")
+    grant = command("installing.md", "As a systemd service", "5spot manifests")
+    trial.type(grant, "5spot systemd kubeconfig >service")
     run = ("bash", "-c", "exec 5spot controller run --with-providers --kubeconfig service")
     service = Process(run, trial.folder / "service.log", trial.environment)
     service.start()
@@ -124,8 +127,7 @@ def test_service_works_until_helms_pods_lead(trial: Trial, tools: Path, version:
         service.stop()
         said = trial.type("5spot status")
         assert ("no controller is the leader" in said, "no provider is the leader" in said) == (True, True)
-        _stop, *revoke = commands("installing.md", "From systemd to Helm")
-        trial.type(*revoke)
+        trial.type(*commands("installing.md", "From systemd to Helm", without="systemctl"))
         wait_until(
             lambda: not trial.may("patch tbss --subresource=status"), seconds=60, what="its own roles end"
         )

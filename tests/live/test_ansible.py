@@ -49,7 +49,7 @@ def test_playbook_installs_upgrades_and_removes(
     start_systemd: type[SystemdHost], debian_with_ssh: Path, tools: Path, tmp_path: Path
 ) -> None:
     pack, install, remove = sections.commands("agent.md", "With Ansible")
-    upgrade = sections.commands("everyday.md", "Install or upgrade all agents")[-1]
+    upgrade = sections.command("everyday.md", "Install or upgrade all agents", "ansible-playbook")
     (folder := tmp_path / "my lab").mkdir()
 
     def typed(line: str) -> subprocess.CompletedProcess[str]:

@@ -124,7 +124,7 @@ def first_day(lab: Lab) -> None:
     lab.add_nodes(DESKS)
     lab.trial.type(TRIAL)
     lab.trial.plane.wait_for_definitions()
-    lab.trial.type(*sections.commands("installing.md", "As a systemd service")[1:])
+    lab.trial.type(*sections.commands("installing.md", "As a systemd service", without="pip install"))
     lab.trial.type("sh fleet.sh 2>advice | kubectl apply -f -", "tail -n 1 advice | sh")
     lab.trial.type("5spot kill-switch desk-05")
 

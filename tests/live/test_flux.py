@@ -29,7 +29,8 @@ NAME = "desk-7"
 NODE = {"apiVersion": "v1", "kind": "Node", "metadata": {"name": NAME, "labels": {CONSENT_LABEL: "default"}}}
 PATCH = f"""kubectl patch sm {NAME} --type merge -p '{{"spec": {{"killSwitch": true}}}}'"""
 KILL, KILL_FLOOR, CLEAR_FLOOR = sections.commands("keeping-out.md", "Kill switch")
-OVERRIDE_FLOOR, *_, ANNOTATE = sections.commands("keeping-out.md", "Override the schedule")
+OVERRIDE_FLOOR = sections.command("keeping-out.md", "Override the schedule", "-l floor=2 off")
+ANNOTATE = sections.command("keeping-out.md", "Override the schedule", "kubectl annotate")
 (DISABLE,) = sections.commands("keeping-out.md", "GitOps with Flux or Argo CD")
 (LABEL,) = re.findall("`(kubectl label .*?)`", sections.section("keeping-out.md", "Override the schedule"))
 
@@ -125,7 +126,7 @@ def test_manuals_command_outlasts_flux(operator: Operator, command: str, decider
 def test_runbooks_taint_outlasts_flux_on_a_node_in_git(operator: Operator) -> None:
     node = NODE | {"metadata": {"name": "in-git"}}
     operator.reconcile(node)
-    taint = sections.commands("runbook.md", "FiveSpotLentHostOutOfReach")[0]
+    taint = sections.command("runbook.md", "FiveSpotLentHostOutOfReach", "taint node")
     taint = taint.replace("--context grid ", "").replace(NAME, "in-git")
     for command, lasts in ((taint.replace("--field-manager=5spot", ""), False), (taint, True)):
         operator.type(command)

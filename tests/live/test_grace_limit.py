@@ -45,7 +45,7 @@ def limited(plane: ControlPlane) -> Iterator[ControlPlane]:
     plane.kubectl("apply", "-k", str(product.ROOT / "deploy" / "grace-limit"))
     wait_until(lambda: refusal(plane, runner(**TOLERATES)), seconds=60, what="the policy is in force")
     yield plane
-    plane.kubectl(*sections.commands("reclaim.md", "Long grace periods")[-1].split()[1:])
+    plane.kubectl(*sections.command("reclaim.md", "Long grace periods", "5spot-grace-limit").split()[1:])
     wait_until(lambda: not refusal(plane, runner(**TOLERATES)), seconds=60, what="the policy is gone")
     plane.kubectl("delete", "daemonsets,replicasets,pods", "--all", "--force", "--wait=false")
 

@@ -12,7 +12,7 @@ import pytest
 import yaml
 
 from fivespot._version import VERSION
-from tests.docs.sections import bash, blocks, commands, environment_with, script
+from tests.docs.sections import bash, blocks, command, environment_with, script
 from tests.live import managed, product
 from tests.live.installed import ACCOUNTS
 from tests.live.product import ROOT, World, machine
@@ -123,7 +123,7 @@ def test_machines_outlive_upgrade_and_uninstall(
         # Without a kubelet, nothing else stops the processes of the deleted Deployments.
         world.controller.stop()
         world.provider.stop()
-        shell(commands("installing.md", "Remove with Helm")[0])
+        shell(command("installing.md", "Remove with Helm", "uninstall 5spot -n"))
         assert world.get("5spot-system", "deployment") == []
         assert identities(world) == before
 

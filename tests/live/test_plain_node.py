@@ -201,7 +201,7 @@ def upgrade_agent(office: Office) -> None:
     (file,) = office.folder.glob("pipx/venvs/*/lib/*/site-packages/fivespot/_version.py")
     file.write_text(file.read_text().replace(VERSION, f"{VERSION}.post1"))
     agent, job = office.host.agent_pid(), office.job_process()
-    for command in QUICK_START[4:7]:
+    for command in (line for line in QUICK_START if "5spot-agent.pyz" in line):
         office.type(command)
     assert f"{VERSION}.post1" in office.type(f"ssh {NAME} 5spot-agent --version").stdout
     assert office.host.agent_pid() not in {0, agent}
@@ -264,7 +264,7 @@ def start_unchanged_jobs(office: Office) -> None:
     """`test_job_mishaps.py` runs the unchanged Job to its end."""
     office.node.load_busybox(IMAGE)
     office.type("kubectl delete job sums")
-    apply_job, *_ = sections.commands("borrowers.md", "Example Job")
+    apply_job = sections.command("borrowers.md", "Example Job", "kubectl apply")
     for command in (*sections.commands("borrowers.md", "Example CronJob"), apply_job):
         office.type(command)
     until("the report is done", lambda: has_condition(office.plane.get("job", "report-now"), "Complete"))
