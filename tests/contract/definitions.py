@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from pathlib import Path
+from copy import deepcopy
 from typing import Any
 
-import yaml
-
 from fivespot.adapters.kube.client.resources import Resource
+from tests.support.site.scenario import our_crds
 from tests.support.standins.crds import KINDS, crd
 
 GROUP = "contract.5spot.test"
@@ -82,8 +81,4 @@ _OURS = [
     ),
     definition(GROUP, "beacons", "Beacon", "Cluster", [{"name": "v1alpha1"}]),
 ]
-_SHIPPED = [
-    yaml.safe_load(path.read_text())
-    for path in sorted((Path(__file__).parents[2] / "deploy" / "crds").glob("*.yaml"))
-]
-CRDS: list[dict[str, Any]] = [*_OURS, *_SHIPPED, *(crd(*kind) for kind in KINDS)]
+CRDS: list[dict[str, Any]] = [*_OURS, *deepcopy(our_crds()), *(crd(*kind) for kind in KINDS)]

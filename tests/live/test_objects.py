@@ -18,9 +18,10 @@ from tests.support import builders
 from tests.support.builders import Manifest, changed
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.waiting import wait_until
-from tests.support.parity.server import NAMESPACE, Server
+from tests.support.parity.server import CRDS, NAMESPACE, Server, server
 
-CRDS = sorted((Path(__file__).parents[2] / "deploy" / "crds").glob("*.yaml"))
+__all__ = ["server"]  # a fixture
+
 INSTANT = "2026-03-02T09:00:00Z"
 
 FULL_STATUS: Manifest = {
@@ -113,13 +114,6 @@ PROVIDERS = {
     "CompositeSpotSchedule": builders.composite,
     "PrometheusSpotSchedule": builders.prometheus,
 }
-
-
-@pytest.fixture(scope="module")
-def server(control_plane: ControlPlane) -> Iterator[Server]:
-    with Server(control_plane.url, control_plane.ca_file, control_plane.folder / "admin.pem") as server:
-        server.install_all(CRDS)
-        yield server
 
 
 @pytest.fixture

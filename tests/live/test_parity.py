@@ -1,24 +1,13 @@
 """A real API server with the committed CRDs gives the answers in the parity table."""
 
-from collections.abc import Iterator
-from pathlib import Path
-
 import pytest
 import yaml
 
-from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.parity.row import Row
-from tests.support.parity.server import Answer, Server
+from tests.support.parity.server import CRDS, Answer, Server, server
 from tests.support.parity.table import ROWS
 
-CRDS = sorted((Path(__file__).parents[2] / "deploy" / "crds").glob("*.yaml"))
-
-
-@pytest.fixture(scope="module")
-def server(control_plane: ControlPlane) -> Iterator[Server]:
-    with Server(control_plane.url, control_plane.ca_file, control_plane.folder / "admin.pem") as server:
-        server.install_all(CRDS)
-        yield server
+__all__ = ["server"]  # a fixture
 
 
 def test_crds_are_structural_and_their_names_are_accepted(server: Server) -> None:

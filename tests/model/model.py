@@ -61,6 +61,7 @@ from fivespot.core.names import (
     RECLAIM_REQUESTED,
 )
 from fivespot.core.times.instant import format_instant
+from tests.model.observations import stale_provider
 from tests.support.builders import scheduled_machine
 
 NOW: Final = datetime(2026, 3, 2, 12, tzinfo=UTC)
@@ -115,11 +116,6 @@ def said(active: Any, **status: Any) -> Present[ProviderView]:
     return Present(ProviderView(generation=2, status={"active": active, **status}))
 
 
-def _stale(since: datetime) -> Present[ProviderView]:
-    status = {"active": True, "observedGeneration": 1}
-    return Present(ProviderView(generation=2, status=status, stale_since=since))
-
-
 VERDICTS: Final[dict[str, Known[ProviderView]]] = {
     "active": said(active=True),
     "inactive": said(active=False),
@@ -129,8 +125,8 @@ VERDICTS: Final[dict[str, Known[ProviderView]]] = {
     "not a boolean": said("false"),
     "not ready": said(active=True, conditions=[{"type": "Ready", "status": "False"}]),
     "malformed conditions": said(active=False, conditions="?"),
-    "just stale": _stale(NOW),
-    "long stale": _stale(_AGO),
+    "just stale": stale_provider(NOW),
+    "long stale": stale_provider(_AGO),
     "unreadable": UNREAD,
 }
 RESOLVED: Final = {"active": True, "inactive": False}

@@ -91,6 +91,12 @@ def provider(active: Any = True, *, generation: int = 1, **status: Any) -> Prese
     return Present(ProviderView(generation=generation, status={"active": active, **status}))
 
 
+def stale_provider(since: datetime, *, active: bool = True) -> Present[ProviderView]:
+    """Return a provider that has not answered the edit of its spec."""
+    status = {"active": active, "observedGeneration": 1}
+    return Present(ProviderView(generation=2, status=status, stale_since=since))
+
+
 def cluster(**fields: Any) -> Present[ClusterView]:
     """Return the CAPI Cluster."""
     return Present(ClusterView(**{"generation": 4, **fields}))

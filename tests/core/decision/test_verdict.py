@@ -31,6 +31,7 @@ from tests.model.observations import (
     look,
     machine,
     provider,
+    stale_provider,
     standing,
     stored,
     told,
@@ -45,8 +46,7 @@ _READY = {"type": "Ready", "status": "True"}
 
 
 def _stale(seconds: int) -> Present[ProviderView]:
-    status = {"active": False, "observedGeneration": 1}
-    return Present(ProviderView(generation=2, status=status, stale_since=NOW - seconds * SECOND))
+    return stale_provider(NOW - seconds * SECOND, active=False)
 
 
 @pytest.mark.parametrize(

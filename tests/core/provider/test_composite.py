@@ -22,6 +22,7 @@ from fivespot.core.provider.manual import read_manual
 from fivespot.core.provider.publish import compute_publication
 from fivespot.core.provider.timed import read_time_based
 from tests.core.provider.neighbours import COMPOSITE, Neighbours, abstains, says, spec_ref
+from tests.model.observations import stale_provider
 
 NOW = datetime(2026, 3, 2, 12, tzinfo=UTC)
 ANSWERS = (True, False, None)
@@ -232,21 +233,16 @@ def test_composite_waits_for_members_that_change_together(operator: str) -> None
 # Stale members
 
 
-def stale(since: datetime) -> Known[ProviderView]:
-    status = {"active": True, "observedGeneration": 1}
-    return Present(ProviderView(generation=2, status=status, stale_since=since))
-
-
 def test_composite_waits_for_an_edited_member() -> None:
     edited = NOW - timedelta(seconds=10)
-    found = ask("allOf", says(active=True), stale(edited))
+    found = ask("allOf", says(active=True), stale_provider(edited))
     assert (found.active, found.settled, found.wake_at) == (None, False, edited + timedelta(seconds=30))
-    old = ask("allOf", stale(edited), now=edited + timedelta(seconds=30))
+    old = ask("allOf", stale_provider(edited), now=edited + timedelta(seconds=30))
     assert (old.active, old.settled, old.reason) == (None, True, "MemberUnresolved")
 
 
 def test_permanent_failure_does_not_wait_for_a_stale_member() -> None:
-    assert ask("allOf", member(None), stale(NOW)).settled is True
+    assert ask("allOf", member(None), stale_provider(NOW)).settled is True
 
 
 # References

@@ -1,22 +1,25 @@
 """Send manifests to a real API server with strict field validation. By default, nothing is stored."""
 
 import ssl
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from types import TracebackType
 from typing import Any, Self
 
 import attrs
 import httpx
+import pytest
 import yaml
 
 from fivespot.core.api.kinds import KINDS
 from tests.support.builders import Manifest
+from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.waiting import wait_until
 
 NAMESPACE = "parity"
+CRDS = sorted((Path(__file__).parents[3] / "deploy" / "crds").glob("*.yaml"))
 _PLURALS = {kind.name: kind.plural for kind in KINDS}
-_CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+_CRD_COLLECTION = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 
 
 @attrs.frozen(kw_only=True)
@@ -78,16 +81,16 @@ class Server:
 
     def install(self, crd: Manifest) -> Answer:
         """Create or replace a CustomResourceDefinition."""
-        found = self.get(f"{_CRDS}/{crd['metadata']['name']}")
+        found = self.get(f"{_CRD_COLLECTION}/{crd['metadata']['name']}")
         if not found.accepted:
-            return self._send("POST", _CRDS, crd, dry_run=False)
+            return self._send("POST", _CRD_COLLECTION, crd, dry_run=False)
         version = found.document["metadata"]["resourceVersion"]
         replaced = {**crd, "metadata": {**crd["metadata"], "resourceVersion": version}}
-        return self._send("PUT", f"{_CRDS}/{crd['metadata']['name']}", replaced, dry_run=False)
+        return self._send("PUT", f"{_CRD_COLLECTION}/{crd['metadata']['name']}", replaced, dry_run=False)
 
     def conditions(self, crd: Manifest) -> dict[str, str]:
         """Return the conditions of a CustomResourceDefinition: each type with its status."""
-        found = self.get(f"{_CRDS}/{crd['metadata']['name']}").document
+        found = self.get(f"{_CRD_COLLECTION}/{crd['metadata']['name']}").document
         return {entry["type"]: entry["status"] for entry in found.get("status", {}).get("conditions", [])}
 
     def install_all(self, files: Sequence[Path]) -> None:
@@ -151,3 +154,11 @@ def _collection(manifest: Manifest) -> str:
 
 def _object(manifest: Manifest) -> str:
     return f"{_collection(manifest)}/{manifest['metadata']['name']}"
+
+
+@pytest.fixture(scope="module")
+def server(control_plane: ControlPlane) -> Iterator[Server]:
+    """A real API server with the committed CRDs."""
+    with Server(control_plane.url, control_plane.ca_file, control_plane.folder / "admin.pem") as server:
+        server.install_all(CRDS)
+        yield server
