@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 import attrs
 
-from fivespot.core.api.common import ObjectReference
+from fivespot.core.api.common import Condition, ObjectReference
 from fivespot.core.api.machine_status import (
     LastNode,
     NodeReference,
@@ -25,6 +25,10 @@ class ConditionState(NamedTuple):
     status: str
     reason: str
     message: str
+
+    def is_stored_in(self, stored: Condition | None) -> bool:
+        """Whether a condition already says this, so that it needs neither a write nor an Event."""
+        return stored is not None and (stored.status, stored.reason, stored.message) == self
 
 
 @attrs.define(kw_only=True)

@@ -199,8 +199,14 @@ def condition_of(context: PlainContext, node: NodeView) -> ConditionState | None
         return ConditionState("Unknown", reasons.PODS_WAIT_FOR_HOST, messages.pods_wait(node.name, pods))
     if all(map(may_run_to_completion, pods)) and not must_end_now(context, node):
         return ConditionState("False", reasons.PODS_ON_CLOSED_NODE, messages.pods_completing(node.name, pods))
-    if text := _arrivals_message(context, node, pods):
-        return ConditionState("False", reasons.PODS_ON_CLOSED_NODE, text)
+    # It is no news that reported arrivals begin to terminate.
+    all_have_arrived = _arrivals_condition(context, node, pods)
+    if all_have_arrived.is_stored_in(condition(context.status.conditions, reasons.NODE_UNDISTURBED)):
+        return all_have_arrived
+    # A terminating pod may be left from the last loan, so it counts only if it keeps coming back.
+    returning = _returning_controllers(context)
+    if arrivals := [pod for pod in pods if not pod.deleting or controller_of(pod) in returning]:
+        return _arrivals_condition(context, node, arrivals)
     # All pods are terminating: a pod that is not would have been reported as an arrival above.
     # A `forced` pod was deleted with a grace period of at most a second.
     if in_grace := [pod for pod in pods if not pod.forced]:
@@ -209,28 +215,19 @@ def condition_of(context: PlainContext, node: NodeView) -> ConditionState | None
     return ConditionState("Unknown", reasons.PODS_ENDING, messages.pods_ending(node.name, pods))
 
 
-def _arrivals_message(context: PlainContext, node: NodeView, pods: list[PodView]) -> str:
-    """Return a message about the pods that arrived in spite of our taint; empty without any.
+def _arrivals_condition(context: PlainContext, node: NodeView, pods: list[PodView]) -> ConditionState:
+    """Return the condition for pods that arrived in spite of our taint.
 
     If a pod keeps coming back, the message names its controller instead, such as a ReplicaSet. Otherwise each
     replacement would cause a new status and an Event.
     """
-    repeatedly_returning = {entry.owner for entry in context.obs.returning if keeps_returning(entry)}
+    returning = _returning_controllers(context)
+    names = {controller_of(pod) if controller_of(pod) in returning else pod.key for pod in pods}
+    return ConditionState("False", reasons.PODS_ON_CLOSED_NODE, messages.pods_arrived(node.name, names))
 
-    def keeps_coming_back(pod: PodView) -> bool:
-        return controller_of(pod) in repeatedly_returning
 
-    def shown_name(pod: PodView) -> str:
-        return controller_of(pod) if keeps_coming_back(pod) else pod.key
-
-    # If status already reports all of these pods as arrivals, keep that message while they terminate.
-    text_for_all_pods = messages.pods_arrived(node.name, {shown_name(pod) for pod in pods})
-    stored = condition(context.status.conditions, reasons.NODE_UNDISTURBED)
-    if stored is not None and stored.message == text_for_all_pods:
-        return text_for_all_pods
-    # A terminating pod may be left from the last loan, so it counts only if it keeps coming back.
-    arrivals = {shown_name(pod) for pod in pods if not pod.deleting or keeps_coming_back(pod)}
-    return messages.pods_arrived(node.name, arrivals) if arrivals else ""
+def _returning_controllers(context: PlainContext) -> set[str]:
+    return {entry.owner for entry in context.obs.returning if keeps_returning(entry)}
 
 
 def _deletion_deadline(context: PlainContext, pod: PodView) -> datetime:

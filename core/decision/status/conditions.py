@@ -115,7 +115,7 @@ def _set_condition(
     """
     old = by_type.get(of_type)
     generation = context.machine.metadata.generation
-    if old and (old.status, old.reason, old.message) == new and old.observed_generation == generation:
+    if old and new.is_stored_in(old) and old.observed_generation == generation:
         return False
     # metav1.Time has no microseconds, and the difference would cause another write.
     now = context.now.replace(microsecond=0)

@@ -316,6 +316,12 @@ def test_pod_of_the_last_loan_is_named_but_not_blamed() -> None:
     assert ("default/web-1" in message, "toleration" in message) == (True, False)
 
 
+def test_arrived_pod_is_still_blamed_while_it_terminates() -> None:
+    life = at("closed", desk.pod_arrives).life
+    assert [pod.name for pod in life.fake.pods if pod.deleting] == ["web-1"]
+    assert "toleration" in found(life, "NodeUndisturbed").message
+
+
 def test_sleeping_desk_is_closed_and_names_its_pods() -> None:
     told = at("busy", moves.lose_node, INACTIVE)
     life = told.life
