@@ -107,7 +107,7 @@ class Memory:
         """
         if not owner_waits:
             if self.owner_waits_since is not None:
-                self._forget_pod_deletions()
+                self.stopping_since = None
             self.owner_waits_since = None
             self.head_start_is_over = False
             return None
@@ -174,7 +174,7 @@ class Memory:
         uids = [action.uid for action in actions_in(decision.groups) if _is_short_deletion(action)]
         self.forcing = frozenset(uids) if uids else _NO_PODS
         if not decision.stops_pods and self.owner_waits_since is None:
-            self._forget_pod_deletions()
+            self.stopping_since = None
         elif decision.stops_pods and self.stopping_since is None and not uids:
             self.stopping_since = monotonic  # with deletions, the wait begins only when they are sent
 
@@ -185,9 +185,15 @@ class Memory:
         if succeeded or self.pods_stopped_at is None:
             self.pods_stopped_at = now
 
-    def _forget_pod_deletions(self) -> None:
-        self.stopping_since = None
-        self.pods_stopped_at = None
+    def forget_old_pod_deletions(self, now: datetime, pod_stop_wait: timedelta) -> None:
+        """Forget the deletions once no removal waits for them, and the kubelet has had its time.
+
+        Until then, containers may still run, so a removal with a new cause has to wait for them, too.
+        """
+        if self.stopping_since is not None or self.pods_stopped_at is None:
+            return
+        if not timedelta() <= now - self.pods_stopped_at < pod_stop_wait:
+            self.pods_stopped_at = None
 
     def remember_outcome(self, outcome: Outcome, now: datetime) -> bool:
         """Store the outcome of the actions for the next observation. Return whether to requeue at once."""

@@ -151,6 +151,18 @@ async def test_second_kill_switch_gets_a_new_wait(here: Lab) -> None:
     assert await seconds_from_pod_to_machine(here, attempt=-1) == THE_WAIT
 
 
+@pytest.mark.quick(1)
+@pytest.mark.parametrize("way_out", ["reclaim", "kill switch"])
+@story_of_a_lab
+async def test_wait_outlasts_a_kill_switch_that_is_taken_back(here: Lab, way_out: str) -> None:
+    await lend(here)
+    for is_killed in (True, False):
+        here.edit(killSwitch=is_killed)
+        await here.rest(1)
+    WAYS_OUT[way_out](here)
+    assert await seconds_from_pod_to_machine(here) == THE_WAIT
+
+
 @story_of_a_lab
 async def test_confirmed_end_shortens_the_wait_of_a_time_out(here: Lab) -> None:
     await lend(here, is_confirmed=True)

@@ -65,7 +65,7 @@ def stop_step(
     if isinstance(obs.pods, Absent) and obs.pods_cached:
         return StopStep(StopState.UNCONFIRMED, shutdown, record)  # no watch lists the pods
     pods = [pod for pod in context.pods if must_end(pod)]
-    shutdown = with_pod_count(shutdown, pods)
+    shutdown = with_pod_count(context, shutdown, pods)
     if isinstance(obs.pods, Unknown) or not all(pod.deleting for pod in pods):
         return _wait_for_kubelet(context, shutdown, record, empty=False)
     is_listed = isinstance(obs.pods, Present)
@@ -85,11 +85,22 @@ def stop_step(
     return StopStep(StopState.NOTHING_TO_STOP, shutdown, record, empty=empty)
 
 
-def with_pod_count(shutdown: Shutdown, pods: Sequence[PodView]) -> Shutdown:
+def with_pod_count(context: ReconcileContext, shutdown: Shutdown, pods: Sequence[PodView]) -> Shutdown:
     """Record the number of pods to stop, once. Pods in a long grace period alone are not worth a wait."""
-    if shutdown.remaining_pods or all(pod.deleting and not pod.forced for pod in pods):
+    if shutdown.remaining_pods:
         return shutdown
-    return attrs.evolve(shutdown, remaining_pods=len(pods))
+    is_worth_a_wait = any(not pod.deleting or pod.forced for pod in pods)
+    count = len(pods) if is_worth_a_wait else _vanished_pods(context, pods)
+    return attrs.evolve(shutdown, remaining_pods=count) if count else shutdown
+
+
+def _vanished_pods(context: ReconcileContext, pods: Sequence[PodView]) -> int:
+    """Count the pods of the stored drain that are gone. An earlier controller may just have forced them."""
+    stored = context.status.shutdown
+    may_have_forced = context.resets_host_after_loan and context.loan_goes_on
+    if stored is None or not may_have_forced or not isinstance(context.obs.pods, Present):
+        return 0
+    return max(0, (stored.remaining_pods or 0) - len(pods))
 
 
 def longest_wait(context: ReconcileContext) -> timedelta:

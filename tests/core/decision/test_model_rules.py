@@ -6,7 +6,7 @@ import pytest
 
 from tests.model import mishaps, moves, neighbours
 from tests.model.life import Life
-from tests.model.moves import ACTIVE, INACTIVE, NOT_FOUND, an_hour_passes, time_passes
+from tests.model.moves import ACTIVE, INACTIVE, NOT_FOUND, Move, an_hour_passes, time_passes
 from tests.model.recovery import behave
 from tests.model.scenarios import Step, Told, goes_on, happens
 from tests.model.worlds import life_at
@@ -44,6 +44,17 @@ def killed_and_deleted_for_a_moment(told: Told) -> None:
         assert move(life)
     life.stop_work()
     told.settle()
+
+
+def at_once(*events: Move) -> Step:
+    """Return a step that makes these moves without a reconcile between them."""
+
+    def step(told: Told) -> None:
+        for move in events:
+            assert move(told.life)
+        told.settle()
+
+    return step
 
 
 def requeued_in_time(told: Told) -> None:
@@ -112,6 +123,18 @@ CASES: dict[str, tuple[str, Sequence[Step]]] = {
     "4 protected pod without a Machine": (
         "busy",
         [happens(moves.toggle_budget, moves.vanish, an_hour_passes)],
+    ),
+    "4 killed again while the pods end": (
+        "busy",
+        [happens(moves.toggle_kill), at_once(moves.toggle_kill, Life.step, moves.toggle_kill)],
+    ),
+    "4 reclaimed while killed pods end": (
+        "busy",
+        [happens(moves.toggle_kill), at_once(moves.toggle_kill, moves.request_reclaim)],
+    ),
+    "4 restart after a drain was killed": (
+        "draining",
+        [at_once(moves.toggle_kill, Life.step, moves.controller_restarts)],
     ),
     **{f"5 outage: {name}": ("busy", [happens(move)]) for name, move in mishaps.OUTAGES.items()},
     "5 outage: an override ends": ("up", [happens(moves.override_on_for_an_hour, INACTIVE, mishaps.OUTAGE)]),

@@ -93,3 +93,12 @@ def test_reclaim_is_measured_when_the_machine_is_deleted() -> None:
     assert reclaim_times(look(freed, late + SECOND), late + SECOND) == ReclaimTimes(
         latency=5 * SECOND, drain=SECOND, outcome=DRAINED
     )
+
+
+def test_pods_that_were_deleted_before_a_reclaim_take_no_time() -> None:
+    begun, _ = follow(up(machine(reclaim={}), node=node(annotations=requested()), pods=Present(())))
+    late = NOW + 3 * SECOND
+    decision = look(attrs.evolve(begun, pods_stopped_at=NOW - SECOND), late)
+    assert reclaim_times(decision, late) == ReclaimTimes(
+        latency=3 * SECOND, drain=0 * SECOND, outcome=DRAINED
+    )

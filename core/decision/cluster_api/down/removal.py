@@ -122,7 +122,7 @@ def _plan_to_store_reclaim(context: CapiContext, shutdown: Shutdown) -> Plan | N
         return None
     # Later reconciles of this reclaim use the same text, so they need no status write before they end pods.
     why = reclaim_in_progress(context.facts.requested.reason)
-    shutdown = with_pod_count(shutdown, [pod for pod in context.pods if has_to_go(pod)])
+    shutdown = with_pod_count(context, shutdown, [pod for pod in context.pods if has_to_go(pod)])
     # Without pods to stop, the next step is to delete the Machine, so prepare that deletion now.
     preparation = None if shutdown.remaining_pods else _prepare_deletion(context)
     message = shared.leaving(why)
