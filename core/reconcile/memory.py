@@ -14,6 +14,7 @@ from fivespot.core.decision.cluster_api.ownership import is_ours
 from fivespot.core.decision.cluster_api.reset_proof import infrastructure_gone
 from fivespot.core.decision.cluster_api.spec_check import is_unstored_result
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
+from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.node.drain import DrainHistory, has_to_go
 from fivespot.core.decision.node.stop_work import HEAD_START
 from fivespot.core.decision.node.takes_no_pods import taint_arrivals
@@ -180,19 +181,23 @@ class Memory:
 
     def remember_pod_deletions(self, now: datetime, monotonic: float, *, succeeded: bool) -> None:
         """Remember deletions that end the loan. Attempts count only once, so that failures end the wait."""
-        if self.stopping_since is None:
+        begins_wait = self.stopping_since is None
+        if begins_wait:
             self.stopping_since = monotonic
-        if succeeded or self.pods_stopped_at is None:
+        if succeeded or begins_wait or self.pods_stopped_at is None:
             self.pods_stopped_at = now
 
-    def forget_old_pod_deletions(self, now: datetime, pod_stop_wait: timedelta) -> None:
-        """Forget the deletions once no removal waits for them, and the kubelet has had its time.
+    def forget_old_pod_deletions(
+        self, status: ScheduledMachineStatus, now: datetime, pod_stop_wait: timedelta
+    ) -> None:
+        """Forget the deletions that no removal waits for, when the kubelet's time or the loan has ended.
 
         Until then, containers may still run, so a removal with a new cause has to wait for them, too.
         """
         if self.stopping_since is not None or self.pods_stopped_at is None:
             return
-        if not timedelta() <= now - self.pods_stopped_at < pod_stop_wait:
+        kubelet_has_time = timedelta() <= now - self.pods_stopped_at < pod_stop_wait
+        if not (kubelet_has_time and is_lent(status)):
             self.pods_stopped_at = None
 
     def remember_outcome(self, outcome: Outcome, now: datetime) -> bool:

@@ -153,14 +153,20 @@ async def test_second_kill_switch_gets_a_new_wait(here: Lab) -> None:
 
 @pytest.mark.quick(1)
 @pytest.mark.parametrize("way_out", ["reclaim", "kill switch"])
+@pytest.mark.parametrize("has_new_pod", [False, True], ids=["no pod", "a pod that cannot be deleted"])
 @story_of_a_lab
-async def test_wait_outlasts_a_kill_switch_that_is_taken_back(here: Lab, way_out: str) -> None:
+async def test_wait_outlasts_a_kill_switch_that_is_taken_back(
+    here: Lab, way_out: str, has_new_pod: bool
+) -> None:
     await lend(here)
     for is_killed in (True, False):
         here.edit(killSwitch=is_killed)
         await here.rest(1)
+    if has_new_pod:
+        here.pod("web-1")
+        here.child.faults.add(Answer(500), verb="delete", resource="pods", times=None)
     WAYS_OUT[way_out](here)
-    assert await seconds_from_pod_to_machine(here) == THE_WAIT
+    assert await seconds_from_pod_to_machine(here, attempt=1 if has_new_pod else 0) == THE_WAIT
 
 
 @story_of_a_lab
