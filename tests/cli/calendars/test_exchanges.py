@@ -78,7 +78,7 @@ def test_alias_is_replaced_by_the_name_of_the_exchange() -> None:
     ("name", "first", "last", "field"),
     [
         ("NOWHERE", FIRST, LAST, "EXCHANGE"),
-        ("XSHG", FIRST, LAST, "years"),
+        ("XSHG", FIRST, date(2060, 12, 31), "years"),
         ("XNYS", date(1600, 1, 1), LAST, "years"),
     ],
 )
