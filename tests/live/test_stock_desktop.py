@@ -74,7 +74,7 @@ def owner_leaves_early(office: Office) -> None:
 
 def evening(office: Office) -> None:
     """The timer elapses before the window. The desk stays awake from then on, and is lent in the window."""
-    opens = (datetime.now(UTC) + _WAKES_BEFORE + timedelta(seconds=90)).replace(second=0, microsecond=0)
+    opens = (datetime.now(UTC) + _WAKES_BEFORE + timedelta(seconds=150)).replace(second=0, microsecond=0)
     office.set_window(opens)
     await_timer(office, opens)
     until("the timer has elapsed", lambda: office.host.run("journalctl", "-q", "--unit=5spot-wake.service"))
