@@ -8,7 +8,7 @@
 
 from __future__ import annotations
 
-import json
+import re
 import time
 from datetime import UTC, datetime, timedelta
 
@@ -74,7 +74,7 @@ def owner_leaves_early(office: Office) -> None:
 
 def evening(office: Office) -> None:
     """The timer elapses before the window. The desk stays awake from then on, and is lent in the window."""
-    opens = (datetime.now(UTC) + _WAKES_BEFORE + timedelta(seconds=150)).replace(second=0, microsecond=0)
+    opens = (datetime.now(UTC) + _WAKES_BEFORE + timedelta(seconds=90)).replace(second=0, microsecond=0)
     office.set_window(opens)
     await_timer(office, opens)
     until("the timer has elapsed", lambda: office.host.run("journalctl", "-q", "--unit=5spot-wake.service"))
@@ -94,8 +94,9 @@ def await_timer(office: Office, opens: datetime) -> None:
 
 def _timers(office: Office) -> list[float]:
     """Return when each timer of the agent elapses, as `time.time` gives it."""
-    found = json.loads(office.host.run("systemctl", "list-timers", "--output=json", TIMER))
-    return [(timer["next"] or 0) / 1e6 for timer in found]
+    # `list-timers` of systemd 257 can show the time of the boot: it reads a monotonic time of 2 us as set.
+    shown = office.host.run("systemctl", "show", "--timestamp=unix", "--property=TimersCalendar", TIMER)
+    return [float(at or 0) for at in re.findall(r"next_elapse=@?(\d*)", shown)]
 
 
 def password_ends(office: Office, container: psutil.Process) -> None:
