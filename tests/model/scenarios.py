@@ -80,6 +80,11 @@ def happens(*events: Move) -> Step:
     return step
 
 
+def at_once(*some: Move) -> Step:
+    """Return a step that makes these moves before the next reconcile."""
+    return happens(lambda life: all(move(life) for move in some))
+
+
 def goes_on(told: Told) -> None:
     """Run all moves that happen without a user, until nothing changes."""
     told.settle()

@@ -9,11 +9,11 @@ from fivespot.core import names
 from fivespot.core.protocol import keys
 from tests.model import moves, worlds
 from tests.model.life import Life
-from tests.model.moves import ACTIVE, INACTIVE, Move
+from tests.model.moves import ACTIVE, INACTIVE
 from tests.model.plain_node import feature_worlds, owner, owner_worlds, states
 from tests.model.plain_node import moves as desk
 from tests.model.plain_node import worlds as plain
-from tests.model.scenarios import Step, Told, goes_on, happens
+from tests.model.scenarios import Step, Told, at_once, goes_on, happens
 from tests.model.worlds import life_after
 
 OWNER = owner_worlds.STARTS
@@ -34,11 +34,6 @@ def lived(start: Sequence[Step], *steps: Step) -> Life:
     for step in steps:
         step(told)
     return told.life
-
-
-def at_once(*some: Move) -> Step:
-    """Return a step that makes these moves before the next reconcile."""
-    return happens(lambda life: all(move(life) for move in some))
 
 
 def works(life: Life) -> bool:

@@ -6,9 +6,9 @@ import pytest
 
 from tests.model import mishaps, moves, neighbours
 from tests.model.life import Life
-from tests.model.moves import ACTIVE, INACTIVE, NOT_FOUND, Move, an_hour_passes, time_passes
+from tests.model.moves import ACTIVE, INACTIVE, NOT_FOUND, an_hour_passes, time_passes
 from tests.model.recovery import behave
-from tests.model.scenarios import Step, Told, goes_on, happens
+from tests.model.scenarios import Step, Told, at_once, goes_on, happens
 from tests.model.worlds import life_at
 
 
@@ -44,17 +44,6 @@ def killed_and_deleted_for_a_moment(told: Told) -> None:
         assert move(life)
     life.stop_work()
     told.settle()
-
-
-def at_once(*events: Move) -> Step:
-    """Return a step that makes these moves without a reconcile between them."""
-
-    def step(told: Told) -> None:
-        for move in events:
-            assert move(told.life)
-        told.settle()
-
-    return step
 
 
 def requeued_in_time(told: Told) -> None:
