@@ -298,8 +298,9 @@ class Reconciler:
 
     def _observe(self, view: MachineView, memory: Memory) -> Observation:
         cached = self.observer.observe(view, memory)
-        memory.forget_old_pod_deletions(view.status, self.clock.now(), self.policy.pod_stop_wait)
-        obs = memory.update_and_fill_in(cached, self.clock.now(), self.clock.monotonic(), self.recording)
+        now = self.clock.now()
+        memory.forget_old_pod_deletions(view.status, now, self.policy.pod_stop_wait)
+        obs = memory.update_and_fill_in(cached, now, self.clock.monotonic(), self.recording)
         shares_host = bool(obs.same_host)
         killed_machine = self.hosts.other_with_kill_switch(view.metadata.key) if shares_host else None
         if killed_machine is None:

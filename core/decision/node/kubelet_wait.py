@@ -95,7 +95,7 @@ def with_pod_count(context: ReconcileContext, shutdown: Shutdown, pods: Sequence
 
 
 def _vanished_pods(context: ReconcileContext, pods: Sequence[PodView]) -> int:
-    """Count the pods of the stored drain that are gone. An earlier controller may just have forced them."""
+    """Count the stored drain's pods that are gone. After a forced deletion, their containers may run on."""
     stored = context.status.shutdown
     may_have_forced = context.resets_host_after_loan and context.loan_goes_on
     if stored is None or not may_have_forced or not isinstance(context.obs.pods, Present):

@@ -199,10 +199,10 @@ def condition_of(context: PlainContext, node: NodeView) -> ConditionState | None
         return ConditionState("Unknown", reasons.PODS_WAIT_FOR_HOST, messages.pods_wait(node.name, pods))
     if all(map(may_run_to_completion, pods)) and not must_end_now(context, node):
         return ConditionState("False", reasons.PODS_ON_CLOSED_NODE, messages.pods_completing(node.name, pods))
-    # It is no news that reported arrivals begin to terminate.
-    all_have_arrived = _arrivals_condition(context, node, pods)
-    if all_have_arrived.is_stored_in(condition(context.status.conditions, reasons.NODE_UNDISTURBED)):
-        return all_have_arrived
+    # If status already reports all of these pods as arrivals, keep that condition while they terminate.
+    all_as_arrivals = _arrivals_condition(context, node, pods)
+    if all_as_arrivals.is_stored_in(condition(context.status.conditions, reasons.NODE_UNDISTURBED)):
+        return all_as_arrivals
     # A terminating pod may be left from the last loan, so it counts only if it keeps coming back.
     returning = _returning_controllers(context)
     if arrivals := [pod for pod in pods if not pod.deleting or controller_of(pod) in returning]:

@@ -90,7 +90,8 @@ def reclaim_times(decision: Decision, now: datetime) -> ReclaimTimes | None:
     since = record.received_at or record.observed_at
     return ReclaimTimes(
         latency=now - since,
-        drain=max(record.pods_deleted_at or now, since) - since,  # another removal may have deleted them
+        # A kill switch may have deleted the pods before the reclaim began.
+        drain=max(record.pods_deleted_at or now, since) - since,
         outcome=DRAINED if drained else TIMED_OUT,
     )
 
