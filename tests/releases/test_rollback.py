@@ -45,6 +45,7 @@ HEADINGS = {
     "18803d0": ("../CHANGELOG.md", "Back to 0.5.0"),
     "21da6ba": ("../CHANGELOG.md", "Back to 0.6.0"),
     "1bd286f": ("../CHANGELOG.md", "Back to 0.7.0"),
+    "2c9c839": ("../CHANGELOG.md", "Back to 0.8.0"),
 }
 """Page and heading of the steps that lead from the successor of a release back to it."""
 

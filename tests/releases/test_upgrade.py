@@ -98,6 +98,7 @@ SINCE_21DA6BA = {
     "plain-ending": "Disabled",
 }
 SINCE_1BD286F = {"plain-off": "Active", "plain-tainted": "Active", "plain-overdue": "Inactive"}
+SINCE_2C9C839 = {"not-reset": "Inactive"}
 IN_THE_NEXT_RELEASE: dict[str, str] = {}
 ADDED = {
     FIRST: PHASES,
@@ -107,6 +108,7 @@ ADDED = {
     "18803d0": SINCE_18803D0,
     "21da6ba": SINCE_21DA6BA,
     "1bd286f": SINCE_1BD286F,
+    "2c9c839": SINCE_2C9C839,
 }
 """The machines that each release has added to the story, with their phases."""
 
@@ -371,6 +373,16 @@ def test_size_unready_taints_and_their_fault_stay(release: str) -> None:
             assert pod["status"]["reason"] == "GivenUpBy5Spot"
 
     machines = {it["metadata"]["name"]: it for it in objects_of(release) if it["kind"] == "ScheduledMachine"}
+    run_virtually(story)
+
+
+@pytest.mark.quick(0)
+@pytest.mark.parametrize("release", _since("2c9c839"))
+def test_proof_of_a_missed_reset_stays(release: str) -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with upgraded(release, clock) as here:
+            assert here.condition("HostReset", "not-reset")["reason"] == "NodeRegisteredAgain"
+
     run_virtually(story)
 
 

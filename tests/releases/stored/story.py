@@ -59,6 +59,7 @@ MACHINES = {
     "short": ("open", JAVA | {"reclaim": {"ownerFirst": True, "keepAwake": True}}),
     "unreachable": ("open", JAVA | {"kubeconfigSecretRef": {"name": "missing"}}),
     "cordoned": ("open", {}),
+    "not-reset": ("closing", {}),
     "pending": ("open", {}),
 }
 GAME = {"killIfCommands": [PROGRAM]}
@@ -245,6 +246,7 @@ async def _use(here: Lab) -> None:
     await here.rest(10)
     plain["plain-tainted"].change(taints=[{"key": "node.cilium.io/agent-not-ready", "effect": "NoSchedule"}])
     await here.rest(50)
+    registration = {"metadata": {"name": "not-reset"}, "spec": here.node("not-reset")["spec"]}
     _switch_off(here, plain["plain-off"])
     plain["plain-cordoned"].cordon()
     plain["plain-held"].request()
@@ -276,6 +278,7 @@ async def _use(here: Lab) -> None:
     awake = (KEEP_AWAKE.heartbeat_word, WAKE_UP.heartbeat_word)
     here.change_node("plain-awake", annotations=_heartbeat(here, PROGRAM, *awake))
     _disturb_nodes(here, plain)
+    here.child.create("v1", "nodes", registration)
     here.others.joins = False
     _add(here, "pending")
     await here.rest(20)
