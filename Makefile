@@ -1,7 +1,9 @@
 # Every target works from a bare clone: it makes its own .venv from constraints.txt (exact versions, with hashes).
-# PYTHON chooses the interpreter (3.11 to 3.14).
+# PYTHON names its interpreter. Without PYTHON, a working .venv stays, and a new one comes from python3.
 
-PYTHON ?= python3
+# The promised versions, oldest first. `.ci/run` has the quick tier on CI_PYTHON, and the part `pythons` on the others.
+PYTHONS := $(shell sed -n 's/.*Python :: \(3\.[0-9]*\)".*/\1/p' pyproject.toml)
+CI_PYTHON := 3.14
 VENV := .venv
 comma := ,
 VERSION = $(shell sed -n 's/^VERSION = "\(.*\)"/\1/p' src/fivespot/_version.py)
@@ -24,10 +26,10 @@ export FIVESPOT_PROVIDER_CRDS ?= $(abspath ../shared/crds)
 programs test-slow test-oldest: export GOGC ?= 400
 
 .PHONY: demo test test-fast crds programs test-slow test-oldest test-release run-newest test-packaging test-memory test-k0s
-.PHONY: lint bench format generate install agent image tag release tools clean
+.PHONY: lint bench format generate install agent image tag release tools clean test-newer-python run-pythons FORCE
 .DELETE_ON_ERROR:
 
-demo: $(VENV)/.installed ## a day of the examples, on a cluster in this process; on a terminal, a live table
+demo: $(VENV)/.demo ## a day of the examples, on a cluster in this process; on a terminal, a live table
 	$(BIN)/5spot sandbox
 
 test: $(VENV)/.installed ## lint, and the tests that need no real server, in their quick sizes
@@ -64,7 +66,7 @@ part.rest := tests
 cases.engines := not spark
 cases.spark := spark
 HEAVY := rest walks packaging live cluster-api agent kubelet jobs desktop sleep no-controller engines spark
-PARTS := newest $(HEAVY)
+PARTS := newest pythons $(HEAVY)
 # Empty while the checkout has changes: then no commit has passed.
 commit = $(shell test -z "$$(git status --porcelain)" && git rev-parse HEAD)
 
@@ -99,7 +101,7 @@ $(HEAVY:%=run-%): run-%: crds programs /usr/bin/prometheus-alertmanager /usr/bin
 
 # The fast tests with the newest dependencies, as `pipx install` chooses them.
 run-newest: $(VENV)/.installed
-	$(PYTHON) -m venv --clear build/newest
+	$(BIN)/python -m venv --clear build/newest
 	build/newest/bin/python -m pip install --quiet --upgrade pip
 	build/newest/bin/python -m pip install --quiet --no-compile --group dev --editable '.[agent,exchanges,ical]'
 	$(PYTEST:$(BIN)/%=build/newest/bin/%) $(FAST) --tier=fast --timeout 1200
@@ -152,8 +154,15 @@ build/kubernetes-%/.ready:
 	$(call from-conda-forge,kubernetes-server=$* kubernetes-client=$* etcd)
 
 # The wheel is tested on each Python that it promises.
-PYTHONS := $(shell sed -n 's/.*Python :: \(3\.[0-9]*\)".*/\1/p' pyproject.toml)
 run-packaging test-packaging: $(PYTHONS:%=build/python-%/.ready)
+
+$(PYTHONS:%=test-python-%): test-python-%: build/python-%/.ready ## the README's two commands on that Python
+	@$(MAKE) --no-print-directory demo VENV=build/venv-$* PYTHON=$(<D)/bin/python3 >/dev/null
+	@$(MAKE) --no-print-directory test VENV=build/venv-$* PYTHON=$(<D)/bin/python3
+
+test-newer-python: test-python-$(CI_PYTHON)
+
+run-pythons: $(addprefix test-python-,$(filter-out $(CI_PYTHON),$(PYTHONS)))
 
 build/python-%/.ready:
 	$(call from-conda-forge,python=$*)
@@ -213,7 +222,7 @@ image: $(VENV)/.ready ## the image of 5spot and 5spot-agent; its packages come f
 # The workflow builds a release only from a tag with this message.
 tag: ## run all three tiers of tests, and tag the commit if they pass
 	@test -z "$$(git status --porcelain)" || { echo "commit your changes first: the tag must name what was tested" >&2; exit 1; }
-	commit=$$(git rev-parse HEAD) && .ci/run && .ci/run test-release && \
+	commit=$$(git rev-parse HEAD) && .ci/run crds && .ci/run && .ci/run test-release && \
 	  git tag --message "Passed all three tiers" v$(VERSION) $$commit
 
 # IMAGE_ARCHIVE names an image that is already built from this checkout, as `docker save` writes it.
@@ -230,16 +239,26 @@ endif
 	PATH="$(abspath build/tools/bin):$$PATH" PYTHONPATH=src $(BIN)/python -m deploy.release.assemble \
 	  --image "$(or $(IMAGE_ARCHIVE),build/release-image.tar)" --key "$(COSIGN_KEY)" --output "$(DIST)"
 
-$(VENV)/.ready: constraints.txt
-	@echo "making $(VENV) with $$($(PYTHON) --version) and the exact packages of constraints.txt: about a minute"
-	$(PYTHON) -m venv $(VENV)
-# Python compiles what it imports; to compile every package here would double the time.
-	@($(BIN)/python -m pip install --no-compile --disable-pip-version-check --require-hashes -r constraints.txt \
-	    && echo complete) | awk -v all="$$(grep -c == constraints.txt)" ' \
-	    /^Collecting/ && ++n % 20 == 0 { print "  " n " of " all " packages"; fflush() } \
-	    /^Installing/ { print "  unpacking them"; fflush() } \
-	    /^complete$$/ { done = 1 } \
-	    END { exit !done }'
+$(VENV)/pyvenv.cfg: FORCE
+	@sh deploy/venv.sh $(VENV) $(firstword $(PYTHONS)) $(PYTHON)
+
+PIP_INSTALL := $(BIN)/python -m pip install --disable-pip-version-check
+# The environment reads the checkout: an edit needs no install.
+INSTALL_CHECKOUT := $(PIP_INSTALL) --quiet --no-deps --no-build-isolation --editable .
+
+# Installs the packages of a file. Python compiles what it imports; to compile every package here would double the time.
+define install-locked
+@($(PIP_INSTALL) --no-compile --require-hashes -r $(1) && echo complete) | awk -v all="$$(grep -c == $(1))" ' \
+    /^(Collecting|Requirement already)/ && ++n % 20 == 0 { print "  " n " of " all " packages"; fflush() } \
+    /^Installing/ { print "  unpacking them"; fflush() } \
+    /^complete$$/ { done = 1 } \
+    END { exit !done }'
+@rm -f $(VENV)/.unfinished
+endef
+
+$(VENV)/.ready: $(VENV)/pyvenv.cfg constraints.txt
+	@echo "installing all packages of constraints.txt: about a minute"
+	$(call install-locked,constraints.txt)
 	@touch $@
 
 # mypy and import-linter need the package as one tree. Git ignores these links, and no build reads them.
@@ -248,10 +267,16 @@ LINKS := $(addprefix src/fivespot/,adapters agent cli core)
 $(LINKS):
 	ln -s ../../$(@F) $@
 
-# The environment reads the checkout: an edit needs no install.
-$(VENV)/.installed: $(VENV)/.ready pyproject.toml | $(LINKS)
-	$(BIN)/python -m pip install --quiet --disable-pip-version-check --no-deps --no-build-isolation --editable .
+$(VENV)/.demo: $(VENV)/pyvenv.cfg constraints.txt pyproject.toml | $(LINKS)
+	@echo "installing the packages of constraints.txt that the commands need: about half a minute"
+	@$(BIN)/python deploy/image/locked.py >$(VENV)/demo.txt
+	$(call install-locked,$(VENV)/demo.txt)
+	$(INSTALL_CHECKOUT)
 	@touch $@
+
+$(VENV)/.installed: $(VENV)/.ready pyproject.toml | $(LINKS)
+	$(INSTALL_CHECKOUT)
+	@touch $@ $(VENV)/.demo
 
 clean: ## what this Makefile made
 	rm -rf $(VENV) $(LINKS) build dist *.egg-info src/*.egg-info .pytest_cache .mypy_cache .ruff_cache .hypothesis

@@ -1,5 +1,6 @@
 """How to add an optional package to this installation of 5-Spot."""
 
+import os
 import sys
 from importlib.util import find_spec
 from pathlib import Path
@@ -19,7 +20,9 @@ def how_to_install(extra: str) -> str:
 
     The command also names the installed extras, because uv removes the extras that are not named.
     """
-    commands = (command for marker, command in _INSTALL_COMMANDS.items() if Path(sys.prefix, marker).exists())
+    commands = (
+        command for marker, command in _INSTALL_COMMANDS.items() if os.path.exists(Path(sys.prefix, marker))
+    )
     install = next(commands, "pip install")
     extras = ",".join(name for name, module in _MODULES.items() if name == extra or find_spec(module))
     return f"in the folder of 5-Spot's sources, run: {install} '.[{extras}]'"

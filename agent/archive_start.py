@@ -105,7 +105,7 @@ def _pin_archive(path: str) -> None:
     Otherwise zipimport would open the path again for each module.
     """
     pinned = f"/proc/self/fd/{os.open(path, os.O_RDONLY)}"
-    if not os.path.exists(pinned):  # noqa: PTH110
+    if not os.path.exists(pinned):
         return  # without /proc, imports keep using the archive's path
     sys.path[0] = pinned
     sys.path_hooks.insert(0, _Importer)

@@ -13,10 +13,18 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        python: ["3.11", "3.15"] # the oldest and the newest of pyproject.toml
     steps:
     - uses: actions/checkout@v5
       with:
         persist-credentials: false
+    - uses: actions/setup-python@v6
+      with:
+        python-version: ${{ matrix.python }}
+    - run: make demo
     - run: make test TIER=fast
 
   packaging:

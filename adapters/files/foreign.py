@@ -56,6 +56,6 @@ def is_object(value: Any) -> bool:
 def is_in_chart(path: str) -> bool:
     """Return whether a file is a template of a Helm chart."""
     return any(
-        folder.name == "templates" and os.path.isfile(folder.with_name("Chart.yaml"))  # noqa: PTH113 - never raises
+        folder.name == "templates" and os.path.isfile(folder.with_name("Chart.yaml"))
         for folder in Path(path).absolute().parents
     )

@@ -1,5 +1,6 @@
 """Build a kustomization with the program `kustomize`, or with the one in kubectl."""
 
+import os
 import shutil
 import subprocess
 import tempfile
@@ -19,10 +20,7 @@ def kustomized_folder(path: str) -> Path | None:
     """Return the folder to build, if `path` is a kustomization or the folder of one."""
     given = Path(path)
     folder = given.parent if given.name in KUSTOMIZATIONS else given
-    try:
-        return folder if any((folder / name).is_file() for name in KUSTOMIZATIONS) else None
-    except OSError:
-        return None
+    return folder if any(os.path.isfile(folder / name) for name in KUSTOMIZATIONS) else None
 
 
 def build(folder: Path, limit: int) -> bytes:

@@ -4,6 +4,7 @@ As in `kubectl apply --recursive`, a folder's files count by their ending; links
 """
 
 import os
+import stat
 import sys
 from collections.abc import Iterator, Sequence
 from pathlib import Path
@@ -14,6 +15,7 @@ import attrs
 from fivespot.adapters.files.encoding import as_utf8
 from fivespot.adapters.files.kustomize import KUSTOMIZATIONS, build, kustomized_folder
 from fivespot.adapters.files.unread import ENDINGS, why_unread
+from fivespot.adapters.node.files import file_mode, is_missing
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.library.fleet import Problem
 from fivespot.core.texts.encodings import is_marked_utf16
@@ -69,7 +71,7 @@ def read_files(paths: Sequence[str | Path], *, kustomize: bool = False) -> Itera
         if folder is not None:
             yield _kustomized_text(folder)
             continue
-        in_folder = os.path.isdir(argument)  # noqa: PTH112 - Path.is_dir raises
+        in_folder = os.path.isdir(argument)
         files = _manifests_below(argument, visited, maybe_unread) if in_folder else [argument]
         for file in files:
             if isinstance(file, Problem):
@@ -110,7 +112,7 @@ def _manifests_below(folder: str, visited: set[str], maybe_unread: list[Path]) -
         for name in sorted(names):
             path = os.path.join(parent, name)  # noqa: PTH118 - a name that was given as `./x` stays so
             # Opening a named pipe blocks until another process writes to it.
-            if (name.endswith(ENDINGS) or name in KUSTOMIZATIONS) and not Path(path).is_fifo():
+            if (name.endswith(ENDINGS) or name in KUSTOMIZATIONS) and not _is_pipe(path):
                 empty = False
                 yield path
             else:
@@ -161,8 +163,15 @@ def _printable_path(path: str) -> str:
     return os.fsencode(path).decode("utf-8", "backslashreplace")
 
 
+def _is_pipe(path: str) -> bool:
+    try:
+        return stat.S_ISFIFO(file_mode(path))
+    except OSError:
+        return False  # the attempt to read it reports the cause
+
+
 def _is_example_outside_clone(path: str) -> bool:
-    return any(Path(path).is_relative_to(each) and not Path(each).exists() for each in _EXAMPLES)
+    return any(Path(path).is_relative_to(each) and is_missing(each) for each in _EXAMPLES)
 
 
 def _read_problem(path: str, error: OSError | ValueError) -> Problem:

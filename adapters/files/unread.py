@@ -23,14 +23,14 @@ def why_unread(path: Path, read: Collection[str]) -> str | None:
     """
     if os.path.realpath(path) in read:
         return None
-    if not os.path.isdir(path):  # noqa: PTH112 - Path.is_dir raises
+    if not os.path.isdir(path):
         if path.name.endswith(ENDINGS):
             # Named pipes are the only files with a manifest's ending that are skipped when a folder is read.
             return "it is a named pipe"
         return f"its name ends in none of {', '.join(ENDINGS)}" if _looks_like_ours(path) else None
     if not path.name.startswith("."):
         # A visible folder that is no link is skipped only if it cannot be opened, which is reported already.
-        return "it is a link to a folder" if path.is_symlink() else None
+        return "it is a link to a folder" if os.path.islink(path) else None
     files = (Path(top, name) for top, _, names in os.walk(path) for name in names if name.endswith(ENDINGS))
     has_ours = any(_looks_like_ours(file) and os.path.realpath(file) not in read for file in files)
     return "it is a hidden folder" if has_ours else None
@@ -38,7 +38,7 @@ def why_unread(path: Path, read: Collection[str]) -> str | None:
 
 def _looks_like_ours(path: Path) -> bool:
     try:
-        if not path.is_file():
+        if not os.path.isfile(path):
             return False
         with path.open("rb") as file:
             # Keep only ASCII without NULs, so that a byte order mark or UTF-16 does not hide the text.

@@ -1,1 +1,1 @@
-"""Rules about network addresses, for every client."""
+"""Rules about network addresses and certificates, for every client."""

@@ -6,7 +6,7 @@ import shutil
 from collections.abc import Mapping
 from pathlib import Path
 
-from fivespot.adapters.node.files import backup_path, remove_leftovers, stage_file, staged_path
+from fivespot.adapters.node.files import backup_path, exists, remove_leftovers, stage_file, staged_path
 
 
 class FileSet:
@@ -22,7 +22,7 @@ class FileSet:
         self._wanted = wanted
         self._existing = {path for path in wanted if os.path.lexists(path)}
         self._new_folders = sorted(
-            {folder for path in wanted for folder in path.parents if not folder.exists()}, reverse=True
+            {folder for path in wanted for folder in path.parents if not exists(folder)}, reverse=True
         )
 
     def stage(self) -> None:
@@ -59,7 +59,7 @@ class FileSet:
                 continue
             is_planned_deletion = new is None
             # `commit` replaces the old file by moving the staged file, so the staged file is gone afterwards.
-            if is_planned_deletion or not staged_path(path).exists():
+            if is_planned_deletion or not exists(staged_path(path)):
                 backup_path(path).replace(path)
 
     def close(self) -> None:
@@ -74,7 +74,7 @@ class FileSet:
 
 def _make_folder(folder: Path) -> None:
     """Make a folder that every user can read and only root can change, with any umask."""
-    if not folder.exists():
+    if not exists(folder):
         _make_folder(folder.parent)
         folder.mkdir(0o755)
         folder.chmod(0o755)

@@ -1,5 +1,11 @@
-"""Files that processes share: replace one whole, so that no reader finds half, and notice a change."""
+"""Files that processes share: replace one whole, so that no reader finds half, and notice a change.
 
+If a file cannot be checked, `Path.exists` and its like raise before Python 3.14, and return False from then
+on. So the caller chooses: `exists` and `file_mode` raise, `is_missing` assumes that the file is there, and
+the functions of `os.path` assume that it is not.
+"""
+
+import errno
 import os
 from pathlib import Path
 
@@ -12,10 +18,27 @@ def read_file(path: Path) -> bytes | None:
         return None
 
 
-def is_missing(path: str) -> bool:
+def file_mode(path: str | Path) -> int:
+    """Return a file's `st_mode`; 0 if it is not there. Raise OSError if it cannot be checked."""
+    try:
+        return Path(path).stat().st_mode
+    except ValueError:  # no file can have this name
+        return 0
+    except OSError as error:
+        if error.errno in (errno.ENOENT, errno.ENOTDIR, errno.ELOOP):
+            return 0
+        raise
+
+
+def exists(path: str | Path) -> bool:
+    """Whether a file is there. Raise OSError if it cannot be checked."""
+    return file_mode(path) != 0
+
+
+def is_missing(path: str | Path) -> bool:
     """Whether a file is known not to exist. In a folder that this user cannot read, it may exist."""
     try:
-        return not Path(path).exists()
+        return not exists(path)
     except OSError:
         return False
 

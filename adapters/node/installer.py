@@ -2,6 +2,7 @@
 
 import contextlib
 import errno
+import os
 import shutil
 import signal
 import stat
@@ -11,7 +12,7 @@ from pathlib import Path
 from typing import Final
 
 from fivespot.adapters.node.file_set import FileSet
-from fivespot.adapters.node.files import read_file, remove_file, remove_leftovers, staged_path
+from fivespot.adapters.node.files import exists, read_file, remove_file, remove_leftovers, staged_path
 from fivespot.adapters.node.service import (
     AGENT_UNIT_PATH,
     CONFIG_PATH,
@@ -89,7 +90,7 @@ def install(
             is_archive = program.startswith(b"#!")
             if is_archive:
                 path = staged_path(PROGRAM_PATH) if PROGRAM_PATH in changes else PROGRAM_PATH
-                wait_reason = _try_archive(path, may_wait=may_wait and not AGENT_UNIT_PATH.exists())
+                wait_reason = _try_archive(path, may_wait=may_wait and not exists(AGENT_UNIT_PATH))
         except OSError as error:
             raise FivespotError(f"{file_problem(error)}. Nothing was changed") from None
         states_before = {path: _unit_states(path) for path in unit_texts}
@@ -161,9 +162,9 @@ def unsafe_program_folder() -> Path | None:
     A folder is unsafe if a user other than root could replace the program through it, or if it is a home
     folder.
     """
-    resolved_program = PROGRAM_PATH.parent.resolve() / PROGRAM_PATH.name
+    resolved_program = Path(os.path.realpath(PROGRAM_PATH.parent), PROGRAM_PATH.name)
     for folder in (*PROGRAM_PATH.parents, *resolved_program.parents):
-        if folder.exists() and _is_unsafe(folder):
+        if exists(folder) and _is_unsafe(folder):
             return folder
     return None
 
@@ -236,7 +237,7 @@ def _error_summary(stderr: bytes) -> str:
 def _unit_states(unit: Path) -> set[str]:
     """Return a unit's ActiveState and UnitFileState in systemd, such as `{"active", "enabled"}`."""
     shown = systemctl("show", "--value", "--property=ActiveState,UnitFileState", unit.name, may_fail=True)
-    return set(shown.split()) if unit.exists() else {"inactive", "disabled"}
+    return set(shown.split()) if exists(unit) else {"inactive", "disabled"}
 
 
 def _switch_installation(
@@ -244,7 +245,7 @@ def _switch_installation(
 ) -> None:
     """Change to the new files and services. With `awaits_python`, do not wait: they cannot become ready."""
     for path in outdated_units:
-        if path not in wanted_units and path.exists():
+        if path not in wanted_units and exists(path):
             systemctl("disable", path.name)
         systemctl("stop", path.name, may_fail=True)
     files.commit()
@@ -282,7 +283,7 @@ def _roll_back_installation(
         raise FivespotError(
             f"{why}. The previous agent does not run either, so this host is not protected: {error}"
         ) from None
-    was_first_installation = not AGENT_UNIT_PATH.exists()
+    was_first_installation = not exists(AGENT_UNIT_PATH)
     if was_first_installation:
         _delete_unused_state(keep_config_copy=False, owner_first=False)
         shutil.rmtree(_RUNTIME, ignore_errors=True)
@@ -296,12 +297,12 @@ def _delete_unused_state(*, keep_config_copy: bool, owner_first: bool) -> None:
     if not keep_config_copy:
         with contextlib.suppress(OSError):
             write_state(_CONFIG_COPY_PATH, None)
-    if not AGENT_UNIT_PATH.exists():
+    if not exists(AGENT_UNIT_PATH):
         with contextlib.suppress(OSError):
             write_keep(_CONFIG_COPY_PATH.parent, None)
             # The folder may have other files, which stay.
             _CONFIG_COPY_PATH.parent.rmdir()
-    if not owner_first and OWNER_FIRST_STATE_FOLDER.exists():
+    if not owner_first and exists(OWNER_FIRST_STATE_FOLDER):
         systemctl("reset-failed", OWNER_FIRST_UNIT.name, may_fail=True)
         with contextlib.suppress(OSError):
             # If `owner-first` could not restore the cgroup weights, the folder still has their original
@@ -338,7 +339,7 @@ def _ignore_interrupts() -> None:
 
 
 def _remove_service(unit: Path) -> None:
-    if unit.exists():
+    if exists(unit):
         systemctl("disable", "--now", unit.name)
     else:
         # A service continues to run after its file is deleted.

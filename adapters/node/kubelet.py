@@ -1,5 +1,6 @@
 """Reads where the kubelet and the pods of a host run. `core.agent.owner.ending_pods` has the rules."""
 
+import os
 from pathlib import Path
 from typing import Final
 
@@ -33,4 +34,4 @@ def host_processes(procfs: Procfs) -> list[HostProcess]:
 def enabled_service() -> str:
     """Return the kubelet's unit that starts at a boot; empty if no known one does."""
     services = (each.service for each in DISTRIBUTIONS if each.service)
-    return next((name for name in services if (_ENABLED / name).is_symlink()), "")
+    return next((name for name in services if os.path.islink(_ENABLED / name)), "")

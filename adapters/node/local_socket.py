@@ -3,6 +3,7 @@
 import grp
 import select
 import socket
+import stat
 import struct
 import time
 from collections import Counter
@@ -13,6 +14,8 @@ from threading import Thread
 from typing import Final, NoReturn
 
 import attrs
+
+from fivespot.adapters.node.files import file_mode
 
 _SO_PEERGROUPS: Final = 59
 """From asm-generic/socket.h, since Linux 4.13."""
@@ -55,7 +58,7 @@ def listen(path: Path) -> socket.socket:
     """
     path.parent.mkdir(mode=0o755, exist_ok=True)
     with _socket() as probe:
-        is_abandoned = path.is_socket() and probe.connect_ex(str(path)) != 0
+        is_abandoned = stat.S_ISSOCK(file_mode(path)) and probe.connect_ex(str(path)) != 0
         if is_abandoned:
             path.unlink()
     with _socket() as server:

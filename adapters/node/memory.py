@@ -14,6 +14,7 @@ from typing import Final, NamedTuple
 
 import attrs
 
+from fivespot.adapters.node.files import exists
 from fivespot.adapters.node.memory_groups import MemoryGroups
 from fivespot.adapters.node.originals import Originals, kernel_text
 from fivespot.adapters.node.shared_state import read_own_pods
@@ -285,7 +286,7 @@ class MemoryLimits:
         `readable_limits` has each group with that controller. The CPU hierarchy shows which groups exist.
         """
         for setting in map(self._limit_setting, self._shortage_by_group):
-            if setting not in readable_limits and (self._cpu_hierarchy / setting.group).is_dir():
+            if setting not in readable_limits and exists(self._cpu_hierarchy / setting.group):
                 raise FivespotError(
                     f"the control group {setting.group} has no {setting.name}, so the memory of the pods is "
                     "not limited; enable the memory controller for it"

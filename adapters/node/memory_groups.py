@@ -8,6 +8,7 @@ import time
 from pathlib import Path
 from typing import Final
 
+from fivespot.adapters.node.files import exists
 from fivespot.adapters.node.originals import kernel_text
 from fivespot.adapters.node.weights import has_processes
 from fivespot.core.agent.resources import memory
@@ -30,7 +31,7 @@ class MemoryGroups:
     """The control groups below a mount, by their paths from the top of the hierarchy."""
 
     def __init__(self, mount: Path) -> None:
-        self.is_v2 = (mount / "cgroup.controllers").exists()
+        self.is_v2 = exists(mount / "cgroup.controllers")
         self.top = mount if self.is_v2 else mount / "memory"
         self.limit_file = "memory.max" if self.is_v2 else "memory.limit_in_bytes"
         # The time after which `_force_limit_v2` interrupts its next write.

@@ -108,7 +108,7 @@ class HostPaths:
         return _guarded(path, lambda: read_link(self.root + path))
 
     def _is_folder(self, path: bytes) -> bool:
-        return _guarded(path, lambda: os.path.isdir(self.root + path))  # noqa: PTH112 - bytes
+        return _guarded(path, lambda: os.path.isdir(self.root + path))
 
 
 class ProcessPaths:

@@ -1,10 +1,11 @@
 """The agent as a systemd service of this host."""
 
+import os
 import re
 from pathlib import Path
 from typing import Final
 
-from fivespot.adapters.node.files import read_file
+from fivespot.adapters.node.files import is_missing, read_file
 from fivespot.adapters.node.systemd import systemctl
 from fivespot.core.agent.config.file import DEFAULT_PATH
 from fivespot.core.agent.install import units
@@ -24,12 +25,12 @@ FILES: Final = (PROGRAM_PATH, AGENT_UNIT_PATH, OWNER_FIRST_UNIT, CONFIG_PATH, PR
 
 def has_network_manager() -> bool:
     """Whether NetworkManager is installed, judged by the folder in which it looks for hook scripts."""
-    return NETWORK_HOOK.parent.is_dir()
+    return os.path.isdir(NETWORK_HOOK.parent)
 
 
 def require_systemd() -> None:
     """Raise FivespotError if this host does not run systemd."""
-    if not Path("/run/systemd/system").is_dir():
+    if is_missing("/run/systemd/system"):
         raise FivespotError(
             "this host does not run systemd, so the agent cannot be a service; "
             "use deploy/node-agent-pod, or start `5spot-agent run` in another way"

@@ -88,7 +88,7 @@ def write_state(path: Path, content: bytes | None, mode: int = 0o644) -> bool:
 
 def _make_room_for_file(path: Path) -> bool:
     """Delete an empty folder at this path, and return whether a file can take the place."""
-    if os.path.isdir(path) and not path.is_symlink():  # noqa: PTH112 - pathlib may raise
+    if os.path.isdir(path) and not os.path.islink(path):
         try:
             path.rmdir()
         except OSError:
@@ -101,7 +101,7 @@ def set_flag_file(path: Path, *, on: bool) -> None:
     """Create or delete an empty file that serves as a flag. Only a regular file counts as a set flag."""
     if not on:
         write_state(path, None)
-    elif not path.is_file():
+    elif not os.path.isfile(path):
         write_state(path, b"")
 
 

@@ -15,6 +15,7 @@ from typing import Any, Final
 
 import attrs
 
+from fivespot.adapters.node.files import is_missing
 from fivespot.adapters.node.host import host_identity
 from fivespot.adapters.node.state_files import (
     read_state,
@@ -84,7 +85,7 @@ def _is_record_current(pending_path: Path, *, is_on_node: bool) -> bool:
     A keep that is on the Node (`is_on_node`) needs no pending file. Any other keep has one, even if damaged.
     If that file is gone, an agent of 0.4.0 has written the keep to the Node, and has left a stale record.
     """
-    return is_on_node or pending_path.exists()
+    return is_on_node or not is_missing(pending_path)
 
 
 def _keep_from_pending_file(path: Path, until: datetime) -> Keep:

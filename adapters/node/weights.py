@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Final
 
+from fivespot.adapters.node.files import exists
 from fivespot.adapters.node.originals import Originals, kernel_text
 from fivespot.adapters.node.state_files import set_flag_file
 from fivespot.adapters.node.systemd import systemctl
@@ -34,7 +35,9 @@ SHORTAGE_REPORT_FILE: Final = "memory-shortage"
 
 def is_owner_first_in_force(state: Path = OWNER_FIRST_STATE_FOLDER) -> bool:
     """Whether the pods of this host have the low weight and the memory limit now. In a pod, this is False."""
-    return (state / _IN_FORCE_FLAG_FILE).is_file() and not (state / NO_MEMORY_LIMIT_FLAG_FILE).is_file()
+    return os.path.isfile(state / _IN_FORCE_FLAG_FILE) and not os.path.isfile(
+        state / NO_MEMORY_LIMIT_FLAG_FILE
+    )
 
 
 def has_processes(group: Path) -> bool:
@@ -56,7 +59,7 @@ class Weights:
     ) -> None:
         self._state = state
         self._mount = mount
-        self._is_v2 = (mount / "cgroup.controllers").exists()
+        self._is_v2 = exists(mount / "cgroup.controllers")
         self._originals = Originals(state / "originals.json")
         # Add the groups that an earlier process has changed, so that they can be restored.
         self._groups = {setting.group: setting.party for setting in self._originals.values} | dict(groups)
@@ -130,7 +133,7 @@ class Weights:
         return [
             group
             for group in self._groups
-            if group.endswith(".slice") and self._folder("systemd", group).is_dir()
+            if group.endswith(".slice") and exists(self._folder("systemd", group))
         ]
 
     def _read_files(self) -> Values:

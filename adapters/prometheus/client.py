@@ -8,6 +8,7 @@ from typing import Any, Final, Self
 import aiohttp
 
 from fivespot._version import VERSION
+from fivespot.adapters.network.trust import client_context
 from fivespot.core.api import reasons
 from fivespot.core.provider.prometheus import truth_of
 from fivespot.core.provider.query import Query, QueryError
@@ -41,7 +42,7 @@ class Prometheus:
         self._token_file = token_file
         self._ca_file = ca_file
         self._ca: bytes | None = None
-        self._tls: ssl.SSLContext | bool = True
+        self._tls = client_context(trusts_system=ca_file is None)
         headers = {"User-Agent": f"5spot/{VERSION}"} | ({"X-Scope-OrgID": tenant} if tenant else {})
         # Do not set `trust_env`: besides using the proxy variables, aiohttp would send ~/.netrc's passwords.
         self._session = aiohttp.ClientSession(timeout=aiohttp.ClientTimeout(total=_TIMEOUT), headers=headers)
@@ -97,7 +98,7 @@ class Prometheus:
             )
         try:
             answer = json.loads(body)
-        except ValueError:
+        except (ValueError, RecursionError):
             answer = None
         if not isinstance(answer, dict) or answer.get("status") not in ("success", "error"):
             message = f"{self._url} answered HTTP {status}, but not as Prometheus does; is it the base URL?"
@@ -122,13 +123,15 @@ class Prometheus:
             raise _query_failed(f"--prometheus-token-file {self._token_file} contains more than a token")
         return {"Authorization": f"Bearer {token}"}
 
-    def _tls_settings(self) -> ssl.SSLContext | bool:
-        """Return the TLS context for the present content of the CA file; without one, aiohttp's default."""
+    def _tls_settings(self) -> ssl.SSLContext:
+        """Return the TLS context for the present content of the CA file, if there is one."""
         if self._ca_file is not None:
             try:
                 ca = self._ca_file.read_bytes()
                 if ca != self._ca:
-                    self._tls = ssl.create_default_context(cafile=self._ca_file)
+                    tls = client_context(trusts_system=False)
+                    tls.load_verify_locations(cafile=self._ca_file)
+                    self._tls = tls
                     self._ca = ca
             except OSError as error:  # also ssl.SSLError
                 message = f"--prometheus-ca-file {self._ca_file} is not a readable PEM file"

@@ -4,7 +4,6 @@ import functools
 import json
 import time
 from collections.abc import Iterator, Sequence
-from pathlib import Path
 from typing import Any
 
 import attrs
@@ -12,6 +11,7 @@ import click
 
 from fivespot.adapters.extras import how_to_install
 from fivespot.adapters.node.details import HAS_PSUTIL, Details, details_of
+from fivespot.adapters.node.files import is_missing
 from fivespot.adapters.node.proc_files import ProcessFiles
 from fivespot.adapters.node.procfs import Procfs
 from fivespot.adapters.node.workers import JOB_WAIT_SECONDS, Job
@@ -94,7 +94,7 @@ def command(config: str, programs: Sequence[str], proc_root: str, output: str) -
     elif service_follows_node():
         # The installed agent gets its list from the Node, and keeps a copy in this file.
         config = COPY_PATH
-        if not Path(config).exists():
+        if is_missing(config):
             raise NothingToMatch(NO_LIST)
     settings = config_of_programs(programs) if programs else load(config)
     surveyed = survey(settings, Procfs(proc_root))

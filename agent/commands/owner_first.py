@@ -1,6 +1,7 @@
 """`5spot-agent owner-first`: its unit runs it to give the owner's processes precedence over pods."""
 
 import functools
+import os
 import time
 from collections.abc import Callable, Sequence
 from pathlib import Path
@@ -162,7 +163,7 @@ def _report_missing_group(state_dir: Path, group_names: Sequence[str], telemetry
         "set --pods-cgroup"
     )
     # A group that only lacks its memory limit is not "in force", but it must not be reported as missing.
-    group_exists = is_owner_first_in_force(state_dir) or (state_dir / NO_MEMORY_LIMIT_FLAG_FILE).is_file()
+    group_exists = is_owner_first_in_force(state_dir) or os.path.isfile(state_dir / NO_MEMORY_LIMIT_FLAG_FILE)
     telemetry.set_problem("control group", "" if group_exists else message, level="info")
 
 

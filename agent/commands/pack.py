@@ -1,5 +1,6 @@
 """`5spot-agent pack`, and the one file that `install` copies to a host."""
 
+import os
 import sys
 from pathlib import Path
 from typing import Final
@@ -45,11 +46,11 @@ def command(file: Path) -> None:
         raise FivespotError(
             "the static file has no sources to pack; copy the file itself, or run the `5spot-agent` of pip"
         )
-    if file.name == "-" or (file.exists() and not file.is_file()):
+    if file.name == "-" or (os.path.exists(file) and not os.path.isfile(file)):
         raise click.UsageError(f"FILE is {file}; name a regular file, such as 5spot-agent.pyz")
     content = own_file()
     try:
-        replace_file(file.resolve(), content, 0o755)
+        replace_file(Path(os.path.realpath(file)), content, 0o755)
     except OSError as error:
         raise FivespotError(f"{file} cannot be written: {error.strerror}; name another file") from None
     click.echo(f"wrote {file}; copy it to a host, and run there: sudo python3 {file.name} install")

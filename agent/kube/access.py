@@ -13,6 +13,7 @@ from fivespot.adapters.kube.client.config.context import Context, ContextChoice,
 from fivespot.adapters.kube.client.config.files import Files, listed_paths, merge
 from fivespot.adapters.kube.client.errors import NoCluster
 from fivespot.adapters.kube.client.service_account import in_cluster
+from fivespot.adapters.network.trust import client_context
 from fivespot.adapters.node.files import is_missing
 from fivespot.core.agent.install.certificate import node_name_in
 from fivespot.core.errors import FivespotError
@@ -130,8 +131,7 @@ def _access_for(context: Context) -> Access:
 
 
 def _tls(context: Context) -> ssl.SSLContext:
-    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.configure_trust(tls)
+    tls = client_context(trusts_system=context.trusts_system)
     if context.authority.content:
         # Bundles have comments in any language, but cadata must be ASCII.
         tls.load_verify_locations(cadata=context.authority.content.decode("ascii", "ignore"))

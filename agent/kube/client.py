@@ -94,7 +94,15 @@ class ApiClient:
             self._fallback = access.fallback
             raise
         # A network error, or a body that `decode` cannot read, also counts as an unavailable server.
-        except (OSError, HTTPException, ValueError, LookupError, TypeError, AttributeError) as error:
+        except (
+            OSError,
+            HTTPException,
+            ValueError,
+            LookupError,
+            TypeError,
+            AttributeError,
+            RecursionError,
+        ) as error:
             self._fallback = access.fallback
             raise Unavailable(
                 request, message=f"{access.context.server}: {str(error) or type(error).__name__}"
@@ -270,6 +278,6 @@ def _error_body(content: bytes) -> Mapping[str, Any] | str:
     text = content.decode(errors="replace")
     try:
         body = json.loads(text)
-    except ValueError:
+    except (ValueError, RecursionError):
         return text
     return body if isinstance(body, Mapping) else text

@@ -2,6 +2,7 @@
 
 import ast
 import io
+import os
 import re
 import zipfile
 from collections.abc import Iterator
@@ -111,7 +112,7 @@ def _imports(node: ast.AST) -> Iterator[str]:
 def _sources(package: str) -> Iterator[tuple[str, bytes]]:
     """Yield the path in the archive and the content of each source file of a package, without its tests."""
     init_file = _source_of(package)
-    if init_file is None or init_file.suffix != ".py" or not init_file.is_file():
+    if init_file is None or init_file.suffix != ".py" or not os.path.isfile(init_file):
         raise FivespotError(
             f"the sources of the package {package} are missing; install 5-Spot again with pip"
         )

@@ -2,12 +2,12 @@
 
 from collections.abc import Callable, Mapping, Sequence
 from datetime import timedelta
-from pathlib import Path
 from typing import IO, Any, BinaryIO, Final
 
 import click
 from click.core import ParameterSource
 
+from fivespot.adapters.node.files import is_missing
 from fivespot.cli.init.rules.choice import names_in
 from fivespot.cli.init.rules.pattern import FleetPattern
 from fivespot.cli.init.rules.reclaim import agent_note, duration_text, rejoin_field, waits_for_owner
@@ -43,7 +43,7 @@ class SheetFile(click.File):
         In `--nodes a b`, click takes `b` for SHEET. If no such file exists, tell the user to write `a,b`.
         """
         nodes = ctx.params.get("nodes") if ctx is not None else None
-        if nodes and value != "-" and not Path(value).exists():
+        if nodes and value != "-" and is_missing(value):
             raise click.UsageError(f"put commas between the names: --nodes {nodes[-1]},{value}", ctx)
         return super().convert(value, param, ctx)
 

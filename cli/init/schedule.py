@@ -41,7 +41,7 @@ class NameOrFile(click.ParamType[str | ScheduleFile]):
         try:
             OBJECT.convert(text, param, ctx)
         except click.BadParameter as error:
-            if text == "-" or os.path.exists(text):  # noqa: PTH110 - Path.exists raises for a long name
+            if text == "-" or os.path.exists(text):
                 return ScheduleFile(text)
             self.fail(f"there is no such file, and {error.message}", param, ctx)
         return ScheduleFile(text) if text.endswith(ENDINGS) and _has_content(text) else text
@@ -90,4 +90,4 @@ def _warnings_about_name(name: str) -> list[str]:
 
 def _has_content(path: str) -> bool:
     # The shell has just emptied the file of `--schedule lab.yaml > lab.yaml`.
-    return os.path.isfile(path) and os.path.getsize(path) > 0  # noqa: PTH113, PTH202
+    return os.path.isfile(path) and os.path.getsize(path) > 0  # noqa: PTH202

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Print the entries of constraints.txt that 5-Spot needs, and those to build it.
+"""Print the entries of constraints.txt that build and run 5-Spot, for the image and `make demo`.
 
 pip checks hashes only with a complete list of packages, and constraints.txt also has those for development.
 """
@@ -25,13 +25,16 @@ def main() -> None:
         print(*(entry.partition(" \\")[0] for entry in entries), sep="\n", file=versions, flush=True)
         options = (
             "--quiet",
+            "--disable-pip-version-check",
             "--dry-run",
             "--ignore-installed",
             "--report=-",
             f"--constraint={versions.name}",
         )
         ask = [sys.executable, "-m", "pip", "install", *options, *wanted]
-        answer = subprocess.run(ask, check=True, stdout=subprocess.PIPE)
+        answer = subprocess.run(ask, check=False, stdout=subprocess.PIPE)
+    if answer.returncode:
+        sys.exit(answer.returncode)  # pip has printed the cause
     needed = {name(each["metadata"]["name"]) for each in json.loads(answer.stdout)["install"]}
     print(*(entry for entry in entries if name(entry) in needed), sep="\n")
 

@@ -56,3 +56,10 @@ def test_only_a_regular_file_is_replaced(file: str, tmp_path: Path, monkeypatch:
     monkeypatch.chdir(tmp_path)
     os.mkfifo("pipe")
     assert CliRunner().invoke(cli, ["pack", file]).exit_code == 2
+
+
+@pytest.mark.quick(0)
+def test_link_to_itself_is_replaced(archive: Path, tmp_path: Path) -> None:
+    (tmp_path / "loop").symlink_to("loop")
+    assert CliRunner().invoke(cli, ["pack", str(tmp_path / "loop")]).exit_code == 0
+    assert (tmp_path / "loop").read_bytes() == archive.read_bytes()

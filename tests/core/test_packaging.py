@@ -1,6 +1,7 @@
 """The docstrings of all packages, the copies of the manifests, and the exact versions in constraints.txt."""
 
 import ast
+import re
 import subprocess
 import tomllib
 from pathlib import Path
@@ -9,6 +10,7 @@ import pytest
 
 from deploy import copies
 from fivespot._version import VERSION
+from tests.support.shipped import PYTHONS
 
 ROOT = Path(__file__).parents[2]
 FOLDERS = ("adapters", "agent", "cli", "core")
@@ -60,3 +62,21 @@ def test_no_except_star_raises_a_new_error() -> None:
         blocks = (node for node in ast.walk(ast.parse(path.read_text())) if isinstance(node, ast.TryStar))
         inside = (node for block in blocks for handler in block.handlers for node in ast.walk(handler))
         assert [node.lineno for node in inside if isinstance(node, ast.Raise) and node.exc] == [], path
+
+
+def test_each_copy_of_the_promised_pythons_agrees() -> None:
+    oldest, newest = PYTHONS[0], PYTHONS[-1]
+    for name, copy in {
+        "pyproject.toml": f'requires-python = ">={oldest}"',
+        ".github/workflows/build.yaml": f'python: ["{oldest}", "{newest}"]',
+        "agent/packaging/archive.py": f"sys.version_info < ({oldest.replace('.', ', ')})",
+    }.items():
+        assert copy in (ROOT / name).read_text(), name
+    pages = (
+        ROOT / "README.md",
+        ROOT / "tests/README.md",
+        ROOT / "agent/packaging/launcher.sh",
+        *ROOT.glob("docs/*.md"),
+    )
+    ranges = re.findall(r"Python (3\.\d+ (?:to 3\.\d+|or later))", "".join(map(Path.read_text, pages)))
+    assert set(ranges) == {f"{oldest} to {newest}", f"{oldest} or later"}

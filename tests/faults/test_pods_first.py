@@ -135,7 +135,8 @@ async def test_late_slow_pods_do_not_restart_the_longest_wait(here: Lab) -> None
     await here.rest(3.3)
     for delay in (2, 3.5, 30):
         here.child.faults.add(Delay(delay), verb="delete", name=f"late-{delay}", times=None)
-        here.add_pod(f"late-{delay}")
+        # Pods that share an owner, or have none, count as returning if the controller sees them one by one.
+        here.add_pod(f"late-{delay}", owner=f"late-{delay}")
     assert await seconds_from_pod_to_machine(here) == pytest.approx(7, abs=0.3)
 
 

@@ -14,9 +14,7 @@ import pytest
 from deploy.release.distributions import ROOT, build
 from tests.releases.printed import INPUTS, ORDER, Printed, recorded, results
 from tests.support.gobuild.programs import skip_or_fail
-from tests.support.shipped import copy_sources, install, output_of
-
-VERSIONS = ("3.11", "3.12", "3.13", "3.14")
+from tests.support.shipped import PYTHONS, copy_sources, install, output_of
 
 
 def test_wheel_has_every_module_and_the_type_marker(wheel: Path) -> None:
@@ -50,7 +48,7 @@ def _python(version: str) -> str | None:
 
 
 @pytest.mark.ci(1)
-@pytest.mark.parametrize("version", VERSIONS)
+@pytest.mark.parametrize("version", PYTHONS)
 def test_wheel_installs_and_runs(wheel: Path, tmp_path: Path, version: str) -> None:
     """Both console scripts, `python -m fivespot`, and the library, with the versions of constraints.txt."""
     python = _python(version)

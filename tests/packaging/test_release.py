@@ -35,7 +35,17 @@ def offline(tools: Path, image: Path) -> Run:
 def built(offline: Run, tmp_path_factory: pytest.TempPathFactory) -> Path:
     """A folder with the keys, dist/, and the record of all connections in `trace`."""
     folder = tmp_path_factory.mktemp("release")
-    for name in ("Makefile", ".venv", "adapters", "agent", "build", "core", "deploy", "src"):
+    for name in (
+        "Makefile",
+        "pyproject.toml",
+        ".venv",
+        "adapters",
+        "agent",
+        "build",
+        "core",
+        "deploy",
+        "src",
+    ):
         (folder / name).symlink_to(ROOT / name)
     # make must not reinstall the environment in which the other tests run.
     output_of("touch", "--date=2000-01-01", folder / "constraints.txt")

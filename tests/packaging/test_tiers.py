@@ -11,6 +11,7 @@ import yaml
 
 from fivespot._version import VERSION
 from tests.cli.running import ROOT
+from tests.support import provider_crds
 from tests.support.shipped import output_of
 
 SAMPLED = "tests/sandbox/test_random_fleets.py"
@@ -46,6 +47,15 @@ def test_named_file_has_its_slow_tests() -> None:
     assert set() < selected(__file__) < selected(__file__, "tests/gitops")
 
 
+def test_tests_without_their_crds_are_skipped_even_in_ci(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("FIVESPOT_REQUIRE_LIVE", "1")
+    monkeypatch.setenv("FIVESPOT_PROVIDER_CRDS", str(tmp_path))
+    with pytest.raises(pytest.skip.Exception, match="has no YAML files"):
+        provider_crds.folder(provider_crds.METAL3)
+
+
 def test_missing_crds_are_named_with_their_remedy(tmp_path: Path) -> None:
     (tmp_path / "metal3").mkdir()
     (tmp_path / "metal3" / "machines.yaml").touch()
@@ -59,10 +69,11 @@ def test_missing_crds_are_named_with_their_remedy(tmp_path: Path) -> None:
     [
         ("true", False, True),
         ("true", True, False),
-        ("test $# = 0", False, False),
+        ('test "$1" != crds', False, False),
+        ('test "$1" != test-release', False, False),
         ("test $# = 1", False, False),
     ],
-    ids=["all pass", "not committed", "test-release fails", "CI fails"],
+    ids=["all pass", "not committed", "no CRDs", "test-release fails", "CI fails"],
 )
 def test_release_requires_every_tier(tmp_path: Path, ci: str, edited: bool, released: bool) -> None:
     for name in ("Makefile", "src/fivespot/_version.py", ".ci/run"):

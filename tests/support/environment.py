@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+import tempfile
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -15,17 +16,24 @@ _USERS_VARIABLES = re.compile(
     r"|KUBECONFIG|KUBERNETES_.*|RECLAIM_.*|OPERATOR_.*|LEASE_.*|POD_NAME(SPACE)?|NODE_NAME|NOTIFY_SOCKET"
     r"|ENABLE_LEADER_ELECTION|METRICS_PORT|HEALTH_PORT|SKIP_HOST_ID_CHECK|CAPI_MACHINE_API_VERSION|RUST_LOG.*"
     r"|COLUMNS|LINES|(NO|FORCE)_COLOR|TTY_.*|LANGUAGE|LC_.*"
+    r"|PYTHON|MAKEFLAGS"  # a test's own `make` must not replace the environment in which the tests run
 )
 SEED = int(os.environ.get("FIVESPOT_SEED") or 0)
 _FIXED = {"TZ": "UTC", "LANG": "C.UTF-8"}
+_LONGEST_TMPDIR = 16
+"""The path of a Unix socket has at most 107 bytes, and the folders of pytest take most of them."""
 
 
 def forget_settings() -> None:
-    """Remove the variables that change what 5-Spot does or prints, and set a fixed zone and locale."""
+    """Remove the variables that change what 5-Spot does or prints, and a long TMPDIR. Fix zone and locale."""
     for name in [name for name in os.environ if _USERS_VARIABLES.fullmatch(name)]:
         del os.environ[name]
     os.environ.update(_FIXED)
     time.tzset()
+    for name in ("TMPDIR", "TEMP", "TMP"):
+        if len(os.path.realpath(os.environ.get(name, "/"))) > _LONGEST_TMPDIR:
+            del os.environ[name]
+    tempfile.tempdir = None
 
 
 @contextmanager

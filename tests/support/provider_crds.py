@@ -12,7 +12,6 @@ from typing import Final
 import pytest
 
 from tests.support.controlplane.controlplane import ControlPlane
-from tests.support.gobuild.programs import skip_or_fail
 
 K0SMOTRON_1, K0SMOTRON_2, METAL3, TINKERBELL = "k0smotron-v1", "k0smotron-v2", "metal3", "tinkerbell"
 """How the name of each provider's folder begins. A cluster can have only one k0smotron."""
@@ -48,8 +47,8 @@ def _missing() -> str:
 
 
 def folder(provider: str) -> Path:
-    """Return the folder with a provider's CRDs. Without it, skip, or fail if FIVESPOT_REQUIRE_LIVE=1."""
-    return _find(provider) or skip_or_fail(f"not with the real CRDs of providers: {_missing()}")
+    """Return the folder with a provider's CRDs. Without it, skip the test."""
+    return _find(provider) or pytest.skip(f"not with the real CRDs of providers: {_missing()}")
 
 
 def install(plane: ControlPlane, *providers: str) -> None:
@@ -65,4 +64,4 @@ def install(plane: ControlPlane, *providers: str) -> None:
 
 if __name__ == "__main__":
     if problem := _missing():
-        sys.exit(f"This tier needs the CRDs of providers: {problem}. `make test-slow` runs without them.")
+        sys.exit(f"A release needs the CRDs of providers: {problem}. `.ci/run` runs without them.")

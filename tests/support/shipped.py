@@ -16,6 +16,9 @@ from tests.support.gobuild.build import Report, only_one
 from tests.support.gobuild.errors import ProgramsUnavailable
 from tests.support.gobuild.programs import Programs
 
+PYTHONS = re.findall(r'Python :: (3\.\d+)"', (ROOT / "pyproject.toml").read_text())
+"""The promised versions, oldest first."""
+
 
 def output_of(*command: str | Path, **options: Any) -> str:
     """Run a program that must succeed, and return its standard output."""

@@ -13,6 +13,7 @@ from collections.abc import Awaitable, Callable
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any, Final, Self
+from urllib.parse import urlsplit
 
 from kr8s.asyncio import Api
 
@@ -23,6 +24,7 @@ from fivespot.adapters.kube.client.errors import NoCluster
 from fivespot.adapters.kube.client.login import run_plugin
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.adapters.kube.client.service_account import single_context
+from fivespot.adapters.network.trust import client_context, configure_trust
 from fivespot.core.texts.phrases import is_one_word
 
 _LOG: Final = logging.getLogger(__name__)
@@ -89,11 +91,10 @@ class Credentials:
 
     Attributes:
         context: the kubeconfig's context, with the credentials that its exec plugin has issued.
-        tls: the authorities that verify the server's certificate, and the client certificate; True for the
-            system's authorities.
+        tls: the authorities that verify the server's certificate, and the client certificate.
     """
 
-    def __init__(self, context: Context, *, tls: ssl.SSLContext | bool, issued: Issued | None) -> None:
+    def __init__(self, context: Context, *, tls: ssl.SSLContext, issued: Issued | None) -> None:
         self.context = context
         self.tls = tls
         self._issued = issued
@@ -211,7 +212,7 @@ class NewestCredentials:
             self._renewal = None
 
 
-async def _ssl_argument(context: Context) -> ssl.SSLContext | bool:
+async def _ssl_argument(context: Context) -> ssl.SSLContext:
     """Return aiohttp's `ssl` argument, which kr8s builds from a minimal kubeconfig."""
     cluster: Object = {"server": context.server, "insecure-skip-tls-verify": context.insecure}
     user: Object = {}
@@ -235,8 +236,10 @@ async def _ssl_argument(context: Context) -> ssl.SSLContext | bool:
     finally:
         _delete_written_files(auth, context)
     if isinstance(tls, ssl.SSLContext):
-        context.configure_trust(tls)
-    return tls
+        return configure_trust(tls, trusts_system=context.trusts_system)
+    # kr8s makes no context for a kubeconfig without certificates. The system's authorities take long to load.
+    uses_tls = any(urlsplit(url).scheme == "https" for url in (context.server, context.proxy or ""))
+    return client_context(trusts_system=uses_tls)
 
 
 def _delete_written_files(auth: Any, context: Context) -> None:

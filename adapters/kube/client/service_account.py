@@ -8,6 +8,7 @@ from typing import Final
 import attrs
 
 from fivespot.adapters.kube.client.resources import Object
+from fivespot.adapters.node.files import is_missing
 
 SERVICE_ACCOUNT: Final = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 """Where the kubelet mounts a pod's token, authority and namespace."""
@@ -31,11 +32,11 @@ def in_cluster(folder: Path = SERVICE_ACCOUNT) -> InCluster | None:
     port = os.environ.get("KUBERNETES_SERVICE_PORT")
     token = folder / "token"
     authority = folder / "ca.crt"
-    if not host or not port or not token.is_file():
+    if not host or not port or is_missing(token):
         return None
     url_host = f"[{host}]" if ":" in host else host
     cluster = {"server": f"https://{url_host}:{port}"}
-    if authority.is_file():
+    if not is_missing(authority):
         cluster["certificate-authority"] = str(authority)
     try:
         namespace = os.environ.get("POD_NAMESPACE") or (folder / "namespace").read_text().strip()

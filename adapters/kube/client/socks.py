@@ -18,7 +18,7 @@ class SocksConnector(aiohttp.BaseConnector):
 
     allowed_protocol_schema_set = frozenset({"http", "https"})
 
-    def __init__(self, proxy: str, *, tls: ssl.SSLContext | bool, **options: Any) -> None:
+    def __init__(self, proxy: str, *, tls: ssl.SSLContext, **options: Any) -> None:
         super().__init__(**options)
         self._proxy = proxy
         self._tls = tls

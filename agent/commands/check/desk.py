@@ -1,5 +1,6 @@
 """Collects what the host shows for the warnings of `5spot-agent check`."""
 
+import os
 from collections.abc import Mapping
 from contextlib import suppress
 from datetime import UTC, datetime
@@ -7,7 +8,7 @@ from pathlib import Path
 
 from fivespot.adapters.node.bus import BusError
 from fivespot.adapters.node.desktop import desktop_programs, host_processes, remote_desktops
-from fivespot.adapters.node.files import read_file
+from fivespot.adapters.node.files import is_missing, read_file
 from fivespot.adapters.node.logind import sessions
 from fivespot.adapters.node.power import has_alarm_clock, power_supplies
 from fivespot.adapters.node.procfs import Procfs
@@ -53,7 +54,9 @@ def read_desk(procfs: Procfs, node: NodeState | None, matches: Mapping[int, str]
         # A missing wake-up timer counts only if the Node asks for an alarm.
         has_timer=next_alarm(node, now) is None or has_timer(),
         autosuspend_ignores_lock=_autosuspend_ignores_lock(procfs),
-        lacks_network_hook=AGENT_UNIT_PATH.exists() and has_network_manager() and not NETWORK_HOOK.exists(),
+        lacks_network_hook=os.path.exists(AGENT_UNIT_PATH)
+        and has_network_manager()
+        and is_missing(NETWORK_HOOK),
     )
 
 

@@ -9,7 +9,7 @@ from typing import Any, Final
 import click
 
 from fivespot.adapters.node import installer, service
-from fivespot.adapters.node.files import read_file
+from fivespot.adapters.node.files import exists, read_file
 from fivespot.adapters.node.weights import OWNER_FIRST_STATE_FOLDER
 from fivespot.adapters.options import is_given, setting
 from fivespot.agent.commands import run
@@ -172,7 +172,7 @@ def _install_on_host(host_root: str, given: Given, config_path: str, *, while_la
             service.installed_unit("/"),
             file=installed_config,
             last_list=read_copy(Path(COPY_PATH)).encode(),
-            owner_first=service.OWNER_FIRST_UNIT.exists(),
+            owner_first=exists(service.OWNER_FIRST_UNIT),
             proxy=read_file(service.PROXY_FILE_PATH) or b"",
         )
         new = next_installation(old, given, installed_config)
@@ -196,7 +196,7 @@ def _install(new: Installation, program: bytes, *, may_wait: bool) -> None:
     kubeconfig = flags.pop("kubeconfig", "")
     node_name = flags.pop("node-name", "")
     kubeconfigs = (kubeconfig,) if kubeconfig else KUBELET_KUBECONFIGS
-    existing_kubeconfig = next((path for path in kubeconfigs if Path(path).exists()), "")
+    existing_kubeconfig = next((path for path in kubeconfigs if exists(path)), "")
     no_kubeconfig_text = f"this host has no kubeconfig at {' or '.join(kubeconfigs)}"
     is_installed_by_pod = new.is_installed_by_pod
     if is_installed_by_pod and not existing_kubeconfig:
@@ -270,7 +270,7 @@ def uninstall_command(host_root: str) -> None:
     with _on_host(host_root):
         installer.uninstall()
     click.echo(f"{service.UNIT_NAME} and its files are gone")
-    if OWNER_FIRST_STATE_FOLDER.exists():
+    if os.path.exists(OWNER_FIRST_STATE_FOLDER):
         click.echo(
             (
                 f"some settings were not restored: {OWNER_FIRST_STATE_FOLDER} has their values; "

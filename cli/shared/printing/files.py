@@ -1,5 +1,6 @@
 """Writes the files that commands create."""
 
+import os
 from pathlib import Path
 
 import click
@@ -16,7 +17,7 @@ def write(path: Path, text: str) -> None:
         click.FileError: the file cannot be written.
     """
     try:
-        if path.is_file() and path.read_bytes() == text.encode():
+        if os.path.isfile(path) and path.read_bytes() == text.encode():
             click.echo(f"{path} is up to date", err=True)
             return
         path.parent.mkdir(parents=True, exist_ok=True)

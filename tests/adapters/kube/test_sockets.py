@@ -112,8 +112,8 @@ def test_closed_gateway_leaves_no_socket_to_a_frozen_server(tmp_path: Path) -> N
 
         async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
             await shake_hands(reader, writer, tls)
-            while await reader.read(65536):
-                asked.set()
+            asked.set()
+            await reader.read()
             left.set()
             writer.close()
 
@@ -135,12 +135,13 @@ def test_closed_gateway_leaves_no_socket_to_a_frozen_server(tmp_path: Path) -> N
 async def shake_hands(
     reader: asyncio.StreamReader, writer: asyncio.StreamWriter, tls: ssl.SSLContext
 ) -> None:
-    """Do the server's part of a TLS handshake, and nothing after it."""
+    """Do the server's part of a TLS handshake, and await a request, which may come in the same packet."""
     incoming, outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()
     session = tls.wrap_bio(incoming, outgoing, server_side=True)
     while True:
         try:
             session.do_handshake()
+            session.read()
         except ssl.SSLWantReadError:
             writer.write(outgoing.read())
             incoming.write(await reader.read(65536))

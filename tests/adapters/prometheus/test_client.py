@@ -2,7 +2,6 @@
 
 import asyncio
 import socket
-import ssl
 from pathlib import Path
 from typing import Any
 
@@ -11,7 +10,7 @@ import pytest
 from fivespot.adapters.prometheus.client import Prometheus
 from fivespot.cli.sandbox.apiserver.certs import CertificateAuthority
 from fivespot.core.provider.query import QueryError, QueryResult
-from tests.adapters.kube.scripted import Handler, Reply, Request, scripted
+from tests.adapters.kube.scripted import Handler, Reply, Request, scripted, server_tls
 from tests.adapters.prometheus.answers import answer_true
 
 
@@ -57,6 +56,7 @@ def test_query_is_posted_below_the_path_of_the_url(slash: str) -> None:
         ),
         (503, '{"status": "error", "errorType": "timeout", "error": "slow"}', "timeout: slow"),
         (200, "<html>", "answered HTTP 200, but not as Prometheus does"),
+        pytest.param(200, "[" * 500_000, "but not as Prometheus does", id="too deep"),
         (404, "", "answered HTTP 404, but not as Prometheus does"),
         (502, '{"status": "down"}', "answered HTTP 502, but not as Prometheus does"),
         (401, "", "answered HTTP 401; check --prometheus-token-file"),
@@ -111,22 +111,13 @@ def test_refused_connection_is_a_failure() -> None:
     assert "Connect call failed" in result.text
 
 
-def server_context(authority: CertificateAuthority, folder: Path) -> ssl.SSLContext:
-    credential = authority.server()
-    pem = folder / "server.pem"
-    pem.write_bytes(credential.certificate + credential.key)
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    context.load_cert_chain(pem)
-    return context
-
-
 def test_changed_ca_file_is_used_for_the_next_query(tmp_path: Path) -> None:
     authority, ca = CertificateAuthority(), tmp_path / "ca.crt"
     ca.write_bytes(CertificateAuthority().certificate)
 
     async def scenario() -> None:
         async with (
-            scripted(answer_true, server_context(authority, tmp_path)) as server,
+            scripted(answer_true, server_tls(authority.server(), authority.certificate)) as server,
             Prometheus(server.url, ca_file=ca) as prometheus,
         ):
             with pytest.raises(QueryError, match=r"not trusted; check --prometheus-ca-file"):

@@ -5,7 +5,6 @@ The rules are those of client_config.go and validation.go in k8s.io/client-go/to
 
 import base64
 import os
-import ssl
 from collections.abc import Iterable
 from pathlib import Path
 from urllib.parse import quote, urlsplit
@@ -72,15 +71,10 @@ class Context:
             self, token=issued.token, certificate=Pem(issued.certificate), key=Pem(issued.key)
         )
 
-    def configure_trust(self, tls: ssl.SSLContext) -> None:
-        """Make `tls` verify servers as Go, and thus kubectl, does.
-
-        An intermediate certificate may serve as the certificate authority. If the context has no authority
-        and verification is on, the system's authorities are trusted.
-        """
-        tls.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
-        if not self.authority.content and not self.insecure:
-            tls.load_default_certs()
+    @property
+    def trusts_system(self) -> bool:
+        """Whether the system's authorities verify the server."""
+        return not self.authority.content and not self.insecure
 
     def unusable_tls_error(self, error: Exception) -> NoCluster:
         """Return the error for certificates or a key that OpenSSL refuses."""
@@ -156,7 +150,7 @@ def kubeconfig_advice(distributions: Iterable[Distribution] = DISTRIBUTIONS) -> 
             Path(path).open("rb").close()
         except PermissionError:
             # If this user cannot enter the folder, the file may not exist: a worker Node has no such file.
-            has = "has" if os.path.exists(path) else "may have"  # noqa: PTH110 - pathlib may raise
+            has = "has" if os.path.exists(path) else "may have"
             copy_path = f"~/{name.lower()}.kubeconfig"
             command = f'sudo install -m 600 -o "$USER" {path} {copy_path} && export KUBECONFIG={copy_path}'
             advice.append(f"{name} {has} one in {path}, which you cannot read; to use a copy: {command}")
