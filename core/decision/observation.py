@@ -79,7 +79,7 @@ class MachineView:
     """The fields of a ScheduledMachine that decisions need.
 
     `spec` is None if it is invalid; then `problems` says why. `made_of` has digests of the spec fields that a
-    CAPI Machine is created from (`manifest.py`). `host` identifies the host by its address and port, or by
+    CAPI Machine is created from (`digests.py`). `host` identifies the host by its address and port, or by
     its plain Node. `digest` changes when the spec needs a new dry run. `edited_at` is when a user last wrote
     spec or annotations, by the API server's clock; None if unknown. `status_stored_at` is the same for the
     status.

@@ -29,6 +29,7 @@ from tests.releases.rollback import CONTROLLERS, added, crds_in, names_in, recor
 from tests.releases.stored import AGE, objects_of
 from tests.releases.stored.story import answer_true, disturbances, refer_to, stored, take_over
 from tests.releases.surface import ROOT
+from tests.support.fips import without_blake2
 from tests.support.site.lab import Lab, lab
 from tests.support.site.scenario import NOON
 from tests.support.site.site import CAPI, MACHINES
@@ -243,6 +244,20 @@ def test_last_release_keeps_and_ends_each_loan(objects: list[Object], checkout: 
             refer_to(here, "plain-held", "open")
             await here.rest()
             assert (here.phase("plain-visited"), here.phase("plain-held")) == ("Active", "Disabled")
+
+    run_virtually(story)
+
+
+@pytest.mark.quick(0)
+def test_last_release_takes_sha256_for_no_edit(checkout: Path) -> None:
+    with without_blake2():
+        objects = run_virtually(stored)
+    assert "sha256:clusterName=" in json.dumps(objects)
+
+    async def story(clock: VirtualClock) -> None:
+        async with rolled_back(objects, checkout, clock) as here:
+            assert disturbances(here) == []
+            assert (here.phase("pending"), here.phase("held")) == ("Pending", "Disabled")
 
     run_virtually(story)
 

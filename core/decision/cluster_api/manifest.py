@@ -4,16 +4,9 @@ Owner references and time-outs are part of the create: Cluster API's own list pa
 addition. The ScheduledMachine is the controller of the Machine, so that garbage collection works, and a
 deletion of the Cluster does not delete the Machine without us. Cluster API must become the controller of the
 other two, or the Machine stays Pending.
-
-Each object's annotation `created-from` has the *field digests* of the spec that it was created from:
-`field=digest`, separated by spaces. They show whether the spec was edited since. A comparison of the objects
-with the spec would not show that, because CAPI providers add defaults.
 """
 
 import contextlib
-import functools
-import hashlib
-import json
 import sys
 from collections.abc import Mapping
 from ipaddress import ip_address
@@ -24,44 +17,11 @@ from fivespot.core.api.common import Metadata
 from fivespot.core.api.machine_spec import EmbeddedMetadata, EmbeddedTemplate, ScheduledMachineSpec
 from fivespot.core.api.packed import unpacked
 from fivespot.core.decision.actions import Create, Role
+from fivespot.core.decision.cluster_api.digests import BOOTSTRAP, INFRASTRUCTURE, digests_for_dependent
 
 V1BETA1: Final = "v1beta1"
 
 _SSH_PORT: Final = 22
-_CLUSTER: Final = "clusterName"
-_BOOTSTRAP: Final = "bootstrapSpec"
-_INFRASTRUCTURE: Final = "infrastructureSpec"
-
-
-def made_of(spec: ScheduledMachineSpec) -> str:
-    """Return the digests of the spec fields that a Machine is created from, and that it cannot update."""
-    fields = (
-        (_CLUSTER, spec.cluster_name),
-        (_BOOTSTRAP, _content(spec.bootstrap_spec)),
-        (_INFRASTRUCTURE, _content(spec.infrastructure_spec)),
-        ("version", spec.version),
-        ("failureDomain", spec.failure_domain),
-    )
-    return " ".join(f"{name}={_digest(value)}" for name, value in fields)
-
-
-def spec_digest(spec: ScheduledMachineSpec, field_digests: str) -> str:
-    """Return one digest of all user input to the three objects. When it changes, the spec needs a dry run."""
-    template = spec.machine_template or EmbeddedMetadata()
-    return sys.intern(_digest([field_digests, template.labels, template.annotations]))
-
-
-def _content(embedded: EmbeddedTemplate) -> list[Any]:
-    meta = embedded.metadata
-    return [embedded.api_version, embedded.kind, meta.labels, meta.annotations, unpacked(embedded.spec)]
-
-
-_canonical_json: Final = json.JSONEncoder(sort_keys=True, separators=(",", ":"), default=str).encode
-
-
-def _digest(value: Any) -> str:
-    text = _canonical_json(value)
-    return hashlib.blake2b(text.encode("utf-8", "backslashreplace"), digest_size=6).hexdigest()
 
 
 def host_of(spec: ScheduledMachineSpec) -> str:
@@ -87,29 +47,6 @@ def host_in(fields: Mapping[str, Any]) -> str:
     return sys.intern(f"{address.lower().rstrip('.')}:{port}")
 
 
-def changed_spec_fields(present_digests: str, annotations: Mapping[str, str]) -> tuple[str, ...]:
-    """Return the names of the spec fields that have changed since an object was created.
-
-    The result is empty if the object has no digests, or if `present_digests` is empty: the spec is invalid.
-    """
-    digests_at_creation = annotations.get(names.CREATED_FROM_ANNOTATION)
-    if not present_digests or not digests_at_creation or digests_at_creation == present_digests:
-        return ()
-    return _changed_fields(present_digests, digests_at_creation)
-
-
-@functools.lru_cache(maxsize=256)
-def _changed_fields(present_digests: str, digests_at_creation: str) -> tuple[str, ...]:
-    before = _parse_digests(digests_at_creation)
-    now = _parse_digests(present_digests)
-    return tuple(name for name, digest in now.items() if before.get(name, digest) != digest)
-
-
-def _parse_digests(text: str) -> dict[str, str]:
-    entries = (entry.partition("=") for entry in text.split())
-    return {name: digest for name, _, digest in entries}
-
-
 def creations(
     machine: Metadata,
     spec: ScheduledMachineSpec,
@@ -123,10 +60,10 @@ def creations(
     With `strict`, the API server refuses unknown fields in the bootstrap and infrastructure object.
     """
     bootstrap = _dependent_manifest(
-        machine, spec, spec.bootstrap_spec, _digests_for_dependent(field_digests, _BOOTSTRAP)
+        machine, spec, spec.bootstrap_spec, digests_for_dependent(field_digests, BOOTSTRAP)
     )
     infrastructure = _dependent_manifest(
-        machine, spec, spec.infrastructure_spec, _digests_for_dependent(field_digests, _INFRASTRUCTURE)
+        machine, spec, spec.infrastructure_spec, digests_for_dependent(field_digests, INFRASTRUCTURE)
     )
     return (
         Create(role=Role.BOOTSTRAP, name=machine.name, manifest=bootstrap, strict=strict),
@@ -136,15 +73,6 @@ def creations(
             name=machine.name,
             manifest=_machine_manifest(machine, spec, capi_version, field_digests),
         ),
-    )
-
-
-def _digests_for_dependent(field_digests: str, field: str) -> str:
-    """Keep only `field` and the Cluster's name, so that edits of other fields do not outdate the object."""
-    return " ".join(
-        f"{name}={digest}"
-        for name, digest in _parse_digests(field_digests).items()
-        if name in (_CLUSTER, field)
     )
 
 

@@ -22,7 +22,8 @@ from fivespot.core.api.common import condition, in_brief
 from fivespot.core.api.machine_status import SpecCheck
 from fivespot.core.decision.actions import Create, Role
 from fivespot.core.decision.cluster_api import messages
-from fivespot.core.decision.cluster_api.manifest import changed_spec_fields, creations
+from fivespot.core.decision.cluster_api.digests import are_of_one_kind, changed_spec_fields
+from fivespot.core.decision.cluster_api.manifest import creations
 from fivespot.core.decision.knowledge import Absent, Present, value_of
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.observation import CapiMachineView, MachineView, Observation
@@ -149,9 +150,20 @@ def current_check(obs: Observation, capi: CapiMachineView | None) -> SpecCheck |
         return _with_new_result(obs, capi, first_check) if first_check is not None else None
     if machine.spec is None:
         return stored  # an invalid spec gets no dry run, so the stored result stays
-    was_edited = stored.digest != machine.digest
-    check = SpecCheck(digest=machine.digest) if was_edited else stored
-    return _with_new_result(obs, capi, check)
+    return _with_new_result(obs, capi, _carried_over(obs, stored))
+
+
+def _carried_over(obs: Observation, stored: SpecCheck) -> SpecCheck:
+    machine = obs.machine
+    if stored.digest == machine.digest:
+        return stored
+    was_edited = are_of_one_kind(stored.digest, machine.digest) or not _has_reconciled_this_spec(machine)
+    if was_edited:
+        return SpecCheck(digest=machine.digest)
+    # Only the kind of digest has changed. A simulation cannot repeat the dry run, so it keeps the result.
+    if obs.spec_check is None:
+        return attrs.evolve(stored, digest=machine.digest)
+    return SpecCheck(digest=machine.digest, lenient=stored.lenient)
 
 
 def _first_check(obs: Observation) -> SpecCheck | None:

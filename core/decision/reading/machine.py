@@ -22,7 +22,8 @@ from fivespot.core.api.machine_spec import (
 )
 from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.api.validate import problems_of
-from fivespot.core.decision.cluster_api.manifest import host_of, made_of, spec_digest
+from fivespot.core.decision.cluster_api.digests import made_of, spec_digest
+from fivespot.core.decision.cluster_api.manifest import host_of
 from fivespot.core.decision.observation import Intent, MachineView, ProviderView
 from fivespot.core.decision.reading.fields import mapping_field
 from fivespot.core.decision.reading.managed_fields import edited_at, status_stored_at

@@ -1,5 +1,7 @@
 """The strict dry run of a spec."""
 
+from contextlib import nullcontext
+
 import attrs
 import pytest
 
@@ -38,6 +40,7 @@ from tests.model.observations import (
     with_meta,
     with_status,
 )
+from tests.support.fips import without_blake2
 
 _TYPO = 'strict decoding error: unknown field "spec.usesudo"'
 _CREATES = ["Create bootstrap", "Create infrastructure", "Create machine"]
@@ -82,6 +85,31 @@ def test_typo_from_before_the_upgrade_joins_until_edited():
     night = _restarted(obs, provider=provider())
     assert [create.strict for create in actions(look(night))] == [False] * 3
     assert kinds(look(_answered(told(night, version="v1.31.0"), _TYPO))) == []
+
+
+@pytest.mark.parametrize(("earlier", "later"), [(nullcontext, without_blake2), (without_blake2, nullcontext)])
+def test_check_with_the_other_digest_is_repeated_once(earlier, later):
+    with earlier():
+        obs = _restarted(_answered(down(machine())))
+    with later():
+        obs = told(obs)
+    assert look(obs).check_spec
+    assert not look(_restarted(_answered(obs)), NOW + HOUR).check_spec
+
+
+def test_other_digest_keeps_the_exemption_of_an_unedited_spec():
+    obs = _restarted(_answered(_restarted(_restarted(down())), _TYPO), provider=provider())
+    with without_blake2():
+        assert kinds(look(_answered(told(obs), _TYPO))) == _CREATES
+        edited = with_meta(told(obs, version="v1.31.0"), generation=9)
+        assert kinds(look(_answered(edited, _TYPO))) == []
+
+
+def test_simulation_keeps_a_refusal_with_the_other_digest():
+    night = _restarted(_answered(down(), _TYPO), provider=provider())
+    with without_blake2():
+        made = look(attrs.evolve(told(night), spec_check=None))
+    assert (kinds(made), reason(made)) == ([], "UnknownFields")
 
 
 def test_spec_edited_during_the_upgrade_is_new():

@@ -10,8 +10,8 @@ from fivespot.core.api.machine_status import Provisioning
 from fivespot.core.decision.actions import Delete, Role
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.context import CapiContext
+from fivespot.core.decision.cluster_api.digests import changed_spec_fields
 from fivespot.core.decision.cluster_api.host_users import other_installer_name
-from fivespot.core.decision.cluster_api.manifest import changed_spec_fields
 from fivespot.core.decision.cluster_api.ownership import reference
 from fivespot.core.decision.cluster_api.provider_errors import failure_of, with_provider_error
 from fivespot.core.decision.cluster_api.up.existing import had_node, keep_machine
