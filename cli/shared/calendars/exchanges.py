@@ -1,7 +1,7 @@
 """Trading calendars from the package exchange_calendars, which the extra `5spot[exchanges]` installs."""
 
 from contextlib import suppress
-from datetime import UTC, date, timedelta
+from datetime import UTC, date, timedelta, tzinfo
 from typing import Any
 
 import attrs
@@ -54,16 +54,18 @@ def exchange_calendar(
         raise InvalidSpec(
             "years", f"{first:%Y}-{last:%Y}", f"{name} has no data for them: {error}"
         ) from error
-    sessions = {row.Index.date(): tuple(_session_intervals(row)) for row in exchange.schedule.itertuples()}
+    zone = zones.zone(_zone_name(str(exchange.tz)))
+    sessions = {
+        row.Index.date(): tuple(_session_intervals(row, exchange.tz, zone))
+        for row in exchange.schedule.itertuples()
+    }
     # `start` and `end` include the margin. The package omits closed days, so add those of the margin.
     margin_days = (day for day in days(start, end) if not first <= day <= last)
     sessions |= {day: sessions.get(day, ()) for day in margin_days}
     return ExchangeCalendar(
         name=exchange.name,
         source=f"exchange_calendars {exchange_calendars.__version__}",
-        calendar=SessionCalendar(
-            zone=zones.zone(_zone_name(str(exchange.tz))), first=first, last=last, sessions=sessions
-        ),
+        calendar=SessionCalendar(zone=zone, first=first, last=last, sessions=sessions),
     )
 
 
@@ -80,17 +82,18 @@ def _widest_calendar(
     return package.get_calendar(name, start=first.isoformat(), end=last.isoformat()), first, last
 
 
-def _session_intervals(row: Any) -> list[Interval]:
+def _session_intervals(row: Any, system_zone: tzinfo, zone: tzinfo) -> list[Interval]:
     """Return one interval for a session, or two if it has a break. pandas writes NaT if there is no break."""
-    opens = _utc_datetime(row.open)
-    closes = _utc_datetime(row.close)
+
+    def instant(value: Any) -> Any:
+        # exchange_calendars has converted its local times by the system's zone rules (ADR/0004).
+        return value.tz_convert(system_zone).to_pydatetime().replace(tzinfo=zone).astimezone(UTC)
+
+    opens = instant(row.open)
+    closes = instant(row.close)
     if row.break_start != row.break_start:  # NaT alone is not equal to itself
         return [(opens, closes)]
-    return [(opens, _utc_datetime(row.break_start)), (_utc_datetime(row.break_end), closes)]
-
-
-def _utc_datetime(value: Any) -> Any:
-    return value.to_pydatetime().astimezone(UTC)
+    return [(opens, instant(row.break_start)), (instant(row.break_end), closes)]
 
 
 def _zone_name(name: str) -> str:

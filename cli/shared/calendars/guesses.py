@@ -5,12 +5,13 @@ from datetime import UTC, date, datetime, timedelta
 from typing import Any, Final
 
 from fivespot.cli.shared.calendars.home_zone import iana_name
+from fivespot.cli.shared.calendars.properties import WITH_ZONES, property_values, times_in
+from fivespot.cli.shared.calendars.zone_rules import overrides_package
 from fivespot.core.texts.phrases import one_line
 from fivespot.core.times import zones
 
-_WITH_ZONES: Final = ("DTSTART", "DTEND", "RECURRENCE-ID", "EXDATE", "RDATE")
 _SINGLE_VALUED: Final = ("DTSTART", "DTEND", "DURATION", "RECURRENCE-ID")
-_TIME_PROPERTIES: Final = (*_WITH_ZONES, "DURATION", "RRULE")
+_TIME_PROPERTIES: Final = (*WITH_ZONES, "DURATION", "RRULE")
 _SIGNIFICANT: Final = (*_TIME_PROPERTIES, "STATUS", "SUMMARY")
 """If one of these differs, two events differ. The time of the export, or a reminder, does not count."""
 _EARLIEST_YEAR: Final = 1000
@@ -55,17 +56,18 @@ def _refuse_ambiguous_zone_names(calendars: Sequence[Any]) -> None:
     used_names = set[str | None]()
     for calendar in calendars:
         for event in calendar.walk("VEVENT"):
-            for name in _WITH_ZONES:
+            for name in WITH_ZONES:
                 used_names.update(line.params.get("TZID") for line in property_values(event, name))
-    definitions: dict[str, bytes] = {}
-    for calendar in calendars:
+    definitions: dict[tuple[str, int | None], bytes] = {}
+    for number, calendar in enumerate(calendars):
         for zone in calendar.walk("VTIMEZONE"):
             name = str(zone.get("TZID"))
             definition = zone.to_ical()
-            # For a zone with an IANA name, the iCalendar libraries ignore the file's definition.
-            if name not in used_names or name in zones.names():
+            if name not in used_names or (name in zones.names() and not overrides_package(zone)):
                 continue
-            first_definition = definitions.setdefault(name, definition)
+            # A definition that overrides tzdata counts in its own calendar, and any other in the whole file.
+            scope = number if name in zones.names() else None
+            first_definition = definitions.setdefault((name, scope), definition)
             if definition != first_definition:
                 raise ValueError(
                     f"two different time zones have the name {name!r}; "
@@ -91,7 +93,7 @@ def _problems(event: Any, seen: dict[tuple[str, str, int], Any]) -> Iterator[str
     if "EXRULE" in event:
         # RFC 5545 has removed EXRULE, so the iCalendar libraries ignore it.
         yield "EXRULE is not supported; export the excluded days as EXDATE"
-    for name in _WITH_ZONES:
+    for name in WITH_ZONES:
         for zone, at, _ in _times(event, name):
             # The parser leaves a time without `tzinfo` if it does not know the zone that the line names.
             if zone and isinstance(at, datetime) and at.tzinfo is None:
@@ -148,16 +150,9 @@ def _times(event: Any, name: str) -> Iterator[tuple[str | None, date, date | tim
     `end` is the end or the length of a period, and None for a value that is no period.
     """
     for line in property_values(event, name):
-        # A line of EXDATE or RDATE has a list of values in `dts`. Any other line is its own single value.
-        for each in getattr(line, "dts", [line]):
+        for each in times_in(line):
             start, end = each.dt if isinstance(each.dt, tuple) else (each.dt, None)
             yield line.params.get("TZID"), start, end
-
-
-def property_values(event: Any, name: str) -> list[Any]:
-    """Return the values of a property, which may occur more than once."""
-    lines = event.get(name, [])
-    return lines if isinstance(lines, list) else [lines]
 
 
 def _recurrence_key(value: Any) -> str:

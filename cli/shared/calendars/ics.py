@@ -21,6 +21,7 @@ from fivespot.cli.shared.calendars.rules.dialects import instant_meant, whole_mi
 from fivespot.cli.shared.calendars.rules.events import CalendarEvent
 from fivespot.cli.shared.calendars.rules.margins import Margins
 from fivespot.cli.shared.calendars.unread import unread_parts
+from fivespot.cli.shared.calendars.zone_rules import apply_own_zones, own_zones, zones_of_the_package
 from fivespot.core.errors import FivespotError, InvalidSpec
 from fivespot.core.library.intervals import interval_of_days
 from fivespot.core.texts.phrases import one_line
@@ -52,7 +53,7 @@ class EventFile:
         unread_part_warnings: warnings on other parts of the file.
         zone: the time zone of the all-day events, and of the range of days.
         home: the zone that the file names; None if it names none, or several.
-        home_is_guessed: whether `home` is only the zone of some events, and not that of the calendar.
+        home_is_guessed: whether `home` is only the zone of some events, or has other rules in the file.
         needs_zone: whether `zone` decides when an event is: it lasts whole days, or its times have no zone.
     """
 
@@ -111,30 +112,32 @@ def event_file(
     try:
         body = _read_limited(path)
         source = prepare_for_parser(body, begin, end)
-        # `use_zoneinfo` also makes the package forget the time zones that an earlier file has defined.
-        icalendar.use_zoneinfo()  # type: ignore[no-untyped-call]
-        with warnings.catch_warnings():
-            # The packages warn about a vendor's name for a time zone, although they understand it.
-            warnings.simplefilter("ignore")
-            calendars = icalendar.Calendar.from_ical(source.text.encode(), multiple=True)
-        refuse_too_many(calendars, ("STANDARD", "DAYLIGHT"), begin, end)  # the rules of time zones
-        refuse_if_misread(calendars)
-        home = common_home(calendars)
-        has_all_day_events = any(map(has_dates, calendars))
-        floating_calendars = [calendar for calendar in calendars if has_floating_times(calendar)]
-        if zone is None:
-            needs_home = has_all_day_events or floating_calendars
-            zone = zones.zone(home if home and needs_home else zones.DEFAULT_ZONE)
-        for calendar in calendars:
-            unify_types(calendar, zone)
-        refuse_too_many(calendars, ("VEVENT",), begin, end, source.single_days)
-        unread_part_warnings = tuple(unread_parts(calendars))
-        search_start = begin - _longest_period(calendars)
-        occurrences = sorted(
-            _occurrence(parsed, zone, margins)
-            for calendar in calendars
-            for parsed in recurring_ical_events.of(calendar).between(search_start, end)
-        )
+        with zones_of_the_package():
+            with warnings.catch_warnings():
+                # The packages warn about a vendor's name for a time zone, although they understand it.
+                warnings.simplefilter("ignore")
+                calendars = icalendar.Calendar.from_ical(source.text.encode(), multiple=True)
+            refuse_too_many(calendars, ("STANDARD", "DAYLIGHT"), begin, end)  # the rules of time zones
+            for calendar in calendars:
+                apply_own_zones(calendar)
+            refuse_if_misread(calendars)
+            home = common_home(calendars)
+            has_redefined_home = any(home in own_zones(calendar) for calendar in calendars)
+            has_all_day_events = any(map(has_dates, calendars))
+            floating_calendars = [calendar for calendar in calendars if has_floating_times(calendar)]
+            if zone is None:
+                needs_home = has_all_day_events or floating_calendars
+                zone = zones.zone(home if home and needs_home else zones.DEFAULT_ZONE)
+            for calendar in calendars:
+                unify_types(calendar, zone)
+            refuse_too_many(calendars, ("VEVENT",), begin, end, source.single_days)
+            unread_part_warnings = tuple(unread_parts(calendars))
+            search_start = begin - _longest_period(calendars)
+            occurrences = sorted(
+                _occurrence(parsed, zone, margins)
+                for calendar in calendars
+                for parsed in recurring_ical_events.of(calendar).between(search_start, end)
+            )
     except OSError as error:
         raise InvalidSpec("FILE", str(path), error.strerror or str(error)) from error
     # The packages raise these if a file violates RFC 5545, or has a date in the year 10000.
@@ -161,7 +164,8 @@ def event_file(
         unread_part_warnings=unread_part_warnings,
         zone=zone,
         home=home,
-        home_is_guessed=source.uses_zones and not any("X-WR-TIMEZONE" in calendar for calendar in calendars),
+        home_is_guessed=has_redefined_home
+        or (source.uses_zones and not any("X-WR-TIMEZONE" in calendar for calendar in calendars)),
         needs_zone=has_all_day_events
         or any("X-WR-TIMEZONE" not in calendar for calendar in floating_calendars),
     )

@@ -8,6 +8,7 @@ from typing import Final
 import attrs
 
 from fivespot.cli.shared.calendars.limits import refuse_too_many_single
+from fivespot.cli.shared.calendars.properties import WITH_ZONES
 from fivespot.core.texts.encodings import office_encoding, office_text
 from fivespot.core.texts.phrases import one_line
 
@@ -26,7 +27,6 @@ _LENGTH: Final = re.compile(r"(?<![0-9])([0-9]{1,20})([WDHMS])")
 _END_OF_PERIOD: Final = re.compile(r"/[^, ]*")
 _UNIT_DAYS: Final = {"W": 7, "D": 1, "H": 1 / 24, "M": 1 / 1440, "S": 1 / 86_400}
 _LONGEST_GAP_DAYS: Final = {"DAILY": 7, "WEEKLY": 7, "MONTHLY": 37, "YEARLY": 372}
-_TIMES: Final = ("DTSTART", "DTEND", "RECURRENCE-ID", "EXDATE", "RDATE")
 _MAX_DEPTH: Final = 10
 
 
@@ -59,7 +59,7 @@ def prepare_for_parser(body: bytes, begin: date, end: date) -> Prepared:
     single_days = sum(_single_days(event, begin, end) for event in kept)
     # Refuse now: the parser needs over a minute for so many events.
     refuse_too_many_single(max(single_days, len(kept)))
-    uses_zones = any(";TZID=" in line.upper() for line in lines if line.startswith(_TIMES))
+    uses_zones = any(";TZID=" in line.upper() for line in lines if line.startswith(WITH_ZONES))
     labels = {}
     id_by_content: dict[tuple[str, ...], str] = {}
     for place, event in events:
@@ -120,7 +120,7 @@ def _tidy(line: str) -> str:
     name = name.upper()
     if name in ("BEGIN", "END"):
         value = value.upper()
-    elif name in (*_TIMES, "RRULE", "EXRULE"):
+    elif name in (*WITH_ZONES, "RRULE", "EXRULE"):
         value = _SURPLUS_IN_RULE.sub("", "".join(value.split())).strip(";,")
         is_declared_date = "VALUE=DATE" in parameters.upper().split(";")
         if is_declared_date and not re.search("T(?!000000)", value):  # no time other than midnight

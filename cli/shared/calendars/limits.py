@@ -5,7 +5,8 @@ from datetime import date, datetime, time
 from itertools import islice, takewhile
 from typing import Any, Final
 
-from fivespot.cli.shared.calendars.guesses import name_of, property_values
+from fivespot.cli.shared.calendars.guesses import name_of
+from fivespot.cli.shared.calendars.properties import property_values
 
 MAX_BYTES: Final = 32 * 2**20
 MAX_OCCURRENCES: Final = 50_000

@@ -7,18 +7,20 @@ what such values mean. `home` is the time zone for times that have none.
 from datetime import UTC, date, datetime, time, tzinfo
 from typing import Any
 
-from fivespot.cli.shared.calendars.guesses import property_values
 from fivespot.cli.shared.calendars.home_zone import iana_name, is_marked_all_day
+from fivespot.cli.shared.calendars.properties import property_values, times_in
 from fivespot.cli.shared.calendars.rules.dialects import day_meant, end_meant, instant_meant
+from fivespot.cli.shared.calendars.zone_rules import own_zones
 from fivespot.core.times import zones
 
 
 def unify_types(calendar: Any, zone: tzinfo) -> None:
     """Change the events in place. Times without a zone get the file's zone, or else `zone`."""
-    file_zone = zones.zone(iana_name(calendar["X-WR-TIMEZONE"])) if "X-WR-TIMEZONE" in calendar else None
-    if file_zone is not None:
-        # The iCalendar libraries accept only an IANA name in this property.
-        calendar["X-WR-TIMEZONE"] = str(file_zone)
+    file_zone = None
+    if name := iana_name(calendar.get("X-WR-TIMEZONE")):
+        file_zone = own_zones(calendar).get(name) or zones.zone(name)
+        # The iCalendar libraries would look a name up in the system's zone files.
+        calendar["X-WR-TIMEZONE"] = file_zone
     events = calendar.walk("VEVENT")
     for event in events:
         _unify_edges(event, file_zone or zone)
@@ -59,7 +61,7 @@ def _unify_series(event: Any, start: date, home: tzinfo) -> None:
 def _unify_property(event: Any, name: str, start: date, home: tzinfo, *, keep_dates: bool = False) -> None:
     type_to_convert = datetime if keep_dates else date  # `date` includes its subclass `datetime`
     for line in property_values(event, name):
-        for value in getattr(line, "dts", [line]):  # EXDATE and RDATE have a list of values, `dts`
+        for value in times_in(line):
             if isinstance(value.dt, type_to_convert):
                 value.dt = _like_start(value.dt, start, home)
 

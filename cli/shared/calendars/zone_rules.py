@@ -1,0 +1,85 @@
+"""Which rules the time zones of an iCalendar file have (ADR/0004).
+
+A name that the package tzdata lists has its rules from there, because a file's copy may be out of date. Any
+other name has those that the file defines. There is one exception: some programs call London `GMT`, or New
+York `EST`. So a definition with summer time counts if its name is that of a fixed offset.
+"""
+
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager
+from datetime import datetime, tzinfo
+from typing import Any, Final
+
+from fivespot.cli.shared.calendars.properties import WITH_ZONES, property_values, times_in
+from fivespot.core.times import zones
+
+_FIXED_BUT_LINKED: Final = ("EST", "HST", "MST")
+"""tzdata links these names to cities, which had other offsets long ago."""
+_PARSER_LOCK: Final = threading.Lock()
+
+
+@contextmanager
+def zones_of_the_package() -> Iterator[None]:
+    """Make icalendar take zones from tzdata instead of the system, and forget those of earlier files.
+
+    Its source of zones is global, and it has no way to ask for the present one. So its state is put back.
+    """
+    from icalendar.timezone import tzp  # noqa: PLC0415 - an extra
+    from icalendar.timezone.zoneinfo import ZONEINFO  # noqa: PLC0415
+
+    class PackageZones(ZONEINFO):
+        def knows_timezone_id(self, tzid: str) -> bool:
+            return tzid in zones.names()
+
+        def timezone(self, name: str) -> tzinfo | None:
+            return zones.zone(name) if name in zones.names() else None
+
+    with _PARSER_LOCK:
+        state = dict(vars(tzp))
+        try:
+            tzp.use(PackageZones())
+            yield
+        finally:
+            vars(tzp).update(state)
+
+
+def overrides_package(definition: Any) -> bool:
+    """Whether a VTIMEZONE counts although tzdata has its name."""
+    name = str(definition.get("TZID"))
+    if name not in zones.names() or not definition.walk("DAYLIGHT"):
+        return False
+    is_fixed = name in _FIXED_BUT_LINKED or zones.zone(name).utcoffset(None) is not None
+    # Outlook writes a DAYLIGHT with the standard offset for a zone without summer time.
+    offsets = {
+        offset.td
+        for part in definition.subcomponents
+        for offset in (*property_values(part, "TZOFFSETFROM"), *property_values(part, "TZOFFSETTO"))
+    }
+    return is_fixed and len(offsets) > 1
+
+
+def own_zones(calendar: Any) -> dict[str, tzinfo]:
+    """Return the zones of a calendar that override those of tzdata, by name."""
+    definitions = filter(overrides_package, calendar.walk("VTIMEZONE"))
+    return {str(each["TZID"]): each.to_tz(lookup_tzid=False) for each in definitions}
+
+
+def apply_own_zones(calendar: Any) -> None:
+    """Give the times of a parsed calendar its `own_zones`, in place."""
+    for name, zone in own_zones(calendar).items():
+        for value in _readable_times(calendar):
+            value.dt = _with_zone_replaced(value.dt, zones.zone(name), zone)
+
+
+def _readable_times(calendar: Any) -> Iterator[Any]:
+    for event in calendar.walk("VEVENT"):
+        for name in set(WITH_ZONES) - {broken for broken, _ in event.errors}:
+            for line in property_values(event, name):
+                yield from times_in(line)
+
+
+def _with_zone_replaced(value: object, old: tzinfo, new: tzinfo) -> object:
+    if isinstance(value, tuple):  # a period
+        return tuple(_with_zone_replaced(edge, old, new) for edge in value)
+    return value.replace(tzinfo=new) if isinstance(value, datetime) and value.tzinfo is old else value
