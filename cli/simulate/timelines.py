@@ -3,6 +3,7 @@
 import functools
 from collections.abc import Callable, Iterator
 from datetime import datetime, timedelta, tzinfo
+from math import fsum
 from typing import NamedTuple
 
 import attrs
@@ -66,7 +67,7 @@ def _summary(run: Run, display_tz: str | None) -> list[str]:
     if not run.machines:
         for provider in run.providers:
             lines += _answers_as_lines(provider, display_tz)
-    total = sum(story.hours_active for story in run.machines)
+    total = fsum(story.hours_active for story in run.machines)
     changes = sum(story.transitions for story in run.machines)
     lines.append(
         f"{count_with_noun(len(run.machines), 'machine')}, "

@@ -321,3 +321,11 @@ def test_refused_script_is_reported_with_its_line(tmp_path: Path) -> None:
     done = run("simulate", "--script", script, EXAMPLES)
     assert (done.status, done.out) == (1, "")
     assert f"{script}:4: script[0].spec.priority: 'high' is refused" in done.err
+
+
+def test_total_hours_have_no_rounding_error(tmp_path: Path) -> None:
+    """Before Python 3.12, `sum` makes these 11.75 hours a little less."""
+    path = written(
+        tmp_path, builders.time_based(), *(builders.scheduled_machine(f"desk-{n}") for n in range(12))
+    )
+    assert ": 11.8 h up in total" in simulated("--from", "2027-03-01T09:00", "--for", "1h", path)

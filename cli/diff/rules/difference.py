@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from datetime import datetime, timedelta
+from math import fsum
 from typing import Final
 
 import attrs
@@ -102,12 +103,12 @@ class Difference:
     @property
     def hours_gained(self) -> float:
         """Machine-hours that only the new fleet lends."""
-        return sum((day.hours_gained for day in self.days), 0.0)
+        return fsum(day.hours_gained for day in self.days)
 
     @property
     def hours_lost(self) -> float:
         """Machine-hours that only the old fleet lends."""
-        return sum((day.hours_lost for day in self.days), 0.0)
+        return fsum(day.hours_lost for day in self.days)
 
     @property
     def differs(self) -> bool:
@@ -372,8 +373,8 @@ def _changed_days(shifts: Sequence[GainAndLoss], days: Sequence[Day]) -> Iterato
             yield ChangedDay(
                 day=day,
                 machines=machines,
-                hours_gained=sum(count * hours_of(gained) for count, gained, _ in parts),
-                hours_lost=sum(count * hours_of(lost) for count, _, lost in parts),
+                hours_gained=fsum(count * hours_of(gained) for count, gained, _ in parts),
+                hours_lost=fsum(count * hours_of(lost) for count, _, lost in parts),
                 gained=tuple(merged(span for _, gained, _ in parts for span in gained)),
                 lost=tuple(merged(span for _, _, lost in parts for span in lost)),
             )

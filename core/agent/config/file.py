@@ -11,7 +11,7 @@ from typing import Any, Final
 import attrs
 
 from fivespot.core.agent.config.patterns import ARGV_PREFIX, Pattern, read_entry
-from fivespot.core.agent.config.toml_lines import Place, lines
+from fivespot.core.agent.config.toml_lines import Place, line_with_newer_escape, lines
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.protocol.features import TRIGGERS, Trigger, events_of
 
@@ -151,15 +151,19 @@ def _decode(data: bytes) -> str:
 
 def _parse_toml(text: str) -> dict[str, Any]:
     try:
-        return tomllib.loads(text)
+        document = tomllib.loads(text)
     except RecursionError:
         raise InvalidConfig(0, "", "a list in a list in a list ...", "write flat lists of strings") from None
     except ValueError as error:  # TOMLDecodeError, or a number with thousands of digits
-        line = _line_of_error(str(error), text)
-        message = _ERROR_POSITION.sub("", str(error))
-        wrong_text = text.split("\n")[line - 1].strip() if line else "the file"
-        remedy = f"it is not TOML: {message[:1].lower()}{message[1:]}"
-        raise InvalidConfig(line, "", wrong_text, remedy) from None
+        raise _not_toml(text, _line_of_error(str(error), text), _ERROR_POSITION.sub("", str(error))) from None
+    if line := line_with_newer_escape(text):
+        raise _not_toml(text, line, "unescaped '\\' in a string")
+    return document
+
+
+def _not_toml(text: str, line: int, message: str) -> InvalidConfig:
+    wrong_text = text.split("\n")[line - 1].strip() if line else "the file"
+    return InvalidConfig(line, "", wrong_text, f"it is not TOML: {message[:1].lower()}{message[1:]}")
 
 
 def _line_of_error(message: str, text: str) -> int:

@@ -13,6 +13,7 @@ _TOKEN = re.compile(
     r"|(?P<mark>[\[\]{},=])|(?P<bare>[^\s\[\]{},=#\"']+)",
     re.DOTALL,
 )
+_ESCAPE = re.compile(r"\\(.)")
 
 Place = tuple[str, int | None]
 """A top-level key, and the index of an entry in its list; None for the key itself."""
@@ -27,6 +28,19 @@ def lines(text: str) -> Mapping[Place, int]:
     for token in _TOKEN.finditer(text):
         finder.read(token.lastgroup, token.group())
     return finder.line_numbers
+
+
+def line_with_newer_escape(text: str) -> int:
+    r"""Return the first line with `\e` or `\xHH` in a string; 0 if there is none.
+
+    tomllib accepts these from Python 3.15. `"Office16\excel.exe"` would then silently name no program.
+    """
+    for token in _TOKEN.finditer(text):
+        if token.group().startswith('"'):
+            for escape in _ESCAPE.finditer(text, *token.span()):
+                if escape.group(1) in "ex":
+                    return text.count("\n", 0, escape.start()) + 1
+    return 0
 
 
 class _LineFinder:

@@ -5,6 +5,7 @@ import re
 from collections import Counter
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from datetime import datetime
+from math import fsum
 from typing import Final, NamedTuple
 
 import attrs
@@ -170,7 +171,7 @@ def _group_timeline(group: _Group, providers: Mapping[ProviderKey, ProviderStory
 
 def machine_hours(groups: Iterable[Timeline]) -> float:
     """Return the hours lent, summed over all machines."""
-    return sum((group.hours * len(group.names) for group in groups), 0.0)
+    return fsum(group.hours * len(group.names) for group in groups)
 
 
 def main_zone(groups: Iterable[Timeline]) -> str:

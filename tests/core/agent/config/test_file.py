@@ -108,6 +108,8 @@ def test_hundred_patterns_of_256_bytes_are_accepted() -> None:
         ('match_commands = ["java"]\nmatch_commands = ["idea"]', 2),
         ('a = 1\n\nmatch commands = ["java"]', 3),
         ("scope = host", 1),
+        ('programs = [\n"Office16\\excel.exe"]', 2),
+        ('programs = ["bin\\x64"]', 1),
         ("match_commands = [\n'java',\n", 2),
     ],
 )

@@ -5,7 +5,7 @@ import tomllib
 from hypothesis import given
 from hypothesis import strategies as st
 
-from fivespot.core.agent.config.toml_lines import lines, quoted
+from fivespot.core.agent.config.toml_lines import line_with_newer_escape, lines, quoted
 
 TEXT = """# [a]
 commands = [ # ,
@@ -46,3 +46,9 @@ def test_quoted_text_reads_back_on_its_own_line(key: str, text: str) -> None:
     document = f"# one\n{quoted(key)} = [\n{quoted(text)},\n5]"
     assert tomllib.loads(document) == {key: [text, 5]}
     assert lines(document) == {(key, None): 2, (key, 0): 3, (key, 1): 4}
+
+
+def test_only_an_escape_of_a_basic_string_is_newer() -> None:
+    spared = r"""a = ["Office16\\excel.exe", 'bin\x64', "\te"] # "\e" """
+    assert line_with_newer_escape(spared) == 0
+    assert line_with_newer_escape(spared + '\nb = """\n\\e"""') == 3
