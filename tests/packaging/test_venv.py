@@ -54,6 +54,15 @@ def test_unusable_python_is_refused_and_costs_nothing(clone, too_old):
         assert (done.returncode, (clone / ".venv/mine").exists()) == (2, True)
 
 
+def test_link_and_ordinary_folder_are_not_cleared(clone):
+    (clone / ".venv/.unfinished").touch()
+    (clone / "link").symlink_to(".venv")
+    for file in ("link/mine", "deploy/venv.sh"):
+        folder = Path(file).parent
+        assert "move it away" in make(clone, f"{folder}/pyvenv.cfg", f"VENV={folder}").stderr
+        assert (clone / file).exists()
+
+
 def test_working_venv_stays(clone, too_old):
     for done in (
         make(clone, EMPTY_VENV, first_on_path=too_old.parent),
