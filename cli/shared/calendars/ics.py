@@ -52,8 +52,8 @@ class EventFile:
         names_outside_range: names and first dates of the file's events that have no occurrence in these days.
         unread_part_warnings: warnings on other parts of the file.
         zone: the time zone of the all-day events, and of the range of days.
-        home: the zone that the file names; None if it names none, or several.
-        home_is_guessed: whether `home` is only the zone of some events, or has other rules in the file.
+        home: the zone that the file names; None if it names none or several, or gives it other rules.
+        home_is_guessed: whether `home` is only the zone of some events, and not that of the calendar.
         needs_zone: whether `zone` decides when an event is: it lasts whole days, or its times have no zone.
     """
 
@@ -163,9 +163,8 @@ def event_file(
         names_outside_range=_labels_without_occurrence(source.labels, occurrences),
         unread_part_warnings=unread_part_warnings,
         zone=zone,
-        home=home,
-        home_is_guessed=has_redefined_home
-        or (source.uses_zones and not any("X-WR-TIMEZONE" in calendar for calendar in calendars)),
+        home=None if has_redefined_home else home,
+        home_is_guessed=source.uses_zones and not any("X-WR-TIMEZONE" in calendar for calendar in calendars),
         needs_zone=has_all_day_events
         or any("X-WR-TIMEZONE" not in calendar for calendar in floating_calendars),
     )

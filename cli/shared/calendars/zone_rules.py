@@ -5,6 +5,7 @@ other name has those that the file defines. There is one exception: some program
 York `EST`. So a definition with summer time counts if its name is that of a fixed offset.
 """
 
+import copy
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -30,10 +31,19 @@ def zones_of_the_package() -> Iterator[None]:
 
     class PackageZones(ZONEINFO):
         def knows_timezone_id(self, tzid: str) -> bool:
-            return tzid in zones.names()
+            return _listed_name(tzid) is not None
 
         def timezone(self, name: str) -> tzinfo | None:
-            return zones.zone(name) if name in zones.names() else None
+            listed = _listed_name(name)
+            return zones.zone(listed) if listed else None
+
+        def create_timezone(self, tz: Any) -> tzinfo:  # type: ignore[override]
+            # With X-WR-TIMEZONE, the packages take a time whose offset has no name for one without a zone.
+            named = copy.deepcopy(tz)
+            for part in named.subcomponents:
+                if not part.get("TZNAME"):
+                    part["TZNAME"] = "local"
+            return super().create_timezone(named)
 
     with _PARSER_LOCK:
         state = dict(vars(tzp))
@@ -44,10 +54,15 @@ def zones_of_the_package() -> Iterator[None]:
             vars(tzp).update(state)
 
 
+def _listed_name(tzid: object) -> str | None:
+    name = str(tzid).strip("/").removeprefix("posix/")
+    return name if name in zones.names() else None
+
+
 def overrides_package(definition: Any) -> bool:
     """Whether a VTIMEZONE counts although tzdata has its name."""
-    name = str(definition.get("TZID"))
-    if name not in zones.names() or not definition.walk("DAYLIGHT"):
+    name = _listed_name(definition.get("TZID"))
+    if name is None or not definition.walk("DAYLIGHT"):
         return False
     is_fixed = name in _FIXED_BUT_LINKED or zones.zone(name).utcoffset(None) is not None
     # Outlook writes a DAYLIGHT with the standard offset for a zone without summer time.
@@ -62,7 +77,7 @@ def overrides_package(definition: Any) -> bool:
 def own_zones(calendar: Any) -> dict[str, tzinfo]:
     """Return the zones of a calendar that override those of tzdata, by name."""
     definitions = filter(overrides_package, calendar.walk("VTIMEZONE"))
-    return {str(each["TZID"]): each.to_tz(lookup_tzid=False) for each in definitions}
+    return {str(_listed_name(each["TZID"])): each.to_tz(lookup_tzid=False) for each in definitions}
 
 
 def apply_own_zones(calendar: Any) -> None:

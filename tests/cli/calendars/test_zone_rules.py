@@ -50,11 +50,12 @@ def wrong_system_zones(tmp_path):
     [
         noon_in("America/New_York"),
         noon_in("Eastern Standard Time"),
+        noon_in("posix/America/New_York"),
         noon_in("/vendor/1/America/New_York"),
         "X-WR-TIMEZONE:America/New_York\n"
         + event("DTSTART:20251201T170000Z", "RRULE:FREQ=MONTHLY;INTERVAL=7;COUNT=2"),
     ],
-    ids=["IANA", "Windows", "path", "X-WR-TIMEZONE"],
+    ids=["IANA", "Windows", "posix", "path", "X-WR-TIMEZONE"],
 )
 def test_file_ignores_the_zones_of_the_system(tmp_path, wrong_system_zones, body):
     zoneinfo.reset_tzpath([wrong_system_zones])
@@ -86,7 +87,7 @@ def test_importing_program_keeps_its_zones(tmp_path):
         tzp.use_default()
 
 
-@pytest.mark.parametrize("name", ["GMT", "EST", "MST", "HST", "UTC", "Etc/GMT+5"])
+@pytest.mark.parametrize("name", ["GMT", "EST", "MST", "HST", "UTC", "Etc/GMT+5", "/GMT"])
 def test_fixed_name_with_summer_time_has_its_own_rules(tmp_path, name):
     assert starts(tmp_path, definition(name) + noon_in(name)) == ["07-01 08"]
     assert starts(tmp_path, noon_in(name) + definition(name)) == ["07-01 08"]
@@ -118,10 +119,15 @@ def test_own_rules_count_for_the_zone_of_the_calendar(tmp_path):
     assert starts(tmp_path, body) == ["07-01 08"]
 
 
+@pytest.mark.parametrize("name", ["GMT", "Campus"])
+def test_zone_of_the_calendar_moves_no_time_of_a_defined_zone(tmp_path, name):
+    assert starts(tmp_path, "X-WR-TIMEZONE:Asia/Tokyo\n" + definition(name) + noon_in(name)) == ["07-01 08"]
+
+
 def test_days_in_a_redefined_zone_ask_for_timezone(tmp_path):
     day = "BEGIN:VEVENT\nDTSTART;VALUE=DATE:20260701\nEND:VEVENT\n"
     command = ("calendar", "--ics", written(tmp_path, "X-WR-TIMEZONE:GMT\n" + definition("GMT") + day))
-    assert "add --timezone" in run(*command).err
+    assert "names no single known time zone" in run(*command).err
     assert "--timezone" not in run(*command, "--timezone", "Europe/London").err
 
 
