@@ -1,7 +1,6 @@
 """make keeps, replaces and fills `.venv`."""
 
 import os
-import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -28,10 +27,7 @@ def too_old(tools):
 @pytest.fixture
 def clone(tmp_path):
     """A checkout with a working `.venv`, which has the file `mine`."""
-    folder = tmp_path / "my clone"
-    (folder / "deploy").mkdir(parents=True)
-    for name in ("Makefile", "pyproject.toml", "constraints.txt", "deploy/venv.sh"):
-        shutil.copy(ROOT / name, folder / name)
+    folder = copy_sources(tmp_path / "my clone")
     output_of(sys.executable, "-m", "venv", "--without-pip", folder / ".venv")
     (folder / ".venv/mine").touch()
     return folder
