@@ -41,7 +41,7 @@ def _python(version: str) -> str | None:
     candidates += [found] if found else []
     candidates += [str(it) for it in ROOT.glob(f"build/python-{version}/bin/python")]
     for candidate in candidates:
-        probe = subprocess.run([candidate, "-c", "import venv"], check=False, capture_output=True)
+        probe = subprocess.run([candidate, "-c", "import pip, venv"], check=False, capture_output=True)
         if probe.returncode == 0:
             return candidate
     return None

@@ -25,7 +25,7 @@ _LONGEST_TMPDIR = 16
 
 
 def forget_settings() -> None:
-    """Remove the variables that change what 5-Spot does or prints, and a long TMPDIR. Fix zone and locale."""
+    """Remove the variables that change what 5-Spot does or prints, and a long TMPDIR. Set zone and locale."""
     for name in [name for name in os.environ if _USERS_VARIABLES.fullmatch(name)]:
         del os.environ[name]
     os.environ.update(_FIXED)

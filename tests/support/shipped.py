@@ -54,7 +54,8 @@ def install(
         pinned = [line for line in pinned if line.partition("==")[0] not in {*lowest, "multidict"}]
         pinned += [f"{name}=={version}" for name, version in lowest.items()]
     versions.write_text("\n".join(pinned))
-    pip = (sys.executable, "-m", "pip", "--python", home / "bin" / "python", "--disable-pip-version-check")
+    # An old pip does not run on a new Python, so each interpreter brings its own.
+    pip = (python, "-m", "pip", "--python", home / "bin" / "python", "--disable-pip-version-check")
     output_of(*pip, "install", "--quiet", "--no-compile", "--constraint", versions, requirement)
 
 
