@@ -7,8 +7,8 @@ import select
 import socket
 import time
 from collections.abc import Callable
-from pathlib import Path
-from typing import Final
+from threading import Thread
+from typing import Final, TypeVar
 
 from fivespot.adapters.node.errors import DetectorUnavailable
 from fivespot.core.agent.matching.proc_events import (
@@ -18,16 +18,18 @@ from fivespot.core.agent.matching.proc_events import (
     EventsLost,
     Exec,
     Renamed,
+    ThreadStarted,
     decode,
     subscription,
 )
 from fivespot.core.agent.matching.starts import Starts
 
+_Socket = TypeVar("_Socket", bound=socket.socket)
+
 _NETLINK_CONNECTOR: Final = 11
 _SO_RCVBUFFORCE: Final = 33
 _BUFFER: Final = 8 * 1024 * 1024
 _MAX_MESSAGE_BYTES: Final = 4096
-NEEDS_NET_ADMIN_TEXT: Final = "the process connector needs CAP_NET_ADMIN; run as root, or add the capability"
 _SELF_TEST_SECONDS: Final = 0.2
 """Seconds until the kernel must have answered."""
 
@@ -132,9 +134,8 @@ class ProcConnector:
         answer = self._await_event(lambda event: isinstance(event, Ack) and event.number == number + 1)
         if not isinstance(answer, Ack):
             raise DetectorUnavailable(
-                "the kernel does not confirm the subscription: it has no process connector "
-                "(CONFIG_PROC_EVENTS), or this is not the pid namespace of the host; in a pod, set hostPID: "
-                "true"
+                "the kernel has not confirmed the subscription; that needs CONFIG_PROC_EVENTS, and the user "
+                "namespace and the pid namespace of the host; in a pod, set hostPID: true"
             )
         if answer.error:
             raise DetectorUnavailable(
@@ -145,12 +146,22 @@ class ProcConnector:
     def _expect_own_event(self, own_pid: int) -> None:
         """Raise DetectorUnavailable unless the kernel's events use the same pids as the proc that we read.
 
-        To cause an event with a known pid, this process sets its own name again.
+        A new thread causes an event on each kernel. A write to /proc/self/comm does so only from Linux 5.15.
         """
-        comm = Path("/proc/self/comm")
-        # The kernel adds a line feed when the file is read, but does not remove one when it is written.
-        comm.write_bytes(comm.read_bytes().removesuffix(b"\n"))
-        if not self._await_event(lambda event: isinstance(event, Renamed) and event.pid == own_pid):
+        thread = Thread(name="self-test")
+        try:
+            thread.start()
+        except RuntimeError as error:
+            raise DetectorUnavailable(f"the process connector cannot be tested: {error}") from None
+        # The kernel confirms a subscription only in the host's pid namespace, so it has the same thread id.
+        event = self._await_event(
+            lambda it: isinstance(it, ThreadStarted) and it.thread_id == thread.native_id
+        )
+        if not isinstance(event, ThreadStarted):
+            raise DetectorUnavailable(
+                "the kernel confirms the subscription, but no event has arrived for a new thread of the agent"
+            )
+        if event.pid != own_pid:
             raise DetectorUnavailable(
                 "the kernel's events have other pids than the proc file system that the agent reads; "
                 "name the one of the host with --proc-root"
@@ -171,15 +182,32 @@ class ProcConnector:
 
 def open_netlink(own_pid: int) -> ProcConnector:
     """Open the kernel's process connector, or raise DetectorUnavailable."""
-    try:
-        connection = socket.socket(
+    connection = bound_socket(
+        lambda: socket.socket(
             socket.AF_NETLINK, socket.SOCK_DGRAM | socket.SOCK_NONBLOCK, _NETLINK_CONNECTOR
-        )
-    except OSError as error:
-        raise DetectorUnavailable(f"the kernel has no netlink connector: {error.strerror}") from None
-    try:
-        connection.bind((0, GROUP))  # 0: the kernel picks a port id. GROUP: the process events.
-    except PermissionError:
-        connection.close()
-        raise DetectorUnavailable(NEEDS_NET_ADMIN_TEXT) from None
+        ),
+        lambda it: it.bind((0, GROUP)),  # 0: the kernel picks a port id. GROUP: the process events.
+    )
     return ProcConnector(connection, own_pid)
+
+
+def bound_socket(create: Callable[[], _Socket], bind: Callable[[_Socket], object]) -> _Socket:
+    """Create and bind a socket for the process connector, or raise DetectorUnavailable."""
+    try:
+        connection = create()
+    except OSError as error:
+        raise DetectorUnavailable(
+            f"the netlink socket cannot be opened: {error.strerror}; "
+            "check CONFIG_CONNECTOR, and that the agent may use AF_NETLINK"
+        ) from None
+    try:
+        bind(connection)
+    except OSError as error:
+        connection.close()
+        # A security module, such as SELinux, refuses with EACCES.
+        if error.errno == errno.EPERM:
+            raise DetectorUnavailable(
+                "the process connector needs CAP_NET_ADMIN; run as root, or add the capability"
+            ) from None
+        raise DetectorUnavailable(f"the netlink socket cannot be bound: {error.strerror}") from None
+    return connection

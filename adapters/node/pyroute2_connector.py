@@ -5,28 +5,22 @@ from typing import Final
 from pyroute2.netlink.connector.cn_proc import (  # type: ignore[import-untyped]
     PROC_EVENT_COMM,
     PROC_EVENT_EXEC,
+    PROC_EVENT_FORK,
     PROC_EVENT_NONE,
     ProcEventMarshal,
     ProcEventSocket,
 )
 
-from fivespot.adapters.node.errors import DetectorUnavailable
-from fivespot.adapters.node.proc_connector import NEEDS_NET_ADMIN_TEXT, ProcConnector
+from fivespot.adapters.node.proc_connector import ProcConnector, bound_socket
 from fivespot.core.agent.matching import proc_events
-from fivespot.core.agent.matching.proc_events import Event, Exec, Renamed
+from fivespot.core.agent.matching.proc_events import Event, Exec, Renamed, ThreadStarted
 
 _MARSHAL: Final = ProcEventMarshal()
 
 
 def open_pyroute2(own_pid: int) -> ProcConnector:
     """Open the process connector with pyroute2. Raise DetectorUnavailable with reason and remedy."""
-    connection = ProcEventSocket()
-    try:
-        connection.bind()
-    except PermissionError:
-        connection.close()
-        raise DetectorUnavailable(NEEDS_NET_ADMIN_TEXT) from None
-    return ProcConnector(connection, own_pid, decode)
+    return ProcConnector(bound_socket(ProcEventSocket, ProcEventSocket.bind), own_pid, decode)
 
 
 def decode(message: bytes) -> Event | None:
@@ -43,5 +37,7 @@ def _event(message: bytes) -> Event | None:
         return Exec(parsed["process_tgid"])
     if parsed["what"] == PROC_EVENT_COMM:
         return Renamed(parsed["process_pid"], parsed["comm"].encode())
+    if parsed["what"] == PROC_EVENT_FORK and parsed["child_pid"] != parsed["child_tgid"]:
+        return ThreadStarted(parsed["child_tgid"], parsed["child_pid"])
     # PROC_EVENT_NONE is the kernel's acknowledgement. pyroute2 omits its errno, so our own decoder reads it.
     return proc_events.decode(message) if parsed["what"] == PROC_EVENT_NONE else None

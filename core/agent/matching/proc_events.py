@@ -14,6 +14,8 @@ _CONNECTOR = struct.Struct("=IIIIHH")
 _ACK_AT = _NETLINK.size + 12
 _EVENT_AT = _NETLINK.size + _CONNECTOR.size
 _UINT32 = struct.Struct("=I")
+_FORK_DATA = struct.Struct("=8xII")
+"""The ids of the new thread and of its process, after those of the parent."""
 _DATA_AT = _EVENT_AT + 16
 """Kind, processor and time (8 bytes) come before the data."""
 _COMM_BYTES = 16
@@ -26,6 +28,7 @@ _NLMSG_DONE = 3
 _LISTEN = 1
 _IGNORE = 2
 _ACK = 0
+_FORK = 0x1
 _EXEC = 0x2
 _COMM = 0x200
 
@@ -53,7 +56,15 @@ class Renamed:
     comm: bytes
 
 
-Event = Ack | Exec | Renamed
+@attrs.frozen
+class ThreadStarted:
+    """The process `pid` has started a further thread."""
+
+    pid: int
+    thread_id: int
+
+
+Event = Ack | Exec | Renamed | ThreadStarted
 
 
 def decode(message: bytes) -> Event | None:
@@ -70,6 +81,9 @@ def decode(message: bytes) -> Event | None:
         (thread_id,) = _UINT32.unpack_from(message, _DATA_AT)
         padded_name = message[_DATA_AT + 8 : _DATA_AT + 8 + _COMM_BYTES]
         return Renamed(thread_id, padded_name.partition(b"\0")[0])
+    if kind == _FORK and len(message) >= _DATA_AT + _FORK_DATA.size:
+        thread_id, pid = _FORK_DATA.unpack_from(message, _DATA_AT)
+        return ThreadStarted(pid, thread_id) if thread_id != pid else None
     if kind == _ACK:
         (number,) = _UINT32.unpack_from(message, _ACK_AT)
         (error,) = _UINT32.unpack_from(message, _DATA_AT)

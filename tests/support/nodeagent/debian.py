@@ -41,7 +41,7 @@ def _cached(packages: str, build: Callable[[Path], None], report: Report) -> Pat
 def _bootstrap(root: Path) -> None:
     if shutil.which("debootstrap") is None:
         raise ProgramsUnavailable("no debootstrap on this machine: install the distribution's package")
-    _run("debootstrap", "--variant=minbase", f"--include={_PACKAGES}", "trixie", root, *_mirror())
+    _run("debootstrap", "--variant=minbase", f"--include={_PACKAGES}", "trixie", root, *mirror())
 
 
 def _install(fresh: Path, packages: Sequence[str], root: Path) -> None:
@@ -63,7 +63,7 @@ def _run(*command: str | Path) -> None:
         raise ProgramsUnavailable(f"{command[0]} failed: {done.stdout[-2000:]}{done.stderr[-2000:]}")
 
 
-def _mirror() -> list[str]:
+def mirror() -> list[str]:
     """Return apt's mirror of Debian; none if it has none, and debootstrap has to choose."""
     asked = ["apt-get", "indextargets", "--format", "$(REPO_URI)", "Label: Debian"]
     return subprocess.run(asked, capture_output=True, text=True, check=False).stdout.split()[:1]

@@ -6,7 +6,15 @@ from hypothesis import given, seed
 from hypothesis import strategies as st
 
 from fivespot.adapters.node import pyroute2_connector
-from fivespot.core.agent.matching.proc_events import Ack, Exec, Renamed, decode, subscription
+from fivespot.core.agent.matching.proc_events import (
+    Ack,
+    Event,
+    Exec,
+    Renamed,
+    ThreadStarted,
+    decode,
+    subscription,
+)
 
 FORK, EXEC, UID, COMM, EXIT = 0x1, 0x2, 0x4, 0x200, 0x80000000
 NUMBERS = st.integers(0, 2**32 - 1)
@@ -31,6 +39,12 @@ def test_name_is_read_as_pyroute2_reads_it(thread: int, name: str) -> None:
     assert decode(data) == pyroute2_connector.decode(data) == Renamed(thread, name.encode())
 
 
+def test_fork_is_an_event_only_for_a_further_thread() -> None:
+    for thread, event in ((8, ThreadStarted(pid=7, thread_id=8)), (7, None)):
+        data = message(FORK, struct.pack("=IIII", 1, 1, thread, 7))
+        assert decode(data) == pyroute2_connector.decode(data) == event
+
+
 def test_name_that_is_not_utf_8_is_read() -> None:
     data = message(COMM, struct.pack("=II", 5, 5) + b"\xff\xfe")
     assert decode(data) == Renamed(5, b"\xff\xfe")
@@ -41,7 +55,9 @@ def test_answer_has_its_number_and_errno() -> None:
     assert decode(message(0, struct.pack("=I", 1), number=8)) == Ack(8, 1)
 
 
-FRAMES = st.builds(message, st.sampled_from([0, EXEC, COMM, EXIT]) | NUMBERS, st.binary(max_size=40), NUMBERS)
+FRAMES = st.builds(
+    message, st.sampled_from([0, FORK, EXEC, COMM, EXIT]) | NUMBERS, st.binary(max_size=40), NUMBERS
+)
 
 
 @seed(1)
@@ -49,7 +65,7 @@ FRAMES = st.builds(message, st.sampled_from([0, EXEC, COMM, EXIT]) | NUMBERS, st
 def test_damaged_frame_is_an_event_or_nothing(frame: bytes, length: int, at: int, noise: bytes) -> None:
     data = (frame[:at] + noise + frame[at + len(noise) :])[: 100 - length]
     for decoder in (decode, pyroute2_connector.decode):
-        assert isinstance(decoder(data), Ack | Exec | Renamed | None)
+        assert isinstance(decoder(data), Event | None)
 
 
 def test_subscription_has_the_form_that_pyroute2_sends() -> None:
