@@ -8,7 +8,7 @@ from typing import Final
 import click
 
 from fivespot.cli.shared.fleets.in_cluster import read_fleet
-from fivespot.cli.shared.health.obstacles import read_obstacles_and_owners
+from fivespot.cli.shared.health.obstacles import read_obstacles_and_owners, with_unreported_agents
 from fivespot.cli.shared.options.cluster import ClusterAccess, cluster_and_user_options, local_child_option
 from fivespot.cli.shared.options.election import lease_options
 from fivespot.cli.shared.options.groups import group_options
@@ -74,6 +74,7 @@ def command(
                 obstacles = await read_obstacles_and_owners(
                     gateway, fleet.machines, lease_namespace, lease_name, allow_local=allow_local_child
                 )
+                obstacles = await with_unreported_agents(gateway, fleet.machines, obstacles, current_time())
                 return of_cluster(fleet, current_time(), obstacles)
 
             with progress("reading the cluster"):

@@ -71,7 +71,7 @@ class StatusScreen:
             gap_after_previous = Text("\n" if self._printed else "")
             self._console.print(gap_after_previous + self._text, soft_wrap=True)
             if not is_terminal:
-                echo_remarks_among((*overview.attention, *shown_notes(overview)))
+                echo_remarks_among((*overview.attention, *overview.unchecked, *shown_notes(overview)))
                 echo_remarks(warnings=caveats(overview))
         self._printed = facts
 

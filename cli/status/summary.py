@@ -94,10 +94,10 @@ def _attention(overview: Overview, width: int, *, on_terminal: bool) -> Iterator
         yield from _findings(shown, width)
     elif overview.attention:
         yield Text("Needs attention: see the warnings on standard error.", "bold")
-    if overview.unchecked:
+    if unknown := [each for each in overview.unchecked if on_terminal or not each.is_remark]:
         yield Text("Unknown" if overview.attention else "No problem was found, but this is unknown", "bold")
-        yield from _findings(overview.unchecked, width, mark=_UNKNOWN)
-    if not overview.attention and not overview.unchecked:
+        yield from _findings(unknown, width, mark=_UNKNOWN)
+    if not overview.attention and not unknown:
         yield Text("Nothing needs attention.", "green")
 
 
@@ -148,14 +148,15 @@ def as_json(overview: Overview) -> dict[str, Any]:
     # Earlier releases had no total for WITH_OWNER. A fleet that does not use `awayFor` keeps their JSON keys.
     shows_owner_total = overview.fleet.awaits_owners or Activity.WITH_OWNER in overview.totals
     activities = [each for each in Activity if shows_owner_total or each is not Activity.WITH_OWNER]
+    notes = [each for each in (*overview.unchecked, *overview.notes) if each.is_note]
     return {
         "at": format_instant(overview.start),
         "machines": len(overview.fleet.machines),
         "totals": {_camel_case(each.value): overview.totals.get(each, 0) for each in activities},
         "hoursForecast": round(machine_hours(overview.groups), 4),
         "attention": [*map(finding_as_json, overview.attention)],
-        "unchecked": [*map(finding_as_json, overview.unchecked)],
-        **({"notes": [*map(finding_as_json, overview.notes)]} if overview.notes else {}),
+        "unchecked": [finding_as_json(each) for each in overview.unchecked if not each.is_note],
+        **({"notes": [*map(finding_as_json, notes)]} if notes else {}),
         "nextChanges": [
             {
                 "at": format_instant(each.at),

@@ -13,6 +13,7 @@ from fivespot.cli.doctor.rules.add_ons import (
 )
 from fivespot.cli.doctor.rules.deployments import APPS
 from fivespot.cli.doctor.rules.scheduling import Barrier, Object, blocking_taints, selects, tolerates
+from fivespot.cli.shared.health.rules import unreported_agents
 from fivespot.cli.shared.health.rules.checks import CheckResult, ok, warning
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_spec import ScheduledMachineSpec, TaintEffect
@@ -20,11 +21,9 @@ from fivespot.core.api.machine_status import reason_of
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.node.taints import applied_taints
 from fivespot.core.decision.observation import MachineView
-from fivespot.core.decision.phase import Phase
 from fivespot.core.kubernetes.bodies import labels_of, name_of
 from fivespot.core.names import (
     AGENT_LABEL,
-    AGENT_PROGRAM,
     AGENT_TAINT,
     CLOSED_TAINT,
     CONSENT_LABEL,
@@ -168,13 +167,8 @@ def check_unconfirmed_agents(machines: Iterable[MachineView]) -> list[CheckResul
         or_when_asked = ", or while awayFor asks it" if uses_away_for else ""
         text = f"not checked on {join_first_names(closed)}: it reports only while lent{or_when_asked}"
         results.append(ok("node agent", f"{text}; on the host, run: 5spot-agent check"))
-    if lent := [each.intent.node_name for each in with_agent if _awaits_agent(each)]:
-        text = (
-            f"has not confirmed the spec on {join_first_names(lent)} yet, "
-            "so the owner may not get the host back"
-        )
-        fix = f"none, if it is just starting; else install it, or run on the host: sudo {AGENT_PROGRAM} check"
-        results.append(warning("node agent", text, fix))
+    if lent := list(filter(unreported_agents.awaits_agent, with_agent)):
+        results.append(warning("node agent", unreported_agents.unconfirmed_text(lent), unreported_agents.FIX))
     return results
 
 
@@ -183,10 +177,6 @@ def _unconfirmed_closed_nodes(machines: Iterable[MachineView]) -> list[str]:
         each.intent.node_name: _agent_reason(each) for each in machines if not is_lent(each.status)
     }
     return [name for name, reason in reason_by_node.items() if not reason or reason == reasons.AGENT_STARTING]
-
-
-def _awaits_agent(machine: MachineView) -> bool:
-    return machine.status.phase == Phase.ACTIVE.value and _agent_reason(machine) == reasons.AGENT_STARTING
 
 
 def _agent_reason(machine: MachineView) -> str:

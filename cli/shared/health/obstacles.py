@@ -5,6 +5,7 @@ Many users may read none of them. That is no error, but it is reported.
 
 import contextlib
 from collections.abc import Collection, Iterable, Sequence
+from datetime import datetime
 
 import attrs
 
@@ -13,6 +14,7 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.cli.shared.health.outages import nodes_named, read_outages, with_waiting_owners
 from fivespot.cli.shared.health.rules.checks import CheckResult
 from fivespot.cli.shared.health.rules.obstacles import Obstacles
+from fivespot.cli.shared.health.rules.unreported_agents import due_to_report, unreported_agents
 from fivespot.cli.shared.health.unchecked import not_checked
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.observation import NodeView
@@ -47,6 +49,17 @@ async def read_obstacles_and_owners(
     views = [each.view for each in machines]
     outages = await with_waiting_owners(gateway, views, obstacles.outages, allow_local=allow_local)
     return attrs.evolve(obstacles, outages=outages)
+
+
+async def with_unreported_agents(
+    gateway: Gateway, machines: Iterable[Machine], obstacles: Obstacles, now: datetime
+) -> Obstacles:
+    """Return `obstacles` with a note for lent Nodes without a heartbeat. Usually, this reads nothing."""
+    due = due_to_report((each.view for each in machines), now)
+    nodes = None
+    with contextlib.suppress(ApiError):
+        nodes = await nodes_named(gateway, {each.intent.node_name for each in due})
+    return attrs.evolve(obstacles, unread=(*obstacles.unread, *unreported_agents(due, nodes)))
 
 
 async def read_pauses(gateway: Gateway, machines: Iterable[Machine]) -> tuple[Pauses, list[CheckResult]]:

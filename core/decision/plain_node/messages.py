@@ -1,6 +1,7 @@
 """The wording of a plain Node, and the commands for it."""
 
 from collections.abc import Iterable, Sequence
+from datetime import timedelta
 from typing import Final
 
 from fivespot.core.api.reasons import how_to_end_grace_period
@@ -78,8 +79,11 @@ def closed_until_ready(node: str) -> str:
     return f"Node {node} is not Ready, and stays closed until it is"
 
 
-def awaits_first_scan(node: str) -> str:
-    return f"Node {node} opens when its agent has found no program of the owner"
+def awaits_first_scan(node: str, opens_anyway_after: timedelta | None) -> str:
+    text = f"Node {node} opens when its agent has found no program of the owner"
+    if opens_anyway_after is None:
+        return text
+    return f"{text}, or after {opens_anyway_after.total_seconds():g} s if no agent reports"
 
 
 def opening(node: str) -> str:

@@ -81,15 +81,21 @@ def _open_when_ready(context: PlainContext, node: NodeView) -> Plan:
         plan = keep(context, node, Existence.JOINING, obstacle.reason, obstacle.message)
         return attrs.evolve(plan, remedy_if_stalled=obstacle.remedy_if_stalled)
     if (until := _first_heartbeat_deadline(context, node)) is not None:
-        plan = keep(
-            context, node, Existence.JOINING, reasons.PROVISIONING, messages.awaits_first_scan(node.name)
+        text = messages.awaits_first_scan(
+            node.name, None if _needs_report(context) else context.policy.scan_wait
         )
+        plan = keep(context, node, Existence.JOINING, reasons.PROVISIONING, text)
         return attrs.evolve(plan, requeue_times=(*plan.requeue_times, until))
     plan = keep(context, node, Existence.JOINING, reasons.PROVISIONING, messages.opening(node.name))
     if lacks_taints(context, node):
         # The upkeep sets the Node's other taints first. A later reconcile opens the Node.
         return plan
     return attrs.evolve(plan, groups=(required(*steps.open_(context, node)),))
+
+
+def _needs_report(context: PlainContext) -> bool:
+    reclaim = context.machine.spec.reclaim if context.machine.spec else None
+    return reclaim is not None and bool(reclaim.require_agent or reclaim.away_for)
 
 
 def _first_heartbeat_deadline(context: PlainContext, node: NodeView) -> datetime | None:

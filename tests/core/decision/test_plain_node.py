@@ -160,6 +160,7 @@ def test_node_opens_when_its_agent_has_scanned() -> None:
 def test_node_waits_30_seconds_for_a_silent_agent(required: bool) -> None:
     told = at("closed", moves.toggle_agent, *[desk.AGENT_REQUIRED] * required, ACTIVE)
     life, began = told.life, told.life.now
+    assert ("or after 30 s if no agent reports" in life.view.status.message) != required
     happens(time_passes)(told)
     assert (states.is_open(life.fake.node), life.now - began) == (True, timedelta(seconds=30))
     assert any(taint.key == names.AGENT_TAINT for taint in life.fake.node.taints) == required

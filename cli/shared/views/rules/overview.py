@@ -45,7 +45,7 @@ class Overview:
         live: whether `start` is the present of a cluster. Otherwise everything is simulated.
         totals: the number of machines with each activity at `start`.
         attention: the problems of a cluster, failures first.
-        unchecked: what could not be read in the cluster, so that `attention` may be incomplete.
+        unchecked: what could not be read, or is not known yet, so that `attention` may be incomplete.
         notes: the advice of `lint` on the specs in a cluster.
         scripted: whether a script has added events to the simulation.
         warnings: the warnings of the simulation; if `live`, what the forecast does not know.

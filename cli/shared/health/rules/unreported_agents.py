@@ -1,0 +1,52 @@
+"""Lent plain Nodes whose agent has not reported. For the first minutes, no condition calls that a fault."""
+
+from collections.abc import Iterable, Mapping, Sequence
+from datetime import datetime, timedelta
+from typing import Final
+
+import attrs
+
+from fivespot.cli.shared.health.rules.checks import CheckResult, note
+from fivespot.core.api import reasons
+from fivespot.core.api.machine_status import reason_of
+from fivespot.core.decision.observation import MachineView, NodeView
+from fivespot.core.decision.phase import Phase
+from fivespot.core.names import AGENT_PROGRAM
+from fivespot.core.protocol import keys
+from fivespot.core.texts.phrases import join_first_names
+
+FIX: Final = f"none, if it is just starting; else install it, or run on the host: sudo {AGENT_PROGRAM} check"
+_FIRST_HEARTBEAT: Final = timedelta(seconds=10)
+"""An agent reads its Node this often."""
+
+
+def awaits_agent(machine: MachineView) -> bool:
+    """Whether a plain Node is lent, and its agent has yet to confirm the spec."""
+    is_starting = reason_of(machine.status, reasons.AGENT_READY) == reasons.AGENT_STARTING
+    return is_starting and bool(machine.intent.node_name) and machine.status.phase == Phase.ACTIVE.value
+
+
+def due_to_report(machines: Iterable[MachineView], now: datetime) -> list[MachineView]:
+    """Return the machines that await their agent, although it has had the time for a heartbeat."""
+    waiting = filter(awaits_agent, machines)
+    return [each for each in waiting if now - (each.status.lent_since or now) >= _FIRST_HEARTBEAT]
+
+
+def unconfirmed_text(machines: Iterable[MachineView]) -> str:
+    """Return what the status of these machines shows about the node agent."""
+    names = join_first_names([each.intent.node_name for each in machines])
+    return f"has not confirmed the spec on {names} yet, so the owner may not get the host back"
+
+
+def unreported_agents(due: Sequence[MachineView], nodes: Mapping[str, NodeView] | None) -> list[CheckResult]:
+    """Return one note for the Nodes without any heartbeat. `nodes` is None if they cannot be read."""
+    if nodes is None:
+        text = unconfirmed_text(due)
+    else:
+        silent = {name for name, node in nodes.items() if keys.HEARTBEAT.value_on(node) is None}
+        due = [each for each in due if each.intent.node_name in silent]
+        text = (
+            f"none has reported from {join_first_names(silent)} yet, so the owner may not get the host back"
+        )
+    machines = tuple(each.metadata.key for each in due)
+    return [attrs.evolve(note("node agent", text, FIX), machines=machines)] if due else []
