@@ -5,7 +5,7 @@ from pathlib import Path
 
 import attrs
 
-from fivespot.adapters.node.state_files import read_state, require_type, write_state
+from fivespot.adapters.node.state_files import read_state, require_type, stored_seconds, write_state
 from fivespot.core.agent.owner.seen_loan import SeenLoan
 
 
@@ -25,6 +25,11 @@ class LoanFile:
         write_state(self.path, json.dumps({"boot_id": self.boot_id, **attrs.asdict(loan)}).encode())
 
     def _parse(self, content: bytes) -> SeenLoan | None:
-        stored = json.loads(content)
-        loan = SeenLoan(require_type(stored["node_name"], str), require_type(stored["service"], str))
+        stored = require_type(json.loads(content), dict)
+        ended_at = stored.get("ended_at")  # 0.8.0 neither writes nor reads it
+        loan = SeenLoan(
+            require_type(stored["node_name"], str),
+            require_type(stored["service"], str),
+            None if ended_at is None else stored_seconds(ended_at),
+        )
         return loan if stored["boot_id"] == self.boot_id else None

@@ -1,6 +1,5 @@
 """A Unix socket on which local programs ask the agent: one message each way. The kernel names the caller."""
 
-import grp
 import select
 import socket
 import stat
@@ -41,13 +40,6 @@ class Caller:
     pid: int
     uid: int
     groups: frozenset[int]
-
-    def is_in(self, group: str) -> bool:
-        """Whether the caller is a member of the group with this name or number."""
-        try:
-            return (int(group) if group.isdecimal() else grp.getgrnam(group).gr_gid) in self.groups
-        except (KeyError, ValueError):
-            return False
 
 
 def listen(path: Path) -> socket.socket:

@@ -97,7 +97,10 @@ def command(config: str, programs: Sequence[str], proc_root: str, output: str) -
         if is_missing(config):
             raise NothingToMatch(NO_LIST)
     settings = config_of_programs(programs) if programs else load(config)
-    surveyed = survey(settings, Procfs(proc_root))
+    procfs = Procfs(proc_root)
+    surveyed = survey(settings, procfs)
+    if hidden := procfs.why_processes_are_hidden():
+        click.echo(f"Warning: {hidden}.", err=True)
     if output == "json":
         click.echo(json.dumps(_as_json(config, settings, surveyed), indent=2))
         return

@@ -8,13 +8,15 @@ import attrs
 import click
 
 from fivespot.adapters.node.detector import Choice
+from fivespot.adapters.node.files import is_missing
 from fivespot.adapters.node.host import host_identity
 from fivespot.adapters.node.procfs import Procfs
 from fivespot.adapters.options import is_given, setting, with_options
 from fivespot.agent.kube.access import Access, find_access
 from fivespot.agent.kube.client import NodeClient
+from fivespot.core.agent.config.errors import NothingToMatch
 from fivespot.core.agent.config.file import DEFAULT_PATH
-from fivespot.core.agent.config.node_list import FLAG
+from fivespot.core.agent.config.node_list import FLAG, SOURCE
 from fivespot.core.agent.node import HostIdentity
 from fivespot.core.agent.resources.weights import OWNER_GROUP
 from fivespot.core.names import AGENT_LABEL, AGENT_LABEL_VALUE
@@ -52,6 +54,14 @@ class Options:
     def procfs(self) -> Procfs:
         """The reader of this host's processes."""
         return Procfs(self.proc_root)
+
+    def require_list(self) -> None:
+        """Raise NothingToMatch if no option names a list, and the default file is missing."""
+        if not (self.from_node or is_given("config")) and is_missing(self.config):
+            raise NothingToMatch(
+                f"there is no configuration at {self.config}; add {FLAG} to follow {SOURCE}. "
+                "To replace its killIfCommands instead, write a list there, or name one with --config"
+            )
 
     def access(self) -> Access:
         """Read the credentials for the API server."""

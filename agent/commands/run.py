@@ -137,6 +137,8 @@ def command(
     if options.from_node and (dry_run or from_cluster):
         why = "--dry-run reads no Node" if dry_run else "--from-cluster reads a ConfigMap"
         raise click.UsageError(f"{FLAG} reads the list from the Node, and {why}; give only one")
+    if not (dry_run or from_cluster):
+        options.require_list()
     _install_exit_handlers(once=once)
     telemetry = Telemetry(as_json=_logs_as_json(log_format))
     DAMAGE_LOG.write = functools.partial(telemetry.log, "warning")

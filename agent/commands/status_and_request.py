@@ -101,6 +101,11 @@ def _ask_agent_and_exit(path: Path, question: bytes, procfs: Procfs) -> None:
         lines = [f"No agent answers at {path}, so your programs may not give this machine back."]
         if procfs.kubernetes_process():
             lines += ["It is probably lent: Kubernetes runs on it.", LAST_RESORT]
+        elif procfs.why_processes_are_hidden():
+            lines += [
+                "It is not known whether it is lent: you may not see the programs of others.",
+                LAST_RESORT,
+            ]
         else:
             lines += ["It is probably not lent: Kubernetes was not found among its programs."]
     # For `status`, a failure is also the answer that the user has asked for, so it goes to standard output.

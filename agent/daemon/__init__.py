@@ -19,6 +19,6 @@ when it sends an event. Reads of /proc, D-Bus and the network can hang, so each 
 | removal       | `effects/process.py`    | the last process of Kubernetes     | when the host has left     |
 | owner         | `answers.py`            | the socket                         | with a cluster             |
 
-Further threads hold no state of the agent: one for each answer, for each read of /proc and for each attempt
-to connect, one for /metrics, and one that copies a ConfigMap.
+Further threads hold no state of the agent: one for each answer, each lookup of its caller, each read of
+/proc and each attempt to connect, one for /metrics, and one that copies a ConfigMap.
 """

@@ -13,7 +13,7 @@ import attrs
 from fivespot.adapters.node import local_socket
 from fivespot.adapters.node.local_socket import Caller
 from fivespot.adapters.node.procfs import Procfs
-from fivespot.agent.daemon.desk_user import DeskUser
+from fivespot.agent.daemon.caller_lookups import CallerLookups
 from fivespot.agent.daemon.wiring import Daemon
 from fivespot.agent.telemetry import Telemetry
 from fivespot.core.agent.events import Event, HostRequested, KeepRequested, StatusAsked
@@ -34,7 +34,7 @@ KEEP: Final = b"keep"
 CANCEL: Final = b"cancel"
 _COMMANDS: Final = {REQUEST: "`request`", KEEP: "`request --until`", CANCEL: "`request --cancel`"}
 _ANSWER_TIMEOUT: Final = 3.0
-"""Seconds for which an answer waits for the API server, and for logind."""
+"""Seconds for which an answer waits for the API server, for logind, and for the lookup of a group."""
 
 
 def open_socket(path: Path, telemetry: Telemetry) -> socket.socket | None:
@@ -59,7 +59,7 @@ class Answers:
         self._store = daemon.store
         self._procfs = procfs
         self._telemetry = telemetry
-        self._desk_user = DeskUser()
+        self._lookups = CallerLookups(_ANSWER_TIMEOUT)
 
     def serve(self, server: socket.socket) -> None:
         """Start a thread that serves the socket."""
@@ -85,7 +85,7 @@ class Answers:
         from fivespot.adapters.node import kubelet  # noqa: PLC0415 - saves memory in `run`
 
         commands = commands_to_end_pods(
-            state, kubelet.host_processes(self._procfs), kubelet.enabled_service()
+            state, self._store.clocks(), kubelet.host_processes(self._procfs), kubelet.enabled_service()
         )
         return CommandReply(answer.ok, [*answer.lines, *commands])
 
@@ -122,9 +122,12 @@ class Answers:
     def _authorize(self, caller: Caller, group: str) -> tuple[Asker, str]:
         """Return the caller as an `Asker`, and why it may not run `request`; that text is empty if it may."""
         process = Procfs().read(caller.pid)
-        asker = Asker(caller.uid, is_privileged=caller.uid == 0 or caller.is_in(group))
-        is_allowed = asker.is_privileged or self._desk_user.has_uid(caller.uid, _ANSWER_TIMEOUT)
-        return asker, by_hand.refusal(process, is_allowed=is_allowed, group=group)
+        is_privileged = caller.uid == 0 or self._lookups.is_in_group(caller, group)
+        is_allowed = is_privileged or self._lookups.is_at_desk(caller)
+        refusal = by_hand.refusal(
+            process, is_allowed=is_allowed, group=group, group_hangs=is_privileged is None
+        )
+        return Asker(caller.uid, is_privileged=bool(is_privileged)), refusal
 
     def _answer_cancel(self, asker: Asker, group: str) -> CommandReply:
         """The Node is read first, so that the reply can say whether there was a keep."""

@@ -86,7 +86,7 @@ class Daemon:
         initial = start(
             settings,
             around.clocks(),
-            node_name=client.name,
+            node_name=client.given_name or "",
             # Without a list file, the program list comes from the Node. Start with its stored copy.
             listed=read_copy(around.files.list_copy) if list_file is None else list_file.load(),
             waiting=around.files.read_matches(),

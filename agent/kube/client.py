@@ -12,7 +12,7 @@ from urllib.parse import quote, urlsplit
 
 from fivespot.adapters.kube.client.config.proxy import host_and_port
 from fivespot.adapters.kube.client.config.tunnel import open_tunnel
-from fivespot.adapters.kube.client.errors import ApiRequest, Unavailable, error_of
+from fivespot.adapters.kube.client.errors import ApiRequest, Forbidden, NotFound, Unavailable, error_of
 from fivespot.agent.kube.access import Access, NoAccess, find_access
 from fivespot.agent.kube.connecting import first_connection
 from fivespot.core.agent.node import NodeState, node_state
@@ -53,6 +53,8 @@ class ApiClient:
         self._access: Access | None = None
         self.kubeconfig = ""
         """Where the credentials of the last request came from."""
+        self.kubelet_name = ""
+        """The Node to whose kubelet they belong; empty for other credentials."""
         self._fallback = ""
         """The kubeconfig to try first, and only once, after a server has not answered."""
         self._connection: _Connection | None = None
@@ -78,6 +80,7 @@ class ApiClient:
         """
         access = self._current_access()
         self.kubeconfig = access.context.origin
+        self.kubelet_name = access.node_name
         keep_connection = False
         try:
             connection = self._connection or _Connection(access, self._seconds)
@@ -140,7 +143,7 @@ class NodeClient(ApiClient):
 
     def __init__(self, name: str | None, access: Callable[[], Access]) -> None:
         super().__init__(access)
-        self._given_name = name
+        self.given_name = name
         self.name = name or _host_name()
 
     def current_name(self) -> str:
@@ -149,7 +152,7 @@ class NodeClient(ApiClient):
         Raises:
             NoAccess: there are no credentials.
         """
-        self.name = self._given_name or self._current_access().node_name or _host_name()
+        self.name = self.given_name or self._current_access().node_name or _host_name()
         return self.name
 
     def _path(self) -> str:
@@ -204,12 +207,20 @@ class NodeClient(ApiClient):
         return self._node_request("patch", path, patch)
 
     def _node_request(self, verb: str, path: str, patch: Mapping[str, Any] | None = None) -> NodeState:
-        """Send a request for the Node, and return the Node in the response.
+        try:
+            return self._request_with_retry(ApiRequest(verb, "nodes", name=self.name), path, patch)
+        except (Forbidden, NotFound) as error:
+            if self.kubelet_name not in ("", self.name):
+                error.specific_advice = (
+                    f"the credentials are those of the kubelet of Node {self.kubelet_name}; "
+                    f"if --node-name {self.name} is a typo, write {self.kubelet_name}"
+                )
+            raise
 
-        If a reused connection times out, send the request again on a new one. It does no harm if both
-        requests arrive.
-        """
-        request = ApiRequest(verb, "nodes", name=self.name)
+    def _request_with_retry(
+        self, request: ApiRequest, path: str, patch: Mapping[str, Any] | None
+    ) -> NodeState:
+        """If a reused connection times out, send the request again on a new one. Both may arrive."""
         if self._connection is not None and self._connection.sock is not None:
             self._connection.sock.settimeout(_OPEN_SECONDS)
             try:

@@ -13,6 +13,7 @@ from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.owner.delivery import Match
 from fivespot.core.agent.owner.keeping import Keep
 from fivespot.core.agent.owner.seen_loan import SeenLoan
+from fivespot.core.agent.owner.status import NOT_READ_YET
 from fivespot.core.agent.rules import (
     heartbeats,
     host_stop,
@@ -69,8 +70,14 @@ _HANDLERS: Final[Mapping[type, tuple[Callable[[AgentState, Any, Clocks], StepRes
         requests.on_node_read,
         sleep_lock.on_node_read,
         node_sync.on_call_succeeded,
+        last_loan.note_end,
     ),
-    events.NodeMissing: (joins.on_node_missing, scans.on_node_missing, node_sync.on_node_missing),
+    events.NodeMissing: (
+        joins.on_node_missing,
+        scans.on_node_missing,
+        node_sync.on_node_missing,
+        last_loan.note_end,
+    ),
     events.CallFailed: (node_sync.on_call_failed,),
     events.PowerRead: (sleep_lock.on_power_read,),
     events.LockAnswered: (sleep_lock.on_lock_answered,),
@@ -96,14 +103,14 @@ def start(
     Args:
         settings: the options of the agent.
         clocks: the current time.
-        node_name: the name of its Node. The name in the agent's credentials may replace it later.
+        node_name: the name of its Node; empty if that comes from the agent's credentials.
         listed: the programs to watch for. This is the content of the configuration file. If the agent takes
             the list from its Node instead, it is the text that the action `StoreList` has last saved.
         waiting: the program matches that have not reached the Node yet, as `StoreMatches` has saved them.
         keep: the owner's last `request --until`, as `StoreKeep` has saved it.
         loan: the last loan of this boot, as `StoreLoan` has saved it.
     """
-    not_read_yet = f"Node {node_name} has not been read yet"
+    not_read_yet = f"Node {node_name} {NOT_READ_YET}" if node_name else f"the Node {NOT_READ_YET}"
     actions: list[Action] = [] if settings.dry_run else [SetProblem("node", not_read_yet, "info")]
     if isinstance(listed, str):
         stored_list = scans.read_node_list(listed)

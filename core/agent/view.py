@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 import attrs
 
 from fivespot.core.agent.node import NodeState
-from fivespot.core.agent.owner.status import Loan, status_lines
+from fivespot.core.agent.owner.status import NO_ANSWER, Loan, status_lines
 from fivespot.core.agent.owner.waking import loan_alarms
 from fivespot.core.agent.rules import keeps, last_loan, wake_timer, watch
 from fivespot.core.agent.rules.scans import list_source
@@ -46,7 +46,7 @@ def loan_of(state: AgentState, clocks: Clocks, asked_at: float, *, runs_kubernet
     presence = watch.presence_now(state, clocks)
     problem = known.problem
     if not problem and not has_synced_since(state, asked_at):
-        problem = "the cluster does not answer"
+        problem = NO_ANSWER
     return Loan(
         name=known.name,
         now=clocks.now,
@@ -92,20 +92,25 @@ def status_of(state: AgentState, clocks: Clocks, loan: Loan) -> list[str]:
 
 
 def commands_to_end_pods(
-    state: AgentState, processes: Sequence["HostProcess"], enabled_service: str
+    state: AgentState, clocks: Clocks, processes: Sequence["HostProcess"], enabled_service: str
 ) -> list[str]:
     """Return the lines for an owner whose loan has ended, or whose request is unanswered; none in doubt."""
     from fivespot.core.agent.owner import ending_pods  # noqa: PLC0415 - saves memory in `run`
 
     loan = state.last_loan
-    if loan is None:
-        node = state.known_node.node
-        may_be_owners_cluster = node is not None and not (node.managed or node.is_plain or node.claimed)
-        return [] if may_be_owners_cluster else ending_pods.ending_lines(processes, enabled_service)
-    if last_loan.has_loan_ended(state):
+    if loan is not None and last_loan.has_loan_ended(state):
         is_deleted = last_loan.is_node_of_loan_deleted(state)
-        return ending_pods.leftover_lines(processes, loan.service, has_credentials=is_deleted)
-    return ending_pods.ending_lines(processes, enabled_service, loan.service)
+        lines = ending_pods.leftover_lines(processes, loan.service, has_credentials=is_deleted)
+        return (
+            [ending_pods.BEING_GIVEN_BACK]
+            if lines and not last_loan.is_reset_overdue(loan, clocks)
+            else lines
+        )
+    node = state.known_node.node
+    may_be_owners_cluster = node is not None and not (node.managed or node.is_plain or node.claimed)
+    if may_be_owners_cluster:
+        return []
+    return ending_pods.ending_lines(processes, enabled_service, loan.service if loan else "")
 
 
 def _shown_node(state: AgentState) -> NodeState | None:

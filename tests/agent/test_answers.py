@@ -1,10 +1,13 @@
 """Each question on the agent's socket, from the caller to the Node and back."""
 
+import grp
 from pathlib import Path
+from threading import Event
 
 import pytest
 
-from fivespot.agent.daemon.desk_user import DeskUser
+from fivespot.adapters.node.local_socket import Caller
+from fivespot.agent.daemon.caller_lookups import CallerLookups
 from fivespot.core.names import AGENT_LABEL, KEPT_UNTIL_ANNOTATION, RECLAIM_REASON
 from fivespot.core.protocol.request import KEEP_REASON
 from fivespot.core.times.instant import format_instant
@@ -133,7 +136,33 @@ def test_end_that_was_just_removed_overrules_no_user(tmp_path: Path, logind: Log
 
 def test_silent_logind_names_no_user(logind: Logind) -> None:
     logind.hangs = True
-    assert DeskUser().has_uid(logind.uid, 0.01) is None
+    assert CallerLookups(0.01).is_at_desk(Caller(pid=1, uid=logind.uid, groups=frozenset())) is None
+
+
+@pytest.mark.quick(0)
+def test_hung_group_lookup_admits_only_the_desks_user(
+    tmp_path: Path, logind: Logind, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def hang(name: str) -> grp.struct_group:
+        lookups.append(name)
+        directory_is_back.wait(60)
+        return grp.getgrgid(0)
+
+    async def story(scene: Scene) -> None:
+        logind.log_in("desk")
+        lend(scene, 3600)
+        assert not await says(scene, "request", "group fivespot does not answer", 7, 0)
+        assert await says(scene, "request", "The cluster has your request", logind.uid, 0)
+        assert await says(scene, KEEP, "You keep it")
+        assert not await says(scene, "cancel", "Only that user", logind.uid, 0)
+        assert lookups == ["fivespot"]
+        directory_is_back.set()
+        assert await says(scene, "cancel", "You no longer keep", 7, 0)
+
+    lookups = []
+    directory_is_back = Event()
+    monkeypatch.setattr(grp, "getgrnam", hang)
+    run(story, tmp_path)
 
 
 @pytest.mark.parametrize("is_offline", [False, True])

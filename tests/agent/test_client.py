@@ -9,6 +9,7 @@ from contextlib import closing, contextmanager, suppress
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
+import attrs
 import pytest
 
 from fivespot.adapters.kube.client.errors import ApiError, Conflict, Unavailable
@@ -166,3 +167,16 @@ def test_only_a_dry_run_says_so(tmp_path: Path, dry_run: bool) -> None:
     with answering(tmp_path, b"") as (client, request), suppress(Unavailable):
         client.patch({}, dry_run=dry_run)
     assert (b"dryRun=All" in request.result()) is dry_run
+
+
+@pytest.mark.parametrize("status", [403, 404])
+@pytest.mark.parametrize("kubelet", ["desk-07", "desk-7", ""])
+def test_name_unlike_the_kubelets_is_a_likely_typo(tmp_path: Path, kubelet: str, status: int) -> None:
+    response = b'HTTP/1.0 %d\r\n\r\ncannot get resource "nodes"' % status
+    with answering(tmp_path, response):
+        access = attrs.evolve(find_access(str(tmp_path / "config")), node_name=kubelet)
+        with closing(NodeClient("desk-7", lambda: access)) as client, pytest.raises(ApiError) as error:
+            client.read()
+    is_typo = kubelet == "desk-07"
+    assert ("--node-name desk-7 is a typo, write desk-07" in str(error.value)) == is_typo
+    assert ("ClusterRole" in str(error.value)) == (status == 403 and not is_typo)

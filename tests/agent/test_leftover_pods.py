@@ -1,6 +1,7 @@
 """A reset has failed, and `status` shows the owner how to end the pods of that loan, and no others."""
 
 import os
+import shutil
 import subprocess
 from contextlib import ExitStack
 from pathlib import Path
@@ -42,18 +43,24 @@ class DeskWithPods:
         self.scene.restart(places=tuple(map(str, self.kubeconfigs.values())), **settings)
 
     def join(self, distribution: str) -> None:
-        self.kubeconfigs[distribution].parent.mkdir(parents=True)
+        self.kubeconfigs[distribution].parent.mkdir(parents=True, exist_ok=True)
         self.kubeconfigs[distribution].write_text(self.scene.api.kubeconfig())
+
+    def start_kubelet(self, unit: str) -> None:
+        group = f"0::/system.slice/{unit}\n".encode()
+        fake_process(self.scene.kubeconfig.parent / "processes", 40, comm=b"kubelet", cgroup=group)
 
     def end_pod(self) -> None:
         for process in LEFT:
             self.scene.stepped.end_program(process.pid)
 
-    async def have_loan(self) -> None:
+    async def have_loan(self, ended_ago: float = 60) -> None:
         self.join("k0s")
         self.scene.change(labels={K0SMOTRON_MACHINE: "desk-7"})
         assert await self.commands() == []
         delete_node(self.scene)
+        await self.scene.sync()
+        self.scene.clock.advance(ended_ago)
 
     async def commands(self) -> list[str]:
         ok, text = await self.scene.ask("status")
@@ -78,6 +85,65 @@ def test_status_shows_how_to_end_leftover_pods(tmp_path: Path, credentials: str,
         assert "--node-name" not in (await scene.ask("status"))[1]
         desk.end_pod()
         assert await desk.commands() == []
+
+    run(story, tmp_path)
+
+
+def test_each_reset_has_a_minute_before_it_is_missed(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        desk = DeskWithPods(scene)
+        for _ in range(2):
+            await desk.have_loan(ended_ago=59)
+            _, text = await scene.ask("status")
+            assert [it in text for it in ("being given back", "not reset", "systemctl")] == [
+                True,
+                False,
+                False,
+            ]
+            scene.clock.advance(1)
+            assert await desk.commands() == COMMANDS
+            register(scene)
+
+    run(story, tmp_path)
+
+
+def test_loan_that_0_8_0_has_stored_gets_its_commands(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        (tmp_path / "agent.loan").write_text(
+            f'{{"boot_id": "this boot", "node_name": "desk-7", "service": "{K0S}"}}'
+        )
+        desk = DeskWithPods(scene)
+        await scene.sync()
+        scene.clock.advance(60)
+        assert await desk.commands() == COMMANDS
+
+    run(story, tmp_path)
+
+
+def test_kubelet_without_the_loans_kubeconfig_is_spared(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        desk = DeskWithPods(scene)
+        desk.start_kubelet(K0S)
+        await desk.have_loan()
+        assert await desk.commands() == COMMANDS
+        desk.kubeconfigs["k0s"].unlink()
+        assert await desk.commands() == []
+
+    run(story, tmp_path)
+
+
+def test_owners_k0s_after_a_loan_gives_no_command(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        desk = DeskWithPods(scene)
+        await desk.have_loan()
+        shutil.rmtree(tmp_path / "processes")
+        desk.start_kubelet("k0scontroller.service")
+        register(scene)
+        await scene.ask("request")
+        scene.clock.advance(61)
+        assert await desk.commands() == []
+        scene.change(labels={K0SMOTRON_MACHINE: "desk-7"})
+        assert "sudo systemctl stop k0scontroller.service" in await desk.commands()
 
     run(story, tmp_path)
 
@@ -112,6 +178,8 @@ def test_node_that_was_not_lent_leaves_no_command(tmp_path: Path, is_closed: boo
             close(scene)
         await scene.sync()
         delete_node(scene)
+        await scene.sync()
+        scene.clock.advance(60)
         assert await desk.commands() == []
 
     run(story, tmp_path)

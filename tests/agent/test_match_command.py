@@ -112,7 +112,7 @@ def test_match_reads_another_proc_root_with_its_pods(tmp_path: Path) -> None:
     fake_process(root, 6, comm=b"java", argv=[b"java"], exe="/usr/bin/java", cgroup=SYSTEMD_POD)
     fake_process(root, 7, comm=b"\x1b[31m\xff", argv=[b"\x1b"], exe="/opt/java\x1b[2J")
     fake_process(root, 8, comm=b"bash", exe="/usr/bin/bash", state=b"R")
-    fake_process(root, 9, comm=b"init", argv=[b"init"])
+    fake_process(root, 1, comm=b"init", argv=[b"init"])
     file = config(tmp_path, "java")
     lines = table("--config", file, "--proc-root", root)
     assert lines[1:6] == [
@@ -216,3 +216,9 @@ def test_entries_are_tried_without_a_file(tmp_path: Path) -> None:
 def test_wrong_use_of_program_is_refused(more: str, why: str) -> None:
     done = agent("match", "--program=java", more)
     assert (done.returncode, why in done.stderr) == (2, True)
+
+
+@pytest.mark.parametrize("pid", [1, 7])
+def test_hidden_processes_get_a_warning(tmp_path: Path, pid: int) -> None:
+    fake_process(tmp_path, pid, comm=b"sh")
+    assert ("hidepid" in agent("match", "--program=java", "--proc-root", tmp_path).stderr) == (pid != 1)

@@ -130,9 +130,13 @@ def test_silent_callers_do_not_block_the_owner(tmp_path: Path) -> None:
     run(story, tmp_path)
 
 
-@pytest.mark.parametrize(("comm", "guess"), [(b"sh", "probably not lent"), (b"kubelet", "probably lent")])
-def test_commands_fail_without_an_agent(tmp_path: Path, comm: bytes, guess: str) -> None:
-    fake_process(tmp_path / "proc", 7, comm=comm)
+@pytest.mark.parametrize(
+    ("pid", "comm", "guess"),
+    [(1, b"sh", "probably not lent"), (7, b"kubelet", "probably lent"), (7, b"sh", "not known")],
+    ids=["idle", "kubelet", "hidepid"],
+)
+def test_commands_fail_without_an_agent(tmp_path: Path, pid: int, comm: bytes, guess: str) -> None:
+    fake_process(tmp_path / "proc", pid, comm=comm)
     for command in ("status", "request"):
         status, text = ask(command, tmp_path / "socket", f"--proc-root={tmp_path / 'proc'}")
         assert (status, text.startswith("No agent answers"), guess in text) == (1, True, True)

@@ -197,3 +197,19 @@ def test_failure_of_any_thread_ends_the_agent(tmp_path: Path) -> None:
         watching.expect("detector poll")
         watching.process.send_signal(signal.SIGUSR2)
         assert watching.process.wait(240) == 1
+
+
+@pytest.mark.quick(0)
+@pytest.mark.skipif(Path("/etc/5spot").exists(), reason="this computer has an agent's list")
+def test_missing_list_names_from_node_where_that_works(tmp_path: Path) -> None:
+    assert (
+        "; add --from-node to follow" in command("run", "--once", "--kubeconfig", tmp_path / "missing").stderr
+    )
+    assert "--from-node" not in command("run", "--dry-run").stderr
+
+
+@pytest.mark.quick(0)
+def test_first_line_of_the_log_guesses_no_name(tmp_path: Path) -> None:
+    write(config := tmp_path / "reclaim.toml", unique())
+    with agent(config, "--poll", "--kubeconfig", tmp_path / "missing", dry=False) as watching:
+        assert watching.expect("read yet")["message"] == "the Node has not been read yet"

@@ -61,6 +61,7 @@ class ApiError(RequestFailed):
         message: what the server, or the transport, said.
         details: the Status' details: `causes`, `kind`, `uid`, ...
         retry_after: seconds that the server asks to wait, if it does.
+        specific_advice: replaces `advice` in the message, if the caller knows more about the cause.
     """
 
     remedy: ClassVar[str] = ""
@@ -82,6 +83,7 @@ class ApiError(RequestFailed):
         self.message = message
         self.details: Mapping[str, Any] = details or {}
         self.retry_after = retry_after
+        self.specific_advice = ""
 
     @property
     def causes(self) -> tuple[str, ...]:
@@ -103,7 +105,7 @@ class ApiError(RequestFailed):
         if self.status:
             code_and_reason = f"{self.status} {self.reason}".rstrip()
             text += f" ({code_and_reason})"
-        if advice := self.advice():
+        if advice := self.specific_advice or self.advice():
             text += f"; {advice}"
         return text
 

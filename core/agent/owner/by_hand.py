@@ -33,19 +33,23 @@ class CommandReply(NamedTuple):
     lines: list[str]
 
 
-def refusal(caller: ProcessFacts | None, *, is_allowed: bool | None, group: str) -> str:
+def refusal(
+    caller: ProcessFacts | None, *, is_allowed: bool | None, group: str, group_hangs: bool = False
+) -> str:
     """Return why a process may not request the machine back; empty if it may.
 
     A process that is ending is refused, because its cgroup may no longer show that it is in a pod.
 
     `is_allowed` says whether the process's user is root, a member of `group`, or the user of the active local
-    session. It is None if logind has not answered.
+    session. It is None if logind has not answered. With `group_hangs`, no user counts as a member.
     """
     may_be_in_pod = caller is None or caller.cgroup is None or caller.is_dead or belongs_to_pod(caller)
     if may_be_in_pod:
         return "Only a program of the host may request this machine back, not one in a pod."
     if is_allowed is None:
         return "logind does not say who is logged in at the screen. Try again, or use sudo."
+    if not is_allowed and group_hangs:
+        return f"The lookup of the group {group} does not answer. Try again, or use sudo."
     if not is_allowed:
         return (
             f"Only root and members of the group {group} may request this machine back, and the user who "

@@ -10,6 +10,10 @@ from typing import Final, NamedTuple
 
 from fivespot.core.agent.matching.process import is_pod_cgroup
 
+BEING_GIVEN_BACK: Final = (
+    "The last loan has ended, and this machine is being given back. "
+    "If other people's work goes on after a minute, ask again."
+)
 _SERVICE: Final = re.compile(r"(?:/[\w.-]+\.slice)+/(\w[\w.-]*\.service)(?:/.*)?", re.ASCII)
 _MICROK8S: Final = "snap.microk8s."
 _KUBELET_UNIT_PREFIXES: Final = ("kubelet", "k0s", "k3s", "rke2", _MICROK8S)

@@ -7,10 +7,16 @@ from fivespot.core.kubernetes.distributions import DISTRIBUTIONS, K0S_BALANCER_K
 
 @attrs.frozen
 class SeenLoan:
-    """The last loan of this boot. `service` is the unit of its kubelet; empty if that is unknown."""
+    """The last loan of this boot.
+
+    Attributes:
+        service: the unit of its kubelet; empty if that is unknown.
+        ended_at: the uptime at which the agent has noticed its end; None before that.
+    """
 
     node_name: str
     service: str
+    ended_at: float | None = None
 
 
 def service_of_kubeconfig(path: str) -> str:

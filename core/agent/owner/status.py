@@ -26,6 +26,14 @@ LAST_RESORT: Final = (
     'If you cannot wait, call your IT department, or see "If nobody answers" in docs/owners.md of 5-Spot.'
 )
 HOW_TO_KEEP: Final = "To keep it for a while: 5spot-agent request --until 08:00"
+# `install/service_health.py` finds these words in the answers of all releases, so they must not change.
+CANNOT_CHECK: Final = "The agent cannot check it now: "
+NOT_READ_YET: Final = "has not been read yet"
+NO_ANSWER: Final = "the cluster does not answer"
+IN_NO_CLUSTER: Final = "This machine is not lent. It is yours alone."
+HANGS: Final = "The agent hangs"
+MAY_MISS: Final = "The agent may miss your programs now: "
+
 _TRYING: Final = "The agent keeps trying."
 _REFUSED: Final = (
     "The cluster refuses it; tell your IT department. If the machine is lent during a keep, "
@@ -218,7 +226,7 @@ def status_lines(
     yield from _sleep_lines(loan, zone)
     yield from details
     if why_blind:
-        yield f"The agent may miss your programs now: {one_line(why_blind)}."
+        yield f"{MAY_MISS}{one_line(why_blind)}."
     yield from limits_of_request(loan)
     if loan.wake_alarm_at is not None and not loan.expects_loan:
         yield (
@@ -267,16 +275,16 @@ def lent_line(loan: Loan) -> str:
     """Return the sentence that tells the owner whether the machine is lent."""
     if loan.runs_kubernetes:  # although the agent has found no Node
         why = one_line(loan.problem or loan.why_no_node)
-        return f"This machine is probably lent: Kubernetes runs on it. The agent cannot check it now: {why}."
+        return f"This machine is probably lent: Kubernetes runs on it. {CANNOT_CHECK}{why}."
     if loan.problem:
         state = (
             "It is not known whether this machine is lent"
             if loan.node is None or loan.is_closed
             else "This machine is probably lent"
         )
-        return f"{state}. The agent cannot check it now: {one_line(loan.problem)}."
+        return f"{state}. {CANNOT_CHECK}{one_line(loan.problem)}."
     if loan.node is None:
-        return "This machine is not lent. It is yours alone."
+        return IN_NO_CLUSTER
     if loan.is_closed:
         pods = " Other people's work still runs on it, too." if loan.has_pods else ""
         return (
@@ -405,7 +413,7 @@ def _program_and_trigger_lines(
     """The lines say "should" if a request might fail to stop the pods."""
     in_doubt = loan.runs_kubernetes or loan.is_unmanaged
     if hangs:
-        yield f"The agent hangs, so no program gives it back now. Use `sudo {AGENT_PROGRAM} request`."
+        yield f"{HANGS}, so no program gives it back now. Use `sudo {AGENT_PROGRAM} request`."
     elif source == MACHINE_AS_SOURCE and not config.has_program_or_trigger:
         yield f"No program gives it back: the agent has no list yet. It waits for one from {source}."
     elif config.wanted_pattern_texts or not config.triggers:  # with only triggers, omit the empty list

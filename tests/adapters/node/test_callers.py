@@ -9,12 +9,13 @@ from tempfile import TemporaryDirectory
 from threading import Thread
 
 from fivespot.adapters.node.local_socket import Caller, ask, listen, serve
+from fivespot.agent.daemon.caller_lookups import CallerLookups
 
 
 def test_group_is_found_by_name_or_number() -> None:
     caller = Caller(pid=1, uid=1, groups=frozenset({0}))
     groups = (grp.getgrgid(0).gr_name, "0", "1", "no such group", "\0")
-    assert [caller.is_in(it) for it in groups] == [True, True, False, False, False]
+    assert [CallerLookups(60).is_in_group(caller, it) for it in groups] == [True, True, False, False, False]
 
 
 def test_every_user_may_ask_and_is_named() -> None:

@@ -24,7 +24,7 @@ import pathlib, sys, time
 from fivespot.adapters.node.local_socket import listen, serve
 def answer(question, caller):
     time.sleep(600 * (question == b"slow"))
-    return f"{caller.uid} {caller.is_in('5200')} {caller.is_in('4999')}".encode()
+    return f"{caller.uid} {5200 in caller.groups} {4999 in caller.groups}".encode()
 server = listen(pathlib.Path(sys.argv[1]))
 print(flush=True)
 serve(server, answer)
