@@ -41,3 +41,31 @@ def real_path(path: bytes, target_of: Callable[[bytes], bytes | None]) -> bytes 
                 remaining = target.split(b"/") + remaining
                 links_followed += 1
     return None if remaining else resolved
+
+
+def steps_of(path: bytes) -> list[bytes]:
+    """Return each folder, link and file through which an absolute path leads."""
+    steps = []
+
+    def visit(step: bytes) -> bytes | None:
+        steps.append(step)
+        return read_link(step)
+
+    real_path(path, visit)
+    return steps
+
+
+def denied_folder(path: bytes, root: bytes = b"") -> bytes:
+    """Return the folder in which the lookup of a result of `real_path` is denied; empty if it is not."""
+    folder = path
+    while folder and _is_denied(root + folder):
+        folder = folder.rpartition(b"/")[0]
+    return b"" if folder == path else folder
+
+
+def _is_denied(path: bytes) -> bool:
+    try:
+        os.lstat(path)
+    except OSError as error:
+        return isinstance(error, PermissionError)
+    return False

@@ -13,7 +13,7 @@ from typing import Final, NamedTuple, TypeVar
 
 import attrs
 
-from fivespot.adapters.node.links import read_link, real_path
+from fivespot.adapters.node.links import denied_folder, read_link, real_path
 from fivespot.adapters.node.proc_files import MAX_READS_IF_NEW_PROCESS, ProcessFiles
 from fivespot.adapters.node.workers import Hangs, read_with_hang_guard
 from fivespot.core.agent.matching.normal_form import ListedPaths
@@ -33,6 +33,7 @@ class _Resolved(NamedTuple):
     listed: ListedPaths | None
     links: dict[bytes, bytes]
     real_folders: dict[bytes, bytes]
+    denied_folders: dict[bytes, bytes]
     valid_until: float
 
 
@@ -41,7 +42,7 @@ class HostPaths:
 
     def __init__(self, proc_root: str) -> None:
         self._proc_root = proc_root
-        self._resolved = _Resolved(None, {}, {}, 0.0)
+        self._resolved = _Resolved(None, {}, {}, {}, 0.0)
         self._recent = (0.0, dict[tuple[bytes, bytes], bytes | None]())
 
     @functools.cached_property
@@ -73,6 +74,10 @@ class HostPaths:
         """See `PathLookups`. A path that hangs keeps its last result."""
         return self._resolve(listed).links
 
+    def denied_folders(self, listed: ListedPaths) -> Mapping[bytes, bytes]:
+        """See `PathLookups`."""
+        return self._resolve(listed).denied_folders
+
     def links_named(self, listed: ListedPaths, name: bytes) -> Mapping[bytes, bytes]:
         """See `PathLookups`."""
         links = {}
@@ -91,21 +96,27 @@ class HostPaths:
         target_of = functools.cache(self._link)  # the paths share most of their steps
         links = {}
         real_folders = {}
+        denied = {}
         for path in listed.possible.union(listed.folders):
             try:
                 real = real_path(path, target_of)
                 if real and path in listed.folders and self._is_folder(real):
                     real_folders[path] = real
+                elif real and path in listed.wanted_files and (folder := self._denied_folder(real)):
+                    denied[path] = folder
             except Hangs:
                 real = last.links.get(path)
             if path in listed.possible and real is not None and real != path:
                 links[path] = real
-        resolved = _Resolved(listed, links, real_folders, time.monotonic() + _LINKS_VALID_SECONDS)
+        resolved = _Resolved(listed, links, real_folders, denied, time.monotonic() + _LINKS_VALID_SECONDS)
         self._resolved = resolved
         return resolved
 
     def _link(self, path: bytes) -> bytes | None:
         return _guarded(path, lambda: read_link(self.root + path))
+
+    def _denied_folder(self, path: bytes) -> bytes:
+        return _guarded(path, lambda: denied_folder(path, self.root))
 
     def _is_folder(self, path: bytes) -> bool:
         return _guarded(path, lambda: os.path.isdir(self.root + path))
@@ -120,6 +131,7 @@ class ProcessPaths:
     def __init__(self, host: HostPaths, files: ProcessFiles, *, with_pods: bool) -> None:
         self.listed_links = host.listed_links
         self.links_named = host.links_named
+        self.denied_folders = host.denied_folders
         self._hangs = False
         self._found: dict[bytes, Sequence[bytes]] = {}
         self._namespace: bytes | None = None

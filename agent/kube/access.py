@@ -77,6 +77,11 @@ def find_access(kubeconfig: str | None, places: Sequence[str] = _PLACES) -> Acce
     return attrs.evolve(access, fallback=places[1]) if uses_balancer else access
 
 
+def kubelet_kubeconfig(places: Sequence[str] = _PLACES) -> str:
+    """Return the first of the kubelets' kubeconfigs that may exist; empty if none does."""
+    return next((place for place in places if not is_missing(place)), "")
+
+
 def files_of_join(kubeconfig: str | None) -> tuple[str, ...]:
     """Return the paths at which a new file shows a join. After a missed reset, k0s keeps its kubeconfig."""
     given_paths = [kubeconfig] if kubeconfig else listed_paths()
@@ -98,8 +103,8 @@ def _find_context(given_paths: list[str], places: Sequence[str]) -> Context:
                 "or wait until this host joins a cluster"
             )
     else:
-        existing_places = [place for place in places if not is_missing(place)]
-        merged = merge(existing_places[:1], files)
+        found = kubelet_kubeconfig(places)
+        merged = merge([found] if found else [], files)
         if not merged.existing_paths:
             raise NotJoined(
                 f"there is no kubeconfig at {' or '.join(places)}; wait until this host joins a cluster, "

@@ -40,4 +40,4 @@
     - name: Show what the agent says
       ansible.builtin.debug:
         msg: "{{ ran.stdout_lines + ran.stderr_lines | reject('search', 'onnection to .* closed') | list }}"
-      when: after is changed
+      when: after is changed or 'Warning:' in ran.stdout ~ ran.stderr

@@ -1,28 +1,32 @@
-"""`5spot-agent check`: whether `run` would work on this machine, and what to do if not."""
+"""`5spot-agent check`: whether the agent works on this machine, and what to do if not."""
 
-import os
 import sys
 import time
 from collections.abc import Iterator
 from contextlib import closing, suppress
 from datetime import UTC, datetime
+from pathlib import Path
+from typing import Final
 
-import attrs
 import click
 
-from fivespot.adapters.node.detector import Choice, open_detector
+from fivespot.adapters.kube.client.errors import Unavailable
+from fivespot.adapters.node.detector import open_detector
 from fivespot.adapters.node.power import power_supplies
 from fivespot.adapters.node.processor_time import processor_times
 from fivespot.adapters.node.service import installed_unit
-from fivespot.adapters.options import is_given
+from fivespot.agent.commands.ask_service import ask_service
+from fivespot.agent.commands.check.installed import as_installed, is_about_service
 from fivespot.agent.commands.match import survey
 from fivespot.agent.commands.options import Options, shared_options
 from fivespot.agent.config.file import load_armed
+from fivespot.agent.config.node_list import read_copy
+from fivespot.agent.kube.access import NoAccess
 from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.config.mistakes import config_mistakes
-from fivespot.core.agent.config.node_list import SOURCE, parse_listed
-from fivespot.core.agent.install.installation import kept_options
-from fivespot.core.agent.install.units import follows_node, options_in
+from fivespot.core.agent.config.node_list import COPY_PATH, SOURCE, parse_listed
+from fivespot.core.agent.install.service_health import ServiceHealth, ServiceState
+from fivespot.core.agent.install.units import follows_node
 from fivespot.core.agent.matching.match import Hit
 from fivespot.core.agent.node import NodeState, identity_problem
 from fivespot.core.agent.owner.load import ProcessorUsage, load_text
@@ -36,24 +40,41 @@ from fivespot.core.protocol.node_metadata import node_patch
 from fivespot.core.protocol.request import request_annotations
 from fivespot.core.texts.phrases import count_with_noun, join_first_names
 
+_SERVICE_TIMEOUT: Final = 15.0
+"""Seconds. By then, a connection that hangs has timed out in the service."""
+_NOT_TESTED: Final = (
+    "this command has not tested the right to patch the Node, nor the Node's settings for load and sleep; "
+    "for that, it needs sudo and the service's proxy variables. Its own read has failed"
+)
+
 
 @click.command("check")
 @shared_options
 def command(options: Options) -> None:
-    """Test everything that `run` needs.
+    """Test the installed service, and everything that `run` needs.
 
     If a test fails, the command says what to do, and exits with status 1. It changes nothing.
     Warnings name what would keep this host from being lent or given back, such as a locker that reports
     no lock, or a desktop that suspends too early.
     Without --config, it tests the list that the installed agent uses. It also takes the other options of
     that agent, such as --kubeconfig, unless you give them.
+
+    If the service is installed, it has to run, and to be able to use its Node. If it can, this command need
+    not reach the cluster itself. Another --kubeconfig, --node-name or --config skips the service.
     """
+    unit = ""
     with suppress(OSError):
-        options = as_installed(options, installed_unit("/"))
-    node = _read_node(options)
+        unit = installed_unit("/")
+    asks_service = is_about_service(options, unit)
+    options = as_installed(options, unit)
+    read = _read_node(options)
+    node = read if isinstance(read, NodeState) else None
+    service = ask_service(unit, _SERVICE_TIMEOUT, node_exists=node is not None) if asks_service else None
+    service_connects = service is not None and service.state is ServiceState.CONNECTED
+    only_service_connects = service_connects and isinstance(read, NoAccess | Unavailable)
     config: AgentConfig | FivespotError
     try:
-        config = _load_config(options, node)
+        config = _load_config(options, node, has_current_copy=only_service_connects and follows_node(unit))
     except FivespotError as error:
         config = error
     # If the configuration cannot be loaded, its own test reports the error. The other tests use the defaults.
@@ -66,12 +87,18 @@ def command(options: Options) -> None:
         ("processes", _test_processes(options, usable_config, node, matches)),
         ("detector", _test_detector(options, usable_config)),
         ("logind", _test_logind(usable_config)),
-        ("node", _test_node(options)),
+        ("node", iter(["the service has read it"]) if only_service_connects else _test_node(options)),
         ("load", _test_load(options, node)),
         ("sleep lock", _test_sleep_lock(node)),
+        ("service", _test_service(service)),
     )
     passed = [_run_test(name, lines) for name, lines in tests]
-    for text in (*config_mistakes(usable_config), *_host_warnings(options, usable_config, node, matches)):
+    warnings = [*config_mistakes(usable_config), *_host_warnings(options, usable_config, node, matches)]
+    if service is not None and service.is_unknown:
+        warnings.append(service.text)
+    if only_service_connects:
+        warnings.append(f"{_NOT_TESTED}: {read}")
+    for text in warnings:
         click.echo(f"Warning: {text}", err=True)
     sys.exit(0 if all(passed) else 1)
 
@@ -87,32 +114,12 @@ def _run_test(name: str, lines: Iterator[str]) -> bool:
     return True
 
 
-def as_installed(options: Options, unit: str) -> Options:
-    """Return `options`, with each option that the user has not given taken from the installed agent.
-
-    So `check` tests what that agent uses. `unit` is the text of its systemd unit.
-    """
-    given = [name.replace("_", "-") for name in attrs.fields_dict(Options) if is_given(name)]
-    if os.environ.get("KUBECONFIG"):
-        given.append("kubeconfig")
-    from_unit = kept_options(options_in(unit) or {}, given)
-    return attrs.evolve(
-        options,
-        from_node=options.from_node or (follows_node(unit) and "config" not in given),
-        kubeconfig=from_unit.get("kubeconfig", options.kubeconfig),
-        node_name=from_unit.get("node-name", options.node_name),
-        skip_host_id_check=options.skip_host_id_check or "skip-host-id-check" in from_unit,
-        detector=next(
-            (choice for choice in Choice if choice.value == from_unit.get("detector")), options.detector
-        ),
-        poll=options.poll or "poll" in from_unit,
-        load_cgroups=from_unit.get("load-cgroups", options.load_cgroups),
-    )
-
-
-def _load_config(options: Options, node: NodeState | None) -> AgentConfig:
+def _load_config(options: Options, node: NodeState | None, *, has_current_copy: bool) -> AgentConfig:
+    options.require_list()
     if not options.from_node:
         return load_armed(options.config)
+    if has_current_copy:
+        return parse_listed(read_copy(Path(COPY_PATH)))
     if node is None:
         raise FivespotError(f"the list of {SOURCE} is on its Node, which cannot be read")
     return parse_listed(node.config_text)
@@ -144,13 +151,20 @@ def _test_processes(
             )
 
 
-def _read_node(options: Options) -> NodeState | None:
-    """Return the Node; None if it cannot be read, which the test `node` reports."""
+def _read_node(options: Options) -> NodeState | FivespotError:
     try:
         with closing(options.client()) as client:
             return client.read()
-    except FivespotError:
-        return None
+    except FivespotError as error:
+        return error
+
+
+def _test_service(service: ServiceHealth | None) -> Iterator[str]:
+    if service is None or service.is_unknown:
+        return
+    if not service.is_normal:
+        raise FivespotError(service.text)
+    yield service.text
 
 
 def _test_detector(options: Options, config: AgentConfig) -> Iterator[str]:
@@ -172,11 +186,17 @@ def _host_warnings(
     options: Options, config: AgentConfig, node: NodeState | None, matches: dict[int, str]
 ) -> list[str]:
     from fivespot.adapters.node.stop_settings import read_stop_settings  # noqa: PLC0415 - saves memory
+    from fivespot.agent.commands.check.closed_folders import closed_folder_warnings  # noqa: PLC0415
     from fivespot.agent.commands.check.desk import read_desk  # noqa: PLC0415 - the same
     from fivespot.agent.commands.check.owner_first import owner_first_warnings  # noqa: PLC0415 - the same
 
     desk = read_desk(options.procfs, node, matches, on_unlock=UNLOCK in config.triggers)
-    return [*obstacles(desk), *stop_warnings(read_stop_settings()), *owner_first_warnings(options.procfs)]
+    return [
+        *obstacles(desk),
+        *stop_warnings(read_stop_settings()),
+        *owner_first_warnings(options.procfs),
+        *closed_folder_warnings(config.patterns),
+    ]
 
 
 def _test_load(options: Options, node: NodeState | None) -> Iterator[str]:

@@ -13,6 +13,7 @@ from fivespot.adapters.node.files import exists, read_file
 from fivespot.adapters.node.weights import OWNER_FIRST_STATE_FOLDER
 from fivespot.adapters.options import is_given, setting
 from fivespot.agent.commands import run
+from fivespot.agent.commands.ask_service import ask_service
 from fivespot.agent.commands.install.hidden_files import hidden_file_problem
 from fivespot.agent.commands.install.host_upkeep import maintain_host_services
 from fivespot.agent.commands.options import config_option, while_labelled
@@ -39,6 +40,9 @@ from fivespot.core.agent.install.units import agent_unit, proxy_file
 from fivespot.core.errors import FivespotError
 from fivespot.core.kubernetes.distributions import KUBELET_KUBECONFIGS, SYSTEMD_DISTRIBUTIONS_TEXT
 from fivespot.core.protocol.features import FLAG_TRIGGERS, Trigger
+
+_SERVICE_TIMEOUT: Final = 5.0
+"""Seconds for the new service to read its Node."""
 
 _host_root = setting(
     "--host-root",
@@ -114,7 +118,7 @@ def install_command(
     """Install this agent as a systemd service, and start it.
 
     Without --program, --on-unlock or a configuration file, the agent follows its ScheduledMachine. The host
-    need not be in a cluster: the service waits for each join.
+    need not be in a cluster: the service waits for each join. If it cannot use its Node, this warns.
 
     To update or repair it, run the command again. Without --program, --on-unlock and --config, it keeps
     the installed settings. With one of them, it replaces all settings, and names those that it removes.
@@ -226,6 +230,8 @@ def _install(new: Installation, program: bytes, *, may_wait: bool) -> None:
     _print_running_services(new)
     if not existing_kubeconfig:
         click.echo(f"the agent waits for the next join: {no_kubeconfig_text}")
+    elif not (health := ask_service(unit, _SERVICE_TIMEOUT)).is_normal:
+        click.echo(f"Warning: {health.text}", err=True)
 
 
 def _check_files_visible(kubeconfigs: Sequence[str], config_text: bytes | None) -> None:

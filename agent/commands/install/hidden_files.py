@@ -7,7 +7,7 @@ from contextlib import suppress
 from fivespot.adapters.kube.client.config.files import Entry, Files, merge
 from fivespot.adapters.kube.client.errors import NoCluster
 from fivespot.adapters.node.files import read_file
-from fivespot.adapters.node.links import read_link, real_path
+from fivespot.adapters.node.links import read_link, real_path, steps_of
 from fivespot.adapters.node.service import CONFIG_PATH
 from fivespot.core.agent.install.units import HIDDEN_FOLDERS
 
@@ -62,13 +62,7 @@ def _named_files(kubeconfig: str) -> Iterator[tuple[str, str]]:
 
 def _hiding_folder(path: str) -> str:
     """Return the folder of HIDDEN_FOLDERS that `path` leads through, also by way of links; else empty."""
-    visited: list[bytes] = []
-
-    def visit(step: bytes) -> bytes | None:
-        visited.append(step)
-        return read_link(step)
-
-    real_path(os.fsencode(path), visit)
+    visited = steps_of(os.fsencode(path))
     # Resolve the hidden folders, too: /home may be a link to /var/home.
     return next(
         (folder for folder in HIDDEN_FOLDERS if real_path(os.fsencode(folder), read_link) in visited), ""

@@ -19,7 +19,7 @@ from fivespot.core.agent.config.file import AgentConfig, Scope
 from fivespot.core.agent.config.patterns import Pattern
 from fivespot.core.agent.matching.command_line import WORD_BYTE, CommandLine, TextSearch, fold_case
 from fivespot.core.agent.matching.form import Form, form_as_started
-from fivespot.core.agent.matching.normal_form import PathLookups, listed_paths, normal_form
+from fivespot.core.agent.matching.normal_form import PathLookups, guessed_form, listed_paths, normal_form
 from fivespot.core.agent.matching.ownership import belongs_to_pod, is_system_job
 from fivespot.core.agent.matching.process import (
     COMM_BYTES,
@@ -160,6 +160,9 @@ class Matcher:
             patterns = self._normal_windows_list if is_of_windows else self._list
             forms.append((normal, patterns))
             hit = _first_hit(patterns.wanted, facts, normal)
+        if not hit and lookups and (guess := guessed_form(facts, started.exe, self._listed_paths, lookups)):
+            # A guess is not added to `forms`, so it satisfies no exception.
+            hit = _first_hit(self._list.wanted, facts, guess)
         return (attrs.evolve(hit, in_normal_form=True) if hit else earlier), forms
 
     def _apply_exclusions(

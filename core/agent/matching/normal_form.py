@@ -6,7 +6,7 @@ Other arguments get no further paths, so an editor that opens a file in a listed
 """
 
 import posixpath
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import NamedTuple, Protocol
 
 from fivespot.core.agent.config.patterns import MAX_PATTERN_BYTES, Pattern
@@ -36,6 +36,9 @@ class PathLookups(Protocol):
     def links_named(self, listed: "ListedPaths", name: bytes) -> Mapping[bytes, bytes]:
         """Return the real path of each link with this name in the listed `folders`."""
 
+    def denied_folders(self, listed: "ListedPaths") -> Mapping[bytes, bytes]:
+        """Return the real folder in which the lookup is denied, for each of the `wanted_files` with one."""
+
 
 class ListedPaths(NamedTuple):
     """The absolute paths with which the entries of a program list begin.
@@ -43,23 +46,32 @@ class ListedPaths(NamedTuple):
     Attributes:
         possible: each text that may be a file or a folder. A blank may end a path, or be a part of it.
         folders: the folders that may be in PATH: each entry, and its `bin`.
+        wanted_files: those of `possible` that may be the file of an entry, but not of an exception.
     """
 
     possible: frozenset[bytes]
     folders: tuple[bytes, ...]
+    wanted_files: frozenset[bytes]
 
 
-def listed_paths(patterns: Iterable[Pattern]) -> ListedPaths:
+def listed_paths(patterns: Sequence[Pattern]) -> ListedPaths:
     """Return the paths of a program list."""
     texts = [pattern.text.encode() for pattern in patterns if pattern.text.startswith("/")]
     possible = set[bytes]()
-    for text in texts:
-        words = text.split(b" ")
-        for count in range(1, len(words) + 1):
-            path = b" ".join(words[:count])
+    wanted_files = set[bytes]()
+    for pattern in patterns:
+        for path in leading_paths(pattern):
             possible |= {path.removesuffix(b"/"), path.rpartition(b"/")[0]}
+            if not (pattern.is_exception or path.endswith(b"/")):
+                wanted_files.add(path)
     folders = tuple(text.removesuffix(b"/") + below for text in texts for below in (b"", b"/bin"))
-    return ListedPaths(frozenset(possible - {b""}), folders)
+    return ListedPaths(frozenset(possible - {b""}), folders, frozenset(wanted_files))
+
+
+def leading_paths(pattern: Pattern) -> list[bytes]:
+    """Return each absolute path with which an entry may begin, shortest first."""
+    words = pattern.text.encode().split(b" ") if pattern.text.startswith("/") else []
+    return [b" ".join(words[:count]) for count in range(1, len(words) + 1)]
 
 
 def normal_form(
@@ -83,6 +95,28 @@ def normal_form(
     if not (operands or lines):
         return None
     return Form(exe=b"", comm=b"", operands=operands, line=CommandLine(b"", lines, whole_folders=True))
+
+
+def guessed_form(facts: ProcessFacts, exe: bytes, listed: ListedPaths, lookups: PathLookups) -> Form | None:
+    """Return the command lines of the listed files that the executable may be; None if there are none.
+
+    If the lookup of a listed file is denied, an executable of that name below the denied folder counts.
+    """
+    denied = lookups.denied_folders(listed) if listed.wanted_files else {}
+    lines = [
+        _line(path, facts.argv[1:])
+        for path, folder in denied.items()
+        if exe.startswith(folder + b"/") and basename(path) in _executable_names(facts, exe)
+    ]
+    return (
+        Form(exe=b"", comm=b"", operands=[], line=CommandLine(b"", lines, whole_folders=True))
+        if lines
+        else None
+    )
+
+
+def _executable_names(facts: ProcessFacts, exe: bytes) -> set[bytes]:
+    return {facts.comm, *map(basename, facts.argv[:1]), basename(exe)}
 
 
 def _script_paths(script: Operand, facts: ProcessFacts, lookups: PathLookups | None) -> list[bytes]:
@@ -130,7 +164,7 @@ def _executable_paths(
         found = lookups.paths_of(started_as)
         paths += found if exe in found else ()
     if links:
-        names = {facts.comm, basename(started_as), basename(exe)}
+        names = _executable_names(facts, exe)
         paths += [path for path in _through_links([exe, *paths], links) if basename(path) in names]
     return [path for path in paths if path not in (exe, started_as)]
 
