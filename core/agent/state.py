@@ -242,12 +242,14 @@ class Heartbeats:
         renew_at: when an unchanged heartbeat is written again.
         expects_loan_until: until when a loan is likely to begin, because the agent has just reported that the
             owner is away.
+        refusal: why the cluster has forbidden the last write; empty if it has not.
     """
 
     memory_shortage_words: str = ""
     last_attempted: Heartbeat | None = None
     renew_at: float = 0.0
     expects_loan_until: float = 0.0
+    refusal: str = ""
 
 
 @attrs.frozen(kw_only=True)

@@ -10,7 +10,7 @@ import attrs
 from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner.status import NO_ANSWER, Loan, status_lines
 from fivespot.core.agent.owner.waking import loan_alarms
-from fivespot.core.agent.rules import keeps, last_loan, wake_timer, watch
+from fivespot.core.agent.rules import heartbeats, keeps, last_loan, wake_timer, watch
 from fivespot.core.agent.rules.scans import list_source
 from fivespot.core.agent.rules.triggers import trigger_states
 from fivespot.core.agent.state import AgentState, Clocks
@@ -87,6 +87,7 @@ def status_of(state: AgentState, clocks: Clocks, loan: Loan) -> list[str]:
         failures=failures,
         source=list_source(state),
         details=[each.detail for each in triggers.values() if each.detail],
+        write_refusal=heartbeats.current_refusal(state, clocks),
     )
     return list(lines)
 

@@ -47,6 +47,7 @@ def output_as_service(*arguments: str) -> subprocess.CompletedProcess[str]:
         (["{}/path/solver"], ["by PATH", "with a version"]),
         (["exact:{}/my suite/current/bin/solver -b"], ["by PATH", "with a version"]),
         (["{}/path/solver --gui"], []),
+        (["{}/my suite/current/bin/solver /data/viewer"], []),
         (["{}/my suite/current/"], []),
         (["{}/path/solver", "except:solver-19"], ["by PATH"]),
         (["{}/path/solver", "except:{}/path/solver -b"], ["by PATH", "with a version"]),

@@ -222,3 +222,9 @@ def test_wrong_use_of_program_is_refused(more: str, why: str) -> None:
 def test_hidden_processes_get_a_warning(tmp_path: Path, pid: int) -> None:
     fake_process(tmp_path, pid, comm=b"sh")
     assert ("hidepid" in agent("match", "--program=java", "--proc-root", tmp_path).stderr) == (pid != 1)
+
+
+def test_path_with_an_exception_gets_no_warning(tmp_path: Path) -> None:
+    fake_process(tmp_path, 1, comm=b"sh")
+    entries = ("--program=/opt/a/solver", "--program=except:/opt/b/solver")
+    assert "Warning" not in agent("match", *entries, "--proc-root", tmp_path).stdout

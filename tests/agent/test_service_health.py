@@ -59,6 +59,20 @@ def test_kubelet_whose_node_was_never_found_is_a_fault(tmp_path: Path) -> None:
     run(story, tmp_path)
 
 
+def test_refused_heartbeat_is_a_fault_while_one_is_due(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        lend(scene, 3600)
+        scene.api.faults.add(Answer(403), verb="patch", times=None)
+        await scene.sync()
+        scene.stepped.check()
+        await scene.sync()
+        assert await state_of(scene) == "REFUSED"
+        close(scene)
+        assert await state_of(scene) == "CONNECTED"
+
+    run(story, tmp_path)
+
+
 def test_wait_for_the_server_differs_from_a_hang(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
         def state_without_a_sync() -> str:

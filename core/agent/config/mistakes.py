@@ -97,7 +97,8 @@ def config_mistakes(config: AgentConfig) -> list[str]:
     """
     if not config.has_program_or_trigger:
         return []
-    entries = (*config.match_commands, *(pattern.entry for pattern in config.programs))
+    texts = (f"{ARGV_PREFIX}{text}" for text in config.match_argv_substrings)
+    entries = (*config.match_commands, *texts, *(pattern.entry for pattern in config.programs))
     doubts = (*mistakes(entries), *enumerate(map(title_note, entries)))
     return [f"{entries[index]!r}: {text}" for index, text in doubts if text]
 

@@ -16,6 +16,7 @@ from fivespot.core.agent.owner.status import (
     MAY_MISS,
     NO_ANSWER,
     NOT_READ_YET,
+    REFUSES_WRITES,
 )
 
 _UNIT: Final = UNIT.decode()
@@ -37,6 +38,7 @@ class ServiceState(enum.Enum):
     SLOW = "runs, but the API server answers it slowly or not at all"
     """Its last read has succeeded, and the next one has not ended."""
     CUT_OFF = "cannot use its Node, so no program gives this host back"
+    REFUSED = "may not write to its Node"
     IMPAIRED = "may miss the owner's programs"
     STOPPED = "does not run, so no program gives this host back"
     NO_SOCKET = "runs, but cannot be asked, so it is unknown whether it can use its Node"
@@ -82,8 +84,9 @@ def health_in(status: Sequence[str], *, node_exists: bool = False) -> ServiceHea
     for line in status:
         if line.startswith(HANGS):
             return ServiceHealth(ServiceState.IMPAIRED, "a read of the host hangs")
-        if line.startswith(MAY_MISS):
-            return ServiceHealth(ServiceState.IMPAIRED, line.removeprefix(MAY_MISS).removesuffix("."))
+        for words, state in ((MAY_MISS, ServiceState.IMPAIRED), (REFUSES_WRITES, ServiceState.REFUSED)):
+            if line.startswith(words):
+                return ServiceHealth(state, line.removeprefix(words).removesuffix("."))
     cause = status[0].partition(CANNOT_CHECK)[2].removesuffix(".")
     if status[0] == IN_NO_CLUSTER or any(words in cause for words in _NO_NODE):
         if node_exists or "set --node-name" in cause:

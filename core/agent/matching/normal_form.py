@@ -62,7 +62,8 @@ def listed_paths(patterns: Sequence[Pattern]) -> ListedPaths:
     for pattern in patterns:
         for path in leading_paths(pattern):
             possible |= {path.removesuffix(b"/"), path.rpartition(b"/")[0]}
-            if not (pattern.is_exception or path.endswith(b"/")):
+            has_argument = b" /" in path or b" -" in path
+            if not (pattern.is_exception or has_argument or path.endswith(b"/")):
                 wanted_files.add(path)
     folders = tuple(text.removesuffix(b"/") + below for text in texts for below in (b"", b"/bin"))
     return ListedPaths(frozenset(possible - {b""}), folders, frozenset(wanted_files))

@@ -33,6 +33,7 @@ NO_ANSWER: Final = "the cluster does not answer"
 IN_NO_CLUSTER: Final = "This machine is not lent. It is yours alone."
 HANGS: Final = "The agent hangs"
 MAY_MISS: Final = "The agent may miss your programs now: "
+REFUSES_WRITES: Final = "The cluster refuses the agent's reports, so it may also refuse your request: "
 
 _TRYING: Final = "The agent keeps trying."
 _REFUSED: Final = (
@@ -201,12 +202,14 @@ def status_lines(
     failures: Mapping[Trigger, str] = {},
     source: str = "",
     details: Iterable[str] = (),
+    write_refusal: str = "",
 ) -> Iterator[str]:
     """Yield the lines of `5spot-agent status`.
 
     `hangs` says that the agent is stuck in a read.
     `why_blind` says why the agent may miss a program, and `failures` why it would not notice a trigger.
     `source` says where the program list comes from. `details` has the present values of the triggers.
+    `write_refusal` says why the cluster forbids the heartbeat.
     """
     yield lent_line(loan)
     yield from _program_and_trigger_lines(loan, config, hangs=hangs, failures=failures, source=source)
@@ -233,6 +236,8 @@ def status_lines(
             "If it sleeps, "
             f"it wakes itself on {_format_time(loan.wake_alarm_at, zone)} to ask when it is wanted."
         )
+    if write_refusal:
+        yield f"{REFUSES_WRITES}{one_line(write_refusal)}."
 
 
 def _why_lent_or_not(loan: Loan, zone: tzinfo | None) -> tuple[list[str], list[str]]:

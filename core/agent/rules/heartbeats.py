@@ -5,7 +5,7 @@ from typing import Final
 from attrs import evolve
 
 from fivespot.core.agent.actions import WriteHeartbeat
-from fivespot.core.agent.events import ScanFinished, ShortageRead
+from fivespot.core.agent.events import CallFailed, CallFailure, ScanFinished, ShortageRead
 from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.rules import sleep_lock, wake_timer
 from fivespot.core.agent.rules.keeps import undelivered_end
@@ -74,8 +74,20 @@ def record_write(state: AgentState, write: WriteHeartbeat, clocks: Clocks) -> Ag
         state.heartbeats,
         renew_at=clocks.uptime + RENEW_AFTER,
         expects_loan_until=clocks.uptime + _LOAN_FOLLOWS if expects_loan else 0.0,
+        refusal="",
     )
     return evolve(state, heartbeats=heartbeats)
+
+
+def record_failure(state: AgentState, event: CallFailed) -> AgentState:
+    """Return the state after a heartbeat was not written."""
+    refusal = event.message if event.failure is CallFailure.REFUSED else ""
+    return evolve(state, heartbeats=evolve(state.heartbeats, refusal=refusal))
+
+
+def current_refusal(state: AgentState, clocks: Clocks) -> str:
+    """Return why the cluster forbids the heartbeat that is due; empty if it does not, or if none is due."""
+    return state.heartbeats.refusal if due_write(state, clocks) else ""
 
 
 def _may_write(state: AgentState, node: NodeState, clocks: Clocks) -> bool:

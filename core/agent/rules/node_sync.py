@@ -116,6 +116,7 @@ def on_call_failed(state: AgentState, event: CallFailed, clocks: Clocks) -> Step
             state = _schedule_next_sync(state, clocks)
             return StepResult(with_urgent_sync(state))
         case WriteHeartbeat():
+            state = heartbeats.record_failure(state, event)
             problem = SetProblem("heartbeat", f"the heartbeat was not written: {event.message}", "warning")
             return StepResult(_schedule_next_sync(state, clocks), (problem,))
     return _finish_failed_sync(state, event, clocks)
