@@ -138,7 +138,7 @@ def provider_stream(machine: MachineView) -> WatchSpec[Known[ProviderView]] | No
 def providers_stream(api_version: str, kind: str) -> WatchSpec[Known[ProviderView]]:
     """Return the stream of a provider kind."""
     group, _, version = api_version.partition("/")
-    return WatchSpec(group=group, kind=kind, version=version, read=_PROVIDER)
+    return WatchSpec(group=group, kind=kind, version=version, read=_PROVIDER, expected=True)
 
 
 def role_stream(machine: MachineView, role: Role) -> WatchSpec[Any] | None:

@@ -25,6 +25,7 @@ from fivespot.core.ports import Clock
 _LOG: Final = logging.getLogger(__name__)
 _UNSERVED_RETRY_SECONDS: Final = 30.0
 _ERROR_RETRY_SECONDS: Final = 5.0
+_EARLY_RETRIES: Final = 5
 _VERSION_CHECK_SECONDS: Final = 300.0
 """Seconds between checks whether the preferred version is served now. Kinds are upgraded once in months."""
 UNRELIABLE_AFTER: Final = 15.0
@@ -42,6 +43,7 @@ class WatchSpec(Generic[V]):
         namespace: the only namespace to watch; None for all.
         label: the label that an object must have, with any value.
         fields: a field selector, as in a URL.
+        expected: whether a missing kind may be in the same apply as the object that names it.
         brief, urgent: see `Reflector`. The first user decides.
         perishable: whether any long failure makes the cache unreliable. Its recovery then calls `on_state`.
     """
@@ -54,6 +56,7 @@ class WatchSpec(Generic[V]):
     fields: str | None = None
     brief: bool = attrs.field(default=False, eq=False)
     urgent: bool = attrs.field(default=False, eq=False)
+    expected: bool = attrs.field(default=False, eq=False)
     perishable: bool = attrs.field(default=False, eq=False)
     read: Read[V] = attrs.field(eq=False, repr=False)
     index_keys: IndexKeys[V] = attrs.field(default=no_index_keys, eq=False, repr=False)
@@ -341,11 +344,17 @@ class Watches:
     async def _resolve_until_served(self, stream: WatchSpec[Any], running: _Running) -> Resource:
         fault: FivespotError
         client = self._gateway.operations(urgent=stream.urgent)
+        # A machine waits 30 s for its provider before it evicts pods, so the usual retry would be too late.
+        early_retries = _EARLY_RETRIES if stream.expected else 0
+        attempt = 0
         while True:
             try:
-                resource = await client.resolve(stream.group, stream.kind, stream.version)
+                skips_cache = stream.urgent or 0 < attempt <= early_retries
+                resource = await client.resolver.resolve(
+                    stream.group, stream.kind, stream.version, urgent=skips_cache
+                )
             except KindNotServed as error:
-                retry_seconds = _UNSERVED_RETRY_SECONDS
+                retry_seconds = _ERROR_RETRY_SECONDS if attempt < early_retries else _UNSERVED_RETRY_SECONDS
                 served = False
                 fault = error
             except ApiError as error:
@@ -371,6 +380,7 @@ class Watches:
             # unserved kind. After a shorter pause, the retry would only get the cached result.
             jitter = JITTER.uniform(1.01, 1.2)
             await self._pause(stream, retry_seconds * jitter)
+            attempt += 1
 
     async def _pause(self, stream: WatchSpec[Any], seconds: float) -> None:
         """Sleep before a kind is looked up again.

@@ -216,18 +216,18 @@ def test_expired_answer_closes_no_node() -> None:
     assert at("busy", moves.ENDS_SOON, moves.an_hour_passes, moves.an_hour_passes).life.view.status.ready
 
 
-@pytest.mark.parametrize(("answer", "seconds"), [(NOT_FOUND, 0), (moves.NOT_READY, 30)])
-def test_open_node_without_any_answer_is_drained(answer: Move, seconds: int) -> None:
-    """A provider that exists may be new, too, and answer in a moment."""
+@pytest.mark.parametrize("answer", [NOT_FOUND, moves.NOT_READY])
+def test_open_node_without_any_answer_is_drained(answer: Move) -> None:
+    """The provider may be in the same apply, and answer in a moment."""
     told = after(begins(closed=False), lambda told: desk.pod_arrives(told.life), happens(answer))
     life = told.life
     assert (states.is_open(life.fake.node), names.LENT_LABEL_AND_TAINT in life.fake.node.labels) == (
         False,
         False,
     )
-    if working(life):
-        happens(time_passes)(told)
-    assert (working(life), life.now - model.NOW) == ([], timedelta(seconds=seconds))
+    assert working(life)
+    happens(time_passes)(told)
+    assert (working(life), life.now - model.NOW) == ([], timedelta(seconds=30))
 
 
 def test_woken_node_out_of_service_stays_closed_and_says_why() -> None:
