@@ -296,7 +296,7 @@ class Metrics:
         self._emergency_drains.labels(times.outcome).observe(times.drain.total_seconds())
 
     def count_eviction_request(self, result: str) -> None:
-        """Count a request to evict a pod: `evicted`, `blocked` by a PodDisruptionBudget, or `failed`."""
+        """Count a request to evict a pod: `evicted`, `blocked` by a budget or a webhook, or `failed`."""
         self._evictions.labels(result).inc()
 
     def pod_ended(self, cause: PodEndCause) -> None:

@@ -92,7 +92,8 @@ class Shutdown:
     cordoned: bool = prop("Whether 5-Spot cordoned the Node.", default=False)
     remaining_pods: int | None = prop("Number of pods that must still leave.", default=None)
     blocked_by: tuple[str, ...] = prop(
-        "Pods that a PodDisruptionBudget protects, with the budget.", default=()
+        "Pods that a PodDisruptionBudget or a webhook protects, with the budget or the webhook's text.",
+        default=(),
     )
 
 

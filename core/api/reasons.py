@@ -213,11 +213,15 @@ MACHINE_MISSING: Final = _reason("MachineMissing", _WARNING,
 MACHINE_UNHEALTHY: Final = _reason("MachineUnhealthy", _WARNING,
     "a MachineHealthCheck asks for the remediation of the Machine; it is replaced",
     "if this happens again, check the host")
-DRAIN_BLOCKED: Final = _reason("DrainBlocked", _WARNING, "a PodDisruptionBudget blocks the drain",
+DRAIN_BLOCKED: Final = _reason("DrainBlocked", _WARNING,
+    "a PodDisruptionBudget blocks the drain, or a webhook asks to retry an eviction later (429)",
     "make room for the pods on other Nodes, or correct the budget")
 NODE_DRAIN_TIMED_OUT: Final = _reason("NodeDrainTimedOut", _WARNING,
     "the drain timed out while pods or volumes were left",
     "make room for the pods on other Nodes, or set `onDrainTimeout` to Force")
+PODS_LEFT_TO_RESET: Final = _reason("PodsLeftToReset", _WARNING,
+    "the Machine was deleted before these pods had surely ended, so they may run until the host is reset",
+    "none, if the reset succeeds; on the host, `5spot-agent status` shows whether they still run")
 HOST_UNREACHABLE: Final = _reason("HostUnreachable", _WARNING,
     "the host did not answer when its Machine was deleted, so it has probably missed its reset",
     "leave the host switched on until its window ends")
@@ -355,7 +359,7 @@ MACHINE_CREATION_FAILED: Final = _reason("MachineCreationFailed", _FAILURE,
 MACHINE_DELETION_FAILED: Final = _reason("MachineDeletionFailed", _FAILURE, "an object could not be deleted",
     "correct the cause that the message quotes")
 NODE_DRAIN_FAILED: Final = _reason("NodeDrainFailed", _FAILURE,
-    "an eviction failed, and not because of a PodDisruptionBudget",
+    "an eviction failed, and not because of a PodDisruptionBudget or a webhook's 429",
     "correct the cause that the message quotes")
 FINALIZER_CLEANUP_TIMED_OUT: Final = _reason("FinalizerCleanupTimedOut", _FAILURE,
     "a removal takes too long; the message names what it waits for",

@@ -394,13 +394,15 @@ class HeartbeatAge:
     repeated_for: timedelta = timedelta()
 
 
+WEBHOOK: Final = "admission webhook "
+"""The API server begins a webhook's refusal with this, and so does `BlockedEviction.by`."""
 AGENT_STEP: Final = "set up the node agent"
 """`Failure.step` begins with this if only the node agent is affected."""
 
 
 @attrs.frozen(kw_only=True)
 class BlockedEviction:
-    """A pod whose last eviction was refused; `by` names the PodDisruptionBudget."""
+    """A pod whose last eviction was refused; `by` names the PodDisruptionBudget, or quotes a webhook."""
 
     uid: str
     by: str

@@ -19,6 +19,7 @@ from fivespot.core.decision.node.drain import DrainHistory, has_to_go
 from fivespot.core.decision.node.stop_work import HEAD_START
 from fivespot.core.decision.node.takes_no_pods import taint_arrivals
 from fivespot.core.decision.observation import (
+    WEBHOOK,
     BlockedEviction,
     Failure,
     InfrastructureGone,
@@ -28,6 +29,7 @@ from fivespot.core.decision.observation import (
 from fivespot.core.decision.recheck import recheck_at
 from fivespot.core.decision.status.pruned import Pruned
 from fivespot.core.reconcile.heartbeat_timer import HeartbeatTimer
+from fivespot.core.reconcile.left_to_reset import LeavingPods
 from fivespot.core.reconcile.outcome import Outcome, StepFailed
 from fivespot.core.reconcile.record_memory import Recording, RecordMemory
 from fivespot.core.times.instant import MAX_SLEW
@@ -56,6 +58,7 @@ class Memory:
         head_start_is_over: whether `Reconciler.stop_work` now deletes the pods (`node/stop_work.py`).
         stopping_since, pods_stopped_at: the times of the wait for the kubelet (`node/kubelet_wait.py`).
         return_deadline, late_at: `status.returnDeadline` and `late_at` of the last decision.
+        leaving_pods: None unless a Machine is being removed.
         spec_check: the last dry run, until status has it.
     """
 
@@ -82,6 +85,7 @@ class Memory:
     infrastructure_gone: InfrastructureGone | None = None
     clock_origin: datetime | None = None
     drain: DrainHistory = DrainHistory()
+    leaving_pods: LeavingPods | None = None
     heartbeat: HeartbeatTimer = attrs.Factory(HeartbeatTimer)
     taint_arrivals: Mapping[str, datetime | None] | None = None
     record: RecordMemory = attrs.Factory(RecordMemory)
@@ -202,7 +206,9 @@ class Memory:
 
     def remember_outcome(self, outcome: Outcome, now: datetime) -> bool:
         """Store the outcome of the actions for the next observation. Return whether to requeue at once."""
-        refused_evictions = tuple(sorted(outcome.blocked, key=lambda entry: entry.uid))
+        refused_evictions = tuple(
+            sorted(map(self._as_first_refused, outcome.blocked), key=lambda entry: entry.uid)
+        )
         refusals_have_changed = refused_evictions != self.blocked
         self.blocked = refused_evictions
         self.tries = self.tries + 1 if refused_evictions else 0
@@ -218,6 +224,14 @@ class Memory:
         failure_has_ended = had_failure and self.failure is None
         # Requeue after an eviction, too: if the pods are not watched yet, no event would report the eviction.
         return refusals_have_changed or bool(outcome.evicted) or failure_has_ended
+
+    def _as_first_refused(self, refusal: BlockedEviction) -> BlockedEviction:
+        """Keep a webhook's first text. One that changes, as with a percentage, would end the back-off."""
+        if not refusal.by.startswith(WEBHOOK):
+            return refusal
+        return next(
+            (it for it in self.blocked if it.uid == refusal.uid and it.by.startswith(WEBHOOK)), refusal
+        )
 
     def _remember_failure(self, failed: StepFailed, now: datetime) -> None:
         previous = self.failure

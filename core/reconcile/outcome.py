@@ -79,13 +79,15 @@ class Outcome:
         failed: the first failure. A failure in a required group takes the place of earlier ones.
         outdated: whether a precondition failed. The next reconcile sees the changed object.
         evicted: uids of pods that were deleted, or whose eviction was accepted.
-        blocked: evictions that a PodDisruptionBudget refused.
+        blocked: evictions that a PodDisruptionBudget or a webhook has put off.
+        deleted_at: when the cluster has accepted each deletion, by the pod's uid, on the monotonic clock.
     """
 
     failed: StepFailed | None = None
     outdated: bool = False
     evicted: set[str] = attrs.field(factory=set)
     blocked: list[BlockedEviction] = attrs.field(factory=list)
+    deleted_at: dict[str, float] = attrs.field(factory=dict)
 
     def add(self, group: act.Group, errors: Iterable[BaseException | None]) -> bool:
         """Record how each action of a group has ended. Return whether the next group may start.

@@ -6,7 +6,7 @@ from typing import Any, Final, NamedTuple
 
 import attrs
 
-from fivespot.core.decision.actions import Decision, DeleteNode, DeletePod, Group, Part, actions_in
+from fivespot.core.decision.actions import Decision, DeleteNode, DeletePod, Event, Group, Part, actions_in
 from fivespot.core.decision.cluster_api.spec_check import current_check, for_full_check, next_dry_run_at
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.decide import decide, node_to_stop
@@ -21,6 +21,7 @@ from fivespot.core.errors import RequestFailed
 from fivespot.core.ports import Observer, Performer, ReconcileMetrics, SlotAllocator, StatusWriter, TimeSource
 from fivespot.core.reconcile.caps import Stage, stage_begun_by
 from fivespot.core.reconcile.hosts import Hosts
+from fivespot.core.reconcile.left_to_reset import LeavingPods, begins_reset
 from fivespot.core.reconcile.memory import Memory
 from fivespot.core.reconcile.outcome import Outcome
 from fivespot.core.reconcile.record_memory import Recording
@@ -38,7 +39,7 @@ class _Decided(NamedTuple):
     decision: Decision
     now: datetime
     has_failed_read: bool
-    clock_set_by: timedelta
+    obs: Observation
 
 
 def confirmed(obs: Observation, reads: Mapping[Part, Known[Any]]) -> Observation:
@@ -63,6 +64,7 @@ class Reconciler:
     Attributes:
         check_later: schedules a call of `check_spec` for a key, at a time when no other work waits.
         record_later: likewise, a call of `write_record`.
+        warn: publishes an Event that no write of status carries.
         created: called with the key of a machine whose objects were just created.
         postpones_status: returns whether to postpone the first status write of such a machine. If so, the
             machine is enqueued again later.
@@ -83,6 +85,7 @@ class Reconciler:
     metrics: ReconcileMetrics | None = None
     check_later: Callable[[str], None] = lambda _: None
     record_later: Callable[[str], None] = lambda _: None
+    warn: Callable[[MachineView, Event], None] = lambda _view, _event: None
     created: Callable[[str], None] = lambda _: None
     postpones_status: Callable[[str], bool] = lambda _: False
     is_rerun_queued: Callable[[str], bool] = lambda _: False
@@ -103,6 +106,7 @@ class Reconciler:
             return Result(Progress.WAITING)
         decision = decided.decision
         memory.remember_decision(decision, self.clock.monotonic())
+        self._follow_leaving_pods(view, decided, memory)
         requeue_for_metrics = self._count_provider_read(view, decision)
         if decision.check_spec:
             self.check_later(key)
@@ -227,6 +231,9 @@ class Reconciler:
         only now, so `context` may lack pods. If the cache has them already, no event would start another run.
         """
         groups = (stop_work(context, node),)
+        if context.resets_host_after_loan:
+            memory.leaving_pods = memory.leaving_pods or LeavingPods()
+            memory.leaving_pods.note_list(context.obs.pods, self.clock.monotonic())
         outcome = await self._perform_stop(view, groups, memory, context.obs.clock_set_by)
         memory.evicted |= outcome.evicted
         # `returning` pods come back after each eviction, so they are deleted with a back-off. No watch event
@@ -271,22 +278,48 @@ class Reconciler:
         if any(isinstance(action, DeletePod) for action in actions_in(groups)):
             # The other worker loop may find the pods gone before the response arrives, or that may be lost.
             memory.remember_pod_deletions(clock.now() - clock_set_by, clock.monotonic(), succeeded=False)
-        outcome = await self.performer.perform(view, groups)
+        outcome = await self._perform_and_note_deletions(view, groups, memory)
         if outcome.evicted:
             memory.remember_pod_deletions(clock.now() - clock_set_by, clock.monotonic(), succeeded=True)
         return outcome
 
     async def _perform(self, view: MachineView, decided: _Decided, memory: Memory) -> Outcome:
         decision = decided.decision
+        pods = memory.leaving_pods if begins_reset(decided.obs, actions_in(decision.groups)) else None
+        if pods is not None:
+            pods.note_machine_deletion(decided.obs, self.clock.monotonic(), self.policy.pod_stop_wait)
         if decision.stops_pods:
-            outcome = await self._perform_stop(view, decision.groups, memory, decided.clock_set_by)
+            outcome = await self._perform_stop(view, decision.groups, memory, decided.obs.clock_set_by)
         else:
-            outcome = await self.performer.perform(view, decision.groups)
+            outcome = await self._perform_and_note_deletions(view, decision.groups, memory)
+        if pods is not None and outcome.failed is None and (warning := pods.take_warning()):
+            self.warn(view, warning)
         if any(isinstance(action, DeleteNode) for action in actions_in(decision.groups)):
             # Stop the watch of the Node's pods before it opens a connection. The next reconcile would stop
             # it, too, but is not urgent and may come late.
             self.observer.follow(view, memory)
         return outcome
+
+    async def _perform_and_note_deletions(
+        self, view: MachineView, groups: tuple[Group, ...], memory: Memory
+    ) -> Outcome:
+        if (pods := memory.leaving_pods) is None:
+            return await self.performer.perform(view, groups)
+        pods.note_sent(actions_in(groups))
+        outcome = await self.performer.perform(view, groups)
+        pods.note_accepted(outcome.deleted_at)
+        return outcome
+
+    def _follow_leaving_pods(self, view: MachineView, decided: _Decided, memory: Memory) -> None:
+        is_leaving = decided.decision.status.shutdown is not None or memory.head_start_is_over
+        if is_leaving and way_of(view).has_objects:
+            memory.leaving_pods = memory.leaving_pods or LeavingPods()
+        if (pods := memory.leaving_pods) is not None:
+            pods.note_list(decided.obs.pods, self.clock.monotonic())
+            if warning := pods.due_warning(decided.obs, self.clock.monotonic(), self.policy.pod_stop_wait):
+                self.warn(view, warning)
+        if not is_leaving:
+            memory.leaving_pods = None
 
     def _count_provider_read(self, view: MachineView, decision: Decision) -> tuple[float, ...]:
         """Count the read of the provider's answer in the metrics. Return when to requeue and count again."""
@@ -333,7 +366,7 @@ class Reconciler:
             parts_to_read = decision.confirm
             if not parts_to_read:
                 capped = self._with_caps_applied(view, obs, decision, now)
-                return None if capped is None else _Decided(capped, now, has_failed_read, obs.clock_set_by)
+                return None if capped is None else _Decided(capped, now, has_failed_read, obs)
             obs = await self.observer.confirm(obs, parts_to_read)
             if obs.pods_stopped_at != memory.pods_stopped_at:  # `stop_work` has run during the read
                 obs = attrs.evolve(obs, pods_stopped_at=memory.pods_stopped_at)

@@ -111,13 +111,20 @@ def sync_timeout(machines: int) -> float:
     return max(_LEAST_SYNC_TIMEOUT, machines * _SYNC_TIMEOUT_PER_MACHINE)
 
 
-def timeout_after_deletion(group: Group, seconds: float, policy: Policy) -> float:
-    """Return what replaces `URGENT_TIMEOUT` for a group of writes that has deleted a pod after `seconds`.
+def timeout_after_deletions(group: Group, policy: Policy, *, own: float, of_any_host: float) -> float:
+    """Return what replaces `URGENT_TIMEOUT` for a group of writes while its cluster deletes pods.
 
-    That cluster is slow, but in reach. A time-out would end the kubelet's time (`node/kubelet_wait.py`).
+    That cluster is slow, but in reach, and the writes may still be in our own queue. A time-out would end the
+    kubelet's time (`node/kubelet_wait.py`). `own` and `of_any_host` are the seconds from the group's start to
+    the last accepted deletion.
     """
-    kubelet_time_ends = seconds + policy.pod_stop_wait.total_seconds()
-    return max(URGENT_TIMEOUT, min(kubelet_time_ends, group.longest_wait.total_seconds()))
+    wanted = max(own + policy.pod_stop_wait.total_seconds(), of_any_host + URGENT_TIMEOUT)
+    return max(URGENT_TIMEOUT, min(wanted, group.longest_wait.total_seconds()))
+
+
+def is_cluster_silent(seconds_since_deletion: float) -> bool:
+    """Whether a time-out shows a silent cluster. One that still deletes pods is only slow."""
+    return round(seconds_since_deletion, 3) >= URGENT_TIMEOUT  # the timer may have been a moment early
 
 
 def seconds_for_report(decision: Decision, now: datetime) -> float | None:

@@ -2,34 +2,16 @@
 
 import pytest
 
-from tests.crashes.stories import ask_for_the_host, going, has_pod, runs, up
+from tests.crashes.stories import going, has_pod, runs, up
 from tests.faults.memory_desk import news
+from tests.faults.ways_out import WAYS_OUT, each_way_out, lend
 from tests.support.faultyapi.faults import Answer, Cut, Delay, Silence
 from tests.support.site.lab import Lab, story_of_a_lab
-from tests.support.site.scenario import DESK
 from tests.support.site.site import CAPI, MACHINES
 
 pytestmark = pytest.mark.one_way("the kubelet of a plain Node runs on after the loan")
 
-WAYS_OUT = {
-    "reclaim": ask_for_the_host,
-    "kill switch": lambda here: here.edit(killSwitch=True),
-    "time-out": lambda here: here.schedule(active=False),
-    "deleted Cluster": Lab.hold_cluster,
-}
-each_way_out = pytest.mark.parametrize("way_out", WAYS_OUT)
 THE_WAIT = pytest.approx(3.5, abs=0.3)
-
-
-async def lend(here: Lab, *, is_confirmed: bool = False) -> None:
-    """Lend a host to a pod that a budget protects. `is_confirmed`: whether a kubelet reports its end."""
-    await here.live()
-    await up(here, reclaim={}, nodeDrainTimeout="10s")
-    here.budget("web", 0)
-    here.pod("web-0")
-    if not is_confirmed:
-        here.others.asleep.add(DESK)
-    await here.rest(5)
 
 
 def requests(server, verb: str, resource: str) -> list:

@@ -1,6 +1,7 @@
 """One connection to a child cluster, and the reasons why it may not answer."""
 
 import asyncio
+import math
 from collections.abc import Awaitable, Callable
 
 import attrs
@@ -20,6 +21,7 @@ from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown
 from fivespot.core.decision.messages import GRANT_NODE_RIGHTS_REMEDY
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.errors import FivespotError
+from fivespot.core.reconcile.urgency import is_cluster_silent
 
 
 @attrs.define(eq=False, repr=False)
@@ -33,6 +35,17 @@ class Child:
     daemon_sets: DaemonSets
     pool: PoolConfigMap
     is_own_cluster: bool = False
+    pod_deleted_at: float = -math.inf
+    """When it has last accepted the deletion of a pod, by the event loop's clock."""
+
+    @property
+    def is_only_slow(self) -> bool:
+        """Whether it still accepts deletions, so that a time-out does not put it out of reach."""
+        return not is_cluster_silent(asyncio.get_running_loop().time() - self.pod_deleted_at)
+
+    def pods_unlisted(self, why: str) -> Unknown:
+        """Return Unknown for a list of pods that is late."""
+        return Unknown(reasons.NODE_DRAINING, why) if self.is_only_slow else unreachable(None, why)
 
     @property
     def nodes(self) -> Reflector[Known[NodeView]] | None:

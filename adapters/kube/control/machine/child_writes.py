@@ -1,5 +1,6 @@
 """The actions on Nodes, pods and the ConfigMaps of node agents, as requests to a child cluster."""
 
+import asyncio
 import re
 from collections.abc import Mapping
 from typing import Any, Final
@@ -18,7 +19,7 @@ from fivespot.core.decision import actions as act
 from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.node.labels import HOUR_LABELS_REMOVAL
 from fivespot.core.decision.node.taints import taints_annotation
-from fivespot.core.decision.observation import BlockedEviction, FoundTaint
+from fivespot.core.decision.observation import WEBHOOK, BlockedEviction, FoundTaint
 from fivespot.core.names import (
     AGENT_CONFIG_PREFIX,
     AGENT_FIELD_MANAGER,
@@ -34,8 +35,10 @@ from fivespot.core.names import (
     TAINT_FIELD_MANAGER,
 )
 from fivespot.core.reconcile.outcome import Outcome
+from fivespot.core.texts.phrases import one_line
 
 _BUDGET: Final = re.compile(r"disruption budget (\S+) needs")
+_MAX_WEBHOOK_TEXT: Final = 300
 _NAMESPACE_TERMINATING: Final = "NamespaceTerminating"
 
 
@@ -157,10 +160,11 @@ class ChildWrites:
             )
             if await unless_gone(deletion) is not None:
                 self.child.authors.count_ended(action)
+        self.child.pod_deleted_at = asyncio.get_running_loop().time()
         outcome.evicted.add(action.uid)
 
     async def _evict(self, action: act.EvictPod, outcome: Outcome) -> None:
-        """It is no error if the pod is gone, its namespace is being deleted, or a budget blocks it."""
+        """It is no error if the pod is gone, its namespace is being deleted, or it has to wait."""
         try:
             await self.client.evict(
                 action.namespace, action.name, uid=action.uid, grace_seconds=action.grace_seconds
@@ -172,12 +176,13 @@ class ChildWrites:
             if error.kind_not_served:
                 raise
         except Throttled as error:
-            is_blocked_by_budget = bool(error.cause)  # otherwise the server is overloaded
-            if not is_blocked_by_budget:
+            is_of_webhook = error.message.startswith(WEBHOOK)
+            if not (error.cause or is_of_webhook):  # the server is overloaded
                 self.metrics.count_eviction_request(FAILED)
                 raise
             self.metrics.count_eviction_request(BLOCKED)
-            outcome.blocked.append(BlockedEviction(uid=action.uid, by=_budget(error)))
+            by = _budget(error) if error.cause else one_line(error.message, _MAX_WEBHOOK_TEXT)
+            outcome.blocked.append(BlockedEviction(uid=action.uid, by=by))
         except Forbidden as error:
             if _NAMESPACE_TERMINATING not in error.causes:
                 self.metrics.count_eviction_request(FAILED)

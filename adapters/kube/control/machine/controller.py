@@ -1,5 +1,6 @@
 """Builds the queues, watches and reconcilers of the controller, and runs them."""
 
+import logging
 from collections.abc import Awaitable, Callable, Mapping
 from datetime import timedelta
 from typing import Final
@@ -22,6 +23,8 @@ from fivespot.adapters.telemetry.fleet import FleetGauges
 from fivespot.adapters.telemetry.health import Check
 from fivespot.adapters.telemetry.metrics import ERROR, OK, OUTDATED, Metrics
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
+from fivespot.core.api.kinds import SCHEDULED_MACHINE
+from fivespot.core.decision.actions import Event
 from fivespot.core.decision.lending import must_leave_now, owner_waits
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
@@ -35,8 +38,10 @@ from fivespot.core.reconcile.record_memory import Recording, Takeover
 from fivespot.core.reconcile.result import Progress, Result
 from fivespot.core.reconcile.urgency import Urgency
 
-_URGENT_WORKERS: Final = 8
-"""Workers that take only urgent machines. With 1, twenty reclaims at once take half as long again."""
+_LOG: Final = logging.getLogger(__name__)
+_URGENT_WORKERS: Final = 32
+"""Workers for urgent machines only. A slow cluster holds each for 7 s, and a floor may leave at once."""
+_STOP_WORKERS: Final = 8
 _RESULT_LABELS: Final = {
     Progress.DONE: OK,
     Progress.WAITING: OUTDATED,
@@ -102,7 +107,7 @@ class MachineController:
             name="stop-work",
             reporter=FIELD_MANAGER,
             keys=self._views,
-            workers={Urgency.NOW: _URGENT_WORKERS},
+            workers={Urgency.NOW: _STOP_WORKERS},
             resync=None,
             log_fields=lambda key: {"machine": key},
             urgency=lambda _: Urgency.NOW,
@@ -237,7 +242,14 @@ class MachineController:
                 same_host=self._router.hosts.other_with_same_host,
             ),
             performer=KubePerformer(
-                gateway, self._watches, self._children, resource, metrics, urgent=urgent, policy=self._policy
+                gateway,
+                self._watches,
+                self._children,
+                resource,
+                metrics,
+                urgent=urgent,
+                policy=self._policy,
+                monotonic=clock.monotonic,
             ),
             writer=KubeStatusWriter(
                 gateway,
@@ -255,6 +267,7 @@ class MachineController:
             metrics=metrics,
             check_later=self._dry_runs.add,
             record_later=self._records.add,
+            warn=self._warn,
             created=self._reports.created,
             postpones_status=self._reports.waits,
             is_rerun_queued=self._loop.dirty,
@@ -262,6 +275,10 @@ class MachineController:
             recording=recording,
             urgent=urgent,
         )
+
+    def _warn(self, view: MachineView, event: Event) -> None:
+        _LOG.warning("%s: %s", event.reason, event.message, extra={"machine": view.metadata.key})
+        self._loop.events.record(view.metadata, SCHEDULED_MACHINE.api_version, SCHEDULED_MACHINE.name, event)
 
     def _count(self, key: str, result: Result, seconds: float) -> None:
         if (error := result.error) is not None:

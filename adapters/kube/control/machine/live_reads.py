@@ -76,9 +76,7 @@ class LiveReads:
             return child.unreadable(error, otherwise="")
         except TimeoutError:
             # Only the list of pods has a timeout of its own.
-            return child.unreadable(
-                fault=None, otherwise=f"its pods were not listed within {URGENT_TIMEOUT:g} s"
-            )
+            return child.pods_unlisted(f"its pods were not listed within {URGENT_TIMEOUT:g} s")
 
     async def _read_from_child(self, child: Child, obs: Observation, part: Part) -> Known[Any]:
         client = child.gateway.operations(urgent=self._urgent)

@@ -221,6 +221,12 @@ def _pods(
         child.daemon_sets.want(machine.metadata.key, ())
         return Absent()
     cache = _cache(child, stream, "its pods are being listed")
+    if (
+        isinstance(cache, Unknown)
+        and memory.owner_waits_since is not None
+        and not child.watches.fault(stream)
+    ):
+        return child.pods_unlisted(cache.why)
     pods = cache if isinstance(cache, Unknown) else all_of(cache.items())
     if isinstance(pods, Present):
         child.daemon_sets.want(machine.metadata.key, pods.value)

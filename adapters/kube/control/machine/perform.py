@@ -8,6 +8,8 @@ at full speed. The later groups run as if it had been written and undone, so pod
 """
 
 import asyncio
+import time
+from collections.abc import Callable
 
 import attrs
 
@@ -45,6 +47,7 @@ class KubePerformer:
     _metrics: Metrics = attrs.field(factory=Metrics)
     _urgent: bool = False
     _policy: Policy = DEFAULT_POLICY
+    _monotonic: Callable[[], float] = time.monotonic
 
     async def perform(self, machine: MachineView, groups: tuple[act.Group, ...]) -> Outcome:
         """Perform the groups in order until a required one fails, and the actions of each in parallel.
@@ -85,9 +88,14 @@ class KubePerformer:
                 if isinstance(child, Unknown):
                     raise StepFailed(action, child.reason, child.why)
                 await self._write_to_child(machine, action, child, outcome, deadline)
+                if isinstance(action, act.DeletePod):
+                    outcome.deleted_at[action.uid] = self._monotonic()
         except Conflict:
             raise
         except TimeoutError as error:
+            if isinstance(child, Child) and child.is_only_slow:
+                message = "the child cluster deletes pods slowly, and this request is still pending"
+                raise StepFailed(action, "Timeout", message) from error
             message = f"the child cluster has not answered for {URGENT_TIMEOUT:g} s"
             raise StepFailed(action, reasons.CHILD_CLUSTER_UNREACHABLE, message) from error
         except (ApiError, KindNotServed) as error:
@@ -112,7 +120,7 @@ class KubePerformer:
             await self._set_labels(machine, action, send, outcome)
         elif self._is_urgent(machine):
             # The timeout also keeps the clean-up after a reclaim from hanging on an unreachable cluster.
-            async with deadline.enforced():
+            async with deadline.enforced(child):
                 write_outcome = await self._children.writes.perform(child_key(machine), action, send)
             if write_outcome.evicted:
                 deadline.extend_for_deletion()

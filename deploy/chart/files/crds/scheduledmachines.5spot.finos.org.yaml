@@ -897,7 +897,7 @@ spec:
                     description: Number of pods that must still leave.
                     type: integer
                   blockedBy:
-                    description: Pods that a PodDisruptionBudget protects, with the budget.
+                    description: Pods that a PodDisruptionBudget or a webhook protects, with the budget or the webhook's text.
                     type: array
                     items:
                       type: string
