@@ -85,6 +85,7 @@ class Member:
         overdue: the `kind/name` and the missed time of itself, and of the overdue providers below it.
         is_unconfirmed: whether its answer, or the lack of one, depends on an overdue provider.
         has_other_fault: whether it has no answer, for another cause than an overdue provider.
+        query_awaited_until: the end of the wait, if its answer depends on a query's old one; else None.
     """
 
     name: str
@@ -95,6 +96,7 @@ class Member:
     overdue: tuple[tuple[str, datetime], ...] = ()
     is_unconfirmed: bool = False
     has_other_fault: bool = False
+    query_awaited_until: datetime | None = None
 
     @property
     def active(self) -> bool | None:
@@ -103,8 +105,13 @@ class Member:
 
     def if_confirmed(self) -> "Member":
         """Return the member without its answer, if that is unconfirmed."""
-        if not self.is_unconfirmed:
-            return self
+        return self._as_unknown() if self.is_unconfirmed else self
+
+    def if_queried(self) -> "Member":
+        """Return the member without its answer, if that depends on a query's old one."""
+        return self if self.query_awaited_until is None else self._as_unknown()
+
+    def _as_unknown(self) -> "Member":
         return attrs.evolve(self, verdict=attrs.evolve(self.verdict, active=None), abstains=False)
 
 
@@ -144,11 +151,14 @@ class Members:
             ours.
         shared_cache: a cache of results from `published_view_of` and `logic_of`. Make new Members when a spec
             changes, or the status of a provider that has no logic.
+        leading_since: since when the controller that reads them leads, in whole seconds; None in a
+            simulation, which awaits no query.
     """
 
     published_view_of: Callable[[ScheduleReference], Known[ProviderView]]
     logic_of: "Callable[[ScheduleReference], Logic | None]"
     shared_cache: Shared = attrs.field(factory=Shared)
+    leading_since: datetime | None = None
 
 
 @attrs.frozen(kw_only=True)

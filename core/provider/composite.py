@@ -83,9 +83,13 @@ class Composite:
         wake_times = [member.overdue_at for member in member_answers]
         wake_times += [_reported_at(due_at) for member in member_answers for _, due_at in member.overdue]
         answer = self._resolved_answer(outcome, members, now) or self._unresolved_answer(outcome)
+        overdue = self._overdue_members(member_answers, outcome, now)
+        begins_loans = outcome.active and overdue.unconfirmed_since is None
+        if begins_loans and (until := self._query_awaited_until(member_answers)):
+            answer = attrs.evolve(answer, settled=False, wake_at=until)
         return attrs.evolve(
             answer,
-            overdue_members=self._overdue_members(member_answers, outcome, now),
+            overdue_members=overdue,
             wake_at=min((at for at in (answer.wake_at, *wake_times) if at and at > now), default=None),
         )
 
@@ -113,7 +117,13 @@ class Composite:
             overdue=overdue.due_at,
             is_unconfirmed=is_unconfirmed,
             has_other_fault=overdue.has_other_fault if is_unconfirmed else not verdict.resolved,
+            query_awaited_until=self._query_awaited_until(below) if verdict.resolved else None,
         )
+
+    def _query_awaited_until(self, members: Sequence[Member]) -> datetime | None:
+        """Return when the first wait for a query ends; None if the confirmed members alone decide."""
+        confirmed = self._combine([member.if_confirmed().if_queried() for member in members])
+        return min(filter(None, (member.query_awaited_until for member in confirmed.deciding)), default=None)
 
     def _overdue_members(
         self, members: Sequence[Member], outcome: _Outcome[Member], now: datetime
@@ -193,9 +203,12 @@ def _answer_of(reference: ScheduleReference, members: Members, now: datetime) ->
     """Return a direct member's answer. A stale composite gets the same grace period as other members."""
     published = read_member(reference, members, now)
     is_composite = isinstance(members.logic_of(reference), Composite)
-    if not is_composite or published.verdict.reason == reasons.PROVIDER_STALE:
+    if not is_composite:
         return published
     computed = _by_leaves(reference, members, now)
+    # A composite that awaits a query is late on purpose. Below a `not`, its answer still has to end a loan.
+    if published.verdict.reason == reasons.PROVIDER_STALE and computed.query_awaited_until is None:
+        return published
     overdue_at = min(filter(None, (published.overdue_at, computed.overdue_at)), default=None)
     return attrs.evolve(computed, overdue_at=overdue_at)
 

@@ -11,6 +11,7 @@ import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.api.common import Condition, condition
+from fivespot.core.api.kinds import PROMETHEUS
 from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.api.providers import ProviderStatus
 from fivespot.core.decision.knowledge import Present, value_of
@@ -24,6 +25,7 @@ from fivespot.core.decision.want.verdict import (
     verdict_of,
 )
 from fivespot.core.provider.answer import Member, Members
+from fivespot.core.provider.first_query import query_awaited_until
 from fivespot.core.provider.nesting import nesting_of
 from fivespot.core.provider.publish import stored_status
 from fivespot.core.times.instant import add_clamped, format_instant
@@ -53,6 +55,9 @@ def read_member(reference: ScheduleReference, members: Members, now: datetime) -
         due_at = pending_change(verdict)
     else:
         status = stored_status(view.status)
+        if verdict.resolved and members.leading_since is not None and reference.kind == PROMETHEUS.name:
+            until = query_awaited_until(status, members.leading_since, now)
+            member = attrs.evolve(member, query_awaited_until=until)
         # To abstain is to give no answer on purpose. Only the condition Ready shows that, because a
         # provider that abstains from the beginning never publishes `status.active`.
         ready = condition(status.conditions, reasons.READY)

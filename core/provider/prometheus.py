@@ -36,7 +36,7 @@ class QueryLogic:
         """Return the answer from the last result of the query; none if that has failed.
 
         The published answer stays until a new result has lasted `query.hold` seconds, so that machines do not
-        flap. Before the first result, nothing is published.
+        flap. Before the first result, the stored answer stays, unconfirmed (`first_query.py`).
         """
         history = inputs.query_history
         if history is None:

@@ -23,6 +23,7 @@ from fivespot.core.decision.want.overdue_members import (
 )
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.provider.answer import Inputs, Logic, LogicAnswer, Members
+from fivespot.core.provider.first_query import with_queried
 from fivespot.core.provider.query import QueryHistory
 
 
@@ -62,6 +63,16 @@ def compute_publication(
     now = now.replace(microsecond=0)  # metav1.Time has whole seconds
     inputs = Inputs(members=members, query_history=query_history, published_active=stored.active)
     answer = _answer(logic, inputs, now, clock_trusted_from)
+    publication = _publication(answer, generation, stored, now)
+    if isinstance(logic, InvalidSpec) or logic.query is None or members.leading_since is None:
+        return publication
+    status = with_queried(
+        publication.status, members.leading_since, now, has_result=query_history is not None
+    )
+    return attrs.evolve(publication, status=status)
+
+
+def _publication(answer: LogicAnswer, generation: int, stored: ProviderStatus, now: datetime) -> Publication:
     if not answer.settled:
         return Publication(status=stored, answer=None, wake_at=answer.wake_at)
     active = stored.active if answer.active is None else answer.active

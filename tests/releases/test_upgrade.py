@@ -198,7 +198,7 @@ def test_upgrade_touches_no_machine(release: str) -> None:
                 now = "Active" if name == "plain-opening" else phase
                 assert (here.phase(name), {phase, *here.phases(name)}) == (now, {phase, now})
             schedule = here.get("prometheusspotschedules.spotschedules.5spot.finos.org", "idle") or {}
-            (ready,) = schedule["status"]["conditions"]
+            (ready,) = (each for each in schedule["status"]["conditions"] if each["type"] == "Ready")
             url = " https://prometheus.example.com" if release == FIRST else ""
             assert ready["status"] == "False"
             assert ready["message"].endswith(f"--prometheus-url{url}")

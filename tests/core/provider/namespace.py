@@ -30,6 +30,7 @@ class Namespace:
     specs: dict[str, Logic] = attrs.field(factory=dict)
     kinds: dict[str, str] = attrs.field(factory=dict)
     statuses: dict[str, ProviderStatus] = attrs.field(factory=dict)
+    leading_since: datetime | None = None
 
     def leaf(
         self, name: str, active: bool, due: datetime | None = None, kind: str = LOCK, **status: Any
@@ -46,7 +47,8 @@ class Namespace:
 
     def publish(self, name: str) -> Publication:
         stored = self.statuses.get(name, ProviderStatus())
-        made = compute_publication(self.specs[name], Neighbours(self.known, self.specs), 1, stored, self.now)
+        members = Neighbours(self.known, self.specs, self.leading_since)
+        made = compute_publication(self.specs[name], members, 1, stored, self.now)
         self.statuses[name] = made.status
         self.known[name] = Present(ProviderView(generation=1, status=encode(made.status)))
         return made

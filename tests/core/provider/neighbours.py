@@ -1,6 +1,7 @@
 """The other providers of a namespace, for tests."""
 
 from collections.abc import Mapping
+from datetime import datetime
 from typing import Any
 
 import attrs
@@ -49,6 +50,7 @@ class Neighbours:
     known: Mapping[str, Known[ProviderView]] = attrs.field(factory=dict)
     specs: Mapping[str, Logic] = attrs.field(factory=dict)
     shared_cache: Shared = attrs.field(factory=Shared, init=False)
+    leading_since: datetime | None = None
 
     def published_view_of(self, reference: ScheduleReference) -> Known[ProviderView]:
         return self.known.get(reference.name, Absent(live=True, why="ProviderNotFound"))

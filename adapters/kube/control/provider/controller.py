@@ -92,6 +92,7 @@ class ProviderController:
         self._kind = kind
         self._logic_of = of.read
         self._trusted_from = clock_trusted_from
+        self._leading_since: datetime | None = None
         self._known: dict[str, _Known] = {}
         self._loop = WorkerLoop(
             gateway,
@@ -146,6 +147,7 @@ class ProviderController:
         self._watches.want("controller", [self._stream])
         try:
             await wait_to_lead()
+            self._leading_since = self._clock.now().replace(microsecond=0)
             # Now leader: requeue all cached objects.
             self._loop.enqueue(self._known, Urgency.ROUTINE)
             self._queries.start()
@@ -259,7 +261,7 @@ class ProviderController:
         self._report_lost_write_if_applied(key, known)
         publication = compute_publication(
             known.logic,
-            self._members.members_in(known.metadata.namespace),
+            self._members.members_in(known.metadata.namespace, self._leading_since),
             known.metadata.generation,
             known.status,
             self._rollback.now(),

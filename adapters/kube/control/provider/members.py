@@ -169,12 +169,13 @@ class MemberWatches:
                 return True
         return False
 
-    def members_in(self, namespace: str) -> Members:
+    def members_in(self, namespace: str, leading_since: datetime | None) -> Members:
         """Return the lookups for the members in this namespace. They share one cache of forecasts."""
         return Members(
             functools.partial(self.seen, namespace),
             functools.partial(self.logic, namespace),
             self._shared.setdefault(namespace, Shared()),
+            leading_since,
         )
 
     async def close(self) -> None:
