@@ -19,8 +19,8 @@ from fivespot.cli.shared.printing.output import echo_json, echo_remarks, output_
 from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.errors import as_json_scalar
 from fivespot.core.library.linting import Finding, Level, lint
+from fivespot.core.library.linting.k0s_reset import k0s_reset_notes
 from fivespot.core.library.linting.repeats import as_lines
-from fivespot.core.library.linting.sudo_reset import sudo_reset_notes
 from fivespot.core.library.selection import Selection
 from fivespot.core.texts.phrases import count_with_noun
 from fivespot.core.times.typed_time import TypedTime
@@ -60,7 +60,7 @@ def command(
 
     A finding that more than three objects have is printed once, with a count and some of their places.
     In a pipe, each error and warning has its own line. -o json lists each finding. Advice on resets with
-    useSudo goes to standard error.
+    k0s goes to standard error.
 
     Exit status: 0 without errors, 1 with errors or if PATH has no object of 5-Spot.
     """
@@ -82,7 +82,7 @@ def command(
                 click.echo(line)
     counts = Counter(finding.level for finding in findings)
     # After errors, standard error begins with their number.
-    notes = [] if counts[Level.ERROR] else sudo_reset_notes(machine.view for machine in fleet.machines)
+    notes = [] if counts[Level.ERROR] else k0s_reset_notes(machine.view for machine in fleet.machines)
     echo_remarks(f"Note: {note}" for note in notes)
     counts[Level.NOTE] += len(notes)
     finding_counts = ", ".join(count_with_noun(counts[level], level.value) for level in Level)

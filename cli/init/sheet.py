@@ -41,8 +41,8 @@ from fivespot.cli.shared.options.cluster import ClusterAccess
 from fivespot.cli.shared.printing.output import echo_manifests, echo_remarks
 from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.decision.reading import read_machine
+from fivespot.core.library.linting.k0s_reset import k0s_reset_notes
 from fivespot.core.library.linting.reservation import reserves_memory
-from fivespot.core.library.linting.sudo_reset import sudo_reset_notes
 from fivespot.core.library.remarks import grouped
 from fivespot.core.names import MACHINE_KIND
 from fivespot.core.texts.phrases import count_with_noun, join_first_names, warning
@@ -73,7 +73,7 @@ def print_rows(
         output = _in_namespaces(output, reading.namespace)
         notes += _node_notes(output.machines, reading, options.pattern)
     else:
-        notes += sudo_reset_notes(map(read_machine, output.machines))
+        notes += k0s_reset_notes(map(read_machine, output.machines))
     heading = count_with_noun(len(output.machines), "machine")
     with progress(f"writing {heading}"):
         echo_manifests([*output.providers, *output.machines], options.output)

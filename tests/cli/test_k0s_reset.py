@@ -1,4 +1,4 @@
-"""`lint` and `init` name the commands with which a reset works, whatever sudo's `secure_path` is."""
+"""`lint` and `init` name the commands with which a reset finds k0s, its data and its containers."""
 
 import yaml
 
@@ -11,6 +11,7 @@ OLD = "customCleanUpCommands"
 V1BETA2 = {"spec.infrastructureSpec.apiVersion": "infrastructure.cluster.x-k8s.io/v1beta2"}
 STOP = "systemctl stop k0sworker"
 RESET = "/usr/local/bin/k0s reset"
+ROOT = {f"{HOST}.user": "root"}
 
 
 def lint(folder, changes, *flags):
@@ -31,7 +32,7 @@ def test_advised_line_ends_the_note(tmp_path, subtests):
         (V1BETA2 | {f"{HOST}.{OLD}": [RESET]}, "cleanUpCommands", RESET),
         ({f"{HOST}.{OLD}": [], f"{K0S}.args": 7}, OLD, RESET),
         ({f"{K0S}.k0sInstallDir": "/opt/bin/"}, OLD, "/opt/bin/k0s reset"),
-        ({f"{K0S}.args": folders}, OLD, f"{RESET} --data-dir=/d --kubelet-root-dir /k"),
+        ({f"{K0S}.args": folders}, OLD, f"{RESET} --data-dir=/d --kubelet-root-dir=/k"),
     ]:
         with subtests.test(str(changes)):
             assert advised(lint(tmp_path, changes)) == {field: [STOP, reset]}
@@ -74,3 +75,48 @@ def test_init_has_one_note_and_strict_lint_passes(tmp_path):
     linted = run("lint", "--strict", written(tmp_path, *yaml.safe_load_all(done.out)))
     assert (linted.status, advised(linted)) == (0, advised(done))
     assert RESET not in linted.out
+
+
+def test_reset_gets_the_flags_also_for_root(tmp_path, subtests):
+    before = lint(tmp_path, ROOT, "-o", "json").out
+    for args, flags in [
+        (["--data-dir=/d"], "--data-dir=/d"),
+        (["--cri-socket", "remote:/run/c.sock", "-v"], "--cri-socket=remote:/run/c.sock"),
+        (["--data-dir=/old", "--data-dir /d --kubelet-root-dir=/k"], "--data-dir=/d --kubelet-root-dir=/k"),
+        (['--data-dir="/my disk/a;b"'], "--data-dir='/my disk/a;b'"),
+        (["--data-dir=/home/a b"], "--data-dir='/home/a b'"),
+    ]:
+        with subtests.test(flags):
+            changes = ROOT | {f"{K0S}.args": args}
+            done = lint(tmp_path, changes, "-o", "json")
+            assert advised(done) == {OLD: [STOP, f"{RESET} {flags}"]}
+            assert "secure_path" not in done.err
+            assert done.out.count('"level"') == before.count('"level"')
+            assert "Note:" not in lint(tmp_path, changes | {f"{HOST}.{OLD}": advised(done)[OLD]}).err
+
+
+def test_own_reset_gets_the_flag_that_it_lacks(tmp_path):
+    for flag in ("--data-dir", "--kubelet-root-dir", "--cri-socket"):
+        done = lint(tmp_path, {f"{K0S}.args": [f"{flag}=/d"], f"{HOST}.{OLD}": [STOP, RESET]})
+        assert f"write `{RESET} {flag}=/d` in {HOST}.{OLD}" in done.err
+
+
+def test_folder_that_the_shell_expands_is_not_copied(tmp_path):
+    done = lint(tmp_path, ROOT | {f"{K0S}.args": ["--data-dir=/d/$(hostname -s)"]})
+    assert "with the same --data-dir as in" in done.err
+    assert "/d/" not in done.err
+
+
+def test_reset_that_needs_no_flag_gets_no_note(tmp_path, subtests):
+    for arg, commands in [
+        ("--data-dir=/var/lib/k0s/", []),
+        ("--data-dir=", []),
+        ("--data-dir='/d", []),
+        ("--kubelet-root-dir=/k", []),
+        ('--kubelet-extra-args="-v=1 --data-dir=/d"', []),
+        ("--data-dir=/d", ["/opt/clean-up"]),
+        ("--data-dir=/d", ["k0s reset --data-dir /d"]),
+    ]:
+        with subtests.test(f"{arg} {commands}"):
+            changes = ROOT | {f"{K0S}.args": [arg], f"{HOST}.{OLD}": commands or None}
+            assert "Note:" not in lint(tmp_path, changes).err
