@@ -360,6 +360,8 @@ class _Document:
 
     def _repeated_key(self, event: Any, key: str, first_row: int) -> Unreadable:
         remedy = f"the same key is on line {self._line + first_row} already; keep one of the two"
+        if self._path in (["apiVersion"], ["kind"]) and event.start_mark.column == 0:
+            remedy += ", or put a line `---` above this one if a new object begins here"
         key_as_written = getattr(event, "value", key)  # the event of an alias has no value
         return self._refused(event, key_as_written, remedy)
 

@@ -183,3 +183,16 @@ def test_switch_at_its_default_is_a_note(tmp_path: Path) -> None:
     assert sorted(notes(idle)) == ["spec.enabled", "spec.killSwitch"]
     assert not notes(builders.scheduled_machine(killSwitch=True, enabled=False))
     assert not notes(builders.changed(idle, {"metadata.resourceVersion": "7"}))
+
+
+def test_second_object_without_separator_is_named(tmp_path: Path) -> None:
+    path = tmp_path / "two.yaml"
+    for text, is_named in [
+        ("apiVersion: v1\nkind: A\napiVersion: v1\n", True),
+        ("kind: A\napiVersion: v1\nkind: B\n", True),
+        ("kind: A\nspec: {}\nspec: {}\n", False),
+        ("spec:\n  kind: A\n  kind: B\n", False),
+        ('{"kind": "A", "kind": "B"}', False),
+    ]:
+        path.write_text(text)
+        assert ("`---`" in one_line(run("lint", path).out, "keep one of the two")) == is_named, text
