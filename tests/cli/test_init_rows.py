@@ -9,6 +9,7 @@ import pytest
 from fivespot.cli.init.rules.columns import COLUMNS
 from fivespot.cli.init.rules.sheet import BadSheet, LeftOut, read_sheet
 from tests.cli.init_runs import init
+from tests.cli.running import run
 from tests.support.sizes import seeds
 
 
@@ -118,3 +119,23 @@ def test_init_accounts_for_each_row(tmp_path, subtests):
                 line for line, name in hosts.items() if name not in machines and line not in explained
             ] == []
     assert printed >= 5
+
+
+def test_other_alphabet_is_refused_with_column_and_a_z(tmp_path, subtests):
+    sheet = tmp_path / "hosts.csv"
+    for column, cell, is_alphabet in [
+        ("room", "Зал 2", True),
+        ("room", "Büro" * 20, False),
+        ("labels", "floor=Зал", True),
+        ("labels", "этаж=2", True),
+        ("name", "стол", True),
+        ("namespace", "東京", True),
+        ("ssh_secret", "ключ", True),
+    ]:
+        with subtests.test(cell):
+            row = {"name": "a", "address": "10.0.0.1", "room": "Büro", column: cell}
+            sheet.write_text(f"{','.join(row)}\n{','.join(row.values())}\n", encoding="utf-8")
+            done = run("init", sheet, "--cluster", "night", "--label", "room")
+            assert (done.status, done.out) == (1, "")
+            assert f"hosts.csv:2: {column}: " in done.err
+            assert ("a-z" in done.err) == is_alphabet

@@ -88,7 +88,7 @@ def _read_port(text: str) -> int:
 
 def _read_secret_name(text: str) -> str:
     if not re.fullmatch(str(OBJECT_NAME.pattern), text.lower()):
-        raise ValueError("write the name of a Secret: letters, digits, '-' and '.'")
+        raise ValueError("write the name of a Secret: the letters a-z, digits, '-' and '.'")
     return text.lower()
 
 

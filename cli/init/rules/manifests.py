@@ -10,13 +10,13 @@ from fivespot.cli.init.rules.labels import is_label, label_cells, labels_of
 from fivespot.cli.init.rules.nodes import for_node
 from fivespot.cli.init.rules.pattern import FleetPattern, with_value
 from fivespot.cli.init.rules.sheet import Sheet, SheetRow
-from fivespot.cli.init.rules.spelling import as_label, as_name, is_placeholder
+from fivespot.cli.init.rules.spelling import as_label, as_name, has_other_alphabet, is_placeholder, label_key
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plain_node.consent import why_never_lent
 from fivespot.core.errors import short_repr_for_message
 from fivespot.core.library.fleet import Document, Fleet, Origin, Problem
-from fivespot.core.library.linting.findings import Level, lint
+from fivespot.core.library.linting.findings import Finding, Level, lint
 
 
 def manifests_of(
@@ -51,7 +51,10 @@ def manifests_of(
     problems += _collision_problems(rows, label_columns, file)
     refused_lines = {problem.line for problem in problems}
     problems += _lint_problems(
-        [(row, body) for row, body in row_machines if row.line not in refused_lines], file, allowed
+        [(row, body) for row, body in row_machines if row.line not in refused_lines],
+        label_columns,
+        file,
+        allowed,
     )
     providers = [
         with_value(provider, "metadata.namespace", namespace) if namespace else provider
@@ -142,7 +145,10 @@ def _collision_problems(
 
 
 def _lint_problems(
-    row_machines: Sequence[tuple[SheetRow, Mapping[str, Any]]], file: str, allowed: AllowedGroups
+    row_machines: Sequence[tuple[SheetRow, Mapping[str, Any]]],
+    label_columns: Sequence[str],
+    file: str,
+    allowed: AllowedGroups,
 ) -> Iterator[Problem]:
     """Lint the rows' machines, and yield the errors, and the warnings about cell values, as problems.
 
@@ -155,9 +161,22 @@ def _lint_problems(
         field = finding.field.partition("[")[0]  # cut off a list index
         column = _column_of_field(field)
         if finding.level is Level.ERROR or (finding.level is Level.WARNING and column in row.cells):
+            remedy = finding.text
+            if column in ("name", "namespace", "labels") and has_other_alphabet(str(finding.value)):
+                remedy += "; Kubernetes accepts only the Latin letters a-z here"
+            column = _label_column(row, label_columns, finding) or column
             yield Problem(
-                file=file, line=row.line, object="", field=column, value=finding.value, remedy=finding.text
+                file=file, line=row.line, object="", field=column, value=finding.value, remedy=remedy
             )
+
+
+def _label_column(row: SheetRow, label_columns: Sequence[str], finding: Finding) -> str | None:
+    """Return the column whose cell became the refused label; None for other findings."""
+    for name in row.cells.keys() & label_columns:
+        key = label_key(name)
+        if finding.field == f"metadata.labels.{key}" and finding.value == as_label(row.cells[name]):
+            return name
+    return None
 
 
 def _column_of_field(field: str) -> str:

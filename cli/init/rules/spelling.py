@@ -18,6 +18,16 @@ def is_placeholder(cell: str) -> bool:
     return _PLACEHOLDER.fullmatch(cell) is not None
 
 
+def _without_accents(text: str) -> str:
+    letters = unicodedata.normalize("NFKD", text.replace("ß", "ss"))
+    return "".join(letter for letter in letters if not unicodedata.combining(letter))
+
+
+def has_other_alphabet(text: str) -> bool:
+    """Return whether a text has a letter or digit outside ASCII, even without its accents."""
+    return re.search(r"(?![a-zA-Z0-9_])\w", _without_accents(text)) is not None
+
+
 def as_label(text: str, marks: str = "._-") -> str:
     """Turn a text into a label value, such as `Büro 2` into `Buro-2`.
 
@@ -26,10 +36,9 @@ def as_label(text: str, marks: str = "._-") -> str:
     A text that has markup, or would lose a letter or its minus sign, is returned unchanged, so that the later
     validation refuses it.
     """
-    letters = unicodedata.normalize("NFKD", text.replace("ß", "ss"))
-    plain = "".join(letter for letter in letters if not unicodedata.combining(letter))
-    # A letter outside ASCII, a leading negative number, an HTML end tag, or a terminal's escape sequence.
-    if re.search(r"(?![a-zA-Z0-9_])\w|^[-\u2212\u2013][0-9]|</|\x1b", plain):
+    plain = _without_accents(text)
+    # A leading negative number, an HTML end tag, or a terminal's escape sequence.
+    if has_other_alphabet(text) or re.search(r"^[-\u2212\u2013][0-9]|</|\x1b", plain):
         return text
     words = re.split(f"[^a-zA-Z0-9{marks}]+", plain)
     return "-".join(filter(None, (word.strip(marks) for word in words))) or text
