@@ -21,6 +21,7 @@ from fivespot.core.errors import as_json_scalar
 from fivespot.core.library.linting import Finding, Level, lint
 from fivespot.core.library.linting.k0s_reset import k0s_reset_notes
 from fivespot.core.library.linting.repeats import as_lines
+from fivespot.core.library.linting.third_party import third_party_notes
 from fivespot.core.library.selection import Selection
 from fivespot.core.texts.phrases import count_with_noun
 from fivespot.core.times.typed_time import TypedTime
@@ -59,8 +60,8 @@ def command(
     reads a value, and needs no action.
 
     A finding that more than three objects have is printed once, with a count and some of their places.
-    In a pipe, each error and warning has its own line. -o json lists each finding. Advice on resets with
-    k0s goes to standard error.
+    In a pipe, each error and warning has its own line. -o json lists each finding. Advice on resets of
+    k0s, on misspelt kinds and on the type of status.active goes to standard error.
 
     Exit status: 0 without errors, 1 with errors or if PATH has no object of 5-Spot.
     """
@@ -81,8 +82,10 @@ def command(
             for line in as_lines(findings, piped=not sys.stdout.isatty()):
                 click.echo(line)
     counts = Counter(finding.level for finding in findings)
-    # After errors, standard error begins with their number.
-    notes = [] if counts[Level.ERROR] else k0s_reset_notes(machine.view for machine in fleet.machines)
+    notes: list[str] = []
+    if not counts[Level.ERROR]:  # After errors, standard error begins with their number.
+        notes += third_party_notes(fleet)
+        notes += k0s_reset_notes(machine.view for machine in fleet.machines)
     echo_remarks(f"Note: {note}" for note in notes)
     counts[Level.NOTE] += len(notes)
     finding_counts = ", ".join(count_with_noun(counts[level], level.value) for level in Level)

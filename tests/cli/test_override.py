@@ -116,9 +116,8 @@ def test_override_names_a_stronger_rule(spec: dict[str, bool], why: str, tmp_pat
 
 def test_override_of_an_unknown_machine_is_refused(tmp_path: Path) -> None:
     done, _ = applied(tmp_path, "sm/desk-8 on")
-    assert done == Ended(
-        1, "", "Error: sm/desk-8 does not exist in namespace default; give its namespace with -n\n"
-    )
+    advice = "give its namespace with -n, or did you mean desk-7?"
+    assert done == Ended(1, "", f"Error: sm/desk-8 does not exist in namespace default; {advice}\n")
 
 
 def test_override_without_permission_names_it(tmp_path: Path) -> None:

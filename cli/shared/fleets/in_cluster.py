@@ -5,12 +5,14 @@ The cluster has accepted these objects, so a machine or provider with an invalid
 """
 
 import asyncio
+import contextlib
+import difflib
 from collections.abc import Awaitable, Callable, Iterable, Mapping
 from typing import Any, Final
 
 import attrs
 
-from fivespot.adapters.kube.client.errors import Forbidden, KindNotServed, NotFound
+from fivespot.adapters.kube.client.errors import ApiError, Forbidden, KindNotServed, NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Object, Resource
 from fivespot.cli.shared.fleets.rules.appliers import FieldChange, needs_ownership, replaced_values_annotation
@@ -150,6 +152,10 @@ async def _get_machine(gateway: Gateway, key: str, get: _Get) -> Object:
         if error.kind_not_served:
             raise
         message = f"sm/{name} does not exist in namespace {namespace}; give its namespace with -n"
+        with contextlib.suppress(ApiError):  # The user may lack the right to list.
+            names = [body["metadata"]["name"] for body in (await gateway.list(MACHINES, namespace)).each()]
+            if similar := difflib.get_close_matches(name, names, n=1):
+                message += f", or did you mean {similar[0]}?"
         raise UnknownMachine(message) from error
 
 

@@ -5,6 +5,7 @@ from datetime import datetime
 from typing import Final
 
 from fivespot.core.api.kinds import KINDS, PROMETHEUS
+from fivespot.core.errors import short_repr_for_message
 from fivespot.core.texts.phrases import count_with_noun, join_first_names
 from fivespot.core.times.instant import format_instant
 
@@ -75,6 +76,13 @@ def provider_unreadable(provider: str, why: str) -> str:
 
 def provider_without_answer(provider: str) -> str:
     return f"status.active of {provider} is neither true nor false: {_ask_for_controller(provider)}"
+
+
+def answer_not_boolean(provider: str, active: object) -> str:
+    return (
+        f"status.active of {provider} is {short_repr_for_message(active)}, which is not a boolean: "
+        "its controller must write true or false, without quotes"
+    )
 
 
 def provider_not_ready(provider: str, why: str) -> str:

@@ -92,7 +92,12 @@ def _verdict_of_status(provider: ProviderView, name: str) -> Verdict:
     fault = _why_not_ready(status)
     if not isinstance(active, bool):
         # A provider that has never had an answer may still say why, such as a cycle of references.
-        text = messages.provider_not_ready(name, fault) if fault else messages.provider_without_answer(name)
+        if fault:
+            text = messages.provider_not_ready(name, fault)
+        elif active is None:
+            text = messages.provider_without_answer(name)
+        else:
+            text = messages.answer_not_boolean(name, active)
         return _no_answer(reasons.STATUS_ACTIVE_MISSING, text)
     if fault is not None:
         return _no_answer(reasons.PROVIDER_NOT_READY, messages.provider_not_ready(name, fault))

@@ -1,8 +1,7 @@
 """Check a fleet: what admission would refuse, and what it accepts although it may surprise people."""
 
-import difflib
 import functools
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterator
 from datetime import datetime
 from typing import Any, Final
 
@@ -23,6 +22,7 @@ from fivespot.core.library.linting.reservation import load_advice, memory_advice
 from fivespot.core.library.linting.services import service_advice
 from fivespot.core.library.linting.startup_taint import closed_taint_advice, startup_taint_pitfalls
 from fivespot.core.library.linting.timing import timing_pitfalls
+from fivespot.core.library.provider_names import missing_provider_hint
 from fivespot.core.library.simulation.schedules import Providers, answer_in
 from fivespot.core.library.simulation.unknown_answers import nesting_fault
 from fivespot.core.library.switches import SWITCHES, switch_advice
@@ -322,28 +322,10 @@ def _lint_switches(fleet: Fleet) -> Iterator[Finding]:
             yield _finding(machine, f"spec.{field}", SWITCHES[field], switch_advice(field), Level.NOTE)
 
 
-def _missing_provider_text(key: tuple[str, str, str], providers: Iterable[tuple[str, str, str]]) -> str:
+def _missing_provider_text(key: tuple[str, str, str], providers: Collection[tuple[str, str, str]]) -> str:
     kind, namespace, name = key
     text = f"{kind} {name} is not in these files for namespace {namespace}; until it exists, {FAIL_SAFE}"
-    same_name = [
-        (its_kind, its_namespace) for its_kind, its_namespace, its_name in providers if its_name == name
-    ]
-    other_namespaces = sorted(its_namespace for its_kind, its_namespace in same_name if its_kind == kind)
-    if other_namespaces:
-        return (
-            f"{text}; the one in namespace {other_namespaces[0]} does not count, "
-            "because a machine uses the schedules of its own namespace"
-        )
-    other_kinds = [its_kind for its_kind, its_namespace in same_name if its_namespace == namespace]
-    if other_kinds:
-        return f"{text}; there is a {other_kinds[0]} of this name, so correct one of the two kinds"
-    candidates = [
-        its_name
-        for its_kind, its_namespace, its_name in providers
-        if its_kind == kind and its_namespace == namespace
-    ]
-    similar_names = difflib.get_close_matches(name, candidates, n=1)
-    return f"{text}; did you mean {similar_names[0]}?" if similar_names else text
+    return text + missing_provider_hint(key, providers)
 
 
 def _abstains(provider: Provider) -> bool:
@@ -351,9 +333,14 @@ def _abstains(provider: Provider) -> bool:
     return provider.kind == MANUAL.name and (provider.body.get("spec") or {}).get("then") == "Abstain"
 
 
+def referenced_providers(fleet: Fleet) -> set[tuple[str, str, str]]:
+    """Return kind, namespace and name of each provider that a machine or a composite refers to."""
+    followed = {key for machine in fleet.machines if (key := machine.provider_key)}
+    return followed | {key for _, _, key in _composite_members(fleet)}
+
+
 def _lint_providers(fleet: Fleet) -> Iterator[Finding]:
-    used = {machine.provider_key for machine in fleet.machines}
-    used |= {key for _, _, key in _composite_members(fleet)}
+    used = referenced_providers(fleet)
     # An invalid machine or composite is missing from the fleet, but may refer to a provider that seems
     # unused. The finding then mentions this doubt, so that the user does not delete a needed provider.
     all_references_known = not any(

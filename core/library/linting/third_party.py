@@ -1,0 +1,28 @@
+"""Notes on providers of third parties, whose manifests no schema of ours checks.
+
+They are no `Finding`s, because the piped output of `lint` stays as released (ADR/0040).
+"""
+
+from collections.abc import Iterator
+
+from fivespot.core.decision.want.messages import answer_not_boolean
+from fivespot.core.kubernetes.bodies import value_at
+from fivespot.core.library.fleet import Fleet
+from fivespot.core.library.linting.findings import referenced_providers
+from fivespot.core.library.provider_names import built_in_kind_hint
+from fivespot.core.provider.kinds import PROVIDER_KIND_BY_NAME
+from fivespot.core.texts.phrases import one_line
+
+
+def third_party_notes(fleet: Fleet) -> Iterator[str]:
+    """Yield a note for each `status.active` of a wrong type, and each kind that resembles a built-in one."""
+    kinds = {kind for kind, _, _ in referenced_providers(fleet)} | {each.kind for each in fleet.providers}
+    for provider in fleet.providers:
+        active = value_at(provider.body, "status", "active")
+        if isinstance(active, bool):
+            kinds.discard(provider.kind)  # a controller answers for this kind, so it exists
+        elif active is not None and provider.kind not in PROVIDER_KIND_BY_NAME:
+            yield one_line(answer_not_boolean(provider.label, active))
+    for kind in sorted(kinds):
+        if hint := built_in_kind_hint(kind):
+            yield one_line(f"the kind {kind} is not built in, so it needs its own CRD and controller{hint}")
