@@ -169,11 +169,13 @@ class Inputs:
         members: the other providers of its namespace.
         query_history: the results of the logic's query; None before the first result, and without a query.
         published_active: the answer that the provider publishes now; None if it never published one.
+        published_begins_loans: whether that answer is active and confirmed, and its end has not passed.
     """
 
     members: Members
     query_history: QueryHistory | None = None
     published_active: bool | None = None
+    published_begins_loans: bool = False
 
 
 class Outlook(Protocol):

@@ -84,7 +84,10 @@ class Composite:
         wake_times += [_reported_at(due_at) for member in member_answers for _, due_at in member.overdue]
         answer = self._resolved_answer(outcome, members, now) or self._unresolved_answer(outcome)
         overdue = self._overdue_members(member_answers, outcome, now)
-        begins_loans = outcome.active and overdue.unconfirmed_since is None
+        # If the published answer begins loans, too, a wait would only hide its new end.
+        begins_loans = (
+            outcome.active and overdue.unconfirmed_since is None and not inputs.published_begins_loans
+        )
         if begins_loans and (until := self._query_awaited_until(member_answers)):
             answer = attrs.evolve(answer, settled=False, wake_at=until)
         return attrs.evolve(

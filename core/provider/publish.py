@@ -61,7 +61,12 @@ def compute_publication(
     because a wrong clock could start or stop machines.
     """
     now = now.replace(microsecond=0)  # metav1.Time has whole seconds
-    inputs = Inputs(members=members, query_history=query_history, published_active=stored.active)
+    inputs = Inputs(
+        members=members,
+        query_history=query_history,
+        published_active=stored.active,
+        published_begins_loans=_begins_loans(stored, now),
+    )
     answer = _answer(logic, inputs, now, clock_trusted_from)
     publication = _publication(answer, generation, stored, now)
     if isinstance(logic, InvalidSpec) or logic.query is None or members.leading_since is None:
@@ -70,6 +75,11 @@ def compute_publication(
         publication.status, members.leading_since, now, has_result=query_history is not None
     )
     return attrs.evolve(publication, status=status)
+
+
+def _begins_loans(stored: ProviderStatus, now: datetime) -> bool:
+    has_ended = stored.next_transition_time is not None and stored.next_transition_time <= now
+    return bool(stored.active) and not has_ended and condition(stored.conditions, ANSWER_CONFIRMED) is None
 
 
 def _publication(answer: LogicAnswer, generation: int, stored: ProviderStatus, now: datetime) -> Publication:

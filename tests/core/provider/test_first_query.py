@@ -52,6 +52,17 @@ def test_overdue_member_and_old_query_begin_no_loan(operator: str, published: bo
     assert not here.begins_loans("lend")
 
 
+@pytest.mark.parametrize("has_ended", [False, True])
+def test_active_composite_publishes_its_new_end(has_ended: bool) -> None:
+    here = Namespace()
+    here.leaf("queue", True, kind=QUERY)
+    here.leaf("night", True, NOW + 2 * HOUR)
+    here.composite("lend", "allOf", "night", "queue")
+    here.now = here.leading_since = NOW + (3 if has_ended else 1) * HOUR
+    here.leaf("night", True, NOW + 5 * HOUR)
+    assert here.publish("lend").status.next_transition_time == NOW + (2 if has_ended else 5) * HOUR
+
+
 def test_simulation_awaits_no_query() -> None:
     here = Namespace()
     conditions = encode(queried(NOW, has_result=False))["conditions"]
