@@ -21,7 +21,7 @@ from fivespot.core.errors import as_json_scalar
 from fivespot.core.library.linting import Finding, Level, lint
 from fivespot.core.library.linting.k0s_reset import k0s_reset_notes
 from fivespot.core.library.linting.repeats import as_lines
-from fivespot.core.library.linting.third_party import third_party_notes
+from fivespot.core.library.linting.unchecked_providers import third_party_notes
 from fivespot.core.library.selection import Selection
 from fivespot.core.texts.phrases import count_with_noun
 from fivespot.core.times.typed_time import TypedTime

@@ -29,6 +29,7 @@ from fivespot.cli.simulate.verdicts import print_verdicts, summary_lines
 from fivespot.core.library.explanation import answers, verdicts
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.library.history import past_warnings
+from fivespot.core.library.linting.unchecked_providers import missing_provider_notes, third_party_notes
 from fivespot.core.library.selection import Selection, UnknownMachine
 from fivespot.core.library.simulation.announcements import exported_for, read_by
 from fivespot.core.library.simulation.calendar_ends import calendar_warnings
@@ -162,6 +163,7 @@ def command(
         require_valid_fleet(whole, paths, "simulated")
         fleet = _selected(whole, selection)
         echo_remarks(warnings=paused_machine_warnings(fleet))
+        echo_remarks(f"Note: {text}" for text in (*third_party_notes(fleet), *missing_provider_notes(whole)))
         if at is not None:
             _print_instant(fleet, at, output, display_tz)
             return

@@ -84,7 +84,7 @@ def test_reset_gets_the_flags_also_for_root(tmp_path, subtests):
         (["--cri-socket", "remote:/run/c.sock", "-v"], "--cri-socket=remote:/run/c.sock"),
         (["--data-dir=/old", "--data-dir /d --kubelet-root-dir=/k"], "--data-dir=/d --kubelet-root-dir=/k"),
         (['--data-dir="/my disk/a;b"'], "--data-dir='/my disk/a;b'"),
-        (["--data-dir=/home/a b"], "--data-dir='/home/a b'"),
+        (["--data-dir=/disk/a b"], "--data-dir='/disk/a b'"),
     ]:
         with subtests.test(flags):
             changes = ROOT | {f"{K0S}.args": args}
@@ -120,3 +120,9 @@ def test_reset_that_needs_no_flag_gets_no_note(tmp_path, subtests):
         with subtests.test(f"{arg} {commands}"):
             changes = ROOT | {f"{K0S}.args": [arg], f"{HOST}.{OLD}": commands or None}
             assert "Note:" not in lint(tmp_path, changes).err
+
+
+def test_shared_folder_gets_no_command_that_deletes_it(tmp_path):
+    for folder in ("/", ".", "/home/", "/home/ann", "/data"):
+        said = lint(tmp_path, ROOT | {f"{K0S}.args": [f"--data-dir={folder}"]}).err
+        assert (RESET in said, "a folder that only k0s uses" in said) == (False, True)

@@ -40,8 +40,8 @@ def test_kind_of_a_third_party_gets_no_guess(tmp_path):
 def test_simulate_suggests_only_a_near_schedule(tmp_path):
     for name, is_near in (("nihgts", True), ("exams", False)):
         machine = builders.scheduled_machine(schedule=builders.reference(name))
-        done = run("simulate", written(tmp_path, machine, builders.time_based("nights")))
-        assert one_line(done.err, "add its manifest").endswith("did you mean nights?") == is_near
+        done = run("simulate", "-o", "json", written(tmp_path, machine, builders.time_based("nights")))
+        assert ("did you mean nights?" in done.err, "did you mean" in done.out) == (is_near, False)
 
 
 @on_floors

@@ -47,7 +47,7 @@ def create(here: Lab, provider: dict) -> None:
     here.management.create(kind.api_version, kind.plural, provider, NAMESPACE)
 
 
-@pytest.mark.parametrize("seed", seeds(1, 12))
+@pytest.mark.parametrize("seed", seeds(2, 12))
 @story_of_a_lab
 async def test_any_order_evicts_only_outside_the_window(here: Lab, seed: int) -> None:
     random = Random(seed)

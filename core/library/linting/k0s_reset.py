@@ -22,6 +22,10 @@ from fivespot.core.texts.phrases import escape_controls, join_first_names
 _ALWAYS_SEARCHED: Final = ("/bin", "/sbin", "/usr/bin", "/usr/sbin")
 _BARE_RESET: Final = re.compile(r"(?:^|[;&|(\n])\s*(?:sudo\s+)?k0s\s+reset\b")
 _ANY_RESET: Final = re.compile(r"\bk0s['\"]?\s+reset\b")
+_SHARED_FOLDER: Final = re.compile(
+    r"(?s)[^/].*|/+(?:home(?:/[^/]+)?|data|mnt|opt|root|scratch|srv|var(?:/lib)?)?"
+)
+"""A relative folder, or one that probably has the owner's files."""
 _DELETED_BY_FLAG: Final = {
     "--data-dir": "all files in that folder",
     "--kubelet-root-dir": "all files in that folder",
@@ -55,7 +59,7 @@ def _advice(machine: MachineView) -> str:
     flags = _reset_flags(_texts(spec.bootstrap_spec.spec.get("args")))
     risks = [
         f"the reset lacks {flag}, so pods may outlive the loan "
-        f"(with it, k0s deletes {_DELETED_BY_FLAG[flag]})"
+        f"(with it, k0s deletes {_DELETED_BY_FLAG[flag]}, so add it only if the owner has none there)"
         for flag in flags
         if _reset_lacks(flag, commands)
     ]
@@ -72,6 +76,9 @@ def _remedy(folder: str, flags: Mapping[str, str], field: str, commands: Sequenc
             f"in spec.infrastructureSpec.spec.{field}, stop k0sworker and run `{reset}` "
             f"with the same {' and '.join(flags)} as in spec.bootstrapSpec.spec.args"
         )
+    for flag, value in flags.items():
+        if flag.endswith("-dir") and _SHARED_FOLDER.fullmatch(posixpath.normpath(value)):
+            return f"first give {flag} a folder that only k0s uses, such as /data/k0s"
     reset += "".join(f" {flag}={shlex.quote(value)}" for flag, value in flags.items())
     if commands:
         return f"write `{escape_controls(reset)}` in spec.infrastructureSpec.spec.{field}"

@@ -13,7 +13,6 @@ from typing import Final
 from fivespot.core.api import reasons
 from fivespot.core.decision.want.verdict import pending_change
 from fivespot.core.library.fleet import Fleet, Provider
-from fivespot.core.library.provider_names import built_in_kind_hint, missing_provider_hint
 from fivespot.core.library.simulation.announcements import announcement_in_words
 from fivespot.core.library.simulation.plain_nodes import awaits_absence
 from fivespot.core.library.simulation.schedules import ProviderKey, Providers, SimulatedProvider
@@ -79,11 +78,9 @@ def _warnings(
         if key not in providers:
             needed_by = _needed_by_clause(counts[key], composites)
             remedy = "add its manifest, or export all kinds with `kubectl get fivespot -A -o yaml`"
-            hint = missing_provider_hint(key, providers) or built_in_kind_hint(kind)
-            yield key, f"{label} is missing, so there is no answer{needed_by}; {remedy}{hint}"
+            yield key, f"{label} is missing, so there is no answer{needed_by}; {remedy}"
         elif providers[key].logic is None and key not in scripted:
-            hint = "" if providers[key].view.status else built_in_kind_hint(kind)
-            yield key, f"{label} {_not_computed_warning(providers[key], through)}{hint}"
+            yield key, f"{label} {_not_computed_warning(providers[key], through)}"
         # A nesting fault of a member is also a fault of each composite above it. So report only the roots.
         elif key in roots and (fault := nesting_fault(providers, key)):
             yield key, f"{label} never has an answer{_needed_by_clause(counts[key], composites=())}: {fault}"

@@ -1,17 +1,21 @@
-"""Notes on providers of third parties, whose manifests no schema of ours checks.
+"""Notes on providers that no schema of ours checks: those of third parties, and missing ones.
 
-They are no `Finding`s, because the piped output of `lint` stays as released (ADR/0040).
+They are no `Finding`s, because the piped output of `lint` and `simulate` stays as released (ADR/0040).
 """
 
 from collections.abc import Iterator
+from typing import Final
 
 from fivespot.core.decision.want.messages import answer_not_boolean
 from fivespot.core.kubernetes.bodies import value_at
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.library.linting.findings import referenced_providers
-from fivespot.core.library.provider_names import built_in_kind_hint
+from fivespot.core.library.provider_names import built_in_kind_hint, missing_provider_hint
 from fivespot.core.provider.kinds import PROVIDER_KIND_BY_NAME
 from fivespot.core.texts.phrases import one_line
+
+_MAX_GUESSES: Final = 20
+"""Each one compares a name with all others."""
 
 
 def third_party_notes(fleet: Fleet) -> Iterator[str]:
@@ -26,3 +30,12 @@ def third_party_notes(fleet: Fleet) -> Iterator[str]:
     for kind in sorted(kinds):
         if hint := built_in_kind_hint(kind):
             yield one_line(f"the kind {kind} is not built in, so it needs its own CRD and controller{hint}")
+
+
+def missing_provider_notes(fleet: Fleet) -> Iterator[str]:
+    """Yield a note for each of the first few missing providers that resembles one of the fleet."""
+    present = {(each.kind, each.namespace, each.name) for each in fleet.providers}
+    for key in sorted(referenced_providers(fleet) - present)[:_MAX_GUESSES]:
+        if hint := missing_provider_hint(key, present):
+            kind, namespace, name = key
+            yield one_line(f"there is no {kind} {namespace}/{name}{hint}")
