@@ -43,6 +43,10 @@ REQUEST_TIMEOUT = 60.0
 _MAX_YIELD_SECONDS = 1.0
 """The most seconds that a request waits for urgent work, which may itself wait for a silent child cluster."""
 
+_BUFFERING_ADVICE = (
+    "if other requests work, the cause may be a proxy that buffers responses: turn its buffering off"
+)
+
 JSON = "application/json"
 
 # A host name such as `a..b` raises UnicodeError.
@@ -278,7 +282,10 @@ class Transport:
                     yield splitter.feed(chunk)
         except _TRANSPORT_ERRORS as error:
             self._answered(request.verb, 0)
-            raise self._unavailable(request, error) from error
+            unavailable = self._unavailable(request, error)
+            if _is_silence(error):
+                unavailable.specific_advice = _BUFFERING_ADVICE
+            raise unavailable from error
 
     def _record_response(self, request: ApiRequest, response: aiohttp.ClientResponse) -> None:
         self._on_data()
@@ -341,6 +348,11 @@ async def _time_limit(fence: Fence) -> AsyncIterator[None]:
             yield
     finally:
         timer.cancel()
+
+
+def _is_silence(error: Exception) -> bool:
+    """Whether our time limit has expired on an open connection. The kernel's time-outs have an `errno`."""
+    return isinstance(error, TimeoutError) and error.errno is None and not isinstance(error, _NOT_SENT_ERRORS)
 
 
 def _succeeded(response: aiohttp.ClientResponse) -> bool:
