@@ -143,7 +143,7 @@ async def _run_until_signal(
     if at_end is not None and signal.getsignal(signal.SIGHUP) == signal.SIG_DFL:
         loop.add_signal_handler(signal.SIGHUP, hang_up)
     # An exec plugin may wait for a login, which a signal has to end.
-    connecting = asyncio.ensure_future(options.cluster.connect())
+    connecting = asyncio.ensure_future(options.cluster.connect(restarts_login=True))
     await _await_or_cancel(connecting, stop, grace=0)
     if connecting.done() and not connecting.cancelled():
         async with connecting.result() as cluster:

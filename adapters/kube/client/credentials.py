@@ -6,13 +6,14 @@ may be replaced while the process runs; `Credentials.outdated` notices that.
 
 import asyncio
 import base64
+import contextlib
 import logging
 import ssl
 import time
 from collections.abc import Awaitable, Callable
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import Any, Final, Self
+from typing import Any, Final, Self, TypeAlias
 from urllib.parse import urlsplit
 
 from kr8s.asyncio import Api
@@ -33,6 +34,8 @@ _CHECK_INTERVAL: Final = 10.0
 """Seconds between checks of the kubeconfig's files. Certificates are renewed long before they expire."""
 _REREAD_SECONDS: Final = 10.0
 """Seconds until a token file is read again; the kubelet replaces it long before the old token expires."""
+_FIRST_LOGIN_LIMIT: Final = 180.0
+_LONGEST_LOGIN_LIMIT: Final = 3600.0
 
 
 class Token:
@@ -86,6 +89,42 @@ def _valid_token(text: str) -> str:
     return word
 
 
+Login: TypeAlias = Callable[[Context], Awaitable[tuple[Context, Issued | None]]]
+"""Runs the exec plugin of a context, if it has one. Returns the context to use, and the plugin's output."""
+
+
+async def log_in(context: Context) -> tuple[Context, Issued | None]:
+    """The `Login` of commands. Like kubectl, it has no time limit."""
+    if context.plugin is None:
+        return context, None
+    issued = await run_plugin(context.plugin)
+    return context.with_issued(issued), issued
+
+
+async def log_in_with_restarts(
+    read_context: Callable[[], Context], context: Context
+) -> tuple[Context, Issued | None]:
+    """The `Login` of controllers, which run unattended (ADR/0050)."""
+    seconds = _FIRST_LOGIN_LIMIT
+    while context.plugin is not None:
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(seconds):
+                return await log_in(context)
+        next_seconds = min(2 * seconds, _LONGEST_LOGIN_LIMIT)
+        _LOG.warning(
+            "the kubeconfig's exec plugin %s timed out after %g s; logging in again, with a limit of %g s",
+            context.plugin.command[0],
+            seconds,
+            next_seconds,
+        )
+        seconds = next_seconds
+        # The user may have replaced a plugin that always hangs.
+        if context.files.changed():
+            with contextlib.suppress(NoCluster):
+                context = read_context()
+    return context, None
+
+
 class Credentials:
     """One set of credentials for one API server. Create it with `load`.
 
@@ -94,25 +133,24 @@ class Credentials:
         tls: the authorities that verify the server's certificate, and the client certificate.
     """
 
-    def __init__(self, context: Context, *, tls: ssl.SSLContext, issued: Issued | None) -> None:
+    def __init__(self, context: Context, *, tls: ssl.SSLContext, issued: Issued | None, login: Login) -> None:
         self.context = context
         self.tls = tls
         self._issued = issued
+        self._login = login
         self.token = Token(context.token or None)
         if context.plugin is None and context.token_file is not None:
             self.token = TokenFile(context.token_file, context.token)
 
     @classmethod
-    async def load(cls, context: Context) -> Self:
+    async def load(cls, context: Context, login: Login = log_in) -> Self:
         """Run the exec plugin of a context, and load its certificates. No request is sent.
 
         Raises:
             NoCluster: the plugin fails, or a certificate or key cannot be used.
         """
-        issued = await run_plugin(context.plugin) if context.plugin is not None else None
-        if issued is not None:
-            context = context.with_issued(issued)
-        return cls(context, tls=await _ssl_argument(context), issued=issued)
+        context, issued = await login(context)
+        return cls(context, tls=await _ssl_argument(context), issued=issued, login=login)
 
     def outdated(self) -> bool:
         """Return whether the credentials have to be loaded again, which needs a new connection.
@@ -128,7 +166,7 @@ class Credentials:
 
     async def reissued(self) -> Self:
         """Run the exec plugin again, as `load` does. Return `self` if it prints the same credentials."""
-        new = await self.load(self.context)
+        new = await self.load(self.context, self._login)
         has_same_token = new.context.token == self.context.token
         has_same_certificate = new.context.certificate.content == self.context.certificate.content
         return self if has_same_token and has_same_certificate else new

@@ -6,6 +6,7 @@ DELETE when a reused connection drops, follow redirects, and end a watch after f
 
 import asyncio
 import contextlib
+import functools
 import socket
 import time
 import weakref
@@ -16,10 +17,22 @@ from typing import Any, Final, Self
 import aiohttp
 
 from fivespot._version import VERSION
-from fivespot.adapters.kube.client.config.context import ContextChoice, find_context, pod_context, resolve
+from fivespot.adapters.kube.client.config.context import (
+    Context,
+    ContextChoice,
+    find_context,
+    pod_context,
+    resolve,
+)
 from fivespot.adapters.kube.client.config.files import Entry, Merged
 from fivespot.adapters.kube.client.config.tunnel import is_socks
-from fivespot.adapters.kube.client.credentials import Credentials, NewestCredentials, Token
+from fivespot.adapters.kube.client.credentials import (
+    Credentials,
+    NewestCredentials,
+    Token,
+    log_in,
+    log_in_with_restarts,
+)
 from fivespot.adapters.kube.client.errors import NoCluster
 from fivespot.adapters.kube.client.http import (
     Answered,
@@ -141,10 +154,12 @@ class Gateway(Operations):
         in_flight: int = MAX_IN_FLIGHT,
         service_account: Path = SERVICE_ACCOUNT,
         patient: bool = False,
+        restarts_login: bool = False,
     ) -> Self:
         """Return a client for the cluster of a kubeconfig.
 
         The kubeconfig is found as by kubectl (`find_context`). `acting_as` and `groups` are impersonated.
+        With `restarts_login`, an exec plugin that runs for minutes is ended and started again.
 
         This sends no request. If the server is down, the first request fails.
 
@@ -158,13 +173,15 @@ class Gateway(Operations):
         # another cluster.
         pinned_choice = ContextChoice(initial_context.name, acting_as, groups)
 
-        async def reload() -> Credentials:
+        def read_context() -> Context:
             # The context of a pod's service account has no name.
             if pod and not initial_context.name:
-                return await Credentials.load(pod_context(pod, pinned_choice))
-            return await Credentials.load(find_context(path, pinned_choice, pod=None))
+                return pod_context(pod, pinned_choice)
+            return find_context(path, pinned_choice, pod=None)
 
-        credentials = NewestCredentials(await Credentials.load(initial_context), reload)
+        login = functools.partial(log_in_with_restarts, read_context) if restarts_login else log_in
+        first = await Credentials.load(initial_context, login)
+        credentials = NewestCredentials(first, reload=lambda: Credentials.load(read_context(), login))
         return cls(credentials, in_flight=in_flight, bound=ANSWER_BYTES, patient=patient)
 
     @classmethod

@@ -1,4 +1,4 @@
-"""Runs the exec plugin of a kubeconfig. It has no time limit: a person may be logging in.
+"""Runs the exec plugin of a kubeconfig once. A cancellation ends it, with the programs that it has started.
 
 The plugin gets our standard error. It stays in our process group, because only that may read the terminal.
 """
@@ -8,41 +8,83 @@ import contextlib
 import logging
 import os
 import signal
-from collections import defaultdict
+import sys
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
 from fivespot.adapters.kube.client.config.plugin import Issued, Plugin
+from fivespot.adapters.kube.client.errors import NoCluster
 
 _LOG: Final = logging.getLogger(__name__)
 _SLOW_SECONDS: Final = 1.0
 _WARNING_INTERVAL: Final = 60.0
+_EXIT_SECONDS: Final = 0.4
+"""The wait after SIGTERM, and again after SIGKILL. A shutdown allows one second for both."""
+
+
+class _Output(asyncio.SubprocessProtocol):
+    """What a plugin has printed. Unlike `asyncio.subprocess`, this tells its exit from the pipe's end."""
+
+    def __init__(self) -> None:
+        self.content = b""
+        self.exited = asyncio.Event()
+        self.closed = asyncio.Event()
+
+    def pipe_data_received(self, _fd: int, data: bytes) -> None:
+        self.content += data
+
+    def process_exited(self) -> None:
+        self.exited.set()
+
+    def connection_lost(self, _error: Exception | None) -> None:
+        self.closed.set()
+
+    async def closes_soon(self) -> bool:
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(_EXIT_SECONDS):
+                await self.closed.wait()
+        return self.closed.is_set()
 
 
 async def run_plugin(plugin: Plugin) -> Issued:
-    """Return the credentials that the plugin prints, or raise NoCluster. A cancellation ends the plugin."""
+    """Return the credentials that the plugin prints, or raise NoCluster."""
+    with _terminal_restored_on_error():
+        starting = asyncio.create_task(_start(plugin))
+        reminders = asyncio.create_task(_log_wait(plugin))
+        try:
+            # A cancelled start would kill only the plugin, and then wait until its children close the pipe.
+            process, output = await asyncio.shield(starting)
+            await output.exited.wait()
+            status = process.get_returncode() or 0
+            # A child may still print the credentials. But a daemon that inherits the pipe never closes it.
+            while not await output.closes_soon():
+                with contextlib.suppress(NoCluster):
+                    plugin.parse_credentials(status, output.content)
+                    break
+        except asyncio.CancelledError:
+            with contextlib.suppress(NoCluster):
+                process, output = await starting
+                with contextlib.closing(process):
+                    await _end(process, output)
+            raise
+        finally:
+            reminders.cancel()
+        process.close()
+        return plugin.parse_credentials(status, output.content)
+
+
+async def _start(plugin: Plugin) -> tuple[asyncio.SubprocessTransport, _Output]:
     try:
-        process = await asyncio.create_subprocess_exec(
+        return await asyncio.get_running_loop().subprocess_exec(
+            _Output,
             *plugin.command,
             env=plugin.environment(),
             stdin=None if plugin.interactive() else asyncio.subprocess.DEVNULL,
-            stdout=asyncio.subprocess.PIPE,
+            stderr=None,
         )
     except OSError as error:
         raise plugin.not_started_error(error) from error
-    reminders = asyncio.create_task(_log_wait(plugin))
-    try:
-        output, _ = await process.communicate()
-    except asyncio.CancelledError:
-        if process.returncode is None:
-            _kill_with_descendants(process)
-        # A pipe that outlasts the event loop causes a traceback.
-        with contextlib.suppress(TimeoutError):
-            await asyncio.wait_for(process.communicate(), 1)
-        raise
-    finally:
-        reminders.cancel()
-    return plugin.parse_credentials(await process.wait(), output)
 
 
 async def _log_wait(plugin: Plugin) -> None:
@@ -56,25 +98,91 @@ async def _log_wait(plugin: Plugin) -> None:
         _LOG.warning("still %s; finish the login, or restart 5spot if the plugin hangs", waiting)
 
 
-def _kill_with_descendants(process: asyncio.subprocess.Process) -> None:
-    """A wrapper script's child would keep the login's port. Without /proc, this kills only the plugin."""
-    children = _children_in_our_group()
-    with contextlib.suppress(ProcessLookupError):
-        process.kill()
-    descendants = children.pop(process.pid, [])
-    while descendants:
-        pid = descendants.pop()
-        descendants += children.pop(pid, [])
+@contextlib.contextmanager
+def _terminal_restored_on_error() -> Iterator[None]:
+    """A plugin that is ended at a password prompt leaves the echo off. It may open the terminal itself."""
+    if sys.platform == "win32":
+        yield
+        return
+    import termios  # noqa: PLC0415 - not on Windows
+
+    settings = None
+    with contextlib.suppress(OSError, termios.error), _foreground_terminal() as terminal:
+        settings = termios.tcgetattr(terminal)
+    try:
+        yield
+    except BaseException:
+        with contextlib.suppress(OSError, termios.error), _foreground_terminal() as terminal:
+            if settings is not None and settings != termios.tcgetattr(terminal):
+                # Half a password must not reach the next prompt, or the shell.
+                termios.tcflush(terminal, termios.TCIFLUSH)
+                termios.tcsetattr(terminal, termios.TCSANOW, settings)
+        raise
+
+
+@contextlib.contextmanager
+def _foreground_terminal() -> Iterator[int]:
+    """Raise OSError without a terminal, and in a background job, which a change of the settings stops."""
+    with Path("/dev/tty").open("rb", buffering=0) as terminal:
+        if os.tcgetpgrp(terminal.fileno()) != os.getpgrp():
+            raise OSError("another job has the terminal")
+        yield terminal.fileno()
+
+
+async def _end(process: asyncio.SubprocessTransport, output: _Output) -> None:
+    """End the plugin's children, too: they would keep the login's port, or read the next run's input."""
+    if sys.platform == "win32":
+        return  # closing the transport kills the plugin
+    pids = _processes_of(process, known=set())
+    # SIGTERM lets a plugin remove its lock file, on which the next run would hang.
+    _send(signal.SIGTERM, pids)
+    try:
+        await output.closes_soon()
+    finally:
+        _send(signal.SIGKILL, _processes_of(process, known=pids))
+    await output.closes_soon()
+
+
+def _send(number: int, pids: set[int]) -> None:
+    # Parents usually have the lower ids. A script that outlived its child would go on to its next command.
+    for pid in sorted(pids):
         with contextlib.suppress(OSError):
-            os.kill(pid, signal.SIGTERM)
+            os.kill(pid, number)
 
 
-def _children_in_our_group() -> dict[int, list[int]]:
-    """Return process ids by their parent's. Like Ctrl-C, this spares a browser that has detached itself."""
-    children = defaultdict(list)
+def _processes_of(process: asyncio.SubprocessTransport, known: set[int]) -> set[int]:
+    """Return the plugin, the holders of its pipe, those of `known` that still run, and their descendants.
+
+    Without /proc, this finds only the plugin.
+    """
+    parents = _parents_in_our_group()
+    found = known & parents.keys()
+    if process.get_returncode() is None:
+        found.add(process.get_pid())
+    pipe = process.get_pipe_transport(1)
+    if pipe is not None and not pipe.is_closing():
+        name = f"pipe:[{os.fstat(pipe.get_extra_info('pipe').fileno()).st_ino}]"
+        found |= {pid for pid in parents if pid != os.getpid() and name in _open_files(pid)}
+    while children := {pid for pid, parent in parents.items() if parent in found} - found:
+        found |= children
+    return found
+
+
+def _open_files(pid: int) -> list[str]:
+    names = []
+    with contextlib.suppress(OSError):
+        for link in Path(f"/proc/{pid}/fd").iterdir():
+            with contextlib.suppress(OSError):
+                names.append(str(link.readlink()))
+    return names
+
+
+def _parents_in_our_group() -> dict[int, int]:
+    """Return the parent of each process. Like Ctrl-C, this spares a browser that has detached itself."""
+    parents = {}
     for folder in Path("/proc").glob("[0-9]*"):
         with contextlib.suppress(OSError, ValueError):
             _state, parent, group, *_ = (folder / "stat").read_bytes().rpartition(b")")[2].split()
             if int(group) == os.getpgrp():
-                children[int(parent)].append(int(folder.name))
-    return children
+                parents[int(folder.name)] = int(parent)
+    return parents

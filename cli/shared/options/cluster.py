@@ -27,11 +27,12 @@ class ClusterAccess:
     acting_as: str | None = None
     groups: tuple[str, ...] = ()
 
-    async def connect(self, *, announce: bool = False) -> "Gateway":
+    async def connect(self, *, announce: bool = False, restarts_login: bool = False) -> "Gateway":
         """Return a client for the cluster.
 
         Args:
             announce: print context and server on standard error, as every command that writes must.
+            restarts_login: start an exec plugin again if it hangs, as a controller must.
 
         Raises:
             NoCluster: there is no kubeconfig, or it cannot be used.
@@ -46,6 +47,7 @@ class ClusterAccess:
                 acting_as=self.acting_as,
                 groups=self.groups,
                 patient=True,
+                restarts_login=restarts_login,
             )
         if announce:
             click.echo(f"Using {gateway.label}", err=True)
