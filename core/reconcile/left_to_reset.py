@@ -4,6 +4,7 @@ A forced deletion removes a pod from each list at once, so the controller rememb
 Warning needs no read and no stored status, and so delays no removal.
 """
 
+import math
 from collections.abc import Iterable, Mapping
 from datetime import timedelta
 from typing import Final
@@ -27,7 +28,7 @@ _MAX_NAMES: Final = 5
 @attrs.define
 class _Deletion:
     request: DeletePod
-    accepted_at: float | None = None
+    accepted_at: float = math.inf
 
 
 @attrs.define
@@ -56,8 +57,8 @@ class LeavingPods:
     def note_accepted(self, times: Mapping[str, float]) -> None:
         """Remember when the cluster has accepted deletions, by the pod's uid."""
         for uid, at in times.items():
-            if (deletion := self._deletions.get(uid)) is not None and deletion.accepted_at is None:
-                deletion.accepted_at = at
+            if (deletion := self._deletions.get(uid)) is not None:
+                deletion.accepted_at = min(deletion.accepted_at, at)
 
     def note_machine_deletion(self, obs: Observation, now: float, pod_stop_wait: timedelta) -> None:
         """Remember which pods may run on if the Machine is deleted now."""
@@ -70,7 +71,7 @@ class LeavingPods:
             has_ended = (
                 self._listed[uid].finished if uid in self._listed else deletion.request.grace_seconds > 0
             )
-            had_time = has_kubelet and deletion.accepted_at is not None and deletion.accepted_at <= in_time
+            had_time = has_kubelet and deletion.accepted_at <= in_time
             if not (has_ended or had_time):
                 left.add(f"{deletion.request.namespace}/{deletion.request.name}")
         self._left = frozenset(left)

@@ -292,7 +292,8 @@ class Reconciler:
             outcome = await self._perform_stop(view, decision.groups, memory, decided.obs.clock_set_by)
         else:
             outcome = await self._perform_and_note_deletions(view, decision.groups, memory)
-        if pods is not None and outcome.failed is None and (warning := pods.take_warning()):
+        has_succeeded = outcome.failed is None and not outcome.outdated
+        if pods is not None and has_succeeded and (warning := pods.take_warning()):
             self.warn(view, warning)
         if any(isinstance(action, DeleteNode) for action in actions_in(decision.groups)):
             # Stop the watch of the Node's pods before it opens a connection. The next reconcile would stop

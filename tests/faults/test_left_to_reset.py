@@ -103,10 +103,18 @@ async def test_each_drain_names_the_pod_that_it_skips(here: Lab) -> None:
 
 
 @story_of_a_lab
-async def test_machine_that_stays_gets_no_warning(here: Lab) -> None:
+async def test_hung_cordon_blames_no_pod(here: Lab) -> None:
     await lend(here)
-    for server in (here.child, here.management):
-        server.faults.add(Answer(500), verb="delete", times=None)
+    here.child.faults.add(Silence(), verb="patch", resource="nodes", times=None)
+    assert await named_after(here, "kill switch") == []
+
+
+@pytest.mark.parametrize("code", [409, 500])
+@story_of_a_lab
+async def test_machine_that_stays_gets_no_warning(here: Lab, code: int) -> None:
+    await lend(here)
+    here.child.faults.add(Answer(500), verb="delete", times=None)
+    here.management.faults.add(Answer(code), verb="delete", times=None)
     here.edit(killSwitch=True)
     await here.rest(10)
     assert (going(here.get(CAPI)), named(here)) == (False, [])

@@ -95,7 +95,9 @@ async def test_only_the_missing_answer_delays_a_drain(here: Lab) -> None:
     for name, spec in {"waits": {}, "overridden": {}, "disabled": {"enabled": False}}.items():
         working_node(here, name).add_machine(schedule=to(ALWAYS), **spec)
     here.edit("overridden", annotations={OVERRIDE: "off"})
-    working_node(here, "owner-is-there").add_machine(killIfCommands=["game"], reclaim={"awayFor": "5m"})
+    working_node(here, "owner-is-there").add_machine(
+        schedule=to(ALWAYS), killIfCommands=["game"], reclaim={"awayFor": "5m"}
+    )
     await here.rest(2)
     assert sorted(here.evicted()) == ["disabled", "overridden", "owner-is-there"]
     await here.rest(30)

@@ -16,6 +16,7 @@ from fivespot.core.api import reasons
 from fivespot.core.api.machine_status import Decider
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plain_node import messages
+from fivespot.core.decision.plain_node.closing import awaits_first_answer
 from fivespot.core.decision.plain_node.consent import Refusal, refusal
 from fivespot.core.decision.plain_node.steps import has_closed_taint, is_closed
 from fivespot.core.library.explanation import Explanation
@@ -170,12 +171,7 @@ def _delay_clauses(machine: Machine, explanation: Explanation) -> list[str]:
     """Return the clauses that say what may delay or prevent the first drain, such as a pause."""
     if machine.view.intent.kill_switch:
         return []  # the kill switch waits for neither a pause nor a provider
-    # A provider that neither the cluster nor the manifests have will not answer during the wait.
-    is_missing = explanation.verdict.reason in (
-        reasons.PROVIDER_NOT_FOUND,
-        reasons.PROVIDER_CRD_NOT_INSTALLED,
-    )
-    awaits_answer = explanation.target.decider is Decider.NEVER_RESOLVED and not is_missing
+    awaits_answer = awaits_first_answer(explanation.target, explanation.verdict)
     clauses = ["after its pause"] if machine.paused_by else []
     if awaits_answer:
         clauses.append("unless its provider is active at once")

@@ -4,6 +4,7 @@ The loan ends only when each pod has left, or can be ended no sooner: `pods.py` 
 """
 
 from datetime import datetime
+from typing import Final
 
 import attrs
 
@@ -34,9 +35,12 @@ from fivespot.core.decision.plan import Plan, best_effort, groups_of, read_live_
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.reclaim.messages import reclaim_in_progress
 from fivespot.core.decision.status_fields import new_reclaim, reclaim_events, reclaim_record
-from fivespot.core.decision.want.verdict import STALE_GRACE
+from fivespot.core.decision.want.target import Target
+from fivespot.core.decision.want.verdict import STALE_GRACE, Verdict
 from fivespot.core.names import LENT_SINCE
 from fivespot.core.times.instant import add_clamped
+
+_NO_PROVIDER: Final = (reasons.PROVIDER_NOT_FOUND, reasons.PROVIDER_CRD_NOT_INSTALLED)
 
 
 def plan_closing(context: PlainContext, node: NodeView) -> Plan:
@@ -97,11 +101,20 @@ def _drain(context: PlainContext, shutdown: Shutdown, node: NodeView) -> Plan:
     return evict(context, step, node, before_evictions=best_effort(*grace_period_cuts(context, node)))
 
 
+def awaits_first_answer(target: Target, verdict: Verdict) -> bool:
+    """Whether the machine is unwanted only because its provider, which exists, has never answered."""
+    return target.decider is Decider.NEVER_RESOLVED and verdict.reason not in _NO_PROVIDER
+
+
 def _wait_for_first_answer(context: PlainContext, step: DrainStep, node: NodeView) -> Plan | None:
     """Delay the evictions: a provider that is applied with its machine needs a moment to exist and answer."""
     started = step.shutdown.started_at
     deadline = step.shutdown.drain_deadline
-    if context.target.decider is not Decider.NEVER_RESOLVED:
+    # An owner who needs the host does not wait for a provider that may never come.
+    awaits_creation = (
+        context.target.decider is Decider.NEVER_RESOLVED and not context.facts.owner_need.has_keep_or_presence
+    )
+    if not (awaits_creation or awaits_first_answer(context.target, context.verdict)):
         return None
     if started is None or deadline is None:
         return None

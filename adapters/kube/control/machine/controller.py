@@ -39,7 +39,7 @@ from fivespot.core.reconcile.result import Progress, Result
 from fivespot.core.reconcile.urgency import Urgency
 
 _LOG: Final = logging.getLogger(__name__)
-_URGENT_WORKERS: Final = 32
+_URGENT_WORKERS: Final = 128
 """Workers for urgent machines only. A slow cluster holds each for 7 s, and a floor may leave at once."""
 _STOP_WORKERS: Final = 8
 _RESULT_LABELS: Final = {
