@@ -22,7 +22,7 @@ from fivespot.adapters.clock import cancel_and_wait
 from fivespot.adapters.kube.client.config.context import Context
 from fivespot.adapters.kube.client.config.plugin import Issued
 from fivespot.adapters.kube.client.errors import NoCluster
-from fivespot.adapters.kube.client.login import run_plugin
+from fivespot.adapters.kube.client.login import run_plugin, unstopped_by_terminal
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.adapters.kube.client.service_account import single_context
 from fivespot.adapters.network.trust import client_context, configure_trust
@@ -107,7 +107,7 @@ async def log_in_with_restarts(
     """The `Login` of controllers, which run unattended (ADR/0050)."""
     seconds = _FIRST_LOGIN_LIMIT
     while context.plugin is not None:
-        with contextlib.suppress(TimeoutError):
+        with contextlib.suppress(TimeoutError), unstopped_by_terminal():
             async with asyncio.timeout(seconds):
                 return await log_in(context)
         next_seconds = min(2 * seconds, _LONGEST_LOGIN_LIMIT)
@@ -189,6 +189,10 @@ class NewestCredentials:
         self._closed = False
         self._next_login_at = 0.0
         self._next_check_at = time.monotonic() + _CHECK_INTERVAL
+
+    def is_renewing(self) -> bool:
+        """Whether requests may be waiting for a login."""
+        return self._renewal is not None
 
     def check_at_next_request(self) -> None:
         """Check the files at the next request: the server has refused the credentials."""

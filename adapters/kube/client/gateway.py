@@ -123,6 +123,7 @@ class Gateway(Operations):
             "answered": self._on_response,
             "on_data": self._on_data,
             "patient": patient,
+            "is_logging_in": self._credentials.is_renewing,
             "waits_for_login": patient and context.plugin is not None,
         }
         self.gate = UrgentGate()

@@ -143,6 +143,7 @@ class Transport:
         patient: whether to repeat any request after a 429. A command has no queue that would retry it later.
         waits_for_login: whether the time limit begins with the response, so that a request outlasts a login.
             It must not be combined with a fence.
+        is_logging_in: returns whether a login runs, which explains a time-out.
     """
 
     _send: Send
@@ -156,6 +157,7 @@ class Transport:
     urgent: bool = False
     _patient: bool = False
     _waits_for_login: bool = False
+    _is_logging_in: Callable[[], bool] = lambda: False
 
     async def read(self, request: ApiRequest, path: str, params: Params | None = None) -> bytes:
         """Send a GET, and return the body. Retry for a few seconds if the server is down or throttles.
@@ -283,7 +285,7 @@ class Transport:
         except _TRANSPORT_ERRORS as error:
             self._answered(request.verb, 0)
             unavailable = self._unavailable(request, error)
-            if _is_silence(error):
+            if _is_silence(error) and not self._is_logging_in():
                 unavailable.specific_advice = _BUFFERING_ADVICE
             raise unavailable from error
 

@@ -58,7 +58,7 @@ async def run_plugin(plugin: Plugin) -> Issued:
             await output.exited.wait()
             status = process.get_returncode() or 0
             # A child may still print the credentials. But a daemon that inherits the pipe never closes it.
-            while not await output.closes_soon():
+            while not await output.closes_soon() and status == 0:
                 with contextlib.suppress(NoCluster):
                     plugin.parse_credentials(status, output.content)
                     break
@@ -71,7 +71,22 @@ async def run_plugin(plugin: Plugin) -> Issued:
         finally:
             reminders.cancel()
         process.close()
-        return plugin.parse_credentials(status, output.content)
+        if status < 0:  # a signal has ended it, so its error has to restore the terminal
+            plugin.parse_credentials(status, output.content)
+    return plugin.parse_credentials(status, output.content)
+
+
+@contextlib.contextmanager
+def unstopped_by_terminal() -> Iterator[None]:
+    """Keep this process running while a plugin's prompt stops the rest of a background job."""
+    loop = asyncio.get_running_loop()
+    with contextlib.ExitStack() as handlers:
+        # Unlike an ignored signal, a handler does not pass to the plugin. Only the main thread can set one.
+        with contextlib.suppress(RuntimeError):
+            for number in () if sys.platform == "win32" else (signal.SIGTTIN, signal.SIGTTOU):
+                loop.add_signal_handler(number, lambda: None)
+                handlers.callback(loop.remove_signal_handler, number)
+        yield
 
 
 async def _start(plugin: Plugin) -> tuple[asyncio.SubprocessTransport, _Output]:
@@ -133,34 +148,26 @@ async def _end(process: asyncio.SubprocessTransport, output: _Output) -> None:
     """End the plugin's children, too: they would keep the login's port, or read the next run's input."""
     if sys.platform == "win32":
         return  # closing the transport kills the plugin
-    pids = _processes_of(process, known=set())
-    # SIGTERM lets a plugin remove its lock file, on which the next run would hang.
-    _send(signal.SIGTERM, pids)
-    try:
-        await output.closes_soon()
-    finally:
-        _send(signal.SIGKILL, _processes_of(process, known=pids))
-    await output.closes_soon()
-
-
-def _send(number: int, pids: set[int]) -> None:
     # Parents usually have the lower ids. A script that outlived its child would go on to its next command.
-    for pid in sorted(pids):
+    for pid in sorted(_processes_of(process)):
         with contextlib.suppress(OSError):
-            os.kill(pid, number)
+            # Unlike SIGKILL, this lets a program remove its lock file, and a browser save its session.
+            os.kill(pid, signal.SIGTERM)
+            os.kill(pid, signal.SIGCONT)  # the terminal may have stopped it
+    if not await output.closes_soon():
+        process.close()  # kills the plugin itself
+        await output.closes_soon()
 
 
-def _processes_of(process: asyncio.SubprocessTransport, known: set[int]) -> set[int]:
-    """Return the plugin, the holders of its pipe, those of `known` that still run, and their descendants.
+def _processes_of(process: asyncio.SubprocessTransport) -> set[int]:
+    """Return the plugin and its descendants. After its exit, those that hold its pipe take its place.
 
     Without /proc, this finds only the plugin.
     """
     parents = _parents_in_our_group()
-    found = known & parents.keys()
-    if process.get_returncode() is None:
-        found.add(process.get_pid())
+    found = {process.get_pid()} if process.get_returncode() is None else set()
     pipe = process.get_pipe_transport(1)
-    if pipe is not None and not pipe.is_closing():
+    if not found and pipe is not None and not pipe.is_closing():
         name = f"pipe:[{os.fstat(pipe.get_extra_info('pipe').fileno()).st_ino}]"
         found |= {pid for pid in parents if pid != os.getpid() and name in _open_files(pid)}
     while children := {pid for pid, parent in parents.items() if parent in found} - found:

@@ -16,6 +16,7 @@ import psutil
 import pytest
 
 from fivespot.adapters.clock import cancel_and_wait
+from fivespot.adapters.kube.client.errors import NoCluster, Unavailable
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import CONFIG_MAPS
 from fivespot.adapters.kube.client.service_account import single_context
@@ -131,10 +132,11 @@ def test_restart_uses_a_repaired_kubeconfig(plugin: Plugin) -> None:
     "script",
     [
         f"{HANG} &",
-        f"trap '' TERM; token=$({HANG})",
+        f"trap '' TERM; exec {HANG}",
+        f"touch lock; token=$(trap 'sleep 0.1; rm lock' TERM; {HANG} & wait)",
         f"touch lock; trap 'rm lock' TERM; {HANG} & wait",
     ],
-    ids=["orphan with the pipe", "ignores SIGTERM", "lock file"],
+    ids=["orphan with the pipe", "ignores SIGTERM", "wrapped lock file", "lock file"],
 )
 def test_ended_plugin_leaves_nothing(
     plugin: Plugin, tmp_path: Path, script: str, monkeypatch: pytest.MonkeyPatch
@@ -146,10 +148,61 @@ def test_ended_plugin_leaves_nothing(
         connecting = asyncio.create_task(Gateway.connect(kubeconfig=plugin.kubeconfig(script)))
         await eventually(plugin.runs)
         await cancel_and_wait(connecting)
-        await eventually(lambda: not plugin.hanging())
+        await eventually(lambda: not plugin.hanging() and not (tmp_path / "lock").exists())
 
     asyncio.run(scenario())
-    assert not (tmp_path / "lock").exists()
+
+
+def test_end_spares_a_browser_that_has_left_the_plugin(plugin: Plugin) -> None:
+    async def scenario() -> None:
+        connecting = asyncio.create_task(Gateway.connect(kubeconfig=plugin.kubeconfig(f"({HANG} &); {HANG}")))
+        await eventually(lambda: len(plugin.runs()) == 2)
+        await cancel_and_wait(connecting)
+        await eventually(lambda: len(plugin.hanging()) < 2)
+
+    asyncio.run(scenario())
+    assert len(plugin.hanging()) == 1
+
+
+def test_daemon_with_the_pipe_hides_no_failure(plugin: Plugin) -> None:
+    with pytest.raises(NoCluster):
+        asyncio.run(Gateway.connect(kubeconfig=plugin.kubeconfig(f"{HANG} & exit 1")))
+
+
+def test_watch_that_awaits_a_login_names_no_proxy(plugin: Plugin) -> None:
+    loop = SkippingLoop()
+
+    async def scenario() -> None:
+        async with scripted(lambda _, reply: reply.json({}, 401)) as server:
+            kubeconfig = plugin.kubeconfig(f"test -e once && {HANG}; touch once; {ISSUE}", server.url)
+            async with await Gateway.connect(kubeconfig=kubeconfig) as gateway:
+                watching = asyncio.ensure_future(
+                    anext(gateway.watch(CONFIG_MAPS, resource_version="1", timeout_seconds=60))
+                )
+                await eventually(plugin.runs)
+                loop.skipped += 31
+                await watching
+
+    with asyncio.Runner(loop_factory=lambda: loop) as runner, pytest.raises(Unavailable) as raised:
+        runner.run(scenario())
+    assert "proxy" not in str(raised.value)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["TTIN", "TTOU"])
+def test_prompt_in_the_background_stops_no_controller(plugin: Plugin, name: str) -> None:
+    """A terminal sends these signals to the whole job."""
+    kubeconfig = plugin.kubeconfig(f"echo $$ >>runs; kill -{name} 0")
+    command = [sys.executable, "-m", "fivespot", "controller", "run", f"--kubeconfig={kubeconfig}"]
+    with subprocess.Popen(command, process_group=0) as process:
+        try:
+            asyncio.run(
+                eventually(lambda: any(psutil.Process(it).status() == "stopped" for it in plugin.runs()))
+            )
+            process.terminate()
+            assert (process.wait(120), plugin.hanging()) == (0, [])
+        finally:
+            process.kill()
 
 
 def test_daemon_with_the_pipe_holds_no_login_up(plugin: Plugin) -> None:
