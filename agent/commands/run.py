@@ -8,6 +8,7 @@ import threading
 from collections.abc import Iterator
 from pathlib import Path
 from threading import Thread
+from types import FrameType
 
 import click
 
@@ -185,8 +186,17 @@ def _install_exit_handlers(*, once: bool) -> None:
     # With --once, a signal must not exit with 0: that status means that the machine is requested back.
     if not once:
         for number in (signal.SIGTERM, signal.SIGINT):
-            signal.signal(number, lambda *_: sys.exit(0))
-    signal.signal(signal.SIGUSR1, lambda *_: sys.exit(EXIT_CODE_REMOVED))
+            signal.signal(number, functools.partial(_exit_on_signal, 0))
+    signal.signal(signal.SIGUSR1, functools.partial(_exit_on_signal, EXIT_CODE_REMOVED))
+
+
+def _exit_on_signal(status: int, _number: int, frame: FrameType | None) -> None:
+    if frame is None or frame.f_globals is not vars(threading):
+        signal.setitimer(signal.ITIMER_REAL, 0)
+        sys.exit(status)
+    # In `Thread.start`, the exception could skip a lock and become a RuntimeError. So try again shortly.
+    signal.signal(signal.SIGALRM, functools.partial(_exit_on_signal, status))
+    signal.setitimer(signal.ITIMER_REAL, 0.01)
 
 
 def _logs_as_json(log_format: str) -> bool:

@@ -4,6 +4,7 @@ import asyncio
 import json
 import signal
 import socket
+import subprocess
 import sys
 from pathlib import Path
 
@@ -213,3 +214,25 @@ def test_first_line_of_the_log_guesses_no_name(tmp_path: Path) -> None:
     write(config := tmp_path / "reclaim.toml", unique())
     with agent(config, "--poll", "--kubeconfig", tmp_path / "missing", dry=False) as watching:
         assert watching.expect("read yet")["message"] == "the Node has not been read yet"
+
+
+SIGNAL_IN_THREADING = """
+import functools, signal, threading, time, traceback
+from fivespot.agent.commands.run import _install_exit_handlers
+_install_exit_handlers(once=False)
+try:
+    with (condition := threading.Condition()):
+        condition.wait_for(functools.partial(signal.raise_signal, signal.SIGUSR1), timeout=0)
+    time.sleep(240)
+except SystemExit:
+    traceback.print_exc()
+    raise
+"""
+
+
+@pytest.mark.quick(0)
+def test_signal_interrupts_no_lock_of_a_thread() -> None:
+    done = subprocess.run(
+        [sys.executable, "-c", SIGNAL_IN_THREADING], capture_output=True, text=True, check=False
+    )
+    assert (done.returncode, "threading.py" in done.stderr) == (3, False)
