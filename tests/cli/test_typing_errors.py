@@ -1,4 +1,4 @@
-"""A message about a small mistake in a name or a file says what was probably meant."""
+"""The message for a small mistake in a name or a file suggests its correction."""
 
 from tests.cli.floors import on_floors
 from tests.cli.running import one_line, run, written

@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 
+from fivespot.adapters.clock import cancel_and_wait
 from fivespot.adapters.kube.control.provider.controller import ProviderController
 from fivespot.adapters.kube.control.provider.query_poller import RunQuery
 from fivespot.adapters.kube.runtime.manager import no_election
@@ -56,9 +57,7 @@ async def process(
         try:
             yield
         finally:
-            for task in running:
-                task.cancel()
-            await asyncio.gather(*running, return_exceptions=True)
+            await cancel_and_wait(*running)
 
 
 def create(here: Lab, body: dict[str, Any]) -> dict[str, str]:

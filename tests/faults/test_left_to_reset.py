@@ -150,6 +150,7 @@ async def floor_leaves(here: Lab, way_out: str, fault) -> dict[str, float]:
 
 
 @pytest.mark.quick(0)
+@pytest.mark.ci(2)
 @pytest.mark.parametrize(("way_out", "delay"), [("kill switch", 0.2), ("reclaim", 0.5), ("reclaim", 2.5)])
 @story_of_a_lab
 async def test_slow_floor_leaves_in_time_and_hides_no_pod(

@@ -15,6 +15,7 @@ from typing import Any
 import pytest
 import yaml
 
+from fivespot.adapters.clock import cancel_and_wait
 from fivespot.adapters.kube.control.provider.controller import ProviderController
 from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.cli.shared.health.rules.attention import holdups, needs_attention
@@ -98,9 +99,7 @@ async def providers(here: Lab) -> AsyncIterator[None]:
         try:
             yield
         finally:
-            for task in running:
-                task.cancel()
-            await asyncio.gather(*running, return_exceptions=True)
+            await cancel_and_wait(*running)
 
 
 async def sleep_to_minute(here: Lab, minutes: float) -> None:
