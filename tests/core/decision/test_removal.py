@@ -588,6 +588,17 @@ def test_orphaned_machine_is_left_running(obs: Observation) -> None:
     assert (kinds(made), made.status) == (["SetLabels", "RemoveFinalizer"], obs.machine.status)
 
 
+@pytest.mark.parametrize("part", ["capi_machine", "infrastructure", "bootstrap"])
+def test_orphaning_waits_for_an_unread_object_unless_its_kind_is_gone(part) -> None:
+    def decided(unknown):
+        return look(attrs.evolve(_orphaned(up(), ORPHAN_FINALIZER), **{part: unknown}))
+
+    waiting = decided(Unknown("CacheNotSynced", "it has not been read yet"))
+    assert kinds(waiting) == []
+    assert "it has not been read yet" in waiting.status.message
+    assert "RemoveFinalizer" in kinds(decided(Unknown("ReferencesInvalid", served=False)))
+
+
 def test_node_of_an_orphaned_machine_loses_its_list() -> None:
     made = look(
         _orphaned(up(node=node(annotations={AGENT_CONFIG_ANNOTATION: "on_unlock = true"})), ORPHAN_FINALIZER)

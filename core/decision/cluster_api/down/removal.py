@@ -42,7 +42,7 @@ from fivespot.core.times.instant import add_clamped
 def plan_down(context: CapiContext) -> Plan:
     """Return the plan for a machine that should not exist: begin, continue or end its removal."""
     if is_orphaning_machine(context):
-        return leave_machine(context)
+        return _wait_before_orphaning(context) or leave_machine(context)
     if context.nothing_exists:
         return finish_removal(context)
     if (wait := _wait_if_unreadable(context)) is not None:
@@ -98,7 +98,19 @@ def _wait_if_unreadable(context: CapiContext) -> Plan | None:
     is_urgent = context.target.manner is Manner.NOW
     if is_urgent and isinstance(context.capi, Unknown) and is_lent(context.status):
         return None  # the status of a lent machine has the Machine's uid, which is enough to delete it
-    unknown = context.first_unreadable_part or Unknown(reasons.MACHINE_MISSING)
+    return _wait_for_read(context, context.first_unreadable_part or Unknown(reasons.MACHINE_MISSING))
+
+
+def _wait_before_orphaning(context: CapiContext) -> Plan | None:
+    """An unread object may still have our owner reference, and Kubernetes could delete it for that."""
+    unread = [part for _, part in context.parts if isinstance(part, Unknown) and part.served]
+    if not unread:
+        return None
+    # A removal that has begun stays in status until `leave_machine` undoes it.
+    return attrs.evolve(_wait_for_read(context, unread[0]), shutdown=context.status.shutdown)
+
+
+def _wait_for_read(context: CapiContext, unknown: Unknown) -> Plan:
     plan = Plan(
         state=None,  # keep the stored phase
         reason=unknown.reason,
