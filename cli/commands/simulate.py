@@ -163,9 +163,10 @@ def command(
         require_valid_fleet(whole, paths, "simulated")
         fleet = _selected(whole, selection)
         echo_remarks(warnings=paused_machine_warnings(fleet))
-        echo_remarks(f"Note: {text}" for text in (*third_party_notes(fleet), *missing_provider_notes(whole)))
+        notes = [f"Note: {text}" for text in (*third_party_notes(fleet), *missing_provider_notes(whole))]
         if at is not None:
             _print_instant(fleet, at, output, display_tz)
+            echo_remarks(notes)
             return
         begin, until = known_range or time_range(start, end, fleet, display_tz)
         delays = Delays(provision=provision_delay, join=join_delay, remove=remove_delay)
@@ -178,7 +179,7 @@ def command(
         if output == "csv" and not run.machines:
             text = "-o csv has the phases of machines, and PATH has no machine; -o json has the providers"
             remarks.append(warning(text))
-        echo_remarks([*remarks_of(run, display_tz), *remarks])
+        echo_remarks([*remarks_of(run, display_tz), *remarks, *notes])
         echo_remarks(
             warnings=(*past_warnings(fleet, begin, current_time()), *holiday_warnings(fleet, begin, until))
         )
