@@ -144,8 +144,12 @@ async def _run_until_signal(
         loop.add_signal_handler(signal.SIGHUP, hang_up)
     # An exec plugin may wait for a login, which a signal has to end.
     connecting = asyncio.ensure_future(options.cluster.connect(restarts_login=True))
-    await _await_or_cancel(connecting, stop, grace=0)
-    if connecting.done() and not connecting.cancelled():
+    try:
+        await _await_or_cancel(connecting, stop, grace=0)
+    except FivespotError:
+        if not stop.is_set():  # Ctrl-C also reaches the plugin, which may fail before it is cancelled
+            raise
+    if connecting.done() and not connecting.cancelled() and connecting.exception() is None:
         async with connecting.result() as cluster:
             # With the same identity, a restart need not wait until its own Lease has expired.
             run_once = functools.partial(_run_once, run, options, cluster, stop, identity())

@@ -38,6 +38,13 @@ signal.signal(signal.SIGINT, signal.default_int_handler)
 runpy.run_module("fivespot", run_name="__main__")
 """
 """Runs `5spot` with standard input as its terminal. SIGUSR1 moves its clock by an hour."""
+ON_BUSY_HOST = """
+import runpy, selectors, time
+select = selectors.DefaultSelector.select
+selectors.DefaultSelector.select = lambda *arguments: time.sleep(0.1) or select(*arguments)
+runpy.run_module("fivespot", run_name="__main__")
+"""
+"""Runs `5spot` with a slow event loop, which learns of a signal and of a child's exit together."""
 
 
 class Plugin:
@@ -201,6 +208,21 @@ def test_prompt_in_the_background_stops_no_controller(plugin: Plugin, name: str)
             )
             process.terminate()
             assert (process.wait(120), plugin.hanging()) == (0, [])
+        finally:
+            process.kill()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("whole_job", "status"), [(True, 0), (False, 1)])
+def test_login_that_ctrl_c_has_ended_is_no_failure(plugin: Plugin, whole_job: bool, status: int) -> None:
+    kubeconfig = plugin.kubeconfig("echo $$ >>runs; exec sleep 600")
+    command = [sys.executable, "-c", ON_BUSY_HOST, "controller", "run", f"--kubeconfig={kubeconfig}"]
+    with subprocess.Popen(command, process_group=0, stderr=subprocess.PIPE) as process:
+        try:
+            next(line for line in process.stderr if b"waiting for the kubeconfig" in line)
+            asyncio.run(eventually(plugin.runs))
+            os.kill(-process.pid if whole_job else plugin.runs()[0], signal.SIGINT)
+            assert process.wait(120) == status
         finally:
             process.kill()
 
