@@ -1,22 +1,16 @@
 """One apply brings schedules, composites and machines for Nodes with running pods, in any order."""
 
-import asyncio
-from datetime import timedelta
 from random import Random
 
 import pytest
 
-from fivespot.adapters.clock import cancel_and_wait
-from fivespot.adapters.kube.control.provider.controller import ProviderController
-from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.core.api.kinds import crd, kind_of
 from fivespot.core.names import OVERRIDE
-from fivespot.core.provider.kinds import PROVIDER_KIND_BY_NAME
 from tests.support import builders
 from tests.support.desks import nights
 from tests.support.site.lab import Lab, story_of_a_lab
 from tests.support.site.plain_node import PlainNode
-from tests.support.site.scenario import NAMESPACE
+from tests.support.site.providers import create_provider, running_providers
 from tests.support.sizes import seeds
 
 pytestmark = pytest.mark.one_way("only a plain Node has pods before its machine exists")
@@ -42,33 +36,22 @@ def working_node(here: Lab, name: str) -> PlainNode:
     return node
 
 
-def create(here: Lab, provider: dict) -> None:
-    kind = kind_of(provider["apiVersion"], provider["kind"])
-    here.management.create(kind.api_version, kind.plural, provider, NAMESPACE)
-
-
 @pytest.mark.parametrize("seed", seeds(2, 12))
 @story_of_a_lab
 async def test_any_order_evicts_only_outside_the_window(here: Lab, seed: int) -> None:
     random = Random(seed)
-    yesterday = here.clock.now() - timedelta(days=1)
-    controllers = [
-        ProviderController(
-            here.gateway, here.clock, PROVIDER_KIND_BY_NAME[kind], clock_trusted_from=yesterday
-        )
-        for kind in sorted({it["kind"] for it in PROVIDERS})
-    ]
-    running = [asyncio.ensure_future(it.run(no_election)) for it in controllers]
-    await here.live()
-    objects = [(it, node) for it in PROVIDERS for node in (None, working_node(here, it["metadata"]["name"]))]
-    for provider, node in random.sample(objects, len(objects)):
-        if node is None:
-            create(here, provider)
-        else:
-            node.add_machine(schedule=to(provider))
-        await here.rest(random.choice((0, 0.1, 2)))
-    await here.rest(40)
-    await cancel_and_wait(*running)
+    async with running_providers(here):
+        await here.live()
+        objects = [
+            (it, node) for it in PROVIDERS for node in (None, working_node(here, it["metadata"]["name"]))
+        ]
+        for provider, node in random.sample(objects, len(objects)):
+            if node is None:
+                create_provider(here, provider)
+            else:
+                node.add_machine(schedule=to(provider))
+            await here.rest(random.choice((0, 0.1, 2)))
+        await here.rest(40)
     assert sorted(here.evicted()) == ["never", "off"]
     assert [node.name for _, node in objects if node and not node.is_open] == ["off", "never"]
 
@@ -83,7 +66,7 @@ async def test_kind_that_comes_last_is_found_in_time(here: Lab) -> None:
     await here.rest(20)
     assert not node.is_open
     here.management.install([crd(kind)])
-    create(here, ALWAYS)
+    create_provider(here, ALWAYS)
     here.schedule(active=True, name="always")
     await here.rest(40)
     assert (here.evicted(), node.is_open) == ([], True)

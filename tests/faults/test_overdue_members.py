@@ -15,16 +15,13 @@ from typing import Any
 import pytest
 import yaml
 
-from fivespot.adapters.clock import cancel_and_wait
-from fivespot.adapters.kube.control.provider.controller import ProviderController
-from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.cli.shared.health.rules.attention import holdups, needs_attention
 from fivespot.core import Fleet
-from fivespot.core.provider.kinds import PROVIDER_KIND_BY_NAME
 from fivespot.core.times.instant import format_instant
 from tests.support import builders
 from tests.support.site.lab import Lab, story_of_a_lab
-from tests.support.site.scenario import DESK, NAMESPACE, NOON, gateway_to
+from tests.support.site.providers import create_provider, running_providers
+from tests.support.site.scenario import DESK, NAMESPACE, NOON
 from tests.support.site.site import MACHINES
 
 GROUP = "spotschedules.5spot.finos.org"
@@ -45,11 +42,6 @@ def at(minutes: float) -> datetime:
 
 def label(kind: str) -> str:
     return f"{kind.lower()}s.{GROUP}"
-
-
-def create(here: Lab, body: dict[str, Any]) -> dict[str, str]:
-    here.management.create(body["apiVersion"], f"{body['kind'].lower()}s", body, NAMESPACE)
-    return {"apiVersion": body["apiVersion"], "kind": body["kind"], "name": body["metadata"]["name"]}
 
 
 def daily(name: str, start: str, end: str) -> dict[str, Any]:
@@ -73,33 +65,22 @@ def dead_member(here: Lab, kind: str, due: int, *, active: bool = True) -> dict[
         body = builders.manual(
             "freeze", active=active, until=announced, then="Inactive" if active else "Active"
         )
-    reference = create(here, body)
+    reference = create_provider(here, body)
     publish(here, kind, active=active, nextTransitionTime=announced)
     return reference
 
 
 def composite(here: Lab, name: str, operator: str, *members: dict[str, str]) -> dict[str, str]:
-    return create(here, builders.composite(name, **{operator: list(members)}))
+    return create_provider(here, builders.composite(name, **{operator: list(members)}))
 
 
 @asynccontextmanager
 async def providers(here: Lab) -> AsyncIterator[None]:
-    """Run the controllers of the night and the composites. A resync would hide a lost wake-up."""
+    """Run the controllers of the night and the composites."""
     if "night" not in here.there(label(TIME_BASED)):
-        create(here, daily("night", "12:08", "12:16"))
-    async with gateway_to(here.management) as gateway:
-        running = [
-            asyncio.ensure_future(
-                ProviderController(
-                    gateway, here.clock, PROVIDER_KIND_BY_NAME[kind], clock_trusted_from=at(-60), resync=None
-                ).run(no_election)
-            )
-            for kind in (TIME_BASED, COMPOSITE)
-        ]
-        try:
-            yield
-        finally:
-            await cancel_and_wait(*running)
+        create_provider(here, daily("night", "12:08", "12:16"))
+    async with running_providers(here, "time-based", "composite"):
+        yield
 
 
 async def sleep_to_minute(here: Lab, minutes: float) -> None:
@@ -178,7 +159,7 @@ async def test_held_answer_begins_no_loan(here: Lab, kind: str) -> None:
     handover = daily("day", "12:00", "12:08")
     # The spec of our own kind promises to take over, so the composite announces no end.
     member = dead_member(here, kind, EARLY, active=kind == LOCK)
-    composite(here, "lend", "anyOf", create(here, handover), member)
+    composite(here, "lend", "anyOf", create_provider(here, handover), member)
     here.add_machine(schedule=LEND, enabled=False)
     await here.live()
     async with providers(here):
