@@ -394,7 +394,7 @@ class HeartbeatAge:
     repeated_for: timedelta = timedelta()
 
 
-WEBHOOK: Final = "admission webhook "
+WEBHOOK_PREFIX: Final = "admission webhook "
 """The API server begins a webhook's refusal with this, and so does `BlockedEviction.by`."""
 AGENT_STEP: Final = "set up the node agent"
 """`Failure.step` begins with this if only the node agent is affected."""

@@ -21,7 +21,7 @@ def missing_provider_hint(key: tuple[str, str, str], providers: Collection[tuple
         )
     other_kinds = [its_kind for its_kind, its_namespace in same_name if its_namespace == namespace]
     if other_kinds:
-        return f"; there is a {other_kinds[0]} of this name, so correct one of the two kinds"
+        return f"; there is a {min(other_kinds)} of this name, so correct one of the two kinds"
     candidates = [
         its_name
         for its_kind, its_namespace, its_name in providers

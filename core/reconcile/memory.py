@@ -19,7 +19,7 @@ from fivespot.core.decision.node.drain import DrainHistory, has_to_go
 from fivespot.core.decision.node.stop_work import HEAD_START
 from fivespot.core.decision.node.takes_no_pods import taint_arrivals
 from fivespot.core.decision.observation import (
-    WEBHOOK,
+    WEBHOOK_PREFIX,
     BlockedEviction,
     Failure,
     InfrastructureGone,
@@ -227,10 +227,10 @@ class Memory:
 
     def _as_first_refused(self, refusal: BlockedEviction) -> BlockedEviction:
         """Keep a webhook's first text. One that changes, as with a percentage, would end the back-off."""
-        if not refusal.by.startswith(WEBHOOK):
+        if not refusal.by.startswith(WEBHOOK_PREFIX):
             return refusal
         return next(
-            (it for it in self.blocked if it.uid == refusal.uid and it.by.startswith(WEBHOOK)), refusal
+            (it for it in self.blocked if it.uid == refusal.uid and it.by.startswith(WEBHOOK_PREFIX)), refusal
         )
 
     def _remember_failure(self, failed: StepFailed, now: datetime) -> None:

@@ -285,15 +285,15 @@ class Reconciler:
 
     async def _perform(self, view: MachineView, decided: _Decided, memory: Memory) -> Outcome:
         decision = decided.decision
-        pods = memory.leaving_pods if begins_reset(decided.obs, actions_in(decision.groups)) else None
-        if pods is not None:
-            pods.note_machine_deletion(decided.obs, self.clock.monotonic(), self.policy.pod_stop_wait)
+        leaving = memory.leaving_pods if begins_reset(decided.obs, actions_in(decision.groups)) else None
+        if leaving is not None:
+            leaving.note_machine_deletion(decided.obs, self.clock.monotonic(), self.policy.pod_stop_wait)
         if decision.stops_pods:
             outcome = await self._perform_stop(view, decision.groups, memory, decided.obs.clock_set_by)
         else:
             outcome = await self._perform_and_note_deletions(view, decision.groups, memory)
         has_succeeded = outcome.failed is None and not outcome.outdated
-        if pods is not None and has_succeeded and (warning := pods.take_warning()):
+        if leaving is not None and has_succeeded and (warning := leaving.take_warning()):
             self.warn(view, warning)
         if any(isinstance(action, DeleteNode) for action in actions_in(decision.groups)):
             # Stop the watch of the Node's pods before it opens a connection. The next reconcile would stop
@@ -304,20 +304,20 @@ class Reconciler:
     async def _perform_and_note_deletions(
         self, view: MachineView, groups: tuple[Group, ...], memory: Memory
     ) -> Outcome:
-        if (pods := memory.leaving_pods) is None:
+        if (leaving := memory.leaving_pods) is None:
             return await self.performer.perform(view, groups)
-        pods.note_sent(actions_in(groups))
+        leaving.note_sent(actions_in(groups))
         outcome = await self.performer.perform(view, groups)
-        pods.note_accepted(outcome.deleted_at)
+        leaving.note_accepted(outcome.deleted_at)
         return outcome
 
     def _follow_leaving_pods(self, view: MachineView, decided: _Decided, memory: Memory) -> None:
         is_leaving = decided.decision.status.shutdown is not None or memory.head_start_is_over
         if is_leaving and way_of(view).has_objects:
             memory.leaving_pods = memory.leaving_pods or LeavingPods()
-        if (pods := memory.leaving_pods) is not None:
-            pods.note_list(decided.obs.pods, self.clock.monotonic())
-            if warning := pods.due_warning(decided.obs, self.clock.monotonic(), self.policy.pod_stop_wait):
+        if (leaving := memory.leaving_pods) is not None:
+            leaving.note_list(decided.obs.pods, self.clock.monotonic())
+            if warning := leaving.due_warning(decided.obs, self.clock.monotonic(), self.policy.pod_stop_wait):
                 self.warn(view, warning)
         if not is_leaving:
             memory.leaving_pods = None

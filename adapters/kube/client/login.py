@@ -72,7 +72,7 @@ async def run_plugin(plugin: Plugin) -> Issued:
             reminders.cancel()
         process.close()
         if status < 0:  # a signal has ended it, so its error has to restore the terminal
-            plugin.parse_credentials(status, output.content)
+            return plugin.parse_credentials(status, output.content)
     return plugin.parse_credentials(status, output.content)
 
 

@@ -19,8 +19,10 @@ from fivespot.core.texts.phrases import one_line
 
 def closed_folder_warnings(patterns: Sequence[Pattern]) -> Iterator[str]:
     """Yield a warning for each such entry, and for each that this command cannot follow either."""
-    for pattern in filter(leading_paths, patterns):
-        read = functools.partial(_problem, leading_paths(pattern))
+    for pattern in patterns:
+        if not (paths := leading_paths(pattern)):
+            continue
+        read = functools.partial(_problem, paths)
         try:
             problem = call_in_worker(functools.partial(read_with_hang_guard, f"entry {pattern.text}", read))
         except Hangs:

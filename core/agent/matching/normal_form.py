@@ -93,6 +93,10 @@ def normal_form(
                 *_other_spellings(script, paths, listed, lookups),
             ]
             lines += _script_lines(facts, [started.exe, *facts.links, *exe_paths], script, spellings)
+    return _nameless_form(lines, operands)
+
+
+def _nameless_form(lines: list[tuple[bytes, bytes]], operands: list[bytes]) -> Form | None:
     if not (operands or lines):
         return None
     return Form(exe=b"", comm=b"", operands=operands, line=CommandLine(b"", lines, whole_folders=True))
@@ -109,11 +113,7 @@ def guessed_form(facts: ProcessFacts, exe: bytes, listed: ListedPaths, lookups: 
         for path, folder in denied.items()
         if exe.startswith(folder + b"/") and basename(path) in _executable_names(facts, exe)
     ]
-    return (
-        Form(exe=b"", comm=b"", operands=[], line=CommandLine(b"", lines, whole_folders=True))
-        if lines
-        else None
-    )
+    return _nameless_form(lines, operands=[])
 
 
 def _executable_names(facts: ProcessFacts, exe: bytes) -> set[bytes]:

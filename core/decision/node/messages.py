@@ -5,7 +5,7 @@ from typing import Final
 
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
 from fivespot.core.decision.actions import PodEndCause
-from fivespot.core.decision.observation import WEBHOOK
+from fivespot.core.decision.observation import WEBHOOK_PREFIX
 from fivespot.core.names import AGENT_PROGRAM, CAPI_DRAIN_LABEL, LEAVING_TAINT, SYSTEM_NAMESPACE
 from fivespot.core.protocol.features import AgentFeature, Trigger, events_of
 from fivespot.core.texts.phrases import count_with_noun, join_first_names
@@ -224,7 +224,9 @@ def left_on_node(pods: Sequence[str], volumes: int) -> str:
 
 
 def drain_blocked(protected: Sequence[str]) -> str:
-    cause = "a webhook" if all(f": {WEBHOOK}" in entry for entry in protected) else "a PodDisruptionBudget"
+    cause = (
+        "a webhook" if all(f": {WEBHOOK_PREFIX}" in entry for entry in protected) else "a PodDisruptionBudget"
+    )
     return f"{cause} blocks the drain: {join_first_names(protected)}"
 
 

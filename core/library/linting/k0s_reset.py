@@ -31,7 +31,7 @@ _DELETED_BY_FLAG: Final = {
     "--kubelet-root-dir": "all files in that folder",
     "--cri-socket": "all pods of that runtime",
 }
-"""The flags of the installation that the reset needs, too."""
+"""The flags of the installation that the reset needs, too, and what it deletes with each."""
 
 
 def k0s_reset_notes(machines: Iterable[MachineView]) -> list[str]:

@@ -19,7 +19,7 @@ from fivespot.core.decision import actions as act
 from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.node.labels import HOUR_LABELS_REMOVAL
 from fivespot.core.decision.node.taints import taints_annotation
-from fivespot.core.decision.observation import WEBHOOK, BlockedEviction, FoundTaint
+from fivespot.core.decision.observation import WEBHOOK_PREFIX, BlockedEviction, FoundTaint
 from fivespot.core.names import (
     AGENT_CONFIG_PREFIX,
     AGENT_FIELD_MANAGER,
@@ -176,7 +176,7 @@ class ChildWrites:
             if error.kind_not_served:
                 raise
         except Throttled as error:
-            is_of_webhook = error.message.startswith(WEBHOOK)
+            is_of_webhook = error.message.startswith(WEBHOOK_PREFIX)
             if not (error.cause or is_of_webhook):  # the server is overloaded
                 self.metrics.count_eviction_request(FAILED)
                 raise
