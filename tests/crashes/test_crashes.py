@@ -36,13 +36,13 @@ def lived(name: str, death: Death | None = None) -> Lived:
 
     async def story(clock: VirtualClock) -> Lived:
         async with lab(clock) as here, here.counted(death):
-            await here.live()
+            await here.start_controller()
             try:
                 await STORIES[name](here)
                 await rest(here)
             finally:
                 await here.end()
-            here.look_back()
+            here.assert_invariants()
             assert here.lives == (1 if death is None or len(here.calls) < death.call else 2)
             return Lived(ending(here), here.calls, here.begins)
 

@@ -24,7 +24,7 @@ def test_resync_at_rest_sends_no_request(name: str) -> None:
             here.controller = MachineController(
                 here.gateway, clock, allow_local_child=True, metrics=metrics, resync=REST / 2
             )
-            await here.live()
+            await here.start_controller()
             await STORIES[name](here)
             await here.rest()
             calls, before = len(here.calls), reconciles(metrics)

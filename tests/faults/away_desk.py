@@ -19,7 +19,7 @@ def run(story: Callable[[Lab, PlainNode], Awaitable[None]], *, closed: bool = Tr
     async def whole(clock: VirtualClock) -> None:
         async with lab(clock) as here:
             desk = PlainNode(here, closed=closed)
-            await here.live()
+            await here.start_controller()
             desk.add_machine(killIfCommands=[PROGRAM], reclaim={"awayFor": "10m"} | reclaim)
             await here.rest(5)
             await story(here, desk)

@@ -8,7 +8,7 @@ from tests.support.site.lab import Lab
 
 async def lend(here: Lab) -> None:
     here.add_agent_namespace()
-    await here.live()
+    await here.start_controller()
     here.add_machine(killIfCommands=["java"], reclaim={"ownerFirst": True})
     await here.until_phase("Active")
 

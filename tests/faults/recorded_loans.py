@@ -23,6 +23,6 @@ def minutes(here: Lab) -> list[dict[str, int]]:
 
 
 async def lend(here: Lab) -> None:
-    await here.live()
+    await here.start_controller()
     here.add_machine(reclaim={})
     await here.until_phase("Active")

@@ -26,7 +26,7 @@ GRACE = 120
 
 async def lend(here: Lab) -> None:
     here.add_agent_namespace()
-    await here.live()
+    await here.start_controller()
     here.add_machine(killIfCommands=["java"], nodeDrainTimeout="30m", gracefulShutdownTimeout="40m")
     await here.until_phase("Active")
     await say(here)
@@ -270,8 +270,8 @@ async def test_pinned_workload_breeds_no_pods_on_a_sleeping_host(here: Lab, end:
     here.node_is_silent()
     for _ in range(3):
         await here.rest(1200)
-        await here.die()
-        await here.live()
+        await here.kill_controller()
+        await here.start_controller()
     assert 2 <= len(first_graces(here)) <= 4
 
 

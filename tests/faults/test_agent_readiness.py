@@ -34,7 +34,7 @@ def run(story: Callable[[Lab], Awaitable[None]], metrics: Metrics | None = None)
                 here.gateway, clock, allow_local_child=True, metrics=metrics, resync=None
             )
             here.add_agent_namespace()
-            await here.live()
+            await here.start_controller()
             here.add_machine(killIfCommands=["java"], reclaim={"requireAgent": True})
             await here.until_phase("Active")
             await story(here)
@@ -174,8 +174,8 @@ def test_heartbeats_and_restarts_cause_no_write() -> None:
             return len(here.management.writes) + len(here.child.writes)
 
         async def restart() -> None:
-            await here.die()
-            await here.live()
+            await here.kill_controller()
+            await here.start_controller()
             await here.rest(100)
 
         await beat(here, 30)

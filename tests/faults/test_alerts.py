@@ -17,7 +17,7 @@ pytestmark = pytest.mark.usefixtures("way")
 async def _active(here: Lab) -> Metrics:
     metrics = Metrics()
     here.controller = MachineController(here.gateway, here.clock, allow_local_child=True, metrics=metrics)
-    await here.live()
+    await here.start_controller()
     here.add_machine()
     await here.until_phase("Active")
     return metrics

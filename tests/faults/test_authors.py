@@ -16,7 +16,7 @@ PODS = 40
 
 
 async def _busy_desk(here: Lab) -> None:
-    await here.live()
+    await here.start_controller()
     await up(here, reclaim={})
     for number in range(PODS):
         here.pod(f"web-{number}", owner="ReplicaSet")
@@ -57,7 +57,7 @@ def test_pods_are_marked_and_their_owner_gets_one_event() -> None:
 def test_only_a_pod_that_stays_gets_a_late_mark(finalizers: list[str], marks: int) -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
-            await here.live()
+            await here.start_controller()
             await up(here, reclaim={})
             for number in range(12):
                 here.add_pod(f"web-{number}", finalizers=finalizers)
@@ -95,7 +95,7 @@ def test_marks_and_events_delay_no_deletion(fault) -> None:
 def test_events_wait_for_slow_deletions() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
-            await here.live()
+            await here.start_controller()
             await up(here, reclaim={})
             here.add_pod("quick")
             here.add_pod("slow")

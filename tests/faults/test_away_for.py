@@ -159,7 +159,7 @@ def test_host_stays_awake_to_the_end_of_its_drain() -> None:
 
         async with lab(clock) as here:
             here.add_agent_namespace()
-            await here.live()
+            await here.start_controller()
             here.add_machine(killIfCommands=[PROGRAM], reclaim={"keepAwake": True}, onDrainTimeout="Hold")
             await here.until_phase("Active")
             for words, reason in (((), "AgentStarting"), ((KEEP_AWAKE.heartbeat_word,), "AgentWatching")):

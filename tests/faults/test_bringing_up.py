@@ -33,7 +33,7 @@ def test_corrected_address_replaces_interrupted_create() -> None:
             refusal = here.management.faults.add(
                 Answer(403, "Forbidden"), times=None, verb="create", resource=CAPI
             )
-            await here.live()
+            await here.start_controller()
             here.add_machine(infrastructureSpec=_host("192.0.2.1"))
             await here.until(lambda: bool(here.there(HOSTS)))
             here.edit(infrastructureSpec=_host("192.0.2.2"))
@@ -52,7 +52,7 @@ def test_corrected_address_replaces_machine_without_node() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
             here.others.joins = False
-            await here.live()
+            await here.start_controller()
             here.add_machine(infrastructureSpec=_host("192.0.2.1"))
             await here.until_phase("Pending")
             await here.rest(20)
@@ -70,7 +70,7 @@ def test_corrected_address_replaces_machine_without_node() -> None:
 def test_expired_child_kubeconfig_does_not_close_windows() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
-            await here.live()
+            await here.start_controller()
             here.add_machine()
             await here.until_phase("Active")
             here.schedule(active=False)
@@ -96,7 +96,7 @@ def test_orphaned_machine_keeps_running_and_is_adopted() -> None:
 
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
-            await here.live()
+            await here.start_controller()
             here.add_machine()
             await here.until_phase("Active")
             before = here.get(CAPI)
@@ -122,7 +122,7 @@ def test_orphaned_machine_keeps_running_and_is_adopted() -> None:
 def test_flapping_provider_costs_few_loans() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
-            await here.live()
+            await here.start_controller()
             here.add_machine()
             await here.until_phase("Active")
             for number in range(20):
@@ -146,7 +146,7 @@ def test_dead_host_gives_up_its_slot_and_is_last_next_time() -> None:
         async with lab(clock) as here:
             caps = {Stage.PROVISIONING: Caps(overall=1)}
             here.controller = MachineController(here.gateway, clock, allow_local_child=True, caps=caps)
-            await here.live()
+            await here.start_controller()
             here.others.joins = False
             here.schedule(active=False)
             for name, priority in (("dead", 90), ("dead-too", 80), ("healthy", 50)):
@@ -180,7 +180,7 @@ def test_refused_machine_gives_up_its_slot() -> None:
             here.management.faults.add(Answer(422, "Invalid"), verb="create", resource=CAPI)
             here.add_machine("refused", priority=90)
             here.add_machine("healthy")
-            await here.live()
+            await here.start_controller()
             await here.until_phase("Active", name="refused")
             created = [c.key[1] for c in here.changes if c.resource == CAPI and c.old is None]
             assert created == ["healthy", "refused"]
@@ -193,7 +193,7 @@ def test_refused_machine_gives_up_its_slot() -> None:
 def test_unserved_version_is_named_with_the_remedy() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
-            await here.live()
+            await here.start_controller()
             here.add_machine(infrastructureSpec={**_host("192.0.2.1"), "apiVersion": f"{GROUP}/v1alpha9"})
             await here.until_phase("Error")
             for of_type in ("Ready", "ReferencesValid"):
@@ -213,7 +213,7 @@ def test_unserved_version_is_named_with_the_remedy() -> None:
 def test_machines_of_one_host_name_each_other() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
-            await here.live()
+            await here.start_controller()
             for name in ("desk-1", "desk-2"):
                 here.add_machine(name, infrastructureSpec=_host("192.0.2.1"))
             for name in ("desk-1", "desk-2"):

@@ -158,7 +158,7 @@ def test_override_moves_a_machine_and_ends_at_its_instant() -> None:
 
     async def story(clock: VirtualClock) -> None:
         async with lab(clock, active=False) as here:
-            await here.live()
+            await here.start_controller()
             here.add_machine()
             await here.until_phase("Inactive")
             put(here.management, WATCHED[0], DESK, **{OVERRIDE: "on until 2026-03-02T13:00:00Z"})

@@ -175,7 +175,7 @@ def test_unreachable_child_is_reported_and_blocks_nothing_else() -> None:
 @story_of_a_lab
 async def test_slow_first_list_of_nodes_is_no_error(here: Lab) -> None:
     here.child.faults.add(Delay(8), verb="list", resource="nodes", times=None)
-    await here.live()
+    await here.start_controller()
     await up(here)
     assert here.phases() == ["Pending", "Active"]
 

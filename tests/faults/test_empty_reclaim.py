@@ -11,7 +11,7 @@ pytestmark = pytest.mark.one_way("a plain Node keeps the watch of its pods while
 
 @story_of_a_lab
 async def test_reclaim_of_an_empty_node_watches_no_pods(here: Lab) -> None:
-    await here.live()
+    await here.start_controller()
     await up(here, reclaim={})
     here.management.faults.add(Delay(0.7), subresource="status")
     ask_for_the_host(here)

@@ -13,7 +13,7 @@ DENIED = 'admission webhook "guests.example.com" denied the request: the guest i
 
 
 async def drain_for_two_minutes(here: Lab) -> None:
-    await here.live()
+    await here.start_controller()
     await up(here)
     here.pod("guest-0")
     here.schedule(active=False)

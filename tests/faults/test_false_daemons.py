@@ -103,7 +103,7 @@ async def test_check_that_hangs_delays_no_other_pod(here: Lab) -> None:
 @story_of_a_lab
 async def test_failed_check_spares_the_pod_and_is_repeated(here: Lab, fault: Effect) -> None:
     PlainNode(here, own=False).add_machine(enabled=False)
-    await here.live()
+    await here.start_controller()
     await here.until_phase("Disabled")
     await here.rest(5)
     rule = here.child.faults.add(
@@ -136,6 +136,6 @@ async def test_pod_of_a_deleted_daemon_set_may_wait_for_a_sleeping_host(here: La
         "deletionGracePeriodSeconds": grace,
     }
     store.put("pods", ("default", "logs"), pod | {"metadata": pod["metadata"] | ending})
-    await here.live()
+    await here.start_controller()
     await here.rest(600)
     assert (here.condition("NodeUndisturbed").get("reason") == "PodsWaitForHost") is is_told

@@ -54,7 +54,7 @@ async def run_until_outage(
     async with running_providers(here, run_query=slowly(result)):
         await asyncio.sleep(15)
         here.add_machine(schedule=lend, notice="10m")
-        await here.live()
+        await here.start_controller()
         await asyncio.sleep(120)
     assert here.way.loans() == int(night)
 

@@ -47,7 +47,7 @@ def test_member_without_an_end_leaves_the_known_hours(kind: str, spec: dict, hou
                 for of in PROVIDER_KINDS
             ]
             tasks = [group.create_task(controller.run(no_election)) for controller in controllers]
-            await here.live()
+            await here.start_controller()
             here.add_machine(schedule=reference("either", "CompositeSpotSchedule"), notice="30m")
             await here.until_phase("Active")
             seen = []

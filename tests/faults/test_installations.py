@@ -90,7 +90,7 @@ def test_status_that_others_rewrite_is_written_rarely(caplog: pytest.LogCaptureF
                     ours[change.resource] += 1
                     asyncio.get_running_loop().call_soon(rewrite, change.resource, change.key)
 
-            await here.live()
+            await here.start_controller()
             here.add_machine()
             await here.until_phase("Active")
             kind = PROVIDER_KIND_BY_NAME["TimeBasedSpotSchedule"]

@@ -122,7 +122,7 @@ async def test_machine_that_stays_gets_no_warning(here: Lab, code: int) -> None:
 
 async def floor_leaves(here: Lab, way_out: str, fault) -> dict[str, float]:
     """Take thirty hosts with twenty pods each back. Return the seconds until each deletion, by name."""
-    await here.live()
+    await here.start_controller()
     desks = [f"desk-{number}" for number in range(30)]
     for desk in desks:
         here.add_machine(desk, reclaim={})

@@ -67,7 +67,7 @@ LOSSES: dict[str, Callable[[Lab], None]] = {
 @pytest.mark.parametrize("loss", LOSSES)
 @story_of_a_lab
 async def test_loan_ends_after_a_loss_and_none_begins(here: Lab, *, loss: str) -> None:
-    await here.live()
+    await here.start_controller()
     await _employ(here)
     LOSSES[loss](here)
     await here.rest(90)
@@ -92,7 +92,7 @@ async def test_loan_ends_after_a_loss_and_none_begins(here: Lab, *, loss: str) -
 @pytest.mark.quick(1)
 @story_of_a_lab
 async def test_kept_connection_lends_no_other_host(here: Lab) -> None:
-    await here.live()
+    await here.start_controller()
     await _employ(here)
     _delete_secret(here)
     await here.rest(5)
@@ -126,7 +126,7 @@ async def test_standby_answers_a_reclaim_after_the_loss(here: Lab) -> None:
 async def test_deleted_namespace_returns_its_host_and_goes(
     here: Lab, *, lent: bool, first: Callable[[Lab], None] | None
 ) -> None:
-    await here.live()
+    await here.start_controller()
     await _employ(here)
     if not lent:
         here.schedule(active=False)
@@ -149,7 +149,7 @@ async def test_deleted_namespace_returns_its_host_and_goes(
 @pytest.mark.one_way("a closed plain Node needs the connection until its machine is deleted")
 @story_of_a_lab
 async def test_connection_ends_with_the_last_machine(here: Lab) -> None:
-    await here.live()
+    await here.start_controller()
     await _employ(here)
     _delete_secret(here)
     await here.rest(60)
@@ -164,12 +164,12 @@ async def test_connection_ends_with_the_last_machine(here: Lab) -> None:
 @pytest.mark.one_way("Cluster API resets a host without the kubeconfig", way=PlainNodeWay)
 @story_of_a_lab
 async def test_restart_in_a_deleted_namespace_names_the_remedy(here: Lab) -> None:
-    await here.live()
+    await here.start_controller()
     await _employ(here)
-    await here.die()
+    await here.kill_controller()
     _delete_namespace(here)
     _delete_role(here)
-    await here.live()
+    await here.start_controller()
     await here.rest(30)
     assert here.way.lent()
     assert f"kubectl drain {DESK}" in here.status()["message"]

@@ -42,7 +42,7 @@ async def test_new_machines_take_four_requests_each(here: Lab) -> None:
     """They arrive so slowly that the controller has time for statuses. Only the first one gets its own."""
     names = [f"desk-{number}" for number in range(6)]
     here.others.joins = False
-    await here.live()
+    await here.start_controller()
     for name in names:
         here.add_machine(name)
         await here.rest(0.1)
@@ -62,7 +62,7 @@ async def test_new_machines_take_four_requests_each(here: Lab) -> None:
 @story_of_a_lab
 async def test_waiting_report_delays_no_removal(here: Lab, change: dict[str, bool]) -> None:
     here.others.joins = False
-    await here.live()
+    await here.start_controller()
     for number in range(8):
         here.add_machine(f"desk-{number}")
         await here.rest(0.1)
@@ -76,7 +76,7 @@ async def test_waiting_report_delays_no_removal(here: Lab, change: dict[str, boo
 @story_of_a_lab
 async def test_typo_creates_nothing(here: Lab, label: str) -> None:
     refuse(here, label, TYPO)
-    await here.live()
+    await here.start_controller()
     here.add_machine()
     await here.rest(100)
     assert not any(map(here.created, MADE))
@@ -87,7 +87,7 @@ async def test_typo_creates_nothing(here: Lab, label: str) -> None:
 @story_of_a_lab
 async def test_field_that_was_known_earlier_leaves_nothing(here: Lab) -> None:
     """An upgrade of the provider has removed a field, so only the create finds it."""
-    await here.live()
+    await here.start_controller()
     here.add_machine("first")
     await here.until(lambda: here.created(CAPI))
     refuse(here, HOSTS, TYPO)
@@ -104,7 +104,7 @@ async def test_field_that_was_known_earlier_leaves_nothing(here: Lab) -> None:
 @story_of_a_lab
 async def test_refused_spec_leaves_nothing_behind(here: Lab, label: str, answer: Answer) -> None:
     rules = refuse(here, label, answer)
-    await here.live()
+    await here.start_controller()
     here.add_machine()
     for seconds in (20, 80):
         await here.rest(seconds)
@@ -131,7 +131,7 @@ def test_crash_after_a_refusal_leaves_nothing_behind(label: str, answer: Answer,
         async def story(clock: VirtualClock) -> list[RequestInfo]:
             async with lab(clock) as here, here.counted(death):
                 refuse(here, label, answer)
-                await here.live()
+                await here.start_controller()
                 here.add_machine()
                 await asyncio.sleep(20)
                 await here.end()

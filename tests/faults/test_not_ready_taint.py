@@ -13,7 +13,7 @@ WELL = ("True", "ReconcileSucceeded")
 
 
 async def lend(here: Lab, *taints: dict[str, str], **spec: Any) -> None:
-    await here.live()
+    await here.start_controller()
     here.add_machine(**spec)
     await here.until_phase("Active")
     here.change_node(taints=[*(here.node()["spec"].get("taints") or ()), *taints])
@@ -40,12 +40,12 @@ async def test_taint_is_a_fault_after_two_minutes(here: Lab) -> None:
 async def test_restart_neither_delays_nor_clears_the_fault(here: Lab) -> None:
     await lend(here, CILIUM)
     await here.rest(90)
-    await here.die()
-    await here.live()
+    await here.kill_controller()
+    await here.start_controller()
     assert await as_wanted_after(here, 40) == FAULT
     stored = here.status()
-    await here.die()
-    await here.live()
+    await here.kill_controller()
+    await here.start_controller()
     await here.rest(600)
     assert here.status()["conditions"] == stored["conditions"]
 

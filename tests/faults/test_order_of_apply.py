@@ -41,7 +41,7 @@ def working_node(here: Lab, name: str) -> PlainNode:
 async def test_any_order_evicts_only_outside_the_window(here: Lab, seed: int) -> None:
     random = Random(seed)
     async with running_providers(here):
-        await here.live()
+        await here.start_controller()
         objects = [
             (it, node) for it in PROVIDERS for node in (None, working_node(here, it["metadata"]["name"]))
         ]
@@ -60,7 +60,7 @@ async def test_any_order_evicts_only_outside_the_window(here: Lab, seed: int) ->
 async def test_kind_that_comes_last_is_found_in_time(here: Lab) -> None:
     kind = kind_of(ALWAYS["apiVersion"], ALWAYS["kind"])
     here.delete_kind(f"{kind.plural}.{kind.group}")
-    await here.live()
+    await here.start_controller()
     node = working_node(here, "desk")
     node.add_machine(schedule=to(ALWAYS))
     await here.rest(20)
@@ -74,7 +74,7 @@ async def test_kind_that_comes_last_is_found_in_time(here: Lab) -> None:
 
 @story_of_a_lab
 async def test_only_the_missing_answer_delays_a_drain(here: Lab) -> None:
-    await here.live()
+    await here.start_controller()
     for name, spec in {"waits": {}, "overridden": {}, "disabled": {"enabled": False}}.items():
         working_node(here, name).add_machine(schedule=to(ALWAYS), **spec)
     here.edit("overridden", annotations={OVERRIDE: "off"})

@@ -29,9 +29,9 @@ async def _annotate_node(here: Lab, manager: str, annotations: dict[str, str]) -
 def test_reclaim_latency_counts_from_the_request(outage: int) -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
-            await here.live()
+            await here.start_controller()
             await up(here, reclaim={})
-            await here.die()
+            await here.kill_controller()
             await here.rest(10.9 - clock.now().microsecond / 1e6)
             wrong_clock = {RECLAIM_REQUESTED: "true", RECLAIM_REQUESTED_AT: "2001-01-01T00:00:00Z"}
             await _annotate_node(here, "person", wrong_clock)
@@ -66,16 +66,16 @@ def test_reclaim_latency_counts_from_the_request(outage: int) -> None:
 def test_edit_during_an_outage_is_late_at_once(edit: dict, minutes: int) -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
-            await here.live()
+            await here.start_controller()
             await up(here)
-            await here.die()
+            await here.kill_controller()
             await here.rest(60)
             async with gateway_to(here.management) as gateway:
                 machines = await gateway.resolve("5spot.finos.org", "ScheduledMachine")
                 await gateway.merge_patch(machines, NAMESPACE, DESK, edit, field_manager="kubectl-patch")
             edited = clock.now().replace(microsecond=0)
             await here.rest(3 * 3600)
-            await here.live()
+            await here.start_controller()
             await here.until(lambda: here.phase() != "Active")
             assert here.condition("ReturnedOnTime")["reason"] == "LentTooLong"
             assert parse_instant(here.status()["returnDeadline"]) == edited + timedelta(minutes=minutes)

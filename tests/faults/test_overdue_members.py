@@ -115,7 +115,7 @@ async def test_no_loan_begins_until_the_member_answers(here: Lab, kind: str) -> 
         composite(here, "thaw", "not", dead_member(here, kind, EARLY, active=False)),
     )
     here.add_machine(schedule=LEND)
-    await here.live()
+    await here.start_controller()
     async with providers(here):
         await sleep_to_minute(here, 7)
         assert attention(here) == [f"{kind} {NAMESPACE}/freeze"]
@@ -141,7 +141,7 @@ async def test_no_loan_begins_until_the_member_answers(here: Lab, kind: str) -> 
 async def test_running_loan_is_late_and_ends_in_the_morning(here: Lab, kind: str) -> None:
     composite(here, "lend", "allOf", NIGHT, dead_member(here, kind, IN_THE_NIGHT))
     here.add_machine(schedule=LEND)
-    await here.live()
+    await here.start_controller()
     async with providers(here):
         await sleep_to_minute(here, IN_THE_NIGHT + 6)
         assert here.way.lent() == [DESK]
@@ -161,7 +161,7 @@ async def test_held_answer_begins_no_loan(here: Lab, kind: str) -> None:
     member = dead_member(here, kind, EARLY, active=kind == LOCK)
     composite(here, "lend", "anyOf", create_provider(here, handover), member)
     here.add_machine(schedule=LEND, enabled=False)
-    await here.live()
+    await here.start_controller()
     async with providers(here):
         await sleep_to_minute(here, 9)
     store, key = here.management.world.store, (NAMESPACE, "lend")
@@ -176,7 +176,7 @@ async def test_held_answer_begins_no_loan(here: Lab, kind: str) -> None:
 async def test_deleted_composite_begins_no_loan(here: Lab) -> None:
     composite(here, "lend", "allOf", NIGHT, dead_member(here, LOCK, EARLY))
     here.add_machine(schedule=LEND)
-    await here.live()
+    await here.start_controller()
     async with providers(here):
         await sleep_to_minute(here, 9)
         here.management.world.store.remove(label(COMPOSITE), (NAMESPACE, "lend"))
@@ -190,7 +190,7 @@ async def test_third_party_that_a_machine_names_still_decides(here: Lab) -> None
     member = dead_member(here, LOCK, -60)
     here.add_machine(schedule=member)
     here.add_machine("other", schedule=composite(here, "lend", "allOf", member))
-    await here.live()
+    await here.start_controller()
     async with providers(here):
         await sleep_to_minute(here, 2)
     assert here.way.lent() == [DESK]

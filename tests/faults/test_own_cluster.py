@@ -42,7 +42,7 @@ async def test_controller_needs_no_cluster_api(here: Lab) -> None:
         if label.endswith(CAPI_GROUP):
             here.delete_kind(label)
     process = Process(here.gateway, asyncio.Event(), Metrics(), here.clock, [here.controller])
-    await here.live()
+    await here.start_controller()
     for _ in range(2):
         await here.rest(5)
         assert not [check for check in await readiness(process) if check.problem]
@@ -67,7 +67,7 @@ async def test_controller_needs_no_cluster_api(here: Lab) -> None:
 @pytest.mark.quick(0)
 @story_of_a_lab
 async def test_mixed_fleet_works_and_is_silent_at_rest(here: Lab) -> None:
-    await here.live()
+    await here.start_controller()
     here.add_machine()
     await here.until_phase("Active")
     assert not [entry for entry in here.management.audit if entry.asked.resource in ("nodes", "pods")]
@@ -110,7 +110,7 @@ async def test_missing_right_names_the_remedy(here: Lab, verb: str, resource: st
     )
     node.add_pod()
     node.add_machine(enabled=verb != "create")
-    await here.live()
+    await here.start_controller()
     await here.rest(30)
     assert _says(here) == [True, True]
     assert not node.is_open
@@ -131,7 +131,7 @@ async def test_other_refusals_do_not_name_the_remedy(here: Lab, own: bool) -> No
     here.child.authorizer = lambda _, asked: asked.verb != "patch"
     here.management.faults.add(Answer(403, "Forbidden", "denied"), times=None, verb="patch", resource="nodes")
     node.add_machine()
-    await here.live()
+    await here.start_controller()
     await here.rest(30)
     assert "403" in here.status()["message"]
     assert _says(here) == [False, False]
@@ -145,13 +145,13 @@ async def test_lists_of_closed_nodes_delay_no_reclaim(here: Lab) -> None:
     desk.add_machine(reclaim={})
     for number in range(count):
         PlainNode(here, f"closed-{number}").add_machine(enabled=False)
-    await here.live()
+    await here.start_controller()
     await server.faults.watched(count, resource="pods")
     await here.until(lambda: bool(desk.pods()))
     await here.rest(5)
-    await here.die()
+    await here.kill_controller()
     slow = server.faults.add(Delay(20), verb="list", resource="pods", times=None)
-    await here.live()
+    await here.start_controller()
     await here.rest(1)
     slow.remove()
     desk.request()
@@ -182,7 +182,7 @@ async def test_slow_deletions_leave_the_slots_to_other_reclaims(here: Lab) -> No
     busy, other = PlainNode(here), PlainNode(here, "other")
     for node in (busy, other):
         node.add_machine(reclaim={})
-    await here.live()
+    await here.start_controller()
     await here.rest(5)
     for number in range(36):
         busy.add_pod(f"web-{number}")

@@ -17,7 +17,7 @@ def test_plain_machine_of_the_same_name_keeps_its_work(phase):
     async def story(clock):
         async with lab(clock) as here:
             here.add_machine(reclaim={})
-            await here.live()
+            await here.start_controller()
             await here.until_phase("Active")
             if phase == "Terminated":
                 here.edit(killSwitch=True)

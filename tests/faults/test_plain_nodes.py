@@ -26,7 +26,7 @@ def _events(here: Lab) -> list[tuple[str, str]]:
 async def test_pods_on_a_closed_node_are_ended_and_reported(here: Lab) -> None:
     node, neighbour = PlainNode(here), PlainNode(here, "server", consent="", closed=False)
     node.add_machine(enabled=False, nodeDrainTimeout="60s")
-    await here.live()
+    await here.start_controller()
     await here.until_phase("Disabled")
     await here.rest(5)
     node.cluster.budget("protected", 0)
@@ -51,7 +51,7 @@ async def test_pods_on_a_closed_node_are_ended_and_reported(here: Lab) -> None:
 async def test_arrived_pod_may_complete_until_its_time_out(here: Lab) -> None:
     node = PlainNode(here)
     node.add_machine(enabled=False, nodeDrainTimeout="60s", onDrainTimeout="Hold")
-    await here.live()
+    await here.start_controller()
     await here.until_phase("Disabled")
     await here.rest(5)
     node.add_pod("encode", **{names.CAPI_DRAIN_LABEL: "wait-completed"})
@@ -71,7 +71,7 @@ async def test_deletion_leaves_the_node_closed_and_says_so(here: Lab) -> None:
     node = PlainNode(here)
     node.scans, before = True, node.body
     node.add_machine(killIfCommands=[PROGRAM], nodeTaints=[{"key": "desk", "effect": "NoSchedule"}])
-    await here.live()
+    await here.start_controller()
     await here.until(lambda: bool(node.pods()))
     assert here.there("configmaps")
     here.delete_machine()
@@ -100,12 +100,12 @@ async def test_deadline_of_each_pod_outlasts_a_restart(here: Lab) -> None:
     node = _closed_with_a_budget(here)
     node.add_pod("before-the-machine", app="protected")
     await here.rest(100)
-    await here.live()
+    await here.start_controller()
     await here.rest(25)
     node.add_pod("later", app="protected")
     await here.rest(20)
-    await here.die()
-    await here.live()
+    await here.kill_controller()
+    await here.start_controller()
     for seconds, pods in ((10, ["before-the-machine", "later"]), (10, ["later"]), (15, ["later"]), (10, [])):
         await here.rest(seconds)
         assert sorted(node.pods()) == pods
@@ -115,7 +115,7 @@ async def test_deadline_of_each_pod_outlasts_a_restart(here: Lab) -> None:
 @story_of_a_lab
 async def test_request_ends_the_pods_of_a_closed_node(here: Lab, reclaims: bool) -> None:
     node = _closed_with_a_budget(here, **({"reclaim": {}} if reclaims else {}))
-    await here.live()
+    await here.start_controller()
     await here.until_phase("Inactive")
     node.add_pod("upgrade", **{names.CAPI_DRAIN_LABEL: "skip"})
     node.cluster.add_pod("network", owner="network", kind="DaemonSet")
@@ -138,7 +138,7 @@ async def test_request_ends_the_pods_of_a_closed_node(here: Lab, reclaims: bool)
 async def test_only_a_cordon_of_the_day_is_lifted_with_a_warning(here: Lab, by_day: bool) -> None:
     node = PlainNode(here)
     node.add_machine()
-    await here.live()
+    await here.start_controller()
     await here.until(lambda: bool(node.pods()))
     here.schedule(active=False)
     await here.until_phase("Inactive")
@@ -157,7 +157,7 @@ async def test_only_a_cordon_of_the_day_is_lifted_with_a_warning(here: Lab, by_d
 async def test_end_beyond_a_week_is_lowered_on_the_node(here: Lab) -> None:
     node, now = _closed_with_a_budget(here), here.clock.now()
     node.change(annotations={names.KEPT_UNTIL_ANNOTATION: format_instant(now + timedelta(days=365))})
-    await here.live()
+    await here.start_controller()
     await here.rest(5)
     week = format_instant(now + timedelta(days=7))
     assert (
@@ -172,7 +172,7 @@ async def test_end_beyond_a_week_is_lowered_on_the_node(here: Lab) -> None:
 @story_of_a_lab
 async def test_pods_that_keep_coming_back_cause_few_patches(here: Lab) -> None:
     node = _closed_with_a_budget(here, reclaim={}, killSwitch=True)
-    await here.live()
+    await here.start_controller()
     await here.until_phase("Terminated")
     versions = []
     for _ in range(12):
@@ -191,7 +191,7 @@ async def test_request_that_was_left_ends_no_later_pod(here: Lab, staying: list[
     node = _closed_with_a_budget(here, reclaim={})
     for name in staying:
         node.add_pod(name, **{names.CAPI_DRAIN_LABEL: "skip"})
-    await here.live()
+    await here.start_controller()
     await here.until_phase("Inactive")
     async with node.server.gateway() as gateway:
         patch = {"metadata": {"annotations": {names.RECLAIM_REQUESTED: "true"}}}
@@ -206,7 +206,7 @@ async def test_request_that_was_left_ends_no_later_pod(here: Lab, staying: list[
 async def test_request_in_a_pause_takes_the_mark_of_the_pods_along(here: Lab) -> None:
     node = _closed_with_a_budget(here, reclaim={})
     node.add_pod("protected", app="protected")
-    await here.live()
+    await here.start_controller()
     await here.rest(5)
     here.edit(annotations={names.CAPI_PAUSED_ANNOTATION: ""})
     await here.rest(5)
@@ -229,7 +229,7 @@ def _open_with_a_protected_pod(here: Lab, **spec: object) -> PlainNode:
 async def test_taint_that_evicts_waits_for_the_end_of_a_drain(here: Lab) -> None:
     taints = [{"key": effect.lower(), "effect": effect} for effect in ("NoSchedule", "NoExecute")]
     node = _open_with_a_protected_pod(here, nodeTaints=taints)
-    await here.live()
+    await here.start_controller()
     for seconds, keys in ((30, {"noschedule"}), (120, {"noschedule", "noexecute"})):
         await here.rest(seconds)
         assert {it["key"] for it in node.body["spec"]["taints"] if "/" not in it["key"]} == keys
@@ -239,7 +239,7 @@ async def test_taint_that_evicts_waits_for_the_end_of_a_drain(here: Lab) -> None
 @story_of_a_lab
 async def test_cordon_of_a_held_drain_is_lifted_with_a_warning(here: Lab, seconds: int) -> None:
     node = _open_with_a_protected_pod(here, onDrainTimeout="Hold")
-    await here.live()
+    await here.start_controller()
     await here.rest(seconds)
     here.schedule(active=True)
     await here.rest(10)

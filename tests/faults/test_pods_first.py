@@ -51,9 +51,9 @@ async def test_late_successor_gives_the_kubelet_its_time(here: Lab, way_out: str
     lost = here.child.faults.add(Silence(), verb="delete", resource="pods")
     WAYS_OUT[way_out](here)
     await lost.hit()
-    await here.die()
+    await here.kill_controller()
     await here.rest(60)
-    await here.live()
+    await here.start_controller()
     assert await seconds_from_pod_to_machine(here, attempt=-1) == THE_WAIT
 
 
@@ -164,7 +164,7 @@ async def test_confirmed_end_shortens_the_wait_of_a_time_out(here: Lab) -> None:
 
 @story_of_a_lab
 async def test_kill_switch_of_an_empty_node_costs_one_list(here: Lab) -> None:
-    await here.live()
+    await here.start_controller()
     await up(here)
     here.pod("agent-0", owner="DaemonSet")
     here.edit(killSwitch=True)

@@ -17,7 +17,7 @@ BOTH = "2 hosts, 13 cores, 26 GiB, 1 GPU"
 async def lend_two(here: Lab, **second) -> None:
     here.add_agent_namespace()
     here.schedule(active=True, until=NOON + timedelta(hours=1))
-    await here.live()
+    await here.start_controller()
     here.add_machine("desk-1", killIfCommands=["solitaire"])
     here.add_machine("desk-22", **second)
     await here.until(lambda: here.phase("desk-1") == here.phase("desk-22") == "Active")
@@ -40,8 +40,8 @@ async def test_pool_follows_a_night_and_a_restart(here: Lab) -> None:
     await here.until(lambda: here.way.is_back("desk-1") and here.way.is_back("desk-22"))
     await here.rest()
     written = len(pools.writes(here.child))
-    await here.die()
-    await here.live()
+    await here.kill_controller()
+    await here.start_controller()
     await here.rest()
     assert summary(here)[:-1] == ["Now: no host is lent.", f"From Mon 02 Mar 2026 19:00 UTC: up to {BOTH}."]
     assert len(pools.writes(here.child)) == written
@@ -64,8 +64,8 @@ async def test_two_secrets_of_one_cluster_share_a_pool(here: Lab) -> None:
     await lend_two(here, kubeconfigSecretRef={"name": "other"})
     assert summary(here)[:-1] == [f"Now: {BOTH}.", "  Until Mon 02 Mar 2026 13:00 UTC: all of that."]
     written = len(pools.writes(here.child))
-    await here.die()
-    await here.live()
+    await here.kill_controller()
+    await here.start_controller()
     await here.rest(120)
     assert len(pools.writes(here.child)) == written
 
@@ -107,7 +107,7 @@ async def test_second_writer_slows_the_writes_down(here: Lab) -> None:
 async def test_refused_pool_changes_no_loan(here: Lab, verb) -> None:
     here.child.authorizer = lambda _, asked: (asked.verb, asked.resource) != (verb, "configmaps")
     here.add_agent_namespace()
-    await here.live()
+    await here.start_controller()
     here.add_machine()
     await here.until_phase("Active")
     await here.rest()
@@ -128,7 +128,7 @@ async def test_pool_awaits_its_namespace_without_requests(here: Lab) -> None:
     here.add_machine()
     here.add_agent_namespace()
     here.child.world.store.remove("namespaces", ("", names.SYSTEM_NAMESPACE))
-    await here.live()
+    await here.start_controller()
     await here.until_phase("Active")
     await here.rest()
     before = requests(here)
@@ -169,8 +169,8 @@ async def test_pool_goes_with_the_last_machine(here: Lab, mishap) -> None:
     here.schedule(active=False)
     await here.rest(120)
     if mishap == "restart":
-        await here.die()
-        await here.live()
+        await here.kill_controller()
+        await here.start_controller()
     elif mishap == "new kubeconfig":
         here.give_kubeconfig(here.child.kubeconfig() + "\n")
         await here.rest(0.5)

@@ -18,7 +18,7 @@ TIMEOUT = timedelta(seconds=4)
 def test_reclaimed_machine_is_deleted_without_its_child(verbs: tuple[str, ...]) -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
-            await here.live()
+            await here.start_controller()
             try:
                 await up(here, reclaim={})
                 here.pod("web-0")

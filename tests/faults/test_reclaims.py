@@ -58,7 +58,7 @@ def test_reclaim_goes_on_after_an_outage(phase: str, server: str) -> None:
 def test_pods_are_deleted_after_a_single_status_write() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
-            await here.live()
+            await here.start_controller()
             await up(here, reclaim={})
             here.pod("web-0")
             before = len(here.management.writes)
@@ -77,7 +77,7 @@ def test_pods_of_a_cordoned_node_are_deleted_without_delay() -> None:
 
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
-            await here.live()
+            await here.start_controller()
             await up(here, reclaim={})
             here.pod("web-0")
             here.change_node(unschedulable=True)
@@ -96,7 +96,7 @@ def test_pods_of_a_cordoned_node_are_deleted_without_delay() -> None:
 def test_machine_is_annotated_after_the_reclaim_is_stored() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
-            await here.live()
+            await here.start_controller()
             await up(here, reclaim={})
             before, stored = here.get(CAPI), asyncio.Event()
             write = here.management.faults.add(Hold(stored), resource=MACHINES, subresource="status")
@@ -117,7 +117,7 @@ def test_machine_is_annotated_after_the_reclaim_is_stored() -> None:
 def test_work_stops_while_the_management_cluster_refuses(fault, killed: bool) -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
-            await here.live()
+            await here.start_controller()
             await up(here, reclaim={})
             here.pod("web-0")
             for verb in ("patch", "delete"):
@@ -138,7 +138,7 @@ def test_work_stops_while_the_management_cluster_refuses(fault, killed: bool) ->
 @pytest.mark.parametrize("code", [500, 403, pytest.param(422, marks=NODE_STAYS)])
 @story_of_a_lab
 async def test_reclaim_stops_the_pods_without_a_status(here: Lab, code: int) -> None:
-    await here.live()
+    await here.start_controller()
     await up(here, reclaim={})
     here.pod("web-0")
     await here.rest(5)
@@ -149,9 +149,9 @@ async def test_reclaim_stops_the_pods_without_a_status(here: Lab, code: int) -> 
     here.pod("successor")
     await here.rest(60)
     assert not here.there("pods")
-    await here.die()
+    await here.kill_controller()
     refusal.remove()
-    await here.live()
+    await here.start_controller()
     await here.rest(30)
     assert (here.status()["reclaim"]["state"], here.way.is_back()) == ("Held", True)
     assert RECLAIM_REQUESTED not in str(here.node())
@@ -162,16 +162,16 @@ async def test_reclaim_stops_the_pods_without_a_status(here: Lab, code: int) -> 
 def test_next_window_ends_a_hold_across_a_restart() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
-            await here.live()
+            await here.start_controller()
             await up(here, reclaim={"rejoin": "NextWindow"})
             ask_for_the_host(here)
             await here.until_phase("Disabled")
             here.schedule(active=False)
             await here.until(lambda: "inactiveSince" in here.status()["reclaim"])
-            await here.die()
+            await here.kill_controller()
             await here.rest(3600)
             here.schedule(active=True)
-            await here.live()
+            await here.start_controller()
             await here.until_phase("Active")
             await here.end()
             assert (here.way.loans(), list(here.status()["reclaim"])) == (2, ["history"])

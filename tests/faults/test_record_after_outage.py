@@ -50,7 +50,7 @@ async def lend_for_five_minutes(here: Lab) -> None:
 
 async def sleep_without_a_controller(here: Lab) -> None:
     await lend_for_five_minutes(here)
-    await here.die()
+    await here.kill_controller()
     here.node_is_silent()
     await here.rest(585)
     here.node_wakes()
@@ -58,9 +58,9 @@ async def sleep_without_a_controller(here: Lab) -> None:
 
 async def lead_without_a_write(here: Lab) -> None:
     rule = here.management.faults.add(Silence(), times=None, **STATUS)
-    await here.live()
+    await here.start_controller()
     await here.rest(20)
-    await here.die()
+    await here.kill_controller()
     rule.remove()
 
 
@@ -69,12 +69,12 @@ async def lead_without_a_write(here: Lab) -> None:
 async def test_outage_is_not_lent_if_the_node_takes_no_pods(here: Lab, block: str, ends: bool) -> None:
     here.schedule(active=True, until=NOON + timedelta(minutes=15 if ends else 600))
     await lend_for_five_minutes(here)
-    await here.die()
+    await here.kill_controller()
     BLOCKS[block](here)
     await here.rest(600)
     if ends:
         here.schedule(active=False)
-    await here.live()
+    await here.start_controller()
     await here.rest(25)
     window = minutes(here)[0]
     assert (window["lent"], window["unknown"]) == (5, 10)
@@ -83,11 +83,11 @@ async def test_outage_is_not_lent_if_the_node_takes_no_pods(here: Lab, block: st
 @story_of_a_lab
 async def test_outage_is_lent_beside_a_taint_of_an_administrator(here: Lab) -> None:
     await lend_for_five_minutes(here)
-    await here.die()
+    await here.kill_controller()
     written = status_writes(here)
     add_taint(here, {"key": "example.com/team", "effect": "NoSchedule"})
     await here.rest(600)
-    await here.live()
+    await here.start_controller()
     await here.rest(300)
     assert (minutes(here), status_writes(here)) == ([{"lent": 20}], written)
 
@@ -97,11 +97,11 @@ async def test_sleep_in_an_outage_costs_one_write(here: Lab) -> None:
     await sleep_without_a_controller(here)
     written = status_writes(here)
     for _ in range(3):
-        await here.live()
+        await here.start_controller()
         await here.rest(300)
-        await here.die()
+        await here.kill_controller()
     assert (minutes(here), status_writes(here)) == ([{"lent": 20, "unknown": 10}], written + 1)
-    await here.live()
+    await here.start_controller()
 
 
 @pytest.mark.parametrize("block", ["sleep", "cordon", "closed"])
@@ -111,11 +111,11 @@ async def test_leader_that_ends_before_its_write_hides_nothing(here: Lab, block:
         await sleep_without_a_controller(here)
     else:
         await lend_for_five_minutes(here)
-        await here.die()
+        await here.kill_controller()
         BLOCKS[block](here)
         await here.rest(585)
     await lead_without_a_write(here)
-    await here.live()
+    await here.start_controller()
     await here.rest(25)
     assert [set(each) for each in minutes(here)] == [{"unknown"}]
 
@@ -127,9 +127,9 @@ async def test_only_a_gap_makes_the_time_of_a_fault_unknown(here: Lab, down_for:
     here.node_is_not_ready()
     await here.rest(60)
     written = status_writes(here)
-    await here.die()
+    await here.kill_controller()
     await here.rest(down_for)
-    await here.live()
+    await here.start_controller()
     await here.rest(120)
     assert (status_writes(here) - written, minutes(here)[0].get("unknown", 0)) == (writes, down_for // 60)
 
@@ -139,8 +139,8 @@ async def test_restarts_within_the_lease_write_nothing(here: Lab) -> None:
     await lend_for_five_minutes(here)
     written = status_writes(here)
     for _ in range(3):
-        await here.die()
-        await here.live()
+        await here.kill_controller()
+        await here.start_controller()
         await here.rest(40)
     assert (minutes(here), status_writes(here)) == ([{"lent": 7}], written)
 
@@ -153,8 +153,8 @@ async def test_upgrade_begins_the_record_of_an_offered_host(here: Lab, active: b
     here.schedule(active=active)
     await here.rest(60)
     written = status_writes(here)
-    await here.die()
-    await here.live()
+    await here.kill_controller()
+    await here.start_controller()
     await here.rest(135)
     assert (minutes(here), status_writes(here) - written) == (expected, len(expected))
 
@@ -163,7 +163,7 @@ async def test_upgrade_begins_the_record_of_an_offered_host(here: Lab, active: b
 async def test_failed_write_of_the_record_is_retried(here: Lab) -> None:
     await sleep_without_a_controller(here)
     here.management.faults.add(Answer(403, "Forbidden"), times=3, **STATUS)
-    await here.live()
+    await here.start_controller()
     await here.rest(300)
     assert minutes(here) == [{"lent": 10, "unknown": 10}]
 
@@ -174,7 +174,7 @@ async def test_hanging_write_of_the_record_delays_no_return(here: Lab, cause: st
     await sleep_without_a_controller(here)
     hangs = asyncio.Event()
     here.management.faults.add(Silence(), when=lambda _: hangs.set() is None, **STATUS)
-    await here.live()
+    await here.start_controller()
     await hangs.wait()
     if cause == "kill switch":
         here.edit(killSwitch=True)

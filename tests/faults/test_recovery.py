@@ -32,7 +32,7 @@ async def taken_back_within(here: Lab, seconds: float) -> None:
 def test_kill_switch_resumes_after_a_long_fault(effect: RequestEffect, verb: str | None) -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
-            await here.live()
+            await here.start_controller()
             await up(here)
             rule = here.management.faults.add(effect, times=None, verb=verb)
             here.management.faults.on_streams(EndStream())
@@ -48,7 +48,7 @@ def test_kill_switch_resumes_after_a_long_fault(effect: RequestEffect, verb: str
 def test_work_stops_on_a_node_that_status_never_recorded() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
-            await here.live()
+            await here.start_controller()
             here.add_machine(reclaim={})
             await here.until(lambda: here.way.loans() > 0)
             here.management.faults.add(Answer(500), times=None, subresource="status")
@@ -65,7 +65,7 @@ def test_work_stops_on_a_node_that_status_never_recorded() -> None:
 def test_status_that_was_refused_as_invalid_is_stored_later() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
-            await here.live()
+            await here.start_controller()
             await up(here)
             rule = here.management.faults.add(Answer(422, "Invalid"), times=None, subresource="status")
             here.schedule(active=False)
@@ -81,7 +81,7 @@ def test_status_that_was_refused_as_invalid_is_stored_later() -> None:
 def test_kill_switch_preempts_a_hanging_reconcile() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
-            await here.live()
+            await here.start_controller()
             await up(here)
             hanging = here.management.faults.add(Silence(), subresource="status")
             here.schedule(active=False)
@@ -98,7 +98,7 @@ def test_kill_switch_preempts_a_hanging_reconcile() -> None:
 def test_hanging_creations_delay_no_removal(verb: str) -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
-            await here.live()
+            await here.start_controller()
             await up(here)
             here.management.faults.add(Silence(), times=None, verb=verb)
             for number in range(20):
@@ -158,7 +158,7 @@ def test_refused_status_of_a_stale_machine_is_a_conflict() -> None:
 
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
-            await here.live()
+            await here.start_controller()
             await up(here)
             server, snapshot = here.management, here.management.snapshot()
             here.edit(annotations={"example.com/lost": "by the restore"})

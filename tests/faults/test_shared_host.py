@@ -20,7 +20,7 @@ NO_TURNS = pytest.mark.one_way("the first machine keeps a plain Node, and the se
 def test_machines_that_are_wanted_at_once_take_turns() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock, active=False) as here:
-            await here.live()
+            await here.start_controller()
             for name in "ab":
                 here.add_machine(name, host=DESK)
             await here.rest()
@@ -29,8 +29,8 @@ def test_machines_that_are_wanted_at_once_take_turns() -> None:
             first, second = sorted("ab", key=here.phase)
             assert (here.phase(first), here.created(CAPI)) == ("Active", 1)
             assert here.condition("Ready", second)["reason"] == "HostShared"
-            await here.die()
-            await here.live()
+            await here.kill_controller()
+            await here.start_controller()
             here.edit(first, enabled=False)
             await here.until(lambda: bool(here.made(second)))
             assert here.made(first) == []
@@ -45,7 +45,7 @@ def test_machines_that_are_wanted_at_once_take_turns() -> None:
 def test_hold_keeps_the_host_from_the_other_machine() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
-            await here.live()
+            await here.start_controller()
             await up(here, reclaim={})
             here.add_machine("other", host=DESK)
             ask_for_the_host(here)
@@ -69,7 +69,7 @@ def test_other_namespace_neither_sees_nor_blocks() -> None:
             here.management.create(
                 MACHINE_API_VERSION, "scheduledmachines", {**machine(), "metadata": held}, "default"
             )
-            await here.live()
+            await here.start_controller()
             await up(here)
             assert not here.condition("HostUnique")
             assert "HostUnique" not in str(here.management.world.store.get(MACHINES, ("default", "theirs")))
@@ -86,7 +86,7 @@ def test_other_namespace_neither_sees_nor_blocks() -> None:
 def test_kill_switch_belongs_to_the_host(killed) -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
-            await here.live()
+            await here.start_controller()
             await up(here)
             here.add_machine("other", host=DESK)
             await here.rest()
@@ -112,11 +112,11 @@ def test_lent_machine_keeps_its_host_through_an_edit_and_a_restart(killed, machi
 
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
-            await here.live()
+            await here.start_controller()
             await up(here)
             here.edit(infrastructureSpec=hosts["new"])
-            await here.die()
-            await here.live()
+            await here.kill_controller()
+            await here.start_controller()
             await here.rest()
             here.add_machine("other", infrastructureSpec=hosts[killed], killSwitch=True)
             await here.until(lambda: here.phase("other") == "Terminated")

@@ -17,7 +17,7 @@ PODS = 36
 
 
 async def _busy_desk(here: Lab, seconds: float) -> None:
-    await here.live()
+    await here.start_controller()
     await up(here, reclaim={})
     for number in range(PODS):
         here.pod(f"web-{number}")

@@ -74,7 +74,7 @@ def test_machine_of_finos_stays_and_leaves_on_schedule(recreated: bool) -> None:
                 store.put(CAPI, key, {**machine, "metadata": {**machine["metadata"], "ownerReferences": []}})
                 here.add_machine()
             before = {label: (here.get(label) or {})["metadata"]["uid"] for label in MADE}
-            await here.live()
+            await here.start_controller()
             await here.until_phase("Active")
             await here.rest(600)
             assert {label: (here.get(label) or {})["metadata"]["uid"] for label in MADE} == before

@@ -67,7 +67,7 @@ def _without_closing(node: Object) -> None:
 
 async def _lent(here: Lab, **spec: Any) -> None:
     here.add_machine(**spec)
-    await here.live()
+    await here.start_controller()
     await here.until_phase("Active")
     await here.rest(5)
 

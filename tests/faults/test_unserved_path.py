@@ -19,14 +19,14 @@ UNSERVED = Answer(404, body=b"404 page not found")
 def test_reclaim_is_stored_and_finished(times: int) -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
-            await here.live()
+            await here.start_controller()
             await up(here, reclaim={})
             rule = here.management.faults.add(UNSERVED, times=times, resource=MACHINES)
             ask_for_the_host(here)
             await here.rest(2 * MINUTE)
             await here.end()
             assert (rule.hits, here.phase()) == (times, "Disabled")
-            here.look_back()
+            here.assert_invariants()
 
     run_virtually(story)
 
@@ -52,7 +52,7 @@ def test_candidate_becomes_leader() -> None:
             here.management.create("v1", "namespaces", {"metadata": {"name": "5spot-system"}})
             here.elected = True
             rule = here.management.faults.add(UNSERVED, verb="create", resource="leases")
-            await here.live()
+            await here.start_controller()
             here.add_machine()
             await here.rest(3 * MINUTE)
             await here.end()
@@ -67,7 +67,7 @@ def test_machine_deleted_meanwhile_is_forgotten() -> None:
 
     async def story(clock: VirtualClock) -> None:
         async with lab(clock, active=False) as here:
-            await here.live()
+            await here.start_controller()
             here.add_machine()
             await here.until_phase("Inactive")
             rule = here.management.faults.add(UNSERVED, times=100, resource=MACHINES)

@@ -20,7 +20,7 @@ async def test_label_hours_switches_only_its_label(here: Lab) -> None:
     here.controller = MachineController(here.gateway, here.clock, allow_local_child=True, policy=policy)
     here.add_agent_namespace()
     _announce_the_end(here, 36000)
-    await here.live()
+    await here.start_controller()
     here.add_machine(killIfCommands=[PROGRAM], reclaim={"keepAwake": True}, notice="30m")
     await here.until_phase("Active")
     for seconds in (5, 3700):
@@ -35,7 +35,7 @@ async def test_leaving_taint_stays_in_the_queue_for_a_drain(here: Lab) -> None:
     caps, desks = {Stage.DRAINING: Caps(overall=1)}, (DESK, "other")
     here.controller = MachineController(here.gateway, here.clock, allow_local_child=True, caps=caps)
     _announce_the_end(here, 600)
-    await here.live()
+    await here.start_controller()
     here.budget("protected", 0)
     for name in desks:
         here.add_machine(name, notice="30m")

@@ -23,7 +23,7 @@ def runs(here: Lab) -> bool:
 async def until_drain_waits(here: Lab, **spec: object) -> None:
     """Begin a drain of two minutes. It evicts the other pod, and then waits."""
     here.add_machine(nodeDrainTimeout="2m", reclaim={}, **spec)
-    await here.live()
+    await here.start_controller()
     await here.until_phase("Active")
     add_pod(here)
     here.add_pod("web")

@@ -248,7 +248,7 @@ def test_pods_are_evicted_once_without_a_watch() -> None:
 
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
-            await here.live()
+            await here.start_controller()
             here.add_machine()
             await here.until_phase("Active")
             for number in range(3):

@@ -17,7 +17,7 @@ each_way_out = pytest.mark.parametrize("way_out", WAYS_OUT)
 
 async def lend(here: Lab, *, is_confirmed: bool = False) -> None:
     """Lend a host to a pod that a budget protects. `is_confirmed`: whether a kubelet reports its end."""
-    await here.live()
+    await here.start_controller()
     await up(here, reclaim={}, nodeDrainTimeout="10s")
     here.budget("web", 0)
     here.pod("web-0")

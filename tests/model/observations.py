@@ -283,7 +283,7 @@ def stored(obs: Observation, decision: act.Decision) -> Observation:
     return attrs.evolve(obs, machine=attrs.evolve(obs.machine, status=decision.status))
 
 
-def told(obs: Observation, **spec: Any) -> Observation:
+def with_spec(obs: Observation, **spec: Any) -> Observation:
     """Return the observation after an edit of the spec."""
     edited = machine(obs.machine.status, **spec)
     return attrs.evolve(obs, machine=attrs.evolve(edited, metadata=obs.machine.metadata))
@@ -330,7 +330,7 @@ def leaving(
 
 def leaving_now(*pods: PodView, **parts: Any) -> Observation:
     """Return an urgent removal whose intent is stored."""
-    obs = told(leaving(*pods, **{"node": node(), **parts}), killSwitch=True)
+    obs = with_spec(leaving(*pods, **{"node": node(), **parts}), killSwitch=True)
     return with_status(obs, shutdown=shutdown(manner=Manner.NOW, cause="KillSwitch"))
 
 

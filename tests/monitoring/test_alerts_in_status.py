@@ -177,7 +177,7 @@ def test_status_tells_what_the_alert_tells(alert: str, tmp_path: Path) -> None:
             here.management.create("v1", "namespaces", {"metadata": {"name": SYSTEM_NAMESPACE}})
             for name in LEASE_OF.values():
                 here.management.create(*LEASES, lease(timedelta(days=1), name=name), SYSTEM_NAMESPACE)
-            await here.live()
+            await here.start_controller()
             here.add_machine()
             await here.until_phase("Active")
             await here.rest(5)

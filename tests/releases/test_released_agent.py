@@ -35,7 +35,7 @@ def written_for(entries: list[str], *, on_unlock: bool) -> dict[str, str]:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
             here.child.create("v1", "namespaces", {"metadata": {"name": SYSTEM_NAMESPACE}})
-            await here.live()
+            await here.start_controller()
             await up(here, told=False, killIfCommands=["exact:code"])
             await here.rest(10)
             here.edit(killIfCommands=entries, reclaim={"onUnlock": on_unlock})

@@ -188,7 +188,7 @@ async def rolled_back(
             yield here
             for task in tasks:
                 task.cancel()
-        here.look_back()
+        here.assert_invariants()
 
 
 def _pruned(here: Lab, item: Object) -> Object:

@@ -131,13 +131,13 @@ async def upgraded(release: str, clock: VirtualClock) -> AsyncIterator[Lab]:
         providers = [ProviderController(gateway, clock, of, clock_trusted_from=NOON) for of in PROVIDER_KINDS]
         async with asyncio.TaskGroup() as group:
             tasks = [group.create_task(provider.run(no_election)) for provider in providers]
-            await here.live()
+            await here.start_controller()
             await here.rest(120)
             yield here
             await here.end()
             for task in tasks:
                 task.cancel()
-        here.look_back()
+        here.assert_invariants()
 
 
 def _phases(here: Lab) -> dict[str, str]:
@@ -396,7 +396,7 @@ def test_hold_survives_the_loss_of_its_status() -> None:
             restore("16b439c", here.management, here.child)
             restored = {**here.machine("held"), "status": {}}
             here.management.world.store.put(MACHINES, (NAMESPACE, "held"), restored)
-            await here.live()
+            await here.start_controller()
             await here.rest()
             assert (here.phase("held"), here.made("held")) == ("Disabled", [])
             assert here.status("held")["reclaim"]["reason"] == "process-match: java"

@@ -21,9 +21,9 @@ from tests.model.observations import (
     node,
     provider,
     reason,
-    told,
     up,
     warnings,
+    with_spec,
 )
 
 _NO_ROLE = Unknown("PermissionDenied", "Secret floor-2/grid-kubeconfig: 403")
@@ -70,8 +70,8 @@ def test_lent_machine_stays_without_access():
 
 @pytest.mark.parametrize("spec", [{}, {"killSwitch": True}])
 def test_deletion_after_a_missed_reset_first_names_the_command(spec):
-    off = told(up(node=node(ready=False, reachable=False)), killSwitch=True)
-    out = told(at_rest(down(follow(off)[0].machine)), **spec)
+    off = with_spec(up(node=node(ready=False, reachable=False)), killSwitch=True)
+    out = with_spec(at_rest(down(follow(off)[0].machine)), **spec)
     made = look(deleted(out))
     assert (warnings(made)[:1], made.intent, kinds(made)) == (["HostUnreachable"], True, ["RemoveFinalizer"])
     assert "k0s reset" in made.events[0].message

@@ -17,8 +17,8 @@ from tests.model.observations import (
     look,
     machine,
     provider,
-    told,
     with_meta,
+    with_spec,
 )
 
 _MINUTE = timedelta(minutes=1)
@@ -59,7 +59,7 @@ def test_gap_counts_from_its_first_answer():
 
 
 def test_gap_may_begin_before_rejoin_is_set():
-    obs = told(_answer(told(_held(), reclaim={}), 10, False), reclaim={"rejoin": "NextWindow"})
+    obs = with_spec(_answer(with_spec(_held(), reclaim={}), 10, False), reclaim={"rejoin": "NextWindow"})
     assert not _is_held(_answer(_answer(obs, 50, False), 70, True))
 
 
@@ -84,8 +84,8 @@ def test_unreadable_copy_holds_since_the_machine_exists():
 
 
 def test_window_before_rejoin_is_set_ends_no_hold():
-    obs = _answer(_answer(told(_held(), reclaim={}), 10, False), 70, True)
-    assert _is_held(_answer(told(obs, reclaim={"rejoin": "NextWindow"}), 80, True))
+    obs = _answer(_answer(with_spec(_held(), reclaim={}), 10, False), 70, True)
+    assert _is_held(_answer(with_spec(obs, reclaim={"rejoin": "NextWindow"}), 80, True))
 
 
 def test_unreadable_copy_does_not_undo_a_release():

@@ -25,8 +25,8 @@ from tests.model.observations import (
     reason,
     reporting,
     standing,
-    told,
     warnings,
+    with_spec,
     young_capi,
 )
 
@@ -75,8 +75,8 @@ def test_other_objects_block_nothing(users):
     [
         lambda obs: obs,
         lambda obs: attrs.evolve(obs, provider=provider(active=False)),
-        lambda obs: told(obs, killSwitch=True),
-        lambda obs: told(obs, infrastructureSpec=_elsewhere()),
+        lambda obs: with_spec(obs, killSwitch=True),
+        lambda obs: with_spec(obs, infrastructureSpec=_elsewhere()),
         deleted,
     ],
     ids=["replaced", "morning", "killed", "corrected", "deleted"],
@@ -93,7 +93,7 @@ def test_address_is_removed_before_each_deletion(change):
 @pytest.mark.parametrize("is_up", [True, False])
 def test_stray_node_does_not_let_us_reset_the_host(is_up):
     obs = _failing(found=node(provider_id="", ready=is_up, reachable=is_up))
-    assert kinds(look(at_rest(told(obs, killSwitch=True))))[0] == "ForgetHost"
+    assert kinds(look(at_rest(with_spec(obs, killSwitch=True))))[0] == "ForgetHost"
 
 
 def _elsewhere():
@@ -107,7 +107,7 @@ def _elsewhere():
     ids=["ours is installed", "our join has failed", "theirs is not installed"],
 )
 def test_our_own_host_keeps_its_reset(obs):
-    made = look(at_rest(told(obs, killSwitch=True)))
+    made = look(at_rest(with_spec(obs, killSwitch=True)))
     assert ("ForgetHost" in kinds(made), "Delete machine" in kinds(made)) == (False, True)
 
 

@@ -32,8 +32,8 @@ from tests.model.observations import (
     reason,
     requested,
     standing,
-    told,
     up,
+    with_spec,
     with_status,
     young_capi,
 )
@@ -42,7 +42,7 @@ _NOTHING: dict[str, Any] = {"capi_machine": GONE, "bootstrap": GONE, "infrastruc
 
 
 def test_kill_switch_deletes_the_machine_before_status_says_so() -> None:
-    made = look(told(up(), killSwitch=True))
+    made = look(with_spec(up(), killSwitch=True))
     assert (made.intent, kinds(made)) == (False, ["AnnotateMachine", "Delete machine"])
     assert (made.status.phase, made.status.decided_by) == ("ShuttingDown", "KillSwitch")
     assert made.status.shutdown.manner is Manner.NOW  # type: ignore[union-attr]
@@ -50,12 +50,12 @@ def test_kill_switch_deletes_the_machine_before_status_says_so() -> None:
 
 
 def test_kill_switch_first_stores_a_node_that_status_does_not_have() -> None:
-    made = look(told(with_status(up(), node_ref=None), killSwitch=True))
+    made = look(with_spec(with_status(up(), node_ref=None), killSwitch=True))
     assert (made.intent, kinds(made)) == (True, ["AnnotateMachine", "Delete machine"])
 
 
 def test_killed_machine_with_unreadable_parts_does_not_count_as_inactive() -> None:
-    obs = told(at_rest(down()), killSwitch=True)
+    obs = with_spec(at_rest(down()), killSwitch=True)
     made = look(attrs.evolve(obs, capi_machine=UNREADABLE, bootstrap=bootstrap()))
     assert made.status.shutdown is not None
     assert made.status.phase == "ShuttingDown"
@@ -79,19 +79,19 @@ def test_kill_switch_deletes_the_machine_without_waiting(parts: dict[str, Any]) 
 
 
 def test_kill_switch_makes_a_graceful_removal_urgent() -> None:
-    made = look(told(leaving(pod()), killSwitch=True))
+    made = look(with_spec(leaving(pod()), killSwitch=True))
     assert kinds(made) == ["DeletePod"]
     assert (made.status.shutdown.manner, made.status.shutdown.cause) == (Manner.NOW, "KillSwitch")  # type: ignore[union-attr]
 
 
 def test_removal_stays_urgent_after_the_kill_switch_is_off() -> None:
-    made = look(told(leaving_now(pod(), provider=provider(active=False))))
+    made = look(with_spec(leaving_now(pod(), provider=provider(active=False))))
     assert made.status.shutdown.manner is Manner.NOW  # type: ignore[union-attr]
     assert "EvictPod" not in kinds(made)
 
 
 def test_kill_switch_off_keeps_a_wanted_machine() -> None:
-    made = look(told(leaving_now(provider=provider())))
+    made = look(with_spec(leaving_now(provider=provider())))
     assert (made.status.phase, made.status.shutdown) == ("Active", None)
 
 
@@ -114,7 +114,7 @@ def test_killed_machine_without_objects_is_terminated() -> None:
         "KillSwitchActivated",
     )
     assert look(obs).status == obs.machine.status
-    again = look(told(attrs.evolve(obs, provider=provider())))
+    again = look(with_spec(attrs.evolve(obs, provider=provider())))
     assert [action.role for action in actions(again) if isinstance(action, Create)] == list(Role)
 
 
@@ -133,13 +133,13 @@ def test_killed_machine_that_is_deleted_loses_its_finalizer() -> None:
 
 
 def test_machine_with_invalid_spec_can_be_killed() -> None:
-    made = look(told(up(), killSwitch=True, nodeDrainTimeout="forever"))
+    made = look(with_spec(up(), killSwitch=True, nodeDrainTimeout="forever"))
     assert (made.status.phase, reason(made)) == ("ShuttingDown", "KillSwitchActivated")
     assert kinds(made) == ["AnnotateMachine", "Delete machine"]
 
 
 def test_reclaim_request_does_not_delay_the_kill_switch() -> None:
-    obs = told(leaving_now(node=node(annotations=requested())), killSwitch=True, reclaim={})
+    obs = with_spec(leaving_now(node=node(annotations=requested())), killSwitch=True, reclaim={})
     made = look(obs)
     assert kinds(made) == ["AnnotateMachine", "Delete machine"]
     assert made.status.reclaim.state is ReclaimState.IN_PROGRESS  # type: ignore[union-attr]
@@ -149,7 +149,7 @@ def test_reclaim_request_does_not_delay_the_kill_switch() -> None:
 def test_kill_switch_ends_the_wait_for_a_replacement() -> None:
     obs = at_rest(standing(capi_machine=young_capi(failure="x"), node=GONE))
     assert obs.machine.status.provisioning != Provisioning()
-    assert look(told(obs, killSwitch=True)).status.provisioning is None
+    assert look(with_spec(obs, killSwitch=True)).status.provisioning is None
 
 
 def test_killed_machine_in_deletion_gets_no_new_action() -> None:

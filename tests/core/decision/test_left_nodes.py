@@ -27,8 +27,8 @@ from tests.model.observations import (
     requested,
     shutdown,
     standing,
-    told,
     up,
+    with_spec,
     with_status,
     young_capi,
 )
@@ -160,5 +160,5 @@ def test_request_stays_on_a_node_that_another_machine_has():
 
 
 def test_kill_switch_begins_no_reclaim_on_a_left_node():
-    made = look(told(up(last_node=node(), **_NOTHING), killSwitch=True, reclaim={}))
+    made = look(with_spec(up(last_node=node(), **_NOTHING), killSwitch=True, reclaim={}))
     assert (kinds(made), made.status.reclaim) == (["Cordon"], None)

@@ -35,8 +35,8 @@ from tests.model.observations import (
     reporting,
     requested,
     standing,
-    told,
     warnings,
+    with_spec,
     young_capi,
 )
 
@@ -58,7 +58,7 @@ def test_unreachable_host_is_reported_until_it_joins_again(removal):
     day = at_rest(down(obs.machine))
     assert condition(day.machine.status, "HostReset").status == "False"
     assert "unreachable" in day.machine.status.message
-    joined = at_rest(told(standing(day.machine))).machine.status
+    joined = at_rest(with_spec(standing(day.machine))).machine.status
     assert "HostReset" not in {entry.type for entry in joined.conditions}
 
 
@@ -99,7 +99,7 @@ def test_slow_machine_is_not_replaced():
 
 def test_corrected_spec_replaces_despite_the_old_node():
     capi = young_capi(annotations={CREATED_FROM_ANNOTATION: _VIEW.made_of}, created_at=NOW)
-    obs = at_rest(told(_booted(capi_machine=capi), version="v1.31.0"))
+    obs = at_rest(with_spec(_booted(capi_machine=capi), version="v1.31.0"))
     due = look(obs).wake_at
     assert (kinds(look(obs)), look(at_rest(obs, due), due).status.shutdown.cause) == ([], "Replacement")
 

@@ -25,9 +25,9 @@ from tests.model.observations import (
     node,
     provider,
     standing,
-    told,
     up,
     with_meta,
+    with_spec,
 )
 from tests.support.orphans import disowned
 
@@ -105,7 +105,7 @@ def test_label_and_taint_follow_the_end(answer: Any, override: int | str | None,
 
 
 def test_removed_notice_leaves_nothing_on_the_node() -> None:
-    assert _marks(_settled(told(_tainted()))[0]) == (None, False)
+    assert _marks(_settled(with_spec(_tainted()))[0]) == (None, False)
 
 
 def test_node_that_stays_after_an_uninstall_loses_its_notice() -> None:

@@ -43,7 +43,7 @@ from tests.model.observations import (
     pod,
     provider,
     reason,
-    told,
+    with_spec,
     with_status,
     young_capi,
 )
@@ -118,7 +118,7 @@ def test_returned_node_with_unlisted_pods_is_not_deleted() -> None:
 def test_pods_are_deleted_without_grace_after_kill_or_reclaim(
     spec: dict[str, Any], status: dict[str, Any]
 ) -> None:
-    obs, _ = follow(with_status(told(_down(_CORDONED), **spec), **status))
+    obs, _ = follow(with_status(with_spec(_down(_CORDONED), **spec), **status))
     made = look(attrs.evolve(obs, pods=Present((pod(), pod("b", deleting=True)))))
     assert [kind for kind in kinds(made) if kind != "CopyHold"] == ["DeletePod"]
 
@@ -206,9 +206,9 @@ def test_unreachable_child_does_not_prevent_creation() -> None:
 
 
 def test_orphaned_node_blocks_creation_only_in_its_cluster() -> None:
-    made = look(told(_up(_LEFT), clusterName="other"))
+    made = look(with_spec(_up(_LEFT), clusterName="other"))
     assert kinds(made) == ["DeleteNode", "Create bootstrap", "Create infrastructure", "Create machine"]
-    assert "Create machine" in kinds(look(told(_up(UNREACHABLE), clusterName="other")))
+    assert "Create machine" in kinds(look(with_spec(_up(UNREACHABLE), clusterName="other")))
 
 
 def test_last_node_is_forgotten_after_its_cluster_is_deleted() -> None:
@@ -216,7 +216,7 @@ def test_last_node_is_forgotten_after_its_cluster_is_deleted() -> None:
     made = look(_down(_LEFT, cluster=GONE))
     assert (made.status.last_node, made.groups) == (None, ())
     assert look(_down(_LEFT, cluster=UNREADABLE)).status.last_node == _LAST
-    elsewhere = told(_down(_LEFT, cluster=GONE), clusterName="other")
+    elsewhere = with_spec(_down(_LEFT, cluster=GONE), clusterName="other")
     assert look(elsewhere).status.last_node == _LAST
 
 
@@ -264,7 +264,7 @@ _DAY = timedelta(days=1)
 
 
 def _with_volume(**spec: Any) -> Observation:
-    obs, _ = follow(told(_down(_ATTACHED, pods=Present((pod(),))), **spec))
+    obs, _ = follow(with_spec(_down(_ATTACHED, pods=Present((pod(),))), **spec))
     return attrs.evolve(obs, pods=Present(()), volumes=Present(("data",)))
 
 

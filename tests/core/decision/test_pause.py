@@ -33,9 +33,9 @@ from tests.model.observations import (
     reason,
     shutdown,
     standing,
-    told,
     up,
     with_meta,
+    with_spec,
     with_status,
     young_capi,
 )
@@ -83,7 +83,7 @@ def test_drain_gets_new_deadlines_after_a_pause() -> None:
 
 @pytest.mark.parametrize("paused", [_by_cluster, _by_object, _by_machine])
 def test_paused_machine_stays_and_reports_the_pause(paused: Any) -> None:
-    made = look(paused(told(up(), machineTemplate={"labels": {"team": "x"}})))
+    made = look(paused(with_spec(up(), machineTemplate={"labels": {"team": "x"}})))
     assert (made.groups, made.status.phase, made.status.ready) == ((), "Active", True)
     assert "paused by" in condition(made.status, "Ready").message
 
@@ -125,7 +125,7 @@ def test_failed_machine_is_not_replaced_during_a_pause() -> None:
 
 
 def test_kill_switch_works_during_a_pause() -> None:
-    assert kinds(look(_by_cluster(told(up(), killSwitch=True)))) == [
+    assert kinds(look(_by_cluster(with_spec(up(), killSwitch=True)))) == [
         "AnnotateMachine",
         "Delete machine",
         "Cordon",

@@ -51,8 +51,8 @@ from tests.model.observations import (
     shutdown,
     standing,
     stored,
-    told,
     up,
+    with_spec,
     with_status,
     young_capi,
 )
@@ -163,11 +163,11 @@ def test_created_objects_match_the_spec_they_came_from() -> None:
 def test_machine_without_node_is_replaced_after_edit(parts: dict[str, str]) -> None:
     young = young_capi(annotations=_origin(), **parts)
     obs = at_rest(standing(capi_machine=young, node=GONE))
-    obs = at_rest(told(obs, infrastructureSpec=_CORRECTED))
+    obs = at_rest(with_spec(obs, infrastructureSpec=_CORRECTED))
     assert obs.machine.status.phase == "Pending"
     assert "spec.infrastructureSpec changed" in (obs.machine.status.message or "")
     assert kinds(look(obs)) == ["Delete machine"]
-    assert kinds(look(told(obs))) == [], "the edit was taken back"
+    assert kinds(look(with_spec(obs))) == [], "the edit was taken back"
 
 
 @pytest.mark.parametrize(
@@ -181,7 +181,7 @@ def test_machine_without_node_is_replaced_after_edit(parts: dict[str, str]) -> N
 )
 def test_machine_that_may_have_a_node_survives_an_edit(parts: dict[str, Any]) -> None:
     found = {"capi_machine": young_capi(annotations=_origin(), created_at=NOW), **parts}
-    obs = at_rest(told(at_rest(standing(**found)), infrastructureSpec=_CORRECTED))
+    obs = at_rest(with_spec(at_rest(standing(**found)), infrastructureSpec=_CORRECTED))
     assert look(obs).groups == ()
 
 
@@ -485,7 +485,7 @@ def test_missing_cluster_changes_only_a_condition() -> None:
 
 
 def test_template_labels_are_set_on_the_running_machine() -> None:
-    obs = told(up(), machineTemplate={"labels": {"team": "desks"}, "annotations": {"note": "x"}})
+    obs = with_spec(up(), machineTemplate={"labels": {"team": "desks"}, "annotations": {"note": "x"}})
     (action,) = actions(look(obs))
     assert type(action).__name__ == "LabelMachine"
     assert action.labels == {"team": "desks"}  # type: ignore[union-attr]
@@ -533,7 +533,7 @@ def test_machine_that_missed_a_pause_end_is_requeued_once() -> None:
     ],
 )
 def test_ready_message_names_edits_that_are_not_applied(edit: dict[str, Any], named: str) -> None:
-    said = condition(look(told(up(), **edit)).status, "Ready")
+    said = condition(look(with_spec(up(), **edit)).status, "Ready")
     assert (said.status, said.reason) == ("True", "ReconcileSucceeded")
     assert f"changes of spec.{named} take effect when the machine is created again" in said.message
     assert "changes" not in condition(look(up()).status, "Ready").message
@@ -543,11 +543,13 @@ def test_ready_message_names_edits_that_are_not_applied(edit: dict[str, Any], na
     "edit", [{"gracefulShutdownTimeout": "1h"}, {"killIfCommands": ["java"]}, {"priority": 7}]
 )
 def test_edits_that_are_applied_at_once_are_not_reported(edit: dict[str, Any]) -> None:
-    assert "take effect" not in condition(look(told(up(), **edit)).status, "Ready").message
+    assert "take effect" not in condition(look(with_spec(up(), **edit)).status, "Ready").message
 
 
 def test_machine_without_digests_reports_no_edits() -> None:
-    assert "take effect" not in (look(told(up(capi_machine=capi()), version="v1.32.0")).status.message or "")
+    assert "take effect" not in (
+        look(with_spec(up(capi_machine=capi()), version="v1.32.0")).status.message or ""
+    )
 
 
 # Orphans

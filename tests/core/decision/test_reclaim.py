@@ -63,9 +63,9 @@ from tests.model.observations import (
     shutdown,
     standing,
     stored,
-    told,
     up,
     with_meta,
+    with_spec,
     with_status,
 )
 
@@ -151,7 +151,7 @@ def test_reclaim_makes_a_graceful_removal_urgent() -> None:
 
 
 def test_stored_reclaim_goes_on_without_its_request() -> None:
-    obs = told(_begun(pod(), node=node(), provider=UNREADABLE))
+    obs = with_spec(_begun(pod(), node=node(), provider=UNREADABLE))
     assert kinds(look(obs)) == ["Cordon", "DeletePod"]
     assert look(attrs.evolve(obs, node=GONE)).status.phase == "EmergencyRemove"
 
@@ -176,7 +176,7 @@ def test_request_without_reclaim_enabled_is_reported_once() -> None:
 
 def test_request_counts_once_reclaim_is_enabled() -> None:
     obs, _ = follow(up(node=_ASKED))
-    assert look(told(obs, **_OPEN)).status.phase == "EmergencyRemove"
+    assert look(with_spec(obs, **_OPEN)).status.phase == "EmergencyRemove"
 
 
 # Stale requests
@@ -390,7 +390,7 @@ def test_hold_ignores_the_schedule() -> None:
 
 
 def test_killed_machine_keeps_its_hold() -> None:
-    made = look(told(attrs.evolve(_begun(), **_NOTHING), killSwitch=True))
+    made = look(with_spec(attrs.evolve(_begun(), **_NOTHING), killSwitch=True))
     assert (made.status.phase, made.status.reclaim.state) == ("Terminated", ReclaimState.HELD)  # type: ignore[union-attr]
 
 
@@ -418,27 +418,27 @@ def test_old_release_does_not_release_a_later_hold() -> None:
 
 
 def test_disabling_ends_a_hold_but_not_a_reclaim_in_progress() -> None:
-    obs, made = follow(told(_held(), **_OPEN, enabled=False))
+    obs, made = follow(with_spec(_held(), **_OPEN, enabled=False))
     assert (made.status.phase, made.status.reclaim.state, reason(made)) == (
         "Disabled",
         None,
         "ScheduleDisabled",
     )  # type: ignore[union-attr]
-    assert "Create machine" in kinds(look(told(obs, **_OPEN)))
-    going = told(_begun(pod()), **_OPEN, enabled=False)
+    assert "Create machine" in kinds(look(with_spec(obs, **_OPEN)))
+    going = with_spec(_begun(pod()), **_OPEN, enabled=False)
     made = look(going)
     assert (made.status.reclaim.state, made.status.phase) == (ReclaimState.IN_PROGRESS, "EmergencyRemove")  # type: ignore[union-attr]
 
 
 def test_hold_ends_after_the_present_rejoin_after() -> None:
-    obs = told(_held(), reclaim={"rejoinAfter": "2h"})
+    obs = with_spec(_held(), reclaim={"rejoinAfter": "2h"})
     obs, made = follow(obs)
     assert made.status.reclaim.hold_until == NOW + 2 * HOUR  # type: ignore[union-attr]
     assert made.wake_at == NOW + 2 * HOUR
     assert look(obs, NOW + 2 * HOUR - SECOND).status.phase == "Disabled"
     assert "Create machine" in kinds(look(obs, NOW + 2 * HOUR))
-    assert look(told(obs, **_OPEN)).status.reclaim.hold_until is None  # type: ignore[union-attr]
-    shorter = look(told(obs, reclaim={"rejoinAfter": "1h"}), NOW + HOUR)
+    assert look(with_spec(obs, **_OPEN)).status.reclaim.hold_until is None  # type: ignore[union-attr]
+    shorter = look(with_spec(obs, reclaim={"rejoinAfter": "1h"}), NOW + HOUR)
     assert "Create machine" in kinds(shorter)
 
 

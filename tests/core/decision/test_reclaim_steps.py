@@ -21,8 +21,8 @@ from tests.model.observations import (
     node,
     pod,
     requested,
-    told,
     up,
+    with_spec,
 )
 
 
@@ -63,7 +63,7 @@ def test_only_a_silent_cluster_ends_the_wait_for_pods():
 
 
 def test_kill_switch_keeps_the_wait_for_pods():
-    assert _waits(told(_begun(pod()), reclaim={}, killSwitch=True), pod())
+    assert _waits(with_spec(_begun(pod()), reclaim={}, killSwitch=True), pod())
 
 
 def test_cached_list_does_not_prove_that_pods_are_stopped():
@@ -78,7 +78,7 @@ def test_node_that_may_have_pods_is_not_deleted():
 
 
 def test_kill_switch_in_a_pause_needs_no_node():
-    obs = told(up(node=GONE, cluster=cluster(paused=True)), killSwitch=True)
+    obs = with_spec(up(node=GONE, cluster=cluster(paused=True)), killSwitch=True)
     assert kinds(look(obs)) == ["AnnotateMachine", "Delete machine"]
 
 

@@ -23,8 +23,8 @@ from tests.model.observations import (
     look,
     machine,
     provider,
-    told,
     with_meta,
+    with_spec,
     with_status,
 )
 
@@ -82,7 +82,7 @@ def test_hold_ends_at_an_opening_after_an_inactive_hour(answers: dict[int, Any],
 
 
 def test_window_releases_nothing_once_rejoin_is_removed() -> None:
-    obs = told(_after(_held(), {10: _OFF}), reclaim={})
+    obs = with_spec(_after(_held(), {10: _OFF}), reclaim={})
     assert reclaims.held(_after(obs, {600: _ON}).machine.status.reclaim)
 
 

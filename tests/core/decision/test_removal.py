@@ -56,9 +56,9 @@ from tests.model.observations import (
     shutdown,
     standing,
     stored,
-    told,
     up,
     with_meta,
+    with_spec,
     with_status,
 )
 from tests.support.orphans import disowned
@@ -103,7 +103,7 @@ def test_deadlines_begin_when_the_drain_has_a_slot() -> None:
     [
         deleted(up(slot=Slot.WAITING)),
         up(slot=Slot.WAITING, cluster=cluster(deleting=True)),
-        told(up(slot=Slot.WAITING), killSwitch=True),
+        with_spec(up(slot=Slot.WAITING), killSwitch=True),
     ],
 )
 def test_urgent_removals_never_wait_for_a_slot(obs: Observation) -> None:
@@ -115,7 +115,7 @@ def test_running_drain_keeps_its_slot() -> None:
 
 
 def test_edited_timeouts_apply_to_a_running_removal() -> None:
-    obs = told(leaving(pod()), nodeDrainTimeout="10s")
+    obs = with_spec(leaving(pod()), nodeDrainTimeout="10s")
     obs, made = follow(obs, NOW + 20 * SECOND)
     assert (made.groups, made.status.shutdown.drain_deadline) == ((), NOW + 10 * SECOND)  # type: ignore[union-attr]
     assert "Delete machine" in kinds(look(obs, NOW + 20 * SECOND))
@@ -123,7 +123,7 @@ def test_edited_timeouts_apply_to_a_running_removal() -> None:
 
 def test_invalid_spec_does_not_shorten_a_deadline() -> None:
     long = shutdown(drain_deadline=NOW + HOUR, deadline=NOW + HOUR)
-    obs = told(leaving(pod(), view=machine(), removal=long), priority=1000)
+    obs = with_spec(leaving(pod(), view=machine(), removal=long), priority=1000)
     assert look(obs, _LATE).status.shutdown.deadline == NOW + HOUR  # type: ignore[union-attr]
 
 
@@ -256,7 +256,7 @@ _UNNAMED = node(provider_id="", annotations={NODE_MACHINE_ANNOTATION: "another"}
 )
 def test_unreadable_node_delays_the_deletion_until_the_deadline(parts: dict[str, Any]) -> None:
     long = shutdown(drain_deadline=NOW + SECOND, deadline=_LATE)
-    obs = told(leaving(removal=long, **parts), nodeDrainTimeout="1s")
+    obs = with_spec(leaving(removal=long, **parts), nodeDrainTimeout="1s")
     made = look(obs, _LATE - SECOND)
     assert (made.groups, made.wake_at) == ((), _LATE)
     assert kinds(look(obs, _LATE)) == ["AnnotateMachine", "Delete machine"]
@@ -370,7 +370,7 @@ def test_unfinished_create_is_removed_if_unwanted() -> None:
 
 @pytest.mark.parametrize(("spec", "phase"), [({}, "Inactive"), ({"enabled": False}, "Disabled")])
 def test_finished_removal_clears_the_status(spec: dict[str, Any], phase: str) -> None:
-    made = look(told(leaving(**_NOTHING), **spec))
+    made = look(with_spec(leaving(**_NOTHING), **spec))
     status = made.status
     assert (status.phase, status.shutdown, made.groups) == (phase, None, ())
     assert (status.machine_ref, status.bootstrap_ref, status.infrastructure_ref) == (None, None, None)
@@ -448,7 +448,7 @@ def test_finalizer_is_forced_off_only_if_safe_and_allowed() -> None:
         return "RemoveFinalizer" in kinds(look(deleted(obs), _OVERDUE, force_finalizer_on_timeout=True))
 
     assert forced(_STUCK)
-    assert forced(told(_STUCK, onDrainTimeout="Hold"))
+    assert forced(with_spec(_STUCK, onDrainTimeout="Hold"))
     assert forced(attrs.evolve(_STUCK, capi_machine=_UNSERVED))
     assert not forced(attrs.evolve(_STUCK, cluster=cluster(paused=True)))
     assert not forced(attrs.evolve(_STUCK, capi_machine=UNREADABLE))
@@ -615,7 +615,7 @@ def test_orphaned_machine_is_uncordoned_if_its_drain_had_begun() -> None:
 
 
 @pytest.mark.parametrize(
-    "obs", [leaving_now(), leaving(capi_machine=capi(deleting=True)), told(up(), killSwitch=True)]
+    "obs", [leaving_now(), leaving(capi_machine=capi(deleting=True)), with_spec(up(), killSwitch=True)]
 )
 def test_killed_or_deleting_machine_is_removed_despite_orphan(obs: Observation) -> None:
     assert "RemoveFinalizer" not in kinds(look(_orphaned(obs, ORPHAN_FINALIZER)))

@@ -36,9 +36,9 @@ from tests.model.observations import (
     reporting,
     requested,
     standing,
-    told,
     up,
     with_meta,
+    with_spec,
     with_status,
     young_capi,
 )
@@ -52,7 +52,7 @@ def _orphaned(**parts):
 
 
 def test_disabled_machine_with_an_invalid_spec_is_removed():
-    obs = at_rest(told(up(node=cordoned(), pods=Present(())), enabled=False, priority="invalid"))
+    obs = at_rest(with_spec(up(node=cordoned(), pods=Present(())), enabled=False, priority="invalid"))
     assert obs.machine.spec is None
     assert "Delete machine" in kinds(look(obs))
 
@@ -94,7 +94,7 @@ def test_drain_goes_on_after_a_stale_request():
 
 
 def test_withdrawn_kill_switch_is_no_reclaim():
-    obs = with_status(told(leaving_now(), reclaim={}), reclaim=Reclaim())
+    obs = with_status(with_spec(leaving_now(), reclaim={}), reclaim=Reclaim())
     assert kinds(look(obs)) == ["AnnotateMachine", "Delete machine"]
     asked = attrs.evolve(obs, node=node(annotations=requested()))
     assert look(asked).status.reclaim.state is ReclaimState.IN_PROGRESS
@@ -117,7 +117,7 @@ def test_orphaning_waits_for_neither_machine_nor_node():
 
 def test_corrected_spec_replaces_without_the_child_cluster_at_the_deadline():
     young = young_capi(annotations={CREATED_FROM_ANNOTATION: machine().made_of}, created_at=NOW)
-    obs = at_rest(told(standing(capi_machine=young, node=UNREACHABLE), version="v1.31.0"))
+    obs = at_rest(with_spec(standing(capi_machine=young, node=UNREACHABLE), version="v1.31.0"))
     assert (kinds(look(obs)), kinds(look(obs, look(obs).wake_at))[-1]) == ([], "Delete machine")
 
 

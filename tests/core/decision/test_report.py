@@ -42,9 +42,9 @@ from tests.model.observations import (
     shutdown,
     standing,
     stored,
-    told,
     up,
     with_meta,
+    with_spec,
     with_status,
     young_capi,
 )
@@ -76,7 +76,7 @@ def test_unchanged_machine_causes_no_write_over_time(name: str) -> None:
 
 def test_condition_keeps_its_time_while_its_status_stays() -> None:
     obs = up()
-    made = look(told(obs, version="v1.32.0"), NOW + HOUR)
+    made = look(with_spec(obs, version="v1.32.0"), NOW + HOUR)
     before, after = condition(obs.machine.status, "Ready"), condition(made.status, "Ready")
     assert before.message != after.message
     assert before.last_transition_time == after.last_transition_time == NOW
@@ -226,7 +226,7 @@ def test_reason_depends_on_the_failing_step(step: str, expected: str) -> None:
 
 
 def test_failing_owner_update_does_not_delay_the_kill_switch() -> None:
-    obs = told(
+    obs = with_spec(
         _failing(leaving_now(capi_machine=capi(owner="old")), step="AdoptOwner", cause="Forbidden"),
         killSwitch=True,
     )
@@ -274,7 +274,7 @@ _STATUSES = st.sampled_from(
             up(provider=provider(active=False)),
             leaving(),
             leaving(pod(), removal=shutdown(BORN)),
-            told(up(), killSwitch=True),
+            with_spec(up(), killSwitch=True),
             up(machine(reclaim={}), node=node(annotations={"5spot.finos.org/reclaim-requested": "true"})),
             deleted(leaving(pod())),
         )

@@ -30,10 +30,10 @@ from tests.model.observations import (
     provider,
     requested,
     standing,
-    told,
     up,
     warnings,
     with_meta,
+    with_spec,
 )
 from tests.support.builders import reference
 
@@ -50,10 +50,10 @@ _CAUSES = {
     "stuck Machine": (leaving(capi_machine=capi(deleting=True)), 10),
     "stuck infrastructure": (leaving(capi_machine=GONE), 10),
     "unreadable": (up(provider=_CLOSED, capi_machine=UNREADABLE, infrastructure=UNREADABLE), 10),
-    "kill switch": (told(up(), killSwitch=True), 5),
+    "kill switch": (with_spec(up(), killSwitch=True), 5),
     "reclaim": (up(machine(reclaim={}), node=node(annotations=requested())), 5),
     "returned Node": (_RETURNED, 10),
-    "returned Node, killed": (told(_RETURNED, killSwitch=True), 5),
+    "returned Node, killed": (with_spec(_RETURNED, killSwitch=True), 5),
 }
 
 
@@ -74,7 +74,7 @@ def test_late_host_is_reported_once_until_it_is_back(obs: Observation, minutes: 
 
 def test_kill_during_a_long_drain_gets_five_minutes() -> None:
     obs = at_rest(leaving(pod(), view=machine(gracefulShutdownTimeout="8h")))
-    killed = told(obs, gracefulShutdownTimeout="8h", killSwitch=True)
+    killed = with_spec(obs, gracefulShutdownTimeout="8h", killSwitch=True)
     assert look(killed, NOW + HOUR).late_at == NOW + 65 * MINUTE
 
 
@@ -99,7 +99,7 @@ _THEIRS = machine(schedule={**reference("nights"), "kind": "TheirSchedule"})
 
 
 def _edited(obs: Observation, at: datetime = _CAUSE, **spec: object) -> Observation:
-    obs = with_meta(told(obs, **spec), generation=4)
+    obs = with_meta(with_spec(obs, **spec), generation=4)
     return attrs.evolve(obs, machine=attrs.evolve(obs.machine, edited_at=at))
 
 

@@ -34,10 +34,10 @@ from tests.model.observations import (
     provider,
     reason,
     standing,
-    told,
     up,
     warnings,
     with_meta,
+    with_spec,
     with_status,
 )
 from tests.support.fips import without_blake2
@@ -61,9 +61,9 @@ def test_spec_is_checked_once_for_each_change_of_its_objects():
     assert look(down(spec_check=CACHED)).check_spec
     obs = _restarted(_answered(down()))
     assert condition(obs.machine.status, "SpecAccepted").status == "True"
-    assert not look(told(obs, priority=1), NOW + HOUR).check_spec
-    assert look(told(obs, version="v1.31.0")).check_spec
-    assert look(told(obs, machineTemplate={"labels": {"a": "b"}})).check_spec
+    assert not look(with_spec(obs, priority=1), NOW + HOUR).check_spec
+    assert look(with_spec(obs, version="v1.31.0")).check_spec
+    assert look(with_spec(obs, machineTemplate={"labels": {"a": "b"}})).check_spec
 
 
 def test_creation_waits_for_the_first_dry_run():
@@ -84,7 +84,7 @@ def test_typo_from_before_the_upgrade_joins_until_edited():
     assert warnings(made) == ["UnknownFields"]
     night = _restarted(obs, provider=provider())
     assert [create.strict for create in actions(look(night))] == [False] * 3
-    assert kinds(look(_answered(told(night, version="v1.31.0"), _TYPO))) == []
+    assert kinds(look(_answered(with_spec(night, version="v1.31.0"), _TYPO))) == []
 
 
 @pytest.mark.parametrize(("earlier", "later"), [(nullcontext, without_blake2), (without_blake2, nullcontext)])
@@ -92,7 +92,7 @@ def test_check_with_the_other_digest_is_repeated_once(earlier, later):
     with earlier():
         obs = _restarted(_answered(down(machine())))
     with later():
-        obs = told(obs)
+        obs = with_spec(obs)
     assert look(obs).check_spec
     assert not look(_restarted(_answered(obs)), NOW + HOUR).check_spec
 
@@ -100,15 +100,15 @@ def test_check_with_the_other_digest_is_repeated_once(earlier, later):
 def test_other_digest_keeps_the_exemption_of_an_unedited_spec():
     obs = _restarted(_answered(_restarted(_restarted(down())), _TYPO), provider=provider())
     with without_blake2():
-        assert kinds(look(_answered(told(obs), _TYPO))) == _CREATES
-        edited = with_meta(told(obs, version="v1.31.0"), generation=9)
+        assert kinds(look(_answered(with_spec(obs), _TYPO))) == _CREATES
+        edited = with_meta(with_spec(obs, version="v1.31.0"), generation=9)
         assert kinds(look(_answered(edited, _TYPO))) == []
 
 
 def test_simulation_keeps_a_refusal_with_the_other_digest():
     night = _restarted(_answered(down(), _TYPO), provider=provider())
     with without_blake2():
-        made = look(attrs.evolve(told(night), spec_check=None))
+        made = look(attrs.evolve(with_spec(night), spec_check=None))
     assert (kinds(made), reason(made)) == ([], "UnknownFields")
 
 
@@ -133,7 +133,7 @@ def test_refusal_ends_when_the_objects_are_created():
 
 def test_new_spec_that_was_invalid_at_first_is_not_exempt():
     obs = at_rest(down(machine(nodeDrainTimeout="forever"), provider=provider(), spec_check=CACHED))
-    assert kinds(look(_answered(told(obs), _TYPO))) == []
+    assert kinds(look(_answered(with_spec(obs), _TYPO))) == []
 
 
 @pytest.mark.parametrize("message", ["webhook", _TYPO])

@@ -36,9 +36,9 @@ from tests.model.observations import (
     pod,
     requested,
     shutdown,
-    told,
     up,
     warnings,
+    with_spec,
 )
 
 _ASKED = node(annotations=requested())
@@ -97,7 +97,9 @@ def test_kubelet_gets_its_time_after_pods_were_stopped_early():
 
 
 def test_kill_switch_warns_about_a_machine_that_was_taken_over():
-    obs = told(up(capi_machine=capi(ours=False), last_node=node(), pods=Present((pod(),))), killSwitch=True)
+    obs = with_spec(
+        up(capi_machine=capi(ours=False), last_node=node(), pods=Present((pod(),))), killSwitch=True
+    )
     assert node_to_stop(context_of(obs, NOW, DEFAULT_POLICY)) is None
     obs, made = follow(obs)
     assert (made.status.phase, kinds(made), warnings(made)) == ("Error", [], ["NameConflict"])

@@ -22,8 +22,8 @@ from tests.model.observations import (
     node,
     stored,
     taint,
-    told,
     up,
+    with_spec,
 )
 
 
@@ -191,7 +191,7 @@ def test_node_without_wanted_or_recorded_taints_is_left_alone() -> None:
 
 def test_taints_removed_from_the_spec_leave_the_node() -> None:
     obs = up(_TAINTED, node=_HAS_IT)
-    obs = told(stored(obs, look(obs)))
+    obs = with_spec(stored(obs, look(obs)))
     assert kinds(look(obs)) == ["SetTaints"]
     made = look(up(_TAINTED, machine=obs.machine, node=node()))
     assert "NodeTainted" not in {entry.type for entry in made.status.conditions}
@@ -224,7 +224,7 @@ def _paused() -> Any:
 
 def test_invalid_spec_removes_no_taint() -> None:
     obs = up(_TAINTED, node=_HAS_IT)
-    made = look(told(stored(obs, look(obs)), nodeTaints="?"))
+    made = look(with_spec(stored(obs, look(obs)), nodeTaints="?"))
     assert made.groups == ()
     assert made.status.applied_node_taints == (_ours(),)
     assert condition(made.status, "NodeTainted").status == "True"

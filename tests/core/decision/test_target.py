@@ -23,8 +23,8 @@ from tests.model.observations import (
     provider,
     requested,
     shutdown,
-    told,
     up,
+    with_spec,
     with_status,
 )
 
@@ -124,7 +124,7 @@ def test_deleted_cluster_does_not_decide(lowest: bool) -> None:
 def test_kill_switch_and_reclaim_remove_at_once(
     spec: dict[str, Any], parts: dict[str, Any], status: dict[str, Any], manner: Manner
 ) -> None:
-    target = _target(with_status(told(up(**parts), **spec), **status))
+    target = _target(with_status(with_spec(up(**parts), **spec), **status))
     assert (target.up, target.manner) == (False, manner)
 
 

@@ -34,9 +34,9 @@ from tests.model.observations import (
     stale_provider,
     standing,
     stored,
-    told,
     up,
     warnings,
+    with_spec,
     with_status,
 )
 from tests.support.builders import reference
@@ -107,7 +107,7 @@ def test_unresolved_provider_does_not_change_a_machine(seen: Known[ProviderView]
 
 
 def test_held_answer_survives_a_reference_to_a_missing_provider() -> None:
-    obs = told(
+    obs = with_spec(
         up(), schedule={"apiVersion": "spotschedules.5spot.finos.org/v1alpha1", "kind": "Typo", "name": "x"}
     )
     made = look(attrs.evolve(obs, provider=Absent(why=PROVIDER_CRD_NOT_INSTALLED)))
@@ -372,7 +372,7 @@ def test_lost_provider_causes_one_warning() -> None:
 def test_next_is_empty_while_a_stronger_rule_decides() -> None:
     obs = down(provider=provider(False, nextTransitionTime=format_instant(NOW + MINUTE)))
     held = with_status(obs, reclaim=Reclaim(state=ReclaimState.HELD))
-    for out in (told(obs, killSwitch=True), told(obs, enabled=False), held):
+    for out in (with_spec(obs, killSwitch=True), with_spec(obs, enabled=False), held):
         status = look(out).status
         assert (status.next_transition, status.next_activation) == (None, NOW + MINUTE)
 

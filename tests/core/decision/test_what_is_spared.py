@@ -35,8 +35,8 @@ from tests.model.observations import (
     reporting,
     shutdown,
     standing,
-    told,
     up,
+    with_spec,
     with_status,
     young_capi,
 )
@@ -79,7 +79,7 @@ def test_bootstrap_stays_while_infrastructure_is_unreadable():
 def test_pause_spares_left_objects_unless_the_owner_waits():
     obs = leaving(capi_machine=GONE, cluster=_PAUSED)
     assert kinds(look(obs)) == []
-    assert kinds(look(told(obs, killSwitch=True))) == ["Delete infrastructure"]
+    assert kinds(look(with_spec(obs, killSwitch=True))) == ["Delete infrastructure"]
 
 
 def test_each_trace_of_a_machine_needs_a_live_read(subtests):
@@ -112,7 +112,7 @@ def test_key_of_a_failing_host_is_corrected_soon():
     wrong = HostAccess(address="192.0.2.42", ssh_key="shh", addressed=True)
     obs = _stuck({"access": wrong, "done": True, "failure": "no such Secret"})
     assert _unblocks(obs)
-    assert not _unblocks(told(obs, priority="invalid"))
+    assert not _unblocks(with_spec(obs, priority="invalid"))
 
 
 def test_finalizer_is_forced_only_after_the_time_out():
@@ -142,7 +142,7 @@ def test_forcing_finalizers_ends_only_a_deleted_hold():
 
 def test_hold_leaves_a_pod_its_whole_grace_period():
     obs = leaving(pod(grace_seconds=900))
-    held = told(obs, onDrainTimeout="Hold")
+    held = with_spec(obs, onDrainTimeout="Hold")
     assert [actions(look(each))[-1].grace_seconds for each in (obs, held)] == [300, None]
 
 
@@ -158,7 +158,7 @@ def test_drain_does_not_begin_without_a_slot():
 
 
 def test_removal_that_has_begun_needs_no_slot():
-    obs = told(
+    obs = with_spec(
         leaving(pod(), removal=shutdown(BORN), slot=Slot.WAITING),
         nodeDrainTimeout="2h",
         gracefulShutdownTimeout="2h",
@@ -179,7 +179,7 @@ def test_machine_whose_node_is_gone_is_deleted_at_once():
 
 
 def test_unreadable_machine_is_deleted_only_by_its_uid():
-    obs = told(up(capi_machine=UNREADABLE, infrastructure=GONE, bootstrap=GONE), killSwitch=True)
+    obs = with_spec(up(capi_machine=UNREADABLE, infrastructure=GONE, bootstrap=GONE), killSwitch=True)
     assert kinds(look(obs)) == ["Delete machine"]
     for recorded in (None, attrs.evolve(obs.machine.status.machine_ref, uid=None)):
         assert kinds(look(with_status(obs, machine_ref=recorded))) == []

@@ -21,8 +21,8 @@ from tests.model.observations import (
     node,
     requested,
     standing,
-    told,
     up,
+    with_spec,
     with_status,
     young_capi,
 )
@@ -37,7 +37,7 @@ def _stops(obs):
 
 
 def _killed(**parts):
-    return told(up(**parts), killSwitch=True)
+    return with_spec(up(**parts), killSwitch=True)
 
 
 def _unrecorded(**parts):

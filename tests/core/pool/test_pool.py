@@ -224,5 +224,5 @@ def test_size_is_stored_with_the_start_of_a_removal():
     obs = o.up(node=o.node(size=SIZE))
     assert decide(obs, NOW).status == obs.machine.status
     leaving = o.at_rest(attrs.evolve(obs, provider=o.provider(False)))
-    killed = attrs.evolve(o.told(leaving, killSwitch=True), node=o.node(size=attrs.evolve(SIZE, gpus=0)))
+    killed = attrs.evolve(o.with_spec(leaving, killSwitch=True), node=o.node(size=attrs.evolve(SIZE, gpus=0)))
     assert o.at_rest(killed).machine.status.last_size == SIZE

@@ -6,7 +6,7 @@ from fivespot.core.api.common import ObjectReference
 from fivespot.core.api.machine_status import Reclaim, ReclaimState, ScheduledMachineStatus
 from fivespot.core.names import RECLAIM_HOLD
 from fivespot.core.reconcile.hosts import Hosts, killed_by
-from tests.model.observations import NOW, at_rest, down, machine, told
+from tests.model.observations import NOW, at_rest, down, machine, with_spec
 
 _VIEW = machine()
 _LENT = {"machine_ref": ObjectReference(kind="Machine", name="a")}
@@ -119,4 +119,4 @@ def test_commands_find_the_kill_switch_of_the_host():
         "",
     ]
     assert killed_by(at_rest(down(host_killed_by="twin")).machine)
-    assert not killed_by(told(at_rest(down(machine(killSwitch=True))), killSwitch=True).machine)
+    assert not killed_by(with_spec(at_rest(down(machine(killSwitch=True))), killSwitch=True).machine)

@@ -71,7 +71,7 @@ class NightLaws(Referee):
         machines = self._night.machines().items()
         return not self.owed and all(self._is_as_wanted(name, machine) for name, machine in machines)
 
-    def look_back(self) -> None:
+    def assert_invariants(self) -> None:
         """Check that the controller has let the child cluster answer each write, or a repetition of it."""
         writes, ends = self._here.child.writes, self._night.weather.ends.items()
         answered = {

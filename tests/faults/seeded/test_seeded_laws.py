@@ -125,7 +125,7 @@ async def night(clock: VirtualClock, seed: int) -> tuple[Night, NightLaws]:
             if not (laws.broken or world.given_up) and chance.random() < 0.5:
                 for request in await world.requests_within(_RESTS):
                     laws.report(f"faults: a request at rest: {request}")
-            laws.look_back()
+            laws.assert_invariants()
     return world, laws
 
 

@@ -135,9 +135,9 @@ class Night:
 
     async def restart_controller(self, down_for: float = 2) -> None:
         self.laws.controller_started_at = asyncio.get_running_loop().time() + down_for
-        await self.here.die()
+        await self.here.kill_controller()
         await self.here.rest(down_for)
-        await self.here.live()
+        await self.here.start_controller()
 
     # How the host falls silent
 
@@ -199,7 +199,7 @@ def _is_deleted(pod: Object) -> bool:
 async def test_silent_desk_costs_no_more_than_it_must(here: Lab, seed: int) -> None:
     night = Night(here, chance := Random(f"silence {seed}"))
     here.add_agent_namespace()
-    await here.live()
+    await here.start_controller()
     here.add_machine(killIfCommands=["java"])
     await here.until_phase("Active")
     attach_volume(here, "disk")

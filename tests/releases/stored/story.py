@@ -305,7 +305,7 @@ async def stored(clock: VirtualClock) -> list[Object]:
             for of in PROVIDER_KINDS
         ]
         tasks = [group.create_task(provider.run(no_election)) for provider in providers]
-        await here.live()
+        await here.start_controller()
         await _use(here)
         await here.end()
         for task in tasks:

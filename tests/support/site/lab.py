@@ -95,7 +95,7 @@ class Lab(Site):
 
     # The life cycle of the controller
 
-    async def live(self) -> None:
+    async def start_controller(self) -> None:
         """Start a controller without memory of an earlier one."""
         self.lives += 1
         if self.lives > 1:
@@ -113,7 +113,7 @@ class Lab(Site):
 
         async def keep() -> None:
             while True:
-                await self.live()
+                await self.start_controller()
                 assert self._working is not None
                 try:
                     await self._working
@@ -131,7 +131,7 @@ class Lab(Site):
             await self.gateway.close()
         assert not ended, f"the controller has ended by itself: {keeping.exception()}"
 
-    async def die(self) -> None:
+    async def kill_controller(self) -> None:
         """End the controller as if it was killed: its last requests do not arrive."""
         assert self._working is not None
         deaf = [server.faults.add(Cut(), times=None) for server in (self.management, self.child)]
@@ -145,7 +145,7 @@ class Lab(Site):
         """End the last controller. It must not have ended by itself."""
         assert self._working is not None
         ended = self._working.done()
-        await self.die()
+        await self.kill_controller()
         assert not ended, "the controller has ended by itself"
 
     @asynccontextmanager
@@ -167,9 +167,9 @@ class Lab(Site):
         async def replace() -> None:
             await doomed.wait()
             self.dead = True
-            await self.die()
+            await self.kill_controller()
             await asyncio.sleep(DOWN_FOR)
-            await self.live()
+            await self.start_controller()
             self.dead = False
 
         effect = Cut(after=death is not None and death.done)
@@ -463,7 +463,7 @@ class Lab(Site):
             and (item["metadata"].get("labels") or {}).get(MACHINE_LABEL) == meta["name"]
         ]
 
-    def look_back(self) -> None:
+    def assert_invariants(self) -> None:
         """Check the invariants that need the whole story, and report all violations.
 
         Raises:
@@ -493,7 +493,7 @@ def story_of_a_lab(story: Callable[..., Awaitable[None]]) -> Callable[..., None]
                 await story(here, **arguments)
                 if here.lives:
                     await here.end()
-                here.look_back()
+                here.assert_invariants()
 
         run_virtually(whole)
 

@@ -41,7 +41,7 @@ def test_large_spec_is_created_whole_killed_and_deleted() -> None:
         async with lab(clock) as here:
             host = LARGE["spec"]["infrastructureSpec"]
             here.add_machine(infrastructureSpec=host)
-            await here.live()
+            await here.start_controller()
             await here.until_phase("Active")
             assert (here.get(HOSTS) or {})["spec"]["files"] == host["spec"]["files"]
             here.edit(killSwitch=True)
