@@ -599,6 +599,17 @@ def test_orphaning_waits_for_an_unread_object_unless_its_kind_is_gone(part) -> N
     assert "RemoveFinalizer" in kinds(decided(Unknown("ReferencesInvalid", served=False)))
 
 
+def test_unread_object_does_not_delay_the_orphaning_of_the_others() -> None:
+    obs = attrs.evolve(up(), bootstrap=Unknown("PermissionDenied"))
+    obs = with_meta(obs, deleting_since=NOW, finalizers=(FINALIZER, ORPHAN_FINALIZER))
+    assert kinds(look(obs)) == ["AdoptOwner machine", "AdoptOwner infrastructure"]
+
+
+def test_orphaning_undoes_a_drain_while_an_object_is_unread() -> None:
+    obs = attrs.evolve(_orphaned(leaving(pod())), bootstrap=Unknown("PermissionDenied"))
+    assert kinds(look(obs)) == ["Uncordon"]
+
+
 def test_node_of_an_orphaned_machine_loses_its_list() -> None:
     made = look(
         _orphaned(up(node=node(annotations={AGENT_CONFIG_ANNOTATION: "on_unlock = true"})), ORPHAN_FINALIZER)

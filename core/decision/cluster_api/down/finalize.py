@@ -86,17 +86,18 @@ def leave_machine(context: CapiContext) -> Plan:
         state=None,
         reason=reasons.MACHINE_DELETED,
         message=messages.DELETED_WITHOUT_MACHINE,
-        groups=_next_orphaning_step(context),
+        groups=next_orphaning_step(context, may_finish=True),
         nothing_exists=True,
     )
 
 
-def _next_orphaning_step(context: CapiContext) -> tuple[Group, ...]:
+def next_orphaning_step(context: CapiContext, *, may_finish: bool) -> tuple[Group, ...]:
     """Return the actions of the first unfinished step of a deletion with `--cascade=orphan`.
 
     1. Remove our owner references.
     2. Remove our temporary taints from the Node.
-    3. Undo a removal that has begun, and remove our labels, the agent's configuration and our finalizer.
+    3. Undo a removal that has begun. With `may_finish`, also remove our labels, the agent's configuration and
+       our finalizer.
     """
     # Do not leave step 1 to the garbage collector: it skips kinds that it has not discovered yet, and would
     # later delete their objects.
@@ -111,6 +112,8 @@ def _next_orphaning_step(context: CapiContext) -> tuple[Group, ...]:
         if taint_removals := withdraw_notice(node):
             return (required(*taint_removals),)
         label_removals = best_effort(*withdraw_labels(node), *withdraw_agent_config(node))
+    if not may_finish:
+        return groups_of(_undo_removal(context))
     # `_undo_removal` comes before the labels, whose patch changes the resourceVersion that an uncordon needs.
     return groups_of(_undo_removal(context), label_removals, drop_finalizer(context))
 

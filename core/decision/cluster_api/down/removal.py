@@ -21,6 +21,7 @@ from fivespot.core.decision.cluster_api.down.finalize import (
     finish_removal,
     is_orphaning_machine,
     leave_machine,
+    next_orphaning_step,
 )
 from fivespot.core.decision.cluster_api.down.graceful import plan_graceful_removal
 from fivespot.core.decision.cluster_api.stale_request import clear_stale, stale_request
@@ -42,7 +43,7 @@ from fivespot.core.times.instant import add_clamped
 def plan_down(context: CapiContext) -> Plan:
     """Return the plan for a machine that should not exist: begin, continue or end its removal."""
     if is_orphaning_machine(context):
-        return _wait_before_orphaning(context) or leave_machine(context)
+        return _plan_orphaning(context)
     if context.nothing_exists:
         return finish_removal(context)
     if (wait := _wait_if_unreadable(context)) is not None:
@@ -101,13 +102,16 @@ def _wait_if_unreadable(context: CapiContext) -> Plan | None:
     return _wait_for_read(context, context.first_unreadable_part or Unknown(reasons.MACHINE_MISSING))
 
 
-def _wait_before_orphaning(context: CapiContext) -> Plan | None:
-    """An unread object may still have our owner reference, and Kubernetes could delete it for that."""
+def _plan_orphaning(context: CapiContext) -> Plan:
+    """Keep the finalizer while an object is unread: with our owner reference, Kubernetes would delete it."""
     unread = [part for _, part in context.parts if isinstance(part, Unknown) and part.served]
     if not unread:
-        return None
-    # A removal that has begun stays in status until `leave_machine` undoes it.
-    return attrs.evolve(_wait_for_read(context, unread[0]), shutdown=context.status.shutdown)
+        return leave_machine(context)
+    return attrs.evolve(
+        _wait_for_read(context, unread[0]),
+        groups=next_orphaning_step(context, may_finish=False),
+        shutdown=context.status.shutdown,  # an unread Machine may still have the removal's annotations
+    )
 
 
 def _wait_for_read(context: CapiContext, unknown: Unknown) -> Plan:
