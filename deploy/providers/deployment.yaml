@@ -76,7 +76,7 @@ spec:
           initialDelaySeconds: 10
           timeoutSeconds: 5
           failureThreshold: 6
-        # tests/bench/README.md has the measurements. There is no CPU limit: it would delay changes.
+        # docs/performance.md has the measurements. There is no CPU limit: it would delay changes.
         resources:
           requests:
             cpu: 20m
