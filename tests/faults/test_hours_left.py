@@ -1,17 +1,13 @@
 """The label `hours-left` under a composite, with the real providers and the machine controller."""
 
-import asyncio
-
 import pytest
 
-from fivespot.adapters.kube.control.provider.controller import ProviderController
-from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.core.names import HOURS_LEFT_LABEL
-from fivespot.core.provider.kinds import PROVIDER_KINDS
 from tests.releases.stored.story import GROUP, answer_true
 from tests.support.builders import reference
 from tests.support.site.lab import lab
-from tests.support.site.scenario import NAMESPACE, NOON, gateway_to
+from tests.support.site.providers import running_providers
+from tests.support.site.scenario import NAMESPACE
 from tests.support.site.site import SCHEDULES
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
@@ -37,26 +33,20 @@ def test_member_without_an_end_leaves_the_known_hours(kind: str, spec: dict, hou
     ]
 
     async def story(clock: VirtualClock) -> None:
-        async with lab(clock) as here, gateway_to(here.management) as gateway, asyncio.TaskGroup() as group:
+        async with lab(clock) as here:
             here.management.world.store.remove(SCHEDULES, (NAMESPACE, "nights"))
             for of, name, written in providers:
                 body = {"metadata": {"name": name}, "spec": written}
                 here.management.create(GROUP, f"{of.lower()}s", body, NAMESPACE)
-            controllers = [
-                ProviderController(gateway, clock, of, clock_trusted_from=NOON, run_query=answer_true)
-                for of in PROVIDER_KINDS
-            ]
-            tasks = [group.create_task(controller.run(no_election)) for controller in controllers]
-            await here.start_controller()
-            here.add_machine(schedule=reference("either", "CompositeSpotSchedule"), notice="30m")
-            await here.until_phase("Active")
-            seen = []
-            for seconds in (5, 200):
-                await here.rest(seconds)
-                seen.append(here.node()["metadata"]["labels"].get(HOURS_LEFT_LABEL))
-            assert (seen, here.phase()) == (hours, "Active")
-            await here.end()
-            for task in tasks:
-                task.cancel()
+            async with running_providers(here, run_query=answer_true):
+                await here.start_controller()
+                here.add_machine(schedule=reference("either", "CompositeSpotSchedule"), notice="30m")
+                await here.until_phase("Active")
+                seen = []
+                for seconds in (5, 200):
+                    await here.rest(seconds)
+                    seen.append(here.node()["metadata"]["labels"].get(HOURS_LEFT_LABEL))
+                assert (seen, here.phase()) == (hours, "Active")
+                await here.end()
 
     run_virtually(story)

@@ -7,17 +7,15 @@ from typing import Any
 import pytest
 
 from fivespot.adapters.kube.client.errors import LeadershipLost
-from fivespot.adapters.kube.control.provider.controller import ProviderController
 from fivespot.adapters.kube.runtime.election.election_state import Timing
 from fivespot.adapters.kube.runtime.election.installations import OtherInstallations
 from fivespot.adapters.kube.runtime.election.lease import micro_time
-from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.cli.sandbox.apiserver.store import Key, Revision
-from fivespot.core.provider.kinds import PROVIDER_KIND_BY_NAME
 from tests.support.faultyapi import FakeApi, fake_api
 from tests.support.faultyapi.faults import Answer
 from tests.support.site.lab import lab
-from tests.support.site.scenario import NOON, gateway_to
+from tests.support.site.providers import running_providers
+from tests.support.site.scenario import gateway_to
 from tests.support.site.site import MACHINES, SCHEDULES
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
@@ -93,17 +91,13 @@ def test_status_that_others_rewrite_is_written_rarely(caplog: pytest.LogCaptureF
             await here.start_controller()
             here.add_machine()
             await here.until_phase("Active")
-            kind = PROVIDER_KIND_BY_NAME["TimeBasedSpotSchedule"]
-            provider = ProviderController(here.gateway, clock, kind, clock_trusted_from=NOON)
-            publishing = asyncio.ensure_future(provider.run(no_election))
-            stop = store.listen(notice)
-            here.edit(annotations={"any": "change"}, priority=1)
-            await here.rest(60)
-            assert ours.keys() == theirs.keys()
-            assert max(ours.values()) < MANY
-            stop()
-            publishing.cancel()
-            await asyncio.gather(publishing, return_exceptions=True)
+            async with running_providers(here, "time-based"):
+                stop = store.listen(notice)
+                here.edit(annotations={"any": "change"}, priority=1)
+                await here.rest(60)
+                assert ours.keys() == theirs.keys()
+                assert max(ours.values()) < MANY
+                stop()
             await here.end()
 
     run_virtually(story)

@@ -30,7 +30,7 @@ async def running_providers(
 ) -> AsyncIterator[None]:
     """Run the named controllers, or all, as one process. A resync would hide a lost wake-up."""
     yesterday = NOON - timedelta(days=1)
-    async with gateway_to(here.management) as gateway:
+    async with gateway_to(here.management) as gateway, asyncio.TaskGroup() as group:
         controllers = [
             ProviderController(
                 gateway, here.clock, of, clock_trusted_from=yesterday, run_query=run_query, resync=None
@@ -38,8 +38,6 @@ async def running_providers(
             for of in PROVIDER_KINDS
             if of.name in names or not names
         ]
-        running = [asyncio.ensure_future(each.run(wait_to_lead)) for each in controllers]
-        try:
-            yield
-        finally:
-            await cancel_and_wait(*running)
+        running = [group.create_task(each.run(wait_to_lead)) for each in controllers]
+        yield
+        await cancel_and_wait(*running)
