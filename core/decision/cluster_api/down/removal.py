@@ -103,7 +103,7 @@ def _wait_if_unreadable(context: CapiContext) -> Plan | None:
 
 
 def _plan_orphaning(context: CapiContext) -> Plan:
-    """Keep the finalizer while an object is unread: with our owner reference, Kubernetes would delete it."""
+    """Keep the finalizer while an object is unread: it may still be owned, and get garbage-collected."""
     unread = [part for _, part in context.parts if isinstance(part, Unknown) and part.served]
     if not unread:
         return leave_machine(context)
