@@ -4,6 +4,7 @@ import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import AbstractContextManager, asynccontextmanager
 from datetime import UTC, datetime, timedelta
+from itertools import groupby
 from pathlib import Path
 from typing import Any
 
@@ -26,6 +27,7 @@ from tests.agent.running import AGENT, RunningAgent, agent
 from tests.agent.stepped import HostClocks, SteppedAgent
 from tests.support.faultyapi import FakeApi, fake_api
 from tests.support.faultyapi.faults import Answer
+from tests.support.faultyapi.server import WRITES
 
 HOST = HostIdentity(machine_id="m1", system_uuid="ABC", boot_id="b1")
 NO_NODE = Answer(404, "NotFound", details={"name": "desk-7", "kind": "nodes"})
@@ -105,8 +107,12 @@ class Scene:
         found.update(metadata, resourceVersion=f"{found['resourceVersion']}0")
 
     def patches(self) -> int:
-        """How many patches the server got."""
-        return len(self.api.writes)
+        """How many patches the server got, without immediate repeats.
+
+        On a busy machine, a response can take over a second. The agent then sends the same patch again.
+        """
+        requests = groupby((entry.asked.verb, entry.body_hash) for entry in self.api.audit)
+        return sum(verb in WRITES for (verb, _), _ in requests)
 
 
 @asynccontextmanager

@@ -17,7 +17,7 @@ from tests.adapters.node.started import program, running, unique
 from tests.agent.asking import MORNING, ask, until_in_thread
 from tests.agent.nodes import NO_NODE, Scene, close, lend, run, words
 from tests.agent.stepped import SteppedAgent
-from tests.support.faultyapi.faults import Answer
+from tests.support.faultyapi.faults import Answer, Silence
 
 ASKED = {names.AWAY_FOR_ANNOTATION: "10s", names.WANTED_UNTIL_ANNOTATION: "2999-01-01T00:00:00Z"}
 
@@ -191,12 +191,16 @@ def test_failed_end_does_not_stop_the_request(tmp_path: Path, code: int, lasts: 
     run(story, tmp_path)
 
 
-def test_cancel_during_the_write_of_an_end_counts(tmp_path: Path) -> None:
+@pytest.mark.quick(1)
+@pytest.mark.parametrize("times_out", [False, True])
+def test_cancel_during_the_write_of_an_end_counts(tmp_path: Path, times_out: bool) -> None:
     async def story(scene: Scene) -> None:
         close(scene)
         scene.stepped.keep(MORNING)
         await asyncio.to_thread(scene.stepped.call)
         scene.stepped.keep(CANCELLED_KEEP_END)
+        if times_out:
+            scene.api.faults.add(Silence(after=True), verb="patch")
         for _ in range(2):
             await scene.sync()
         assert (scene.patches(), scene.annotations()) == (2, {})

@@ -59,6 +59,7 @@ class Entry:
         code: the HTTP status; 0 before the answer, and if the connection was cut.
         done: whether the server carried out the request, whatever it answered.
         probe: whether it is a list of one object, with which a reflector asks for the current version.
+        body_hash: tells a repeated request from a new one.
     """
 
     asked: RequestInfo
@@ -68,6 +69,7 @@ class Entry:
     code: int = 0
     done: bool = False
     probe: bool = False
+    body_hash: int = 0
 
 
 _ENTRY = web.RequestKey("entry", Entry)
@@ -171,6 +173,7 @@ class FakeApi(ApiServer):
         named = replace(named, verb=DRY_RUN) if "dryRun" in content.query else named
         entry = Entry(asked=named, user=user or "", agent=agent, instant=self._now())
         entry.probe = content.query.get("limit") == "1"
+        entry.body_hash = hash(content.body)
         request[_ENTRY] = entry
         self.audit.append(entry)
         effects = await self.faults.take(entry.asked)
