@@ -157,9 +157,13 @@ async def test_slow_floor_leaves_in_time_and_hides_no_pod(
     here: Lab, way_out: str, delay: float, caplog
 ) -> None:
     seconds = await floor_leaves(here, way_out, Delay(delay))
-    for desk in (f"desk-{number}" for number in range(30)):
+    desks = [f"desk-{number}" for number in range(30)]
+    # A request that is sent shortly before the end of the wait still gets its 3 s (ADR/0079). The order of
+    # simultaneous responses decides whether a host has such a request.
+    assert sum(seconds[desk] > 7.3 for desk in desks) <= 3
+    for desk in desks:
         kubelet_time = seconds[desk] - max(seconds.get(f"{desk}.{number}", 99) for number in range(20))
-        assert 3.5 <= seconds[desk] <= 7.3
+        assert 3.5 <= seconds[desk] <= 10.3
         assert len(named(here, desk)) == (kubelet_time < 3.15) or kubelet_time == pytest.approx(3.15, abs=0.2)
     said = caplog.text + str([*news(here, MACHINES)])
     assert [it for it in ("has not answered", "cannot be reached", "Unreachable") if it in said] == []
