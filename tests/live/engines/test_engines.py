@@ -112,7 +112,9 @@ def test_restarted_program_goes_on_from_its_results(borrower: Borrower, cluster:
 def test_unchanged_example_ends_and_takes_no_next_night(borrower: Borrower, cluster: Cluster) -> None:
     borrower.start()
     await_total(borrower)
-    assert "Exception" not in borrower.logs(), "for example, for a right that Spark lacks"
+    # On a busy machine, Spark's client of Kubernetes logs the stack of a slow thread as an exception.
+    logs = borrower.logs().replace("VertxException: Thread blocked", "")
+    assert "Exception" not in logs, "for example, for a right that Spark lacks"
     cluster.morning()
     cluster.evening()
     wait_until(
