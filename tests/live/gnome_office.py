@@ -69,9 +69,14 @@ def run_first_pod(office: Office) -> psutil.Process:
     (office.folder / "clone/first-pod.yaml").write_text(_MANIFEST)
     office.type("kubectl apply -f first-pod.yaml")
     until("the pod runs", lambda: office.plane.get("pod", "first")["status"]["phase"] == "Running")
-    on_desk = psutil.Process(office.host.pid).children(recursive=True)
-    (process,) = (it for it in on_desk if _command_line(it) == _CONTAINER["command"])
+    until("runc has executed its command", lambda: _pod_processes(office))
+    (process,) = _pod_processes(office)
     return process
+
+
+def _pod_processes(office: Office) -> list[psutil.Process]:
+    on_desk = psutil.Process(office.host.pid).children(recursive=True)
+    return [it for it in on_desk if _command_line(it) == _CONTAINER["command"]]
 
 
 def _command_line(process: psutil.Process) -> list[str]:

@@ -111,7 +111,8 @@ class GuestDesk:
 
     def await_work(self) -> None:
         until("the Job's pods run", lambda: self.pods_on_it() == ["Running"] * INDEXES)
-        assert self.runs_the_job()
+        # A container is Running before runc has executed its command.
+        until("the Job's processes run", self.runs_the_job)
 
     def lend(self) -> None:
         self.set_windows((datetime.now(UTC) - 60 * MINUTE, datetime.now(UTC) + 240 * MINUTE))
