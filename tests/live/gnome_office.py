@@ -69,8 +69,7 @@ def run_first_pod(office: Office) -> psutil.Process:
     (office.folder / "clone/first-pod.yaml").write_text(_MANIFEST)
     office.type("kubectl apply -f first-pod.yaml")
     until("the pod runs", lambda: office.plane.get("pod", "first")["status"]["phase"] == "Running")
-    until("runc has executed its command", lambda: _pod_processes(office))
-    (process,) = _pod_processes(office)
+    (process,) = until("runc has executed its command", lambda: _pod_processes(office))
     return process
 
 

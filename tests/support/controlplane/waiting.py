@@ -39,9 +39,9 @@ def wait_until(check: Callable[[], T], *, seconds: float, what: str, every: floa
     return answer
 
 
-def until(what: str, done: Callable[[], object]) -> None:
+def until(what: str, done: Callable[[], T]) -> T:
     """Call `wait_until` with a limit and a pace that suit a real cluster or host."""
-    wait_until(done, seconds=240, what=what, every=0.2)
+    return wait_until(done, seconds=240, what=what, every=0.2)
 
 
 async def eventually(
