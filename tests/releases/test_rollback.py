@@ -47,6 +47,7 @@ HEADINGS = {
     "21da6ba": ("../CHANGELOG.md", "Back to 0.6.0"),
     "1bd286f": ("../CHANGELOG.md", "Back to 0.7.0"),
     "2c9c839": ("../CHANGELOG.md", "Back to 0.8.0"),
+    "6a6d669": ("../CHANGELOG.md", "Back to 0.8.1"),
 }
 """Page and heading of the steps that lead from the successor of a release back to it."""
 

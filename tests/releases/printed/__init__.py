@@ -17,7 +17,18 @@ from tests.support.site.scenario import NAMESPACE, NOON, install
 
 FOLDER = Path(__file__).parent
 INPUTS = FOLDER / "inputs"
-ORDER = ("161a7c0", "3cd6df6", "16b439c", "a92d013", "02f304d", "18803d0", "21da6ba", "1bd286f", "2c9c839")
+ORDER = (
+    "161a7c0",
+    "3cd6df6",
+    "16b439c",
+    "a92d013",
+    "02f304d",
+    "18803d0",
+    "21da6ba",
+    "1bd286f",
+    "2c9c839",
+    "6a6d669",
+)
 """The releases, oldest first."""
 ENVIRONMENT = {"KUBECONFIG": os.devnull, "RECLAIM_PROC_ROOT": "proc"}
 """Keeps the commands from the clusters and processes of this machine."""
