@@ -23,6 +23,7 @@ from fivespot.cli.shared.printing.output import echo_manifests, echo_remarks
 from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.errors import FivespotError
+from fivespot.core.library.linting.program_case import program_case_notes
 from fivespot.core.texts.phrases import count_with_noun, warning
 
 if TYPE_CHECKING:
@@ -43,7 +44,8 @@ def print_machines(options: InitOptions, cluster: ClusterAccess, node_arguments:
         "these hosts stay lent while their owners work; add --program NAME or --on-unlock"
     )
     agent_notes = plain_node_notes(pattern.machine, has_programs=False)  # empty if the hosts get no agent
-    pattern_notes = [*options.notes, *label_notes, *(agent_notes or [no_agent_warning])]
+    case_notes = program_case_notes([pattern.machine["spec"].get("killIfCommands")])
+    pattern_notes = [*options.notes, *label_notes, *(agent_notes or [no_agent_warning]), *case_notes]
     options = attrs.evolve(options, pattern=pattern, notes=pattern_notes)
     output, notes = asyncio.run(_manifests_and_notes(options, cluster, node_arguments))
     echo_manifests([*output.providers, *output.machines], options.output)

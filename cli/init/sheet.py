@@ -42,6 +42,7 @@ from fivespot.cli.shared.printing.output import echo_manifests, echo_remarks
 from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.library.linting.k0s_reset import k0s_reset_notes
+from fivespot.core.library.linting.program_case import program_case_notes
 from fivespot.core.library.linting.reservation import reserves_memory
 from fivespot.core.library.remarks import grouped
 from fivespot.core.names import MACHINE_KIND
@@ -69,6 +70,7 @@ def print_rows(
         manifests, node_label_notes = _with_node_labels(manifests, node_label_keys, reading)
         notes += node_label_notes
     output = output_with_apply_notes(manifests, reading.existing, reading.namespace, options.stock)
+    notes += program_case_notes(machine["spec"].get("killIfCommands") for machine in output.machines)
     if options.pattern.is_plain:
         output = _in_namespaces(output, reading.namespace)
         notes += _node_notes(output.machines, reading, options.pattern)

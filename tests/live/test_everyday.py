@@ -141,10 +141,10 @@ def test_each_task_changes_only_what_it_is_for(trial: Trial, server: SystemdHost
         lab.type("Follow a timetable")
     assert [lab.is_offered(MONDAY, time) for time in ("18:40", "18:50", "21:00")] == [True, False, True]
 
-    lab.edit("fleet.sh", "matlab", "matlab --program rstudio")
+    lab.edit("fleet.sh", "MATLAB", "MATLAB --program rstudio")
     with lab.changes(*(f"{name}: killIfCommands" for name in DESKS)):
         assert "rstudio" in lab.type("Change killIfCommands")[1]
-    assert lab.state()["desk-01: killIfCommands"] == ["matlab", "rstudio", "blender"]
+    assert lab.state()["desk-01: killIfCommands"] == ["MATLAB", "rstudio", "blender"]
 
     with lab.changes(*(f"{name}: {names.OVERRIDE}" for name in ROOM)):
         assert "15 machines" in lab.type("Select hosts by label")[0]
