@@ -1,8 +1,9 @@
-"""Follows symbolic links below another root folder."""
+"""Follows symbolic links below another root folder, and finds the folders that prevent that."""
 
 import os
 import stat
 from collections.abc import Callable
+from contextlib import suppress
 from typing import Final
 
 _MAX_LINKS: Final = 40
@@ -68,4 +69,26 @@ def _is_denied(path: bytes) -> bool:
         os.lstat(path)
     except OSError as error:
         return isinstance(error, PermissionError)
+    return False
+
+
+def folder_closed_to_service(path: bytes, root: bytes = b"") -> bytes:
+    """Return what `denied_folder` would return in the agent's service."""
+    folder = b""
+    for name in path.split(b"/")[1:-1]:
+        folder += b"/" + name
+        if is_closed_to_service(root + folder):
+            return folder
+    return b""
+
+
+def is_closed_to_service(folder: bytes) -> bool:
+    """Whether a folder's mode keeps the service out, which is root without CAP_DAC_OVERRIDE. Ignore ACLs."""
+    with suppress(OSError):
+        status = os.lstat(folder)
+        if not stat.S_ISDIR(status.st_mode):
+            return False
+        if status.st_uid == 0:
+            return not status.st_mode & stat.S_IXUSR
+        return not status.st_mode & (stat.S_IXGRP if status.st_gid == 0 else stat.S_IXOTH)
     return False

@@ -13,7 +13,7 @@ from typing import Final, NamedTuple, TypeVar
 
 import attrs
 
-from fivespot.adapters.node.links import denied_folder, read_link, real_path
+from fivespot.adapters.node.links import denied_folder, folder_closed_to_service, read_link, real_path
 from fivespot.adapters.node.proc_files import MAX_READS_IF_NEW_PROCESS, ProcessFiles
 from fivespot.adapters.node.workers import Hangs, read_with_hang_guard
 from fivespot.core.agent.matching.normal_form import ListedPaths
@@ -67,7 +67,7 @@ class HostPaths:
             targets = {}
             self._recent = (now + _LINKS_VALID_SECONDS, targets)
         if (namespace, path) not in targets:
-            targets[namespace, path] = _guarded(guard or path, lambda: read_link(root + path))
+            targets[namespace, path] = _guarded(guard or path, lambda: self._read_link(path, root))
         return targets[namespace, path]
 
     def listed_links(self, listed: ListedPaths) -> Mapping[bytes, bytes]:
@@ -113,13 +113,31 @@ class HostPaths:
         return resolved
 
     def _link(self, path: bytes) -> bytes | None:
-        return _guarded(path, lambda: read_link(self.root + path))
+        return _guarded(path, lambda: self._read_link(path, self.root))
+
+    def _read_link(self, path: bytes, root: bytes) -> bytes | None:
+        return read_link(root + path)
 
     def _denied_folder(self, path: bytes) -> bytes:
         return _guarded(path, lambda: denied_folder(path, self.root))
 
     def _is_folder(self, path: bytes) -> bool:
         return _guarded(path, lambda: os.path.isdir(self.root + path))
+
+
+class ServicePaths(HostPaths):
+    """The file system as the agent's service sees it, for a command of root, which may enter more folders."""
+
+    def _read_link(self, path: bytes, root: bytes) -> bytes | None:
+        target = super()._read_link(path, root)
+        return None if target and folder_closed_to_service(path, root) else target
+
+    def _denied_folder(self, path: bytes) -> bytes:
+        closed = _guarded(path, lambda: folder_closed_to_service(path, self.root))
+        return closed or super()._denied_folder(path)
+
+    def _is_folder(self, path: bytes) -> bool:
+        return super()._is_folder(path) and not self._denied_folder(path)
 
 
 class ProcessPaths:

@@ -49,9 +49,9 @@ class Procfs:
     a `Job`.
     """
 
-    def __init__(self, root: str = "/proc") -> None:
+    def __init__(self, root: str = "/proc", paths: type[HostPaths] = HostPaths) -> None:
         self.root = root
-        self._host_paths = HostPaths(root)
+        self._host_paths = paths(root)
 
     def pids(self) -> list[int]:
         """Return the pids of all processes, in order. Raise OSError if the folder cannot be listed."""

@@ -1,59 +1,28 @@
 """`5spot-agent match`: which processes of this machine match the program list, and which nearly do."""
 
-import functools
 import json
-import time
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-import attrs
 import click
 
 from fivespot.adapters.extras import how_to_install
-from fivespot.adapters.node.details import HAS_PSUTIL, Details, details_of
+from fivespot.adapters.node.details import HAS_PSUTIL
 from fivespot.adapters.node.files import is_missing
-from fivespot.adapters.node.proc_files import ProcessFiles
 from fivespot.adapters.node.procfs import Procfs
-from fivespot.adapters.node.workers import JOB_WAIT_SECONDS, Job
 from fivespot.adapters.options import is_given, setting
 from fivespot.agent.commands.program_option import config_of_programs
+from fivespot.agent.commands.survey import Found, Survey, guess_warnings, near_miss_advice, printable, survey
 from fivespot.agent.config.file import load
 from fivespot.agent.config.node_list import service_follows_node
 from fivespot.core.agent.config.errors import NothingToMatch
 from fivespot.core.agent.config.file import DEFAULT_PATH, AgentConfig
 from fivespot.core.agent.config.mistakes import config_mistakes
 from fivespot.core.agent.config.node_list import COPY_PATH, NO_LIST
-from fivespot.core.agent.matching.match import Hit, Matcher, Miss, Undecided
-from fivespot.core.agent.matching.near import NearMiss, NearMisses
-from fivespot.core.agent.matching.process import AgentIdentity, ProcessFacts
+from fivespot.core.agent.matching.match import Hit, Undecided
+from fivespot.core.agent.matching.near import NearMiss, Nearness
 from fivespot.core.texts.phrases import count_with_noun
 from fivespot.core.times.instant import format_instant
-
-_READINGS = 5
-_BETWEEN_READINGS = 0.005
-"""Seconds. An exec that is in progress ends long before the last reading."""
-
-
-@attrs.frozen
-class Found:
-    """A process that matches, is a near miss, or is undecided."""
-
-    facts: ProcessFacts
-    answer: Hit | NearMiss | Undecided
-    details: Details | None
-
-
-@attrs.frozen
-class Survey:
-    """The result for one machine. `unreadable` counts the processes whose executable may not be read.
-
-    `hanging` has the pids of the processes that were matched only by their names, because a read hangs.
-    """
-
-    processes: int
-    unreadable: int
-    found: tuple[Found, ...]
-    hanging: tuple[int, ...] = ()
 
 
 @click.command("match")
@@ -103,88 +72,13 @@ def command(config: str, programs: Sequence[str], proc_root: str, output: str) -
         click.echo(f"Warning: {hidden}.", err=True)
     if output == "json":
         click.echo(json.dumps(_as_json(config, settings, surveyed), indent=2))
-        return
-    for line in (*_table(surveyed), *_notes(config, settings, surveyed)):
-        click.echo(line)
-
-
-def survey(config: AgentConfig, procfs: Procfs) -> Survey:
-    """Match every process as the installed agent would. Only the process of this command is left out."""
-    itself = _only_this_process(procfs)
-    process_count = 0
-    unreadable_exe_count = 0
-    found = []
-    hanging_pids = []
-    for facts, reported in _examine_all(procfs, config, itself):
-        if facts.read_hangs:
-            hanging_pids.append(facts.pid)
-        process_count += 1
-        if facts.exe is None and not facts.is_kernel_thread and not facts.is_dead:
-            unreadable_exe_count += 1
-        if reported is not None:
-            found.append(Found(facts, reported, details_of(facts.pid, procfs.root)))
-    return Survey(
-        process_count, unreadable_exe_count, tuple(sorted(found, key=_sort_key)), tuple(hanging_pids)
-    )
-
-
-def _only_this_process(procfs: Procfs) -> AgentIdentity:
-    """Leave out no ancestor: it may be a listed program, such as the editor in whose terminal this runs."""
-    itself = procfs.own_process_family()
-    family = frozenset((pid, started) for pid, started in itself.family if pid == itself.pid)
-    return AgentIdentity(pid=itself.pid, family=family)
-
-
-def _examine_all(
-    procfs: Procfs, config: AgentConfig, itself: AgentIdentity
-) -> Iterator[tuple[ProcessFacts, Hit | Undecided | NearMiss | None]]:
-    """Read and match each process in a job with a deadline, because a read of /proc can hang."""
-    matcher = Matcher(config)
-    near_misses = NearMisses(config)
-    jobs = []
-    for pid in _pids(procfs):
-        job = Job(functools.partial(_examine, procfs, pid, matcher, near_misses, itself))
-        # Start the next job soon even if this one hangs, so that the time-outs overlap and do not add up.
-        job.wait(JOB_WAIT_SECONDS)
-        jobs.append(job)
-    for job in jobs:
-        if examined := job.result():
-            yield examined
-
-
-def _pids(procfs: Procfs) -> list[int]:
-    try:
-        if pids := procfs.pids():
-            return pids
-        why: str | None = "there are no processes in it"
-    except (OSError, ValueError) as error:
-        why = error.strerror if isinstance(error, OSError) else str(error)
-    raise click.ClickException(f"--proc-root {procfs.root}: {why}; name a folder where proc is mounted")
-
-
-def _examine(
-    procfs: Procfs, pid: int, matcher: Matcher, near_misses: NearMisses, itself: AgentIdentity
-) -> tuple[ProcessFacts, Hit | Undecided | NearMiss | None] | None:
-    """Read and match one process, and again while it is undecided. Return None if it has ended."""
-    examined = None
-    for reading in range(_READINGS):
-        if reading > 0:
-            time.sleep(_BETWEEN_READINGS)
-        facts = procfs.read(pid)
-        if facts is None:
-            return None
-        facts = procfs.with_links(facts, matcher)
-        lookups = procfs.lookups(ProcessFiles(procfs.root, pid), matcher)
-        result = matcher.match(facts, itself, lookups=lookups)
-        reported = near_misses.of(facts, itself, lookups) if isinstance(result, Miss) else result
-        examined = lookups.with_hangs(facts), reported
-        if not isinstance(result, Undecided):
-            break
-    return examined
-
-
-def _sort_key(process: Found) -> tuple[bool, bool, int]:
-    return not isinstance(process.answer, Hit), not isinstance(process.answer, NearMiss), process.facts.pid
+    else:
+        for line in (*_table(surveyed), *_notes(config, settings, surveyed)):
+            click.echo(line)
+    for text in guess_warnings(surveyed.found):
+        click.echo(f"Warning: {text}", err=True)
+    for text in near_miss_advice(surveyed.found, Nearness.ARGUMENT):
+        click.echo(f"Note: {text}", err=True)
 
 
 def _table(surveyed: Survey) -> Iterator[str]:
@@ -193,12 +87,12 @@ def _table(surveyed: Survey) -> Iterator[str]:
     rows = [("PID", "COMM", "ANSWER", "PATTERN", "FIELD", "EXECUTABLE", "USER", "STARTED")]
     for process in surveyed.found:
         facts = process.facts
-        exe = _printable(facts.exe) if facts.exe is not None else "?"
+        exe = printable(facts.exe) if facts.exe is not None else "?"
         user_and_start = (
             (process.details.user, format_instant(process.details.started)) if process.details else ("-", "-")
         )
         rows.append(
-            (str(facts.pid), _printable(facts.comm), *_answer_cells(process.answer), exe, *user_and_start)
+            (str(facts.pid), printable(facts.comm), *_answer_cells(process.answer), exe, *user_and_start)
         )
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
     for row in rows:
@@ -209,9 +103,9 @@ def _table(surveyed: Survey) -> Iterator[str]:
 def _answer_cells(answer: Hit | NearMiss | Undecided) -> tuple[str, str, str]:
     match answer:
         case Hit(pattern, field):
-            return "fires", _printable(pattern), field.value
+            return "fires", printable(pattern), field.value
         case NearMiss(pattern, why):
-            return f"near miss: {why.value}", _printable(pattern), "-"
+            return f"near miss: {why.value}", printable(pattern), "-"
         case Undecided():
             return "undecided", "-", "-"
 
@@ -271,15 +165,8 @@ def _process_json(process: Found) -> dict[str, Any]:
     details = process.details
     return {
         "pid": facts.pid,
-        "comm": _printable(facts.comm),
-        "exe": None if facts.exe is None else _printable(facts.exe),
+        "comm": printable(facts.comm),
+        "exe": None if facts.exe is None else printable(facts.exe),
         "user": details and details.user,
         "started": details and format_instant(details.started),
     }
-
-
-def _printable(name: bytes | str) -> str:
-    """Return a name that a terminal can show: a program may have control characters in its name."""
-    text = name.decode("utf-8", "backslashreplace") if isinstance(name, bytes) else name
-    # `ascii` gives the escape sequence in quotes, which the slice removes.
-    return "".join(character if character.isprintable() else ascii(character)[1:-1] for character in text)

@@ -10,7 +10,7 @@ import pytest
 from fivespot.agent.commands.check.closed_folders import closed_folder_warnings
 from fivespot.core.agent.config.commands import config_from, entry_patterns
 from tests.adapters.node.started import fake_process
-from tests.agent.running import AGENT
+from tests.agent.running import AGENT, agent, command
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="another user's folder needs root")
 
@@ -33,6 +33,9 @@ def opt(tmp_path: Path) -> Path:
     (tmp_path / "path/solver").symlink_to(suite / "current/bin/solver")
     os.chown(suite, 61002, 61000)
     suite.chmod(0o750)
+    for pid, (name, exe) in enumerate(PROCESSES.values(), 1):
+        comm = name.encode()
+        fake_process(tmp_path / "proc", pid, comm=comm, argv=[comm, b"-b"], exe=f"{tmp_path}/{exe}")
     return tmp_path
 
 
@@ -56,13 +59,50 @@ def output_as_service(*arguments: str) -> subprocess.CompletedProcess[str]:
     ],
 )
 def test_namesake_below_the_denied_folder_counts(opt: Path, entries: list[str], wanted: list[str]) -> None:
-    for pid, (name, exe) in enumerate(PROCESSES.values(), 1):
-        fake_process(opt / "proc", pid, comm=name.encode(), argv=[name.encode(), b"-b"], exe=f"{opt}/{exe}")
+    assert match(opt, entries, output_as_service)[0] == wanted
+
+
+def match(opt: Path, entries: list[str], run=command) -> tuple[list[str], str]:
+    """Return the PROCESSES that fire, and the warnings."""
     listed = [f"--program={entry.format(opt)}" for entry in entries]
-    fires = json.loads(output_as_service("match", f"--proc-root={opt}/proc", "-ojson", *listed).stdout)[
-        "fires"
-    ]
-    assert [list(PROCESSES)[each["pid"] - 1] for each in fires] == wanted
+    done = run("match", f"--proc-root={opt}/proc", "-ojson", *listed)
+    return [list(PROCESSES)[each["pid"] - 1] for each in json.loads(done.stdout)["fires"]], done.stderr
+
+
+@pytest.mark.quick(0)
+@pytest.mark.parametrize("entry", ["exact:{}/my suite/18/bin/solver", "{}/path/solver"])
+def test_root_names_each_guess_of_the_service(opt: Path, entry: str) -> None:
+    fires, warnings = match(opt, [entry])
+    assert fires == match(opt, [entry], output_as_service)[0] == ["by PATH", "with a version"]
+    first, second = warnings.splitlines()
+    assert second.startswith("Warning: process 2 counts as")
+    assert f"the service may not enter {opt}/my suite, so it guesses" in first
+    is_listed_file = entry == "{}/path/solver"
+    assert ("except:" not in first) == is_listed_file
+    (opt / "list").write_text(f'programs = ["{entry.format(opt)}"]')
+    checked = command(
+        "check", "--poll", f"--config={opt}/list", f"--proc-root={opt}/proc", f"--kubeconfig={opt}/no"
+    )
+    assert warnings in checked.stderr
+    assert "may be running now (process 2" in checked.stdout
+
+
+@pytest.mark.quick(0)
+def test_sure_match_and_open_folder_need_no_guess(opt: Path) -> None:
+    assert match(opt, ["{}/my suite/19/bin/viewer"]) == (["another name"], "")
+    (opt / "my suite").chmod(0o751)
+    assert match(opt, ["{}/my suite/18/bin/solver"]) == ([], "")
+
+
+@pytest.mark.quick(0)
+def test_logged_exception_spares_only_that_namesake(opt: Path) -> None:
+    entry = f"{opt}/my suite/18/bin/solver"
+    (opt / "list").write_text(f'programs = ["{entry}"]')
+    with agent(opt / "list", "--poll", f"--proc-root={opt}/proc", inside=AS_SERVICE) as service:
+        logged = next(line["message"] for line in service.lines() if line.get("pid") == 1)
+    assert f"guesses from the name that {opt}/my suite/19/bin/solver is the listed file" in logged
+    exception = logged.partition("add the entry ")[2]
+    assert match(opt, [entry, exception], output_as_service)[0] == ["with a version"]
 
 
 def real_paths(opt: Path, *entries: str) -> list[str]:

@@ -228,3 +228,29 @@ def test_path_with_an_exception_gets_no_warning(tmp_path: Path) -> None:
     fake_process(tmp_path, 1, comm=b"sh")
     entries = ("--program=/opt/a/solver", "--program=except:/opt/b/solver")
     assert "Warning" not in agent("match", *entries, "--proc-root", tmp_path).stdout
+
+
+def test_match_advises_argv_once_and_shows_no_argument(tmp_path: Path) -> None:
+    for pid in (1, 2):
+        fake_process(tmp_path, pid, comm=b"octave", argv=[b"octave", b"/secret/fit.m"], exe="/bin/octave")
+    done = agent("match", "--program=fit", "--proc-root", tmp_path)
+    assert done.stdout.count("near miss: file in an argument") == 2
+    assert "secret" not in done.stdout + done.stderr
+    (note,) = done.stderr.splitlines()
+    assert len(answers("--program", note.split()[-1], "--proc-root", tmp_path)["fires"]) == 2
+
+
+@pytest.mark.quick(0)
+def test_check_warns_once_of_a_program_in_another_case(tmp_path: Path) -> None:
+    for pid, name in enumerate(("helper", "blender", "blender"), 1):
+        fake_process(tmp_path, pid, comm=name.encode(), argv=[name.encode()], exe=f"/opt/blender/{name}")
+
+    def warnings(entry: str) -> list[str]:
+        options = (f"--proc-root={tmp_path}", f"--kubeconfig={tmp_path}/missing")
+        done = command("check", "--poll", "--config", config(tmp_path, entry), *options)
+        return [line for line in done.stderr.splitlines() if "lower case" in line]
+
+    (warning,) = warnings("Blender")
+    assert warning.startswith("Warning: 'Blender' does not match process 2 (blender)")
+    assert warning.endswith(" exact:nocase:Blender")
+    assert warnings("exact:nocase:Blender") == []

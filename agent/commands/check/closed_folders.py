@@ -1,16 +1,10 @@
-"""Finds the entries of a list that lead through a link which the service cannot read.
-
-The service is root without CAP_DAC_OVERRIDE, so the mode of a folder applies to it. A shell with sudo can
-still follow the link.
-"""
+"""Finds the entries of a list that lead through a link which the service cannot read."""
 
 import functools
 import os
-import stat
 from collections.abc import Iterator, Sequence
-from contextlib import suppress
 
-from fivespot.adapters.node.links import denied_folder, read_link, real_path, steps_of
+from fivespot.adapters.node.links import denied_folder, is_closed_to_service, read_link, real_path, steps_of
 from fivespot.adapters.node.workers import Hangs, call_in_worker, read_with_hang_guard
 from fivespot.core.agent.config.patterns import Pattern
 from fivespot.core.agent.matching.normal_form import leading_paths
@@ -40,7 +34,7 @@ def _problem(paths: Sequence[bytes]) -> str:
             "follow the path; list what `realpath` prints for the owner"
         )
     steps = steps_of(path)
-    for folder in filter(_is_closed_to_service, steps):
+    for folder in filter(is_closed_to_service, steps):
         if link := next((it for it in steps if it.startswith(folder + b"/") and read_link(it)), None):
             slash = "/" if path.endswith(b"/") else ""
             return (
@@ -48,12 +42,3 @@ def _problem(paths: Sequence[bytes]) -> str:
                 f"{os.fsdecode(link)}; list the real path, {os.fsdecode(real)}{slash}"
             )
     return ""
-
-
-def _is_closed_to_service(folder: bytes) -> bool:
-    with suppress(OSError):
-        status = os.lstat(folder)
-        if status.st_uid == 0:
-            return not status.st_mode & stat.S_IXUSR
-        return not status.st_mode & (stat.S_IXGRP if status.st_gid == 0 else stat.S_IXOTH)
-    return False

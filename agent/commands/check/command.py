@@ -17,8 +17,8 @@ from fivespot.adapters.node.processor_time import processor_times
 from fivespot.adapters.node.service import installed_unit
 from fivespot.agent.commands.ask_service import ask_service
 from fivespot.agent.commands.check.installed import as_installed, is_about_service
-from fivespot.agent.commands.match import survey
 from fivespot.agent.commands.options import Options, shared_options
+from fivespot.agent.commands.survey import Found, guess_warnings, near_miss_advice, survey
 from fivespot.agent.config.file import load_armed
 from fivespot.agent.config.node_list import read_copy
 from fivespot.agent.kube.access import NoAccess
@@ -28,6 +28,7 @@ from fivespot.core.agent.config.node_list import COPY_PATH, SOURCE, parse_listed
 from fivespot.core.agent.install.service_health import ServiceHealth, ServiceState
 from fivespot.core.agent.install.units import follows_node
 from fivespot.core.agent.matching.match import Hit
+from fivespot.core.agent.matching.near import Nearness
 from fivespot.core.agent.node import NodeState, identity_problem
 from fivespot.core.agent.owner.load import ProcessorUsage, load_text
 from fivespot.core.agent.owner.obstacles import obstacles, session_count
@@ -79,12 +80,12 @@ def command(options: Options) -> None:
         config = error
     # If the configuration cannot be loaded, its own test reports the error. The other tests use the defaults.
     usable_config = config if isinstance(config, AgentConfig) else AgentConfig()
-    # Each test is a generator that starts only in `_run_test`. The test `processes` then fills `matches` with
-    # the matching pattern of each process id, which `_host_warnings` needs afterwards.
-    matches: dict[int, str] = {}
+    # Each test is a generator that starts only in `_run_test`. The test `processes` then fills `found`, which
+    # the warnings need afterwards.
+    found: list[Found] = []
     tests = (
         ("configuration", _test_configuration(options, config)),
-        ("processes", _test_processes(options, usable_config, node, matches)),
+        ("processes", _test_processes(options, usable_config, node, found)),
         ("detector", _test_detector(options, usable_config)),
         ("logind", _test_logind(usable_config)),
         ("node", iter(["the service has read it"]) if only_service_connects else _test_node(options)),
@@ -93,7 +94,12 @@ def command(options: Options) -> None:
         ("service", _test_service(service)),
     )
     passed = [_run_test(name, lines) for name, lines in tests]
-    warnings = [*config_mistakes(usable_config), *_host_warnings(options, usable_config, node, matches)]
+    warnings = [
+        *config_mistakes(usable_config),
+        *near_miss_advice(found, Nearness.CASE),
+        *guess_warnings(found),
+        *_host_warnings(options, usable_config, node, found),
+    ]
     if service is not None and service.is_unknown:
         warnings.append(service.text)
     if only_service_connects:
@@ -133,20 +139,21 @@ def _test_configuration(options: Options, config: AgentConfig | FivespotError) -
 
 
 def _test_processes(
-    options: Options, config: AgentConfig, node: NodeState | None, matches: dict[int, str]
+    options: Options, config: AgentConfig, node: NodeState | None, found: list[Found]
 ) -> Iterator[str]:
-    """Also add each matching pattern to `matches`, by pid."""
+    """Also add the matches and near misses to `found`."""
     if problem := options.procfs.why_processes_are_hidden():
         raise FivespotError(problem)
     surveyed = survey(config, options.procfs)
+    found += surveyed.found
     yield f"{count_with_noun(surveyed.processes, 'process', 'processes')} can be read"
     when = "when a loan begins" if node is not None and node.closed else "at once"
     for process in surveyed.found:
         if isinstance(process.answer, Hit):
-            matches[process.facts.pid] = process.answer.pattern
             of_user = f" of {process.details.user}" if process.details else ""
+            runs = "may be running" if process.answer.guess else "runs"
             yield (
-                f"{process.answer.pattern} runs now (process {process.facts.pid}{of_user}): "
+                f"{process.answer.pattern} {runs} now (process {process.facts.pid}{of_user}): "
                 f"`run` would request the machine back {when}"
             )
 
@@ -183,13 +190,14 @@ def _test_logind(config: AgentConfig) -> Iterator[str]:
 
 
 def _host_warnings(
-    options: Options, config: AgentConfig, node: NodeState | None, matches: dict[int, str]
+    options: Options, config: AgentConfig, node: NodeState | None, found: list[Found]
 ) -> list[str]:
     from fivespot.adapters.node.stop_settings import read_stop_settings  # noqa: PLC0415 - saves memory
     from fivespot.agent.commands.check.closed_folders import closed_folder_warnings  # noqa: PLC0415
     from fivespot.agent.commands.check.desk import read_desk  # noqa: PLC0415 - the same
     from fivespot.agent.commands.check.owner_first import owner_first_warnings  # noqa: PLC0415 - the same
 
+    matches = {each.facts.pid: each.answer.pattern for each in found if isinstance(each.answer, Hit)}
     desk = read_desk(options.procfs, node, matches, on_unlock=UNLOCK in config.triggers)
     return [
         *obstacles(desk),

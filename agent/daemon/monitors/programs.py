@@ -263,9 +263,11 @@ class Programs:
 
     def _log_match(self, facts: ProcessFacts, hit: Hit, at: datetime) -> None:
         self._telemetry.matches += 1
-        self._telemetry.log(
-            "info", f"{hit.pattern} runs", at=at, pid=facts.pid, field=hit.field.value, **_log_fields(facts)
-        )
+        text = f"{hit.pattern} runs"
+        if hit.guess:
+            text = f"{hit.pattern} may be running: {hit.guess.reason('the agent')}; {hit.guess.remedy}"
+        level = "warning" if hit.guess else "info"
+        self._telemetry.log(level, text, at=at, pid=facts.pid, field=hit.field.value, **_log_fields(facts))
 
     def _log_hang(self, facts: ProcessFacts) -> None:
         if self._logged_hangs.get(facts.pid) == facts.started:

@@ -1,11 +1,12 @@
 """A form of a process: the names, paths and command lines with which patterns are compared.
 
-This module makes the form in which the process was started. `normal_form.py` makes the other one.
+This module makes the form in which the process was started. `normal_form.py` makes the others.
 """
 
 from typing import NamedTuple
 
 from fivespot.core.agent.matching.command_line import NO_COMMAND_LINE, CommandLine, command_line
+from fivespot.core.agent.matching.guess import Guess
 from fivespot.core.agent.matching.process import ProcessFacts
 from fivespot.core.agent.matching.programs import (
     INTERPRETERS,
@@ -24,12 +25,14 @@ class Form(NamedTuple):
 
     Attributes:
         operands: the programs that the executable interprets, such as `train.py` for `python3 train.py`.
+        guess: set if the program may have these paths, but that cannot be checked.
     """
 
     exe: bytes
     comm: bytes
     operands: list[bytes]
     line: CommandLine
+    guess: Guess | None = None
 
 
 def form_as_started(facts: ProcessFacts, *, with_comm: bool, with_line: bool) -> Form:

@@ -19,7 +19,14 @@ from fivespot.core.agent.config.file import AgentConfig, Scope
 from fivespot.core.agent.config.patterns import Pattern
 from fivespot.core.agent.matching.command_line import WORD_BYTE, CommandLine, TextSearch, fold_case
 from fivespot.core.agent.matching.form import Form, form_as_started
-from fivespot.core.agent.matching.normal_form import PathLookups, guessed_form, listed_paths, normal_form
+from fivespot.core.agent.matching.guess import Guess
+from fivespot.core.agent.matching.normal_form import (
+    PathLookups,
+    guessed_form,
+    listed_paths,
+    normal_form,
+    r_or_julia_form,
+)
 from fivespot.core.agent.matching.ownership import belongs_to_pod, is_system_job
 from fivespot.core.agent.matching.process import (
     COMM_BYTES,
@@ -56,12 +63,19 @@ class Hit:
     """The process matches `pattern`, which has no prefixes, in `field`.
 
     `executable` is its path, or its name if the path is unknown. It is printable, and has no arguments.
+    `form_number` is 0 for the form as started, and then counts the `_FURTHER_FORMS`.
     """
 
     pattern: str
     field: Field
     executable: str = attrs.field(default="", eq=False)
-    in_normal_form: bool = attrs.field(default=False, eq=False)
+    form_number: int = attrs.field(default=0, eq=False)
+    guess: Guess | None = attrs.field(default=None, eq=False)
+
+    @property
+    def in_normal_form(self) -> bool:
+        """Whether the process did not match as it was started."""
+        return self.form_number > 0
 
 
 @attrs.frozen
@@ -79,6 +93,12 @@ class Undecided:
 MatchResult = Hit | Miss | Undecided
 _Fold = Callable[[bytes], bytes]
 """Removes the differences that a comparison ignores. `bytes` removes none."""
+
+_FURTHER_FORMS = (normal_form, guessed_form, r_or_julia_form)
+"""Tried in this order, up to the first hit. The exceptions of a later form do not apply to that hit.
+
+So add a new form at the end: an upgrade then takes no match away.
+"""
 
 MISS = Miss()
 UNDECIDED = Undecided()
@@ -154,16 +174,20 @@ class Matcher:
         started = form_as_started(facts, with_comm=with_comm, with_line=self._needs_line)
         forms = [(started, patterns)]
         hit = _first_hit(patterns.wanted, facts, started)
-        if hit or (earlier and not earlier.in_normal_form):
-            return hit or earlier, forms
-        if normal := normal_form(facts, started, self._listed_paths, lookups):
-            patterns = self._normal_windows_list if is_of_windows else self._list
-            forms.append((normal, patterns))
-            hit = _first_hit(patterns.wanted, facts, normal)
-        if not hit and lookups and (guess := guessed_form(facts, started.exe, self._listed_paths, lookups)):
-            # A guess is not added to `forms`, so it satisfies no exception.
-            hit = _first_hit(self._list.wanted, facts, guess)
-        return (attrs.evolve(hit, in_normal_form=True) if hit else earlier), forms
+        if hit:
+            return hit, forms
+        normal_patterns = self._normal_windows_list if is_of_windows else self._list
+        further_forms = _FURTHER_FORMS[: earlier.form_number] if earlier else _FURTHER_FORMS
+        for number, form_of in enumerate(further_forms, 1):
+            form = form_of(facts, started, self._listed_paths, lookups)
+            if form is None:
+                continue
+            patterns = self._list if form.guess else normal_patterns
+            if not form.guess:  # a guess satisfies no exception
+                forms.append((form, patterns))
+            if hit := _first_hit(patterns.wanted, facts, form):
+                return attrs.evolve(hit, form_number=number, guess=form.guess), forms
+        return earlier, forms
 
     def _apply_exclusions(
         self, hit: Hit, facts: ProcessFacts, itself: AgentIdentity, forms: "_Forms"

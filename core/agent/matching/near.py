@@ -1,17 +1,21 @@
-"""Explain why a process does not match although a person may expect it, for `5spot-agent match`.
+"""Explain why a process does not match although a person may expect it, for `match` and `check`.
 
 Looser matchers each drop a rule. The one that matches the process shows which rule has kept it out.
 """
 
 import enum
 import re
+from collections.abc import Callable, Iterator
 
 import attrs
 
 from fivespot.core.agent.config.file import AgentConfig, Scope
+from fivespot.core.agent.config.patterns import Pattern
+from fivespot.core.agent.matching.command_line import fold_case
 from fivespot.core.agent.matching.form import executable_of, mentions_only
 from fivespot.core.agent.matching.match import MISS, NO_AGENT_PROCESS, Hit, Matcher, Miss
 from fivespot.core.agent.matching.normal_form import PathLookups
+from fivespot.core.agent.matching.possible_scripts import possible_script_names
 from fivespot.core.agent.matching.process import COMM_BYTES, AgentIdentity, Exclusion, ProcessFacts, is_agent
 from fivespot.core.agent.matching.programs import INTERPRETERS, basename, interpreter, is_launcher
 from fivespot.core.agent.matching.variants import scripts_of
@@ -38,14 +42,20 @@ class Nearness(enum.StrEnum):
     """It would match without `exact:`."""
     NUMBER = "number after the name"
     """Its name is the pattern and a number, as `idea64` is for `idea`."""
+    ARGUMENT = "file in an argument"
+    """An argument is a file of this name. It may be the script of an interpreter that is unknown."""
 
 
 @attrs.frozen
 class NearMiss:
-    """The pattern that a person may expect to match, and why it does not."""
+    """The pattern that a person may expect to match, and why it does not.
+
+    `remedy` is a pattern that does match the process, if the reason is CASE or ARGUMENT.
+    """
 
     pattern: str
     why: Nearness
+    remedy: Pattern | None = attrs.field(default=None, eq=False)
 
 
 class NearMisses:
@@ -58,11 +68,10 @@ class NearMisses:
         self._without_pod_or_except_rule = Matcher(attrs.evolve(config, scope=Scope.ALL, programs=wanted))
         inexact = tuple(attrs.evolve(pattern, exact=False) for pattern in wanted)
         self._inexact = Matcher(attrs.evolve(config, programs=inexact))
-        names = [
-            pattern.text
-            for pattern in config.patterns
-            if not (pattern.in_command_line or pattern.is_exception)
-        ]
+        self._exceptions = [pattern for pattern in config.patterns if pattern.is_exception]
+        self._wanted = [pattern for pattern in config.patterns if not pattern.is_exception]
+        self._names = [pattern for pattern in self._wanted if not pattern.in_command_line]
+        names = [pattern.text for pattern in self._names]
         self._names_cut_in_comm = [name for name in names if len(name.encode()) > COMM_BYTES]
         self._followed_by_digit = {
             name: re.compile(re.escape(name.encode()) + rb"[0-9]", re.IGNORECASE) for name in names
@@ -80,6 +89,10 @@ class NearMisses:
             loose = matcher.match(facts, itself, lookups=lookups)
             return NearMiss(loose.pattern, why) if isinstance(loose, Hit) else None
 
+        def would_match(pattern: Pattern) -> bool:
+            config = AgentConfig(programs=(pattern, *self._exceptions), scope=self._strict.config.scope)
+            return isinstance(Matcher(config).match(facts, itself, lookups=lookups), Hit)
+
         result = self._strict.match(facts, itself, lookups=lookups)
         if result == Miss(Exclusion.POD):
             why = Nearness.POD if facts.in_pod else Nearness.POD_DESCENDANT
@@ -93,13 +106,34 @@ class NearMisses:
         # `MISS` means that no pattern fits. Other results are a match, no decision, or another exclusion.
         if result != MISS or is_agent(facts, itself):
             return None
+        if by_case := near_miss_by(self._ignoring_case, Nearness.CASE):
+            remedies = filter(would_match, self._ignoring_case_of(by_case.pattern))
+            return attrs.evolve(by_case, remedy=next(remedies, None))
         return (
-            near_miss_by(self._ignoring_case, Nearness.CASE)
-            or near_miss_by(self._inexact, Nearness.INEXACT)
+            near_miss_by(self._inexact, Nearness.INEXACT)
             or self._by_truncated_comm(facts)
             or self._by_wrapper(facts)
             or self._by_trailing_number(facts)
+            or self._by_argument(facts, would_match)
         )
+
+    def _ignoring_case_of(self, text: str) -> Iterator[Pattern]:
+        """Yield `exact:nocase:` for a name first, because `nocase:` alone also matches folders."""
+        for pattern in self._wanted:
+            if pattern.text == text:
+                if not pattern.in_command_line:
+                    yield attrs.evolve(pattern, ignore_case=True, exact=True)
+                yield attrs.evolve(pattern, ignore_case=True)
+
+    def _by_argument(self, facts: ProcessFacts, would_match: Callable[[Pattern], bool]) -> NearMiss | None:
+        names = possible_script_names(facts)
+        for pattern in self._names:
+            fold = fold_case if pattern.ignore_case else bytes
+            if fold(pattern.text.encode()) in map(fold, names):
+                remedy = attrs.evolve(pattern, in_command_line=True, exact=False)
+                if not remedy.remedy_if_invalid and would_match(remedy):
+                    return NearMiss(pattern.text, Nearness.ARGUMENT, remedy)
+        return None
 
     def _by_truncated_comm(self, facts: ProcessFacts) -> NearMiss | None:
         for name in self._names_cut_in_comm:

@@ -13,8 +13,10 @@ from fivespot.core.agent.config.patterns import MAX_PATTERN_BYTES, Pattern
 from fivespot.core.agent.matching import wine
 from fivespot.core.agent.matching.command_line import NO_COMMAND_LINE, CommandLine
 from fivespot.core.agent.matching.form import Form
+from fivespot.core.agent.matching.guess import Guess
 from fivespot.core.agent.matching.process import COMM_BYTES, ProcessFacts
 from fivespot.core.agent.matching.programs import INTERPRETERS, Operand, basename, interpreter, only_mentions
+from fivespot.core.agent.matching.r_and_julia import r_or_julia_script, script_name
 from fivespot.core.agent.matching.variants import scripts_of
 
 
@@ -81,39 +83,61 @@ def normal_form(
     """Return the names and command lines that the form as `started` lacks; None if there are none."""
     scripts = {script: _script_paths(script, facts, lookups) for script in scripts_of(facts, started.exe)}
     operands = [path for paths in scripts.values() for path in paths if path not in started.operands]
-    lines = []
-    if started.line is not NO_COMMAND_LINE:
-        links = lookups.listed_links(listed) if lookups and listed.possible else {}
-        exe_paths = _executable_paths(facts, started.exe, listed, links, lookups) if lookups else []
-        lines = [_line(path, facts.argv[1:]) for path in exe_paths]
-        for script, paths in scripts.items():
-            spellings = [
-                *paths,
-                *_through_links(paths, links),
-                *_other_spellings(script, paths, listed, lookups),
-            ]
-            lines += _script_lines(facts, [started.exe, *facts.links, *exe_paths], script, spellings)
-    return _nameless_form(lines, operands)
+    return _nameless_form(_command_lines(facts, started, scripts, listed, lookups), operands)
 
 
-def _nameless_form(lines: list[tuple[bytes, bytes]], operands: list[bytes]) -> Form | None:
+def r_or_julia_form(
+    facts: ProcessFacts, started: Form, listed: ListedPaths, lookups: PathLookups | None
+) -> Form | None:
+    """Return the part of the normal form that has the script of R or Julia; None without such a script."""
+    script = r_or_julia_script(started.exe, facts.argv)
+    if script is None:
+        return None
+    paths = _script_paths(script, facts, lookups)
+    lines = _command_lines(facts, started, {script: paths}, listed, lookups)
+    return _nameless_form(lines, [*paths, *map(script_name, paths)])
+
+
+def _command_lines(
+    facts: ProcessFacts,
+    started: Form,
+    paths_by_script: Mapping[Operand, Sequence[bytes]],
+    listed: ListedPaths,
+    lookups: PathLookups | None,
+) -> list[tuple[bytes, bytes]]:
+    if started.line is NO_COMMAND_LINE:
+        return []
+    links = lookups.listed_links(listed) if lookups and listed.possible else {}
+    exe_paths = _executable_paths(facts, started.exe, listed, links, lookups) if lookups else []
+    lines = [_line(path, facts.argv[1:]) for path in exe_paths]
+    for script, paths in paths_by_script.items():
+        spellings = [*paths, *_through_links(paths, links), *_other_spellings(script, paths, listed, lookups)]
+        lines += _script_lines(facts, [started.exe, *facts.links, *exe_paths], script, spellings)
+    return lines
+
+
+def _nameless_form(
+    lines: list[tuple[bytes, bytes]], operands: list[bytes], guess: Guess | None = None
+) -> Form | None:
     if not (operands or lines):
         return None
-    return Form(exe=b"", comm=b"", operands=operands, line=CommandLine(b"", lines, whole_folders=True))
+    line = CommandLine(b"", lines, whole_folders=True)
+    return Form(exe=b"", comm=b"", operands=operands, line=line, guess=guess)
 
 
-def guessed_form(facts: ProcessFacts, exe: bytes, listed: ListedPaths, lookups: PathLookups) -> Form | None:
-    """Return the command lines of the listed files that the executable may be; None if there are none.
-
-    If the lookup of a listed file is denied, an executable of that name below the denied folder counts.
-    """
-    denied = lookups.denied_folders(listed) if listed.wanted_files else {}
-    lines = [
-        _line(path, facts.argv[1:])
-        for path, folder in denied.items()
-        if exe.startswith(folder + b"/") and basename(path) in _executable_names(facts, exe)
-    ]
-    return _nameless_form(lines, operands=[])
+def guessed_form(
+    facts: ProcessFacts, started: Form, listed: ListedPaths, lookups: PathLookups | None
+) -> Form | None:
+    """Return the command lines of the listed files that the executable may be (`guess.py`); else None."""
+    if lookups is None or not listed.wanted_files:
+        return None
+    lines = []
+    guess = None
+    for path, folder in lookups.denied_folders(listed).items():
+        if started.exe.startswith(folder + b"/") and basename(path) in _executable_names(facts, started.exe):
+            lines.append(_line(path, facts.argv[1:]))
+            guess = Guess(folder, started.exe)
+    return _nameless_form(lines, operands=[], guess=guess)
 
 
 def _executable_names(facts: ProcessFacts, exe: bytes) -> set[bytes]:

@@ -61,40 +61,41 @@ class Grammar:
     next_only: bool = False
 
 
-def _words(text: str) -> frozenset[bytes]:
+def word_set(text: str) -> frozenset[bytes]:
+    """Return the words of a text."""
     return frozenset(text.encode().split())
 
 
 _SHELL = Grammar(
-    options_with_value=_words("-o -O +o +O --rcfile --init-file"),
-    code_options=_words("-c -s"),
+    options_with_value=word_set("-o -O +o +O --rcfile --init-file"),
+    code_options=word_set("-c -s"),
     next_only=True,
 )
-_SHELLS = _words("sh bash dash ash zsh ksh mksh fish rbash")
+_SHELLS = word_set("sh bash dash ash zsh ksh mksh fish rbash")
 _PYTHON = Grammar(
-    options_with_value=_words("-W -X --check-hash-based-pycs"),
-    code_options=_words("-c"),
-    program_name_options=_words("-m"),
+    options_with_value=word_set("-W -X --check-hash-based-pycs"),
+    code_options=word_set("-c"),
+    program_name_options=word_set("-m"),
 )
 _JAVA = Grammar(
-    options_with_value=_words(
+    options_with_value=word_set(
         "-cp -classpath --class-path -p --module-path --upgrade-module-path --add-modules --limit-modules "
         "--add-reads --add-exports --add-opens --patch-module --enable-native-access --source -d "
         "--describe-module"
     ),
-    program_name_options=_words("-m --module"),
+    program_name_options=word_set("-m --module"),
     clustered=False,
 )
 _NODE = Grammar(
-    options_with_value=_words(
+    options_with_value=word_set(
         "-r --require --import -C --conditions --loader --experimental-loader --env-file --title "
         "--icu-data-dir --openssl-config --redirect-warnings --input-type --inspect-port"
     ),
-    code_options=_words("-e --eval -p --print -pe"),
+    code_options=word_set("-e --eval -p --print -pe"),
     clustered=False,
 )
 _LINKING = Grammar(
-    options_with_value=_words(
+    options_with_value=word_set(
         "--library-path --inhibit-rpath --audit --preload --argv0 --glibc-hwcaps-prepend --glibc-hwcaps-mask"
     ),
     clustered=False,
@@ -107,28 +108,28 @@ _ENV = b"env"
 INTERPRETERS: dict[bytes, Grammar] = {
     **dict.fromkeys(_SHELLS, _SHELL),
     _ENV: Grammar(
-        options_with_value=_words("-u -C --unset --chdir"), code_options=_words("-S --split-string")
+        options_with_value=word_set("-u -C --unset --chdir"), code_options=word_set("-S --split-string")
     ),
-    **dict.fromkeys(_words("python pypy"), _PYTHON),
+    **dict.fromkeys(word_set("python pypy"), _PYTHON),
     b"perl": Grammar(
-        options_with_value=_words("-I"),
-        attached=_words("-i -l -0 -M -m -F -C -D -x"),
-        code_options=_words("-e -E"),
+        options_with_value=word_set("-I"),
+        attached=word_set("-i -l -0 -M -m -F -C -D -x"),
+        code_options=word_set("-e -E"),
     ),
     b"ruby": Grammar(
-        options_with_value=_words("-I -r -C -X -E --encoding --enable --disable"),
-        attached=_words("-0 -F -i -K -W -x -T"),
-        code_options=_words("-e"),
+        options_with_value=word_set("-I -r -C -X -E --encoding --enable --disable"),
+        attached=word_set("-0 -F -i -K -W -x -T"),
+        code_options=word_set("-e"),
     ),
-    **dict.fromkeys(_words("node nodejs"), _NODE),
-    **dict.fromkeys(_words("java javaw"), _JAVA),
+    **dict.fromkeys(word_set("node nodejs"), _NODE),
+    **dict.fromkeys(word_set("java javaw"), _JAVA),
     _LINKER_NAME: _LINKING,
     WINE: Grammar(clustered=False),
     _BUSYBOX: Grammar(clustered=False),
 }
 _COMPLETIONS = {
-    **dict.fromkeys(_words("python pypy"), (b".py", b"/__main__.py")),
-    **dict.fromkeys(_words("node nodejs"), (b".js", b"/index.js", b"/package.json")),
+    **dict.fromkeys(word_set("python pypy"), (b".py", b"/__main__.py")),
+    **dict.fromkeys(word_set("node nodejs"), (b".js", b"/index.js", b"/package.json")),
     b"java": (b".class",),
 }
 
@@ -180,7 +181,7 @@ def started_program(name: bytes, argv: tuple[bytes, ...]) -> InterpretedProgram:
         # `busybox ls`, or a link with the name `ls`.
         is_called_as_busybox = bool(argv) and basename(argv[0]) == _BUSYBOX
         return _program_at(argv, 1 if is_called_as_busybox else 0)
-    return _program_after_options(name, INTERPRETERS[name], argv)
+    return program_after_options(name, INTERPRETERS[name], argv)
 
 
 class Operand(NamedTuple):
@@ -236,7 +237,8 @@ def _started_by_wine(argv: tuple[bytes, ...]) -> InterpretedProgram:
     return _NOTHING
 
 
-def _program_after_options(name: bytes, grammar: Grammar, argv: tuple[bytes, ...]) -> InterpretedProgram:
+def program_after_options(name: bytes, grammar: Grammar, argv: tuple[bytes, ...]) -> InterpretedProgram:
+    """Return what the interpreter `name` runs, if it reads `argv` by this grammar."""
     index = 1
     while index < len(argv):
         argument = argv[index]
@@ -307,17 +309,17 @@ def _program_named_by_option(
     return attrs.evolve(_program_at(argv, index + 1), is_module=True)
 
 
-_RUNTIMES = _words(
+_RUNTIMES = word_set(
     "containerd containerd-shim containerd-shim-runc-v1 containerd-shim-runc-v2 runc crun youki conmon crio "
     "cri-o dockerd docker docker-proxy podman nerdctl ctr crictl buildkitd buildctl buildah skopeo kubelet "
     "kubectl k0s k3s"
 )
-_LAUNCHERS = _words(
+_LAUNCHERS = word_set(
     "sudo doas su runuser env timeout nice ionice chrt taskset nohup setsid stdbuf time xargs parallel watch "
     "strace ltrace gdb perf unshare nsenter chroot setpriv flock script screen tmux dbus-run-session "
     "dbus-launch systemd-run bwrap flatpak snap snap-confine firejail gamemoderun xvfb-run start-stop-daemon"
 )
-_READERS = _words(
+_READERS = word_set(
     "vi vim view nvim vimdiff nano pico emacs emacs-gtk emacs-nox emacs-lucid emacsclient ed sed awk gawk "
     "mawk less more most bat cat tac head tail gedit kate kwrite gnome-text-editor code codium subl grep "
     "egrep fgrep zgrep rg ag ack find fd locate ls stat file man diff cp mv rm ln mkdir touch tar git ps "

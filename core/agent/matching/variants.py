@@ -50,10 +50,16 @@ def scripts_of(facts: ProcessFacts, exe: bytes) -> list[Operand]:
     return _script_by_shebang(facts)
 
 
+def without_build(name: bytes) -> bytes:
+    """Return an interpreter's file name without its version and build: `python` for `python3.14t`."""
+    variant = _VARIANT.fullmatch(name)
+    return variant["name"] if variant else name
+
+
 def _interpreter_of(file_name: bytes) -> bytes:
     name = interpreter(file_name)
-    variant = None if name in INTERPRETERS else _VARIANT.fullmatch(name)
-    plain = _DIALECTS.get(variant["name"], variant["name"]) if variant else name
+    plain = name if name in INTERPRETERS else without_build(name)
+    plain = _DIALECTS.get(plain, plain)
     return plain if plain in INTERPRETERS else name
 
 

@@ -310,3 +310,43 @@ CORPUS = (
     _row("a static pod", "", "java", "/usr/bin/java", "java -jar a.jar", cgroup=STATIC_POD),
     _row("a pod seen from another one", "", "java", "/usr/bin/java", "java -jar a.jar", cgroup=RELATIVE_POD),
 )
+
+
+def _r(arguments: str) -> ProcessFacts:
+    return facts("R", "/usr/lib/R/bin/exec/R", f"/usr/lib/R/bin/exec/R {arguments}")
+
+
+def rscript(file: str) -> ProcessFacts:
+    return _r(f"--no-echo --no-restore --file={file}")
+
+
+def julia(arguments: str) -> ProcessFacts:
+    return facts("julia", "/opt/julia-1.12.5/bin/julia", f"julia {arguments}")
+
+
+RUNS_FIT = {
+    "Rscript fit.R": rscript("fit.R"),
+    "Rscript fit.R -f x --file=o.R": rscript("fit.R --args -f x --file=o.R"),
+    "./fit 3, with #!/usr/bin/env Rscript": rscript("./fit --args 3"),
+    "R CMD BATCH fit.R": _r("-f fit.R --restore --save --no-readline"),
+    **{f"R {it}": _r(it) for it in ("-f fit.R", "--encoding UTF-8 -g X11 -q -f fit.R", "-f o.R -f fit.R")},
+    **{
+        f"julia {options} fit.jl": julia(f"{options} fit.jl")
+        for options in (
+            *("", "-t 2", "--threads auto", "--threads=2", "--project -p 1", "-O 3", "-it 2", "-Cnative"),
+            *("-t 2 -L model.jl", "--startup-file no --color yes", "-t 2 --"),
+        )
+    },
+}
+"""Commands that run the script `fit`, and the processes that they become with R 4.6.1 and Julia 1.12.5."""
+
+ONLY_MENTIONS_FIT = {
+    "Rscript o.R -f fit.R": rscript("o.R --args -f fit.R"),
+    "R --no-save fit.R": _r("--no-save fit.R"),
+    "R -f fit.R -f o.R": _r("-f fit.R -f o.R"),
+    "julia -t 2 o.jl fit.jl": julia("-t 2 o.jl fit.jl"),
+    "julia -t 2 -e 1 fit.jl": julia("-t 2 -e 1 fit.jl"),
+    "julia --project . fit.jl": julia("--project . fit.jl"),
+    "tail -f fit.R": facts("tail", "/usr/bin/tail", "tail -f fit.R"),
+    "juliaup link fit.jl": facts("juliaup", "/usr/bin/juliaup", "juliaup link fit.jl"),
+}

@@ -15,7 +15,7 @@ from fivespot.core.agent.matching.programs import INTERPRETERS, interpreter
 from tests.core.agent.corpus import facts
 
 WORDS = st.sampled_from(
-    [b"java", b"sh", b"-c", b"--", b"-", b"", b"busybox", b"env", b"/", b"\\", b"wine", b"-jar", b"=", b"-o"]
+    [b"", *rb"java sh -c -- - busybox env / \ wine -jar = -o R julia -f --file= --args -t".split()]
 )
 NAMES = st.one_of(st.binary(max_size=20), WORDS, st.lists(WORDS, max_size=4).map(b"".join))
 PATTERNS = st.text(st.characters(codec="utf-8", exclude_characters="\0"), min_size=3, max_size=20).filter(

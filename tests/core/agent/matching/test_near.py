@@ -3,6 +3,7 @@
 import attrs
 import pytest
 
+from fivespot.core.agent.config.commands import config_from, entry_patterns
 from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.matching.near import NearMiss, NearMisses, Nearness
 from fivespot.core.agent.matching.process import AgentIdentity, ProcessFacts
@@ -47,3 +48,31 @@ def test_agent_itself_is_no_near_miss() -> None:
         NEAR.of(WRAPPED, AgentIdentity(pid=WRAPPED.pid, family=frozenset({(WRAPPED.pid, WRAPPED.started)})))
         is None
     )
+
+
+def remedy(command: str, *entries: str, **rest: object) -> str | None:
+    exe = command.partition(" ")[0]
+    near = NearMisses(config_from(entry_patterns(entries))).of(
+        facts(exe.rpartition("/")[2], exe, command, **rest)
+    )
+    return near and near.remedy.entry
+
+
+def test_file_of_the_listed_name_is_a_near_miss() -> None:
+    runs = ["octave-cli -q fit.m", "deno run /x/fit.ts", "dotnet fit.dll", "q ./fit", "sim --script=fit.sim"]
+    others = ["vim fit.m", "gvim fit.m", "less fit.m", "evince fit.pdf", "make fit", "q fit/a.q", "q fit-2.q"]
+    remedies = {command: remedy(command, "exact:fit") for command in runs + others}
+    assert remedies == dict.fromkeys(runs, "argv:fit") | dict.fromkeys(others)
+
+
+def test_argv_is_advised_only_if_it_would_match() -> None:
+    assert remedy("octave Fit.m", "nocase:fit") == "nocase:argv:fit"
+    assert remedy("octave fit.m", "fit", "except:octave") is None
+    assert remedy("octave fit.m", "fit", cgroup=SYSTEMD_POD) is None
+    assert remedy("octave go.m", "go") is None
+
+
+def test_remedy_for_case_is_the_narrowest_that_matches() -> None:
+    assert remedy("/usr/bin/blender", "Blender") == "exact:nocase:Blender"
+    assert remedy("/usr/bin/firefox-esr", "Firefox") == "nocase:Firefox"
+    assert remedy("/usr/bin/blender -b", "Blender -b") == "nocase:Blender -b"

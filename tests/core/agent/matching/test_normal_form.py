@@ -1,11 +1,12 @@
 """The normal form without a file system. `tests/adapters/node/test_identity.py` has the rest."""
 
+import attrs
 import pytest
 
 from fivespot.core.agent.config.commands import config_from, entry_patterns
-from fivespot.core.agent.matching.match import Hit, Matcher
+from fivespot.core.agent.matching.match import Hit, Matcher, MatchResult
 from fivespot.core.agent.matching.process import ProcessFacts
-from tests.core.agent.corpus import SYSTEMD_POD, facts
+from tests.core.agent.corpus import ONLY_MENTIONS_FIT, RUNS_FIT, SYSTEMD_POD, facts, julia, rscript
 
 VARIANTS = (
     "python3.14t platform-python3.6 python3.6m python3.11-dbg .python3.12-wrapped pypy3.9-c ruby-mri "
@@ -14,8 +15,12 @@ VARIANTS = (
 TOOLS = "python3-config ruby-lsp node_exporter bash-language-server perldoc javac shfmt ssh vim.basic grep"
 
 
-def fires(process: ProcessFacts, *entries: str) -> bool:
-    return isinstance(Matcher(config_from(entry_patterns(entries))).match(process), Hit)
+def result(process: ProcessFacts, *entries: str, earlier: Hit | None = None) -> MatchResult:
+    return Matcher(config_from(entry_patterns(entries))).match(process, earlier=earlier)
+
+
+def fires(process: ProcessFacts, *entries: str, earlier: Hit | None = None) -> bool:
+    return isinstance(result(process, *entries, earlier=earlier), Hit)
 
 
 def started(command: str, **rest: object) -> ProcessFacts:
@@ -70,3 +75,44 @@ def test_windows_path_has_folders(subtests: pytest.Subtests) -> None:
     ):
         with subtests.test(f"{entry} {argv}"):
             assert fires(under_wine(*argv), entry) is expected
+
+
+@pytest.mark.parametrize("entry", ["fit", "exact:fit", "exact:nocase:FIT"])
+def test_script_of_r_or_julia_matches_by_name(entry: str) -> None:
+    matched = [command for command, it in (RUNS_FIT | ONLY_MENTIONS_FIT).items() if fires(it, entry)]
+    assert matched == list(RUNS_FIT)
+
+
+def test_r_script_matches_as_its_owner_typed_it() -> None:
+    process = rscript("/my~+~work/my~+~fit.r --args --fast")
+    entries = ["exact:my fit.r", "/my work/", "fit.r --slow", "my fit.r --fast", "exact:fit"]
+    assert [fires(process, entry) for entry in entries] == [True, True, False, True, False]
+
+
+def test_exclusions_apply_to_a_script_of_r() -> None:
+    assert fires(rscript("fit-log.R"), "fit")
+    assert not fires(rscript("fit-log.R"), "fit", "except:exact:fit-log")
+    assert not fires(rscript("/etc/cron.daily/fit"), "fit")
+    assert not fires(attrs.evolve(rscript("fit.R"), cgroup=SYSTEMD_POD), "fit")
+
+
+def test_script_of_r_or_julia_takes_no_match_away(subtests: pytest.Subtests) -> None:
+    for process, *entries in (
+        (facts("Rserve", "/usr/lib/R/bin/Rserve", "Rserve"), "R"),
+        (facts("7z", "/opt/julia/libexec/7z", "7z"), "julia"),
+        (julia("-L model.jl fit.jl"), "model", "except:fit"),
+        (julia("-L model.jl /etc/cron.daily/fit"), "model"),
+        (julia("-J app.so fit.jl"), "app"),
+        (julia("fit.jl"), "fit", "except:exact:fit"),
+        (julia("-t 2 fit.jl"), "julia", "except:fit"),
+        (rscript("fit.R"), "R", "except:fit"),
+        (started("sh fit.R"), "fit", "except:exact:fit"),
+    ):
+        with subtests.test(f"{process.argv} {entries}"):
+            assert fires(process, *entries)
+
+
+def test_exception_for_a_script_ends_only_its_own_hit() -> None:
+    process, entries = rscript("fit-log.R"), ("fit", "except:fit-log")
+    assert fires(process, *entries, earlier=result(started("tcsh fit"), "fit"))
+    assert not fires(process, *entries, earlier=result(process, "fit"))

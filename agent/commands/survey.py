@@ -1,0 +1,185 @@
+"""Matches all processes of this machine once, for `match` and `check`, and explains doubtful results."""
+
+import functools
+import os
+import time
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+import attrs
+import click
+
+from fivespot.adapters.node.details import Details, details_of
+from fivespot.adapters.node.path_lookups import ServicePaths
+from fivespot.adapters.node.proc_files import ProcessFiles
+from fivespot.adapters.node.procfs import Procfs
+from fivespot.adapters.node.workers import JOB_WAIT_SECONDS, Job
+from fivespot.core.agent.config.file import AgentConfig
+from fivespot.core.agent.matching.match import Hit, Matcher, Miss, Undecided
+from fivespot.core.agent.matching.near import NearMiss, NearMisses, Nearness
+from fivespot.core.agent.matching.normal_form import listed_paths
+from fivespot.core.agent.matching.process import AgentIdentity, ProcessFacts
+
+_READINGS = 5
+_BETWEEN_READINGS = 0.005
+"""Seconds. An exec that is in progress ends long before the last reading."""
+_ADVICE: Final = {
+    Nearness.CASE: "only because of upper and lower case; if you mean that program, write",
+    Nearness.ARGUMENT: "which has a file of that name as an argument; if that is its script, add",
+}
+
+
+@attrs.frozen
+class Found:
+    """A process that matches, is a near miss, or is undecided.
+
+    `service_hit` is set if the service would match it by a guess. Only root can tell that.
+    """
+
+    facts: ProcessFacts
+    answer: Hit | NearMiss | Undecided
+    details: Details | None
+    service_hit: Hit | None = None
+
+
+@attrs.frozen
+class Survey:
+    """The result for one machine. `unreadable` counts the processes whose executable may not be read.
+
+    `hanging` has the pids of the processes that were matched only by their names, because a read hangs.
+    """
+
+    processes: int
+    unreadable: int
+    found: tuple[Found, ...]
+    hanging: tuple[int, ...] = ()
+
+
+def survey(config: AgentConfig, procfs: Procfs) -> Survey:
+    """Match every process as the installed agent would. Only the process of this command is left out."""
+    itself = _only_this_process(procfs)
+    process_count = 0
+    unreadable_exe_count = 0
+    found = []
+    hanging_pids = []
+    service_hits = _guesses_of_service(procfs.root, config, itself)
+    for facts, own_answer in _examine_all(procfs, config, itself):
+        if facts.read_hangs:
+            hanging_pids.append(facts.pid)
+        process_count += 1
+        if facts.exe is None and not facts.is_kernel_thread and not facts.is_dead:
+            unreadable_exe_count += 1
+        service_hit = service_hits.get(facts.pid)
+        answer = own_answer if isinstance(own_answer, Hit) else service_hit or own_answer
+        if answer is not None:
+            found.append(Found(facts, answer, details_of(facts.pid, procfs.root), service_hit))
+    return Survey(
+        process_count, unreadable_exe_count, tuple(sorted(found, key=_sort_key)), tuple(hanging_pids)
+    )
+
+
+def _guesses_of_service(proc_root: str, config: AgentConfig, itself: AgentIdentity) -> dict[int, Hit]:
+    if os.geteuid() != 0 or not listed_paths(config.patterns).wanted_files:
+        return {}
+    examined = _examine_all(Procfs(proc_root, ServicePaths), config, itself)
+    return {facts.pid: answer for facts, answer in examined if isinstance(answer, Hit) and answer.guess}
+
+
+def _only_this_process(procfs: Procfs) -> AgentIdentity:
+    """Leave out no ancestor: it may be a listed program, such as the editor in whose terminal this runs."""
+    itself = procfs.own_process_family()
+    family = frozenset((pid, started) for pid, started in itself.family if pid == itself.pid)
+    return AgentIdentity(pid=itself.pid, family=family)
+
+
+def _examine_all(
+    procfs: Procfs, config: AgentConfig, itself: AgentIdentity
+) -> Iterator[tuple[ProcessFacts, Hit | Undecided | NearMiss | None]]:
+    """Read and match each process in a job with a deadline, because a read of /proc can hang."""
+    matcher = Matcher(config)
+    near_misses = NearMisses(config)
+    jobs = []
+    for pid in _pids(procfs):
+        job = Job(functools.partial(_examine, procfs, pid, matcher, near_misses, itself))
+        # Start the next job soon even if this one hangs, so that the time-outs overlap and do not add up.
+        job.wait(JOB_WAIT_SECONDS)
+        jobs.append(job)
+    for job in jobs:
+        if examined := job.result():
+            yield examined
+
+
+def _pids(procfs: Procfs) -> list[int]:
+    try:
+        if pids := procfs.pids():
+            return pids
+        why: str | None = "there are no processes in it"
+    except (OSError, ValueError) as error:
+        why = error.strerror if isinstance(error, OSError) else str(error)
+    raise click.ClickException(f"--proc-root {procfs.root}: {why}; name a folder where proc is mounted")
+
+
+def _examine(
+    procfs: Procfs, pid: int, matcher: Matcher, near_misses: NearMisses, itself: AgentIdentity
+) -> tuple[ProcessFacts, Hit | Undecided | NearMiss | None] | None:
+    """Read and match one process, and again while it is undecided. Return None if it has ended."""
+    examined = None
+    for reading in range(_READINGS):
+        if reading > 0:
+            time.sleep(_BETWEEN_READINGS)
+        facts = procfs.read(pid)
+        if facts is None:
+            return None
+        facts = procfs.with_links(facts, matcher)
+        lookups = procfs.lookups(ProcessFiles(procfs.root, pid), matcher)
+        result = matcher.match(facts, itself, lookups=lookups)
+        reported = near_misses.of(facts, itself, lookups) if isinstance(result, Miss) else result
+        examined = lookups.with_hangs(facts), reported
+        if not isinstance(result, Undecided):
+            break
+    return examined
+
+
+def _sort_key(process: Found) -> tuple[bool, bool, int]:
+    return not isinstance(process.answer, Hit), not isinstance(process.answer, NearMiss), process.facts.pid
+
+
+def guess_warnings(found: Sequence[Found]) -> Iterator[str]:
+    """Yield a warning for each executable that matches only by a guess, with all of its processes."""
+    pids_by_text = dict[str, list[str]]()
+    for process in found:
+        hit = process.service_hit or process.answer
+        if isinstance(hit, Hit) and hit.guess:
+            reason = hit.guess.reason("the service" if process.service_hit else "this command")
+            is_confirmed = isinstance(process.answer, Hit) and not process.answer.guess
+            remedy = "this command can confirm the match" if is_confirmed else hit.guess.remedy
+            text = f"{hit.pattern!r}: {reason}; {remedy}"
+            pids_by_text.setdefault(text, []).append(str(process.facts.pid))
+    for text, pids in pids_by_text.items():
+        subject = f"process {pids[0]} counts" if len(pids) == 1 else f"processes {', '.join(pids)} count"
+        yield f"{subject} as {text}"
+
+
+def near_miss_advice(found: Sequence[Found], why: Nearness) -> Iterator[str]:
+    """Yield the entry to write instead, once for each pattern that is missed for this reason."""
+    remedies = [
+        (process.answer.remedy, process.facts)
+        for process in found
+        if isinstance(process.answer, NearMiss) and process.answer.why is why and process.answer.remedy
+    ]
+    advised = set[str]()
+    # The program itself has an exact remedy, unlike the helpers in its folder.
+    for remedy, facts in sorted(remedies, key=lambda pair: not pair[0].exact):
+        if remedy.text not in advised:
+            advised.add(remedy.text)
+            yield (
+                f"{remedy.text!r} does not match process {facts.pid} ({printable(facts.comm)}), "
+                f"{_ADVICE[why]} {printable(remedy.entry)}"
+            )
+
+
+def printable(name: bytes | str) -> str:
+    """Return a name that a terminal can show: a program may have control characters in its name."""
+    text = name.decode("utf-8", "backslashreplace") if isinstance(name, bytes) else name
+    # `ascii` gives the escape sequence in quotes, which the slice removes.
+    return "".join(character if character.isprintable() else ascii(character)[1:-1] for character in text)
