@@ -15,6 +15,7 @@ from fivespot.adapters.node.proc_files import ProcessFiles
 from fivespot.adapters.node.procfs import Procfs
 from fivespot.adapters.node.workers import JOB_WAIT_SECONDS, Job
 from fivespot.core.agent.config.file import AgentConfig
+from fivespot.core.agent.config.patterns import Pattern
 from fivespot.core.agent.matching.match import Hit, Matcher, Miss, Undecided
 from fivespot.core.agent.matching.near import NearMiss, NearMisses, Nearness
 from fivespot.core.agent.matching.normal_form import listed_paths
@@ -151,8 +152,8 @@ def guess_warnings(found: Sequence[Found]) -> Iterator[str]:
         hit = process.service_hit or process.answer
         if isinstance(hit, Hit) and hit.guess:
             reason = hit.guess.reason("the service" if process.service_hit else "this command")
-            is_confirmed = isinstance(process.answer, Hit) and not process.answer.guess
-            remedy = "this command can confirm the match" if is_confirmed else hit.guess.remedy
+            is_listed = isinstance(process.answer, Hit) and not process.answer.guess
+            remedy = "it is a listed program, so add no exception" if is_listed else hit.guess.remedy
             text = f"{hit.pattern!r}: {reason}; {remedy}"
             pids_by_text.setdefault(text, []).append(str(process.facts.pid))
     for text, pids in pids_by_text.items():
@@ -161,20 +162,15 @@ def guess_warnings(found: Sequence[Found]) -> Iterator[str]:
 
 
 def near_miss_advice(found: Sequence[Found], why: Nearness) -> Iterator[str]:
-    """Yield the entry to write instead, once for each pattern that is missed for this reason."""
-    remedies = [
-        (process.answer.remedy, process.facts)
-        for process in found
-        if isinstance(process.answer, NearMiss) and process.answer.why is why and process.answer.remedy
-    ]
-    advised = set[str]()
-    # The program itself has an exact remedy, unlike the helpers in its folder.
-    for remedy, facts in sorted(remedies, key=lambda pair: not pair[0].exact):
-        if remedy.text not in advised:
-            advised.add(remedy.text)
+    """Yield each remedy for the near misses with this reason once, with its first process."""
+    advised = set[Pattern]()
+    for process in found:
+        near = process.answer
+        if isinstance(near, NearMiss) and near.why is why and near.remedy and near.remedy not in advised:
+            advised.add(near.remedy)
             yield (
-                f"{remedy.text!r} does not match process {facts.pid} ({printable(facts.comm)}), "
-                f"{_ADVICE[why]} {printable(remedy.entry)}"
+                f"{near.pattern!r} does not match process {process.facts.pid} "
+                f"({printable(process.facts.comm)}), {_ADVICE[why]} {printable(near.remedy.entry)}"
             )
 
 

@@ -62,7 +62,8 @@ def command(
 
     A finding that more than three objects have is printed once, with a count and some of their places.
     In a pipe, each error and warning has its own line. -o json lists each finding. Advice on resets of
-    k0s, on the case of programs, on misspelt kinds and on the type of status.active goes to standard error.
+    k0s, on capitals in programs' names, on misspelt kinds and on the type of status.active goes to standard
+    error.
 
     Exit status: 0 without errors, 1 with errors or if PATH has no object of 5-Spot.
     """

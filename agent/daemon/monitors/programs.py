@@ -265,7 +265,10 @@ class Programs:
         self._telemetry.matches += 1
         text = f"{hit.pattern} runs"
         if hit.guess:
-            text = f"{hit.pattern} may be running: {hit.guess.reason('the agent')}; {hit.guess.remedy}"
+            text = (
+                f"{hit.pattern} may be running: {hit.guess.reason('the agent')}. "
+                f"Check with `5spot-agent match` as root; {hit.guess.remedy}"
+            )
         level = "warning" if hit.guess else "info"
         self._telemetry.log(level, text, at=at, pid=facts.pid, field=hit.field.value, **_log_fields(facts))
 

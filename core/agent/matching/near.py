@@ -4,6 +4,7 @@ Looser matchers each drop a rule. The one that matches the process shows which r
 """
 
 import enum
+import itertools
 import re
 from collections.abc import Callable, Iterator
 
@@ -15,10 +16,9 @@ from fivespot.core.agent.matching.command_line import fold_case
 from fivespot.core.agent.matching.form import executable_of, mentions_only
 from fivespot.core.agent.matching.match import MISS, NO_AGENT_PROCESS, Hit, Matcher, Miss
 from fivespot.core.agent.matching.normal_form import PathLookups
-from fivespot.core.agent.matching.possible_scripts import possible_script_names
+from fivespot.core.agent.matching.possible_scripts import known_scripts, possible_scripts
 from fivespot.core.agent.matching.process import COMM_BYTES, AgentIdentity, Exclusion, ProcessFacts, is_agent
 from fivespot.core.agent.matching.programs import INTERPRETERS, basename, interpreter, is_launcher
-from fivespot.core.agent.matching.variants import scripts_of
 
 
 class Nearness(enum.StrEnum):
@@ -50,7 +50,7 @@ class Nearness(enum.StrEnum):
 class NearMiss:
     """The pattern that a person may expect to match, and why it does not.
 
-    `remedy` is a pattern that does match the process, if the reason is CASE or ARGUMENT.
+    `remedy` is a pattern that does match the process, for ARGUMENT, and for CASE unless that is of a folder.
     """
 
     pattern: str
@@ -107,7 +107,7 @@ class NearMisses:
         if result != MISS or is_agent(facts, itself):
             return None
         if by_case := near_miss_by(self._ignoring_case, Nearness.CASE):
-            remedies = filter(would_match, self._ignoring_case_of(by_case.pattern))
+            remedies = filter(would_match, self._remedies_for_case(by_case.pattern, facts))
             return attrs.evolve(by_case, remedy=next(remedies, None))
         return (
             near_miss_by(self._inexact, Nearness.INEXACT)
@@ -117,20 +117,20 @@ class NearMisses:
             or self._by_argument(facts, would_match)
         )
 
-    def _ignoring_case_of(self, text: str) -> Iterator[Pattern]:
-        """Yield `exact:nocase:` for a name first, because `nocase:` alone also matches folders."""
+    def _remedies_for_case(self, text: str, facts: ProcessFacts) -> Iterator[Pattern]:
+        """`nocase:` alone also matches folders, so a name gets it only for a file such as `firefox-esr`."""
         for pattern in self._wanted:
             if pattern.text == text:
                 if not pattern.in_command_line:
                     yield attrs.evolve(pattern, ignore_case=True, exact=True)
-                yield attrs.evolve(pattern, ignore_case=True)
+                if pattern.in_command_line or text in self._ignoring_case.words_in(_file_names(facts)):
+                    yield attrs.evolve(pattern, ignore_case=True)
 
     def _by_argument(self, facts: ProcessFacts, would_match: Callable[[Pattern], bool]) -> NearMiss | None:
-        names = possible_script_names(facts)
-        for pattern in self._names:
+        for (name, file), pattern in itertools.product(possible_scripts(facts).items(), self._names):
             fold = fold_case if pattern.ignore_case else bytes
-            if fold(pattern.text.encode()) in map(fold, names):
-                remedy = attrs.evolve(pattern, in_command_line=True, exact=False)
+            if fold(pattern.text.encode()) == fold(name):
+                remedy = Pattern(file.decode(errors="replace"), in_command_line=True)
                 if not remedy.remedy_if_invalid and would_match(remedy):
                     return NearMiss(pattern.text, Nearness.ARGUMENT, remedy)
         return None
@@ -144,9 +144,7 @@ class NearMisses:
     def _by_trailing_number(self, facts: ProcessFacts) -> NearMiss | None:
         if facts.in_pod:
             return None
-        exe = executable_of(facts)
-        operands = [script.path for script in scripts_of(facts, exe)]
-        names = (facts.comm, *map(basename, (exe, *operands)))
+        names = _file_names(facts)
         for pattern, regex in self._followed_by_digit.items():
             if any(regex.match(name) for name in names):
                 return NearMiss(pattern, Nearness.NUMBER)
@@ -159,3 +157,8 @@ class NearMisses:
             pattern = next(self._strict.words_in(facts.argv[1:]), None)
             return NearMiss(pattern, Nearness.WRAPPER) if pattern else None
         return None
+
+
+def _file_names(facts: ProcessFacts) -> list[bytes]:
+    paths = [executable_of(facts), *(script.path for script in known_scripts(facts))]
+    return [facts.comm, *map(basename, paths)]

@@ -19,17 +19,18 @@ def program_case_notes(lists: Iterable[Iterable[str] | None]) -> list[str]:
     if not words:
         return []
     # Without `exact:`, the entry would also match each program in a folder of that name.
-    remedy = f"{EXACT}{NOCASE}{words[0]}"
+    remedies = [f"{EXACT}{NOCASE}{word}" for word in words]
+    options = " ".join(f"--program {shlex.quote(remedy)}" for remedy in remedies)
     note = (
         f"{', '.join(words)}: the names of programs are case-sensitive. If a program's file has another "
-        f"case, write its entry like {remedy}, and try that while the program runs: "
-        f"`5spot-agent match --program {shlex.quote(remedy)}`"
+        f"case, write its entry like {remedies[0]}, and try that while the program runs: "
+        f"`5spot-agent match {options}`"
     )
     return [note]
 
 
 def _may_have_wrong_case(entry: str) -> bool:
     is_plain_word = read_entry(entry) == Pattern(entry) and not mistakes((entry,))
-    is_of_windows = entry.lower().endswith(".exe") or "\\" in entry
+    is_of_windows = entry.lower().endswith((".exe", ".bat", ".cmd")) or "\\" in entry
     is_mixed = any(map(str.isupper, entry)) and any(map(str.islower, entry))
     return is_plain_word and is_mixed and not is_of_windows

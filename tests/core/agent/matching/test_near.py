@@ -55,24 +55,44 @@ def remedy(command: str, *entries: str, **rest: object) -> str | None:
     near = NearMisses(config_from(entry_patterns(entries))).of(
         facts(exe.rpartition("/")[2], exe, command, **rest)
     )
-    return near and near.remedy.entry
+    return near and near.remedy and near.remedy.entry
 
 
 def test_file_of_the_listed_name_is_a_near_miss() -> None:
-    runs = ["octave-cli -q fit.m", "deno run /x/fit.ts", "dotnet fit.dll", "q ./fit", "sim --script=fit.sim"]
-    others = ["vim fit.m", "gvim fit.m", "less fit.m", "evince fit.pdf", "make fit", "q fit/a.q", "q fit-2.q"]
-    remedies = {command: remedy(command, "exact:fit") for command in runs + others}
-    assert remedies == dict.fromkeys(runs, "argv:fit") | dict.fromkeys(others)
+    runs = {
+        "octave-cli -q fit.m": "argv:fit.m",
+        "deno run /x/fit.ts": "argv:fit.ts",
+        "java -jar groovy.jar fit.groovy": "argv:fit.groovy",
+        "q ./fit": "argv:fit",
+        "sim --script=fit.sim": "argv:fit.sim",
+        "julia --thr 2 fit.jl": "argv:fit.jl",
+    }
+    assert {command: remedy(command, "exact:fit") for command in runs} == runs
+
+
+def test_viewer_or_data_is_no_near_miss() -> None:
+    commands = [
+        "vim fit.m",
+        "gvim fit.m",
+        "less fit.m",
+        "mupdf fit.pdf",
+        "make fit",
+        "q fit/a.q",
+        "q fit-2.q",
+    ]
+    commands += ["sh /usr/lib/R/bin/BATCH fit.R", "python3 o.py fit.m", "q --out=/d/fit", "q fit.s3cr3tt0ken"]
+    assert [command for command in commands if remedy(command, "exact:fit")] == []
 
 
 def test_argv_is_advised_only_if_it_would_match() -> None:
-    assert remedy("octave Fit.m", "nocase:fit") == "nocase:argv:fit"
+    assert remedy("octave Fit.m", "nocase:fit") == "argv:Fit.m"
     assert remedy("octave fit.m", "fit", "except:octave") is None
     assert remedy("octave fit.m", "fit", cgroup=SYSTEMD_POD) is None
-    assert remedy("octave go.m", "go") is None
+    assert remedy("octave ./go", "go") is None
 
 
 def test_remedy_for_case_is_the_narrowest_that_matches() -> None:
     assert remedy("/usr/bin/blender", "Blender") == "exact:nocase:Blender"
     assert remedy("/usr/bin/firefox-esr", "Firefox") == "nocase:Firefox"
     assert remedy("/usr/bin/blender -b", "Blender -b") == "nocase:Blender -b"
+    assert remedy("python3 /home/ann/matlab/plot.py", "MATLAB") is None

@@ -92,6 +92,7 @@ def test_r_script_matches_as_its_owner_typed_it() -> None:
 def test_exclusions_apply_to_a_script_of_r() -> None:
     assert fires(rscript("fit-log.R"), "fit")
     assert not fires(rscript("fit-log.R"), "fit", "except:exact:fit-log")
+    assert not fires(rscript("fit.R"), "R", "except:argv:fit.R")
     assert not fires(rscript("/etc/cron.daily/fit"), "fit")
     assert not fires(attrs.evolve(rscript("fit.R"), cgroup=SYSTEMD_POD), "fit")
 
