@@ -157,8 +157,8 @@ def shown(seconds: Iterable[float]) -> str:
     return f"p50 {1000 * median:.0f} ms, p99 {1000 * p99:.0f} ms of {len(took)}"
 
 
-async def reclaim_all(running, crowd, worker, *, pods: int, soon: bool) -> None:
-    """Let the machines join, and reclaim them while `worker` works."""
+async def reclaim_all(running, crowd, worker, *, pods: int, soon: bool, **metadata) -> None:
+    """Let the machines join, and reclaim them while `worker` works. Each pod gets the `metadata`."""
     gateway, namespace, count = crowd.gateway, crowd.namespace, crowd.count
     boxes = [f"box-{number}" for number in range(count)]
     for box in boxes:
@@ -168,7 +168,7 @@ async def reclaim_all(running, crowd, worker, *, pods: int, soon: bool) -> None:
     await fleets.in_parallel([lambda box=box: fleets.join(gateway, namespace, box) for box in boxes])
     await asyncio.to_thread(running.wait, lambda found: found.get("fivespot_machines_active") == count)
     for box in boxes * pods:
-        await gateway.create(PODS, namespace, pod_on(f"{namespace}-{box}"))
+        await gateway.create(PODS, namespace, pod_on(f"{namespace}-{box}", **metadata))
     if not soon:
         await asyncio.to_thread(running.at_rest)
     annotations = {RECLAIM_REQUESTED: "true", RECLAIM_REASON: "process-match: java"}
@@ -183,10 +183,13 @@ async def reclaim_all(running, crowd, worker, *, pods: int, soon: bool) -> None:
     await at_rest(running)
 
 
-def pod_on(node: str) -> Object:
+def pod_on(node: str, **metadata) -> Object:
     """Return a pod on this Node."""
     container = {"name": "main", "image": "none"}
-    return {"metadata": {"generateName": "busy-"}, "spec": {"nodeName": node, "containers": [container]}}
+    return {
+        "metadata": {"generateName": "busy-", **metadata},
+        "spec": {"nodeName": node, "containers": [container]},
+    }
 
 
 async def kill(gateway: Gateway, namespace: str, name: str = "box-0", *, on: bool) -> None:

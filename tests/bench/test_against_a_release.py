@@ -5,6 +5,7 @@ for pods cost. Each turn has a new controller process, and the versions alternat
 are from the audit log.
 """
 
+import asyncio
 import os
 import statistics
 import subprocess
@@ -15,17 +16,20 @@ from itertools import chain
 
 import pytest
 
+from fivespot.adapters.kube.client import resources
 from tests.bench import fleets
 from tests.bench.crowd_timing import (
     TURNS,
     kill_all,
     plane,  # noqa: F401
+    pod_on,
     reclaim_all,
     shown,
     until_deleted,
     with_crowd,
 )
 from tests.live.product import IN_CHILD, ROOT
+from tests.support.controlplane.waiting import wait_until
 
 COMMIT = os.environ.get("FIVESPOT_BENCH_COMMIT", "")
 UNMARKED = "16b439c"
@@ -35,6 +39,10 @@ UNRECORDED = "18803d0"
 WITHOUT_POOL = "21da6ba"
 WITHOUT_WAIT = "1bd286f"
 """A commit whose kill switch deletes the Machine before the pods."""
+EIGHT_MARKS = "6a6d669"
+"""Release 0.8.1, which has at most eight patches of DisruptionTarget in flight."""
+JOBS = resources.Resource("batch", "v1", "jobs", "Job", namespaced=True)
+POD_STOP_SECONDS = 2
 PODS = 40
 RECLAIM_TURNS = 12
 """Twenty reclaims share one burst, so they are only one sample."""
@@ -121,3 +129,76 @@ def steps_of_reclaim(plane, namespace):  # noqa: F811 - the fixture
     assert len(pods) >= PODS
     steps = {"first pod deleted": min(pods), "last pod deleted": max(pods), "Node deleted": min(nodes)}
     return {step: (at - asked).total_seconds() for step, at in steps.items()}
+
+
+@pytest.mark.parametrize(("hosts", "pods", "turns"), [(1, PODS, 12), (30, 12, 8)], ids=["desk", "floor"])
+def test_reclaim_of_a_job_by_two_versions(plane, tmp_path, hosts, pods, turns):  # noqa: F811 - the fixture
+    """A Job's pods outlast their deletions, so each gets DisruptionTarget, however busy the server is."""
+    commit = COMMIT or EIGHT_MARKS
+    story = partial(reclaim_job, plane, pods=pods)
+    versions = take_turns(plane, tmp_path, commit, f"job-{hosts}", hosts, story, turns)
+    print(f"\n{hosts} x {pods} pods of a Job, medians of {turns} turns; load {os.getloadavg()[1]:.1f}")
+    medians = []
+    for version, namespaces in zip(("the checkout", commit), versions, strict=True):
+        last_deletions = []
+        lags = []
+        for namespace in namespaces:
+            marked, deleted = writes_of_pods(plane, namespace)
+            assert len(deleted) == hosts * pods
+            last_deletions.append(round(max(deleted.values()), 2))
+            lags += [marked[pod] - deleted[pod] for pod in deleted]
+        medians.append(statistics.median(last_deletions))
+        late = sum(lag > POD_STOP_SECONDS for lag in lags)
+        print(f"  {version}: the last deletion after {medians[-1]:.2f} s; by turn: {last_deletions}")
+        print(f"    marks up to {max(lags):.2f} s after their deletions; {late} of {len(lags)} too late")
+    print(f"  the last deletion: {medians[0] / medians[1]:.2f} times (target 1.15)")
+
+
+async def reclaim_job(plane, running, crowd, worker, *, pods):  # noqa: F811 - the fixture
+    """Reclaim hosts with the pods of one Job. No Job controller runs, so remove its finalizers afterwards."""
+    gateway = crowd.gateway
+    namespace = crowd.namespace
+    template = {"spec": pod_on("")["spec"] | {"restartPolicy": "Never"}}
+    job = await gateway.create(
+        JOBS, namespace, {"metadata": {"name": "sums"}, "spec": {"template": template}}
+    )
+    owner = {"apiVersion": "batch/v1", "kind": "Job", "name": "sums", "uid": job["metadata"]["uid"]}
+    metadata = {
+        "ownerReferences": [owner | {"controller": True}],
+        "finalizers": ["batch.kubernetes.io/job-tracking"],
+    }
+    await reclaim_all(running, crowd, worker, pods=pods, soon=False, **metadata)
+    await asyncio.to_thread(
+        wait_until,
+        lambda: len(writes_of_pods(plane, namespace)[0]) == crowd.count * pods,
+        seconds=60,
+        what="all marks",
+        every=1,
+    )
+    marked, _ = writes_of_pods(plane, namespace)
+    release = {"metadata": {"finalizers": None}}
+    await fleets.in_parallel(
+        partial(gateway.merge_patch, resources.PODS, namespace, pod, release) for pod in marked
+    )
+
+
+def writes_of_pods(plane, namespace):  # noqa: F811 - the fixture
+    """Return the seconds from the first request until each pod is marked, and until each is deleted."""
+    asked = None
+    times = {"patch": {}, "delete": {}}
+    for event in plane.audit_events():
+        verb = event["verb"]
+        if (
+            verb not in times
+            or event["stage"] != "ResponseComplete"
+            or event["responseStatus"]["code"] >= 300
+        ):
+            continue
+        about = event["objectRef"]
+        user = event["user"].get("username")
+        at = datetime.fromisoformat(event["stageTimestamp"])
+        if (user, verb, about.get("name")) == ("admin", "patch", f"{namespace}-box-0"):
+            asked = at
+        elif (user, about["resource"], about.get("namespace")) == (IN_CHILD, "pods", namespace):
+            times[verb].setdefault(about["name"], at)
+    return [{pod: (at - asked).total_seconds() for pod, at in each.items()} for each in times.values()]

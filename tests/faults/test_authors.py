@@ -3,7 +3,7 @@
 import pytest
 
 from fivespot.adapters.telemetry.metrics import Metrics
-from fivespot.core.names import LENT_LABEL_AND_TAINT
+from fivespot.core.names import LENT_LABEL_AND_TAINT, RECLAIM_REQUESTED
 from tests.crashes.stories import ask_for_the_host, up
 from tests.support.faultyapi.faults import Answer, Delay
 from tests.support.site.lab import Lab, lab
@@ -13,6 +13,10 @@ from tests.support.site.virtual_time import VirtualClock, run_virtually
 pytestmark = pytest.mark.usefixtures("way")
 
 PODS = 40
+FLOOR = [f"desk-{number}" for number in range(30)]
+PODS_OF_A_HOST = 12
+JOB_FINALIZER = "batch.kubernetes.io/job-tracking"
+MARKS_IN_FLIGHT = 152
 
 
 async def _busy_desk(here: Lab) -> None:
@@ -20,6 +24,28 @@ async def _busy_desk(here: Lab) -> None:
     await up(here, reclaim={})
     for number in range(PODS):
         here.pod(f"web-{number}", owner="ReplicaSet")
+
+
+async def _busy_floor(here: Lab) -> None:
+    await here.start_controller()
+    for host in FLOOR:
+        here.add_machine(host, reclaim={})
+    for host in FLOOR:
+        await here.until_phase("Active", name=host)
+        for number in range(PODS_OF_A_HOST):
+            here.add_pod(f"web-{host}-{number}", host, "sums", "Job", finalizers=[JOB_FINALIZER])
+
+
+def _reclaim(here: Lab, host: str) -> None:
+    here.annotate_node(host, **{RECLAIM_REQUESTED: "true"})
+
+
+def _kill(here: Lab, host: str) -> None:
+    here.edit(host, killSwitch=True)
+
+
+def _first_arrivals(here: Lab, verb: str) -> dict[str, float]:
+    return {each.asked.name: each.instant.timestamp() for each in reversed(_requests(here, verb))}
 
 
 def _requests(here: Lab, verb: str, resource: str = "pods") -> list:
@@ -53,7 +79,7 @@ def test_pods_are_marked_and_their_owner_gets_one_event() -> None:
 
 
 @pytest.mark.one_way("on a plain Node, each pod stays until its kubelet confirms the end")
-@pytest.mark.parametrize(("finalizers", "marks"), [(["batch.kubernetes.io/job-tracking"], 12), ([], 8)])
+@pytest.mark.parametrize(("finalizers", "marks"), [([JOB_FINALIZER], 12), ([], 8)])
 def test_only_a_pod_that_stays_gets_a_late_mark(finalizers: list[str], marks: int) -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
@@ -87,6 +113,69 @@ def test_marks_and_events_delay_no_deletion(fault) -> None:
             assert here.way.is_taken_back()
             await here.until_phase("Disabled")
             assert len(_requests(here, "create", "events")) <= 1
+            await here.end()
+
+    run_virtually(story)
+
+
+@pytest.mark.quick(0)
+@pytest.mark.parametrize(
+    ("write_seconds", "take_back", "seconds_between_hosts"),
+    [(0.05, _reclaim, 0), (0.6, _kill, 0), (1.5, _reclaim, 0.1)],
+)
+def test_marks_of_a_floor_keep_pace_with_deletions(write_seconds, take_back, seconds_between_hosts) -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock) as here:
+            await _busy_floor(here)
+            for verb in ("patch", "delete"):
+                here.child.faults.add(Delay(write_seconds), verb=verb, resource="pods", times=None)
+            for host in FLOOR:
+                take_back(here, host)
+                await here.rest(seconds_between_hosts)
+            await here.rest(30)
+            marked = _first_arrivals(here, "patch")
+            deleted = _first_arrivals(here, "delete")
+            assert len(marked) == len(deleted) == len(FLOOR) * PODS_OF_A_HOST
+            assert max(marked[pod] - deleted[pod] for pod in deleted) < 0.6
+            await here.end()
+
+    run_virtually(story)
+
+
+@pytest.mark.quick(0)
+def test_hanging_marks_are_limited_and_delay_no_deletion() -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock) as here:
+            await _busy_floor(here)
+            hanging = here.child.faults.add(Delay(3600), verb="patch", resource="pods", times=None)
+            for count, host in enumerate(FLOOR, 1):
+                _reclaim(here, host)
+                await here.rest(0.2)
+                assert len(_first_arrivals(here, "delete")) == count * PODS_OF_A_HOST
+            await here.rest(5)
+            assert all(map(here.way.is_taken_back, FLOOR))
+            assert hanging.hits == MARKS_IN_FLIGHT
+            await here.end()
+
+    run_virtually(story)
+
+
+@pytest.mark.quick(1)
+def test_late_mark_awaits_the_deletion_but_no_response() -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock) as here:
+            await here.start_controller()
+            await up(here, reclaim={})
+            for number in range(PODS):
+                here.add_pod(f"web-{number}", finalizers=[JOB_FINALIZER])
+            marks = here.child.faults.add(Delay(0.2), verb="patch", resource="pods", times=None)
+            here.child.faults.add(Delay(1, after=True), verb="delete", resource="pods", times=None)
+            ask_for_the_host(here)
+            await here.rest(0.3)
+            assert marks.hits == 8
+            await here.rest(0.6)
+            assert _first_arrivals(here, "patch").keys() >= _first_arrivals(here, "delete").keys()
+            assert marks.hits <= 8 + len(_requests(here, "delete")) < PODS
             await here.end()
 
     run_virtually(story)
