@@ -176,7 +176,6 @@ class Transport:
         params: Params | None = None,
         body: object = None,
         content_type: str = JSON,
-        on_send: Callable[[], None] = lambda: None,
     ) -> bytes:
         """Call `send_once`, and retry a failed GET. If `patient`, retry a throttled write, too."""
         now = asyncio.get_running_loop().time
@@ -186,13 +185,7 @@ class Transport:
             tries += 1
             try:
                 return await self.send_once(
-                    request,
-                    method,
-                    path,
-                    params=params,
-                    body=body,
-                    content_type=content_type,
-                    on_send=on_send,
+                    request, method, path, params=params, body=body, content_type=content_type
                 )
             except ApiError as error:
                 delay = None
@@ -213,9 +206,8 @@ class Transport:
         params: Params | None = None,
         body: object = None,
         content_type: str = JSON,
-        on_send: Callable[[], None] = lambda: None,
     ) -> bytes:
-        """Send a request once, and return the body of the response. Call `on_send` when it has its slot.
+        """Send a request once, and return the body of the response.
 
         Raises:
             ApiError: the server answered with an error, or not at all.
@@ -237,7 +229,6 @@ class Transport:
         slot = nullcontext() if self._slots is None else self._slots.slot(request)
         limit = nullcontext() if self._waits_for_login else _time_limit(fence)
         async with slot:
-            on_send()
             try:
                 async with limit, AsyncExitStack() as stack:
                     response = await self._open_response(request, stack, send)

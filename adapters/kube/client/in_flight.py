@@ -14,7 +14,7 @@ from typing import Final, TypeAlias
 from fivespot.adapters.kube.client.errors import ApiRequest
 
 _Flow: TypeAlias = tuple[str | None, bool]
-MAX_SLOW_WRITES: Final = 128
+_MAX_SLOW_WRITES: Final = 128
 """Slow writes without a slot. A Node has at most 110 pods by default."""
 
 
@@ -55,7 +55,7 @@ class InFlight:
                 self._release(flow)
 
     def _exempt_slow_write(self, flow: _Flow, admitted: asyncio.Future[None]) -> None:
-        if admitted.cancelled() or len(self._slow_writes) >= MAX_SLOW_WRITES:
+        if admitted.cancelled() or len(self._slow_writes) >= _MAX_SLOW_WRITES:
             return
         self._slow_writes.add(admitted)
         has_slot = admitted.done()

@@ -324,11 +324,8 @@ class Operations:
         *,
         propagation: Propagation | None = None,
         grace_seconds: int | None = None,
-        on_send: Callable[[], None] = lambda: None,
     ) -> Object | None:
         """Delete an object. Finalizers and the grace period may keep it for a while.
-
-        `on_send` is called when the request no longer waits for a slot.
 
         Returns:
             The object if the server returns it, terminating or in its last state; None for a mere Status.
@@ -342,9 +339,7 @@ class Operations:
         if propagation is not None:
             options["propagationPolicy"] = propagation
         with self._forgetting_unserved(resource):
-            path = resource.path(namespace, name)
-            content = await self._transport.send(request, "DELETE", path, body=options, on_send=on_send)
-        response = _decode_object(request, content)
+            response = await self._write(request, "DELETE", resource.path(namespace, name), options)
         return None if response.get("kind") == "Status" else response
 
     async def evict(

@@ -3,14 +3,13 @@
 import asyncio
 import contextlib
 import logging
-from collections.abc import AsyncIterator, Callable, Coroutine
+from collections.abc import AsyncIterator, Coroutine
 from typing import Any, Final
 
 from fivespot.adapters.clock import cancel_and_wait
 from fivespot.adapters.kube.client.errors import ApiError, Forbidden, LeadershipLost, NotFound
-from fivespot.adapters.kube.client.gateway import MAX_URGENT_IN_FLIGHT, Gateway
+from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.http import UrgentGate
-from fivespot.adapters.kube.client.in_flight import MAX_SLOW_WRITES
 from fivespot.adapters.kube.client.resources import PODS
 from fivespot.adapters.kube.runtime.recorder import EventRecorder
 from fivespot.adapters.telemetry.metrics import Metrics
@@ -22,12 +21,12 @@ from fivespot.core.ports import Clock
 from fivespot.core.reconcile.urgency import BORROWER_WRITE_TIMEOUT
 
 _LOG: Final = logging.getLogger(__name__)
+_PATCHES_IN_FLIGHT: Final = 32
+"""Fewer fall behind the deletions. More that hang would take the deletions' seats in the API server."""
 _EARLY_PATCHES: Final = 8
-"""Patches in flight that precede their deletions. More would compete with them for the API server."""
-_LATE_PATCHES: Final = MAX_URGENT_IN_FLIGHT + MAX_SLOW_WRITES
-"""Patches in flight that follow their deletions. A slow cluster has as many deletions in flight."""
+"""Of these, the patches for which deletions wait. More would compete with them for the server's processor."""
 _YIELD_SECONDS: Final = 0.25
-"""From a deletion to its late patch. It is short: a Job needs the condition before its pod fails."""
+"""How long late patches wait for deletions. It is short: a Job needs the condition before its pod fails."""
 
 
 class Authors:
@@ -49,35 +48,27 @@ class Authors:
             wait_for_turn=self._deletions.wait_for_turn,
             repeats=False,
         )
+        self._slots = asyncio.Semaphore(_PATCHES_IN_FLIGHT)
         self._early_slots = asyncio.Semaphore(_EARLY_PATCHES)
-        self._late_slots = asyncio.Semaphore(_LATE_PATCHES)
         self._event_task: asyncio.Task[None] | None = None
         self._condition_patch_tasks: set[asyncio.Task[None]] = set()
         self._last_patch_failed = False
 
     @contextlib.asynccontextmanager
-    async def deleting(self, pod: DeletePod) -> AsyncIterator[Callable[[], None]]:
-        """Mark a pod that the block deletes. Events wait meanwhile: they would slow a busy API server.
+    async def deleting(self, pod: DeletePod) -> AsyncIterator[None]:
+        """Mark a pod that the block deletes. Events wait meanwhile: they would slow a busy API server."""
+        with self._deletions.urgent():
+            await self._mark_disruption_target(pod)
+            yield
 
-        The block calls the yielded function when it sends the deletion.
-        """
-        deletion_sent = asyncio.Event()
-        try:
-            with self._deletions.urgent():
-                await self._mark_disruption_target(pod, deletion_sent)
-                yield deletion_sent.set
-        finally:
-            deletion_sent.set()  # else the patch of a cancelled deletion would wait for ever
-
-    async def _mark_disruption_target(self, pod: DeletePod, deletion_sent: asyncio.Event) -> None:
+    async def _mark_disruption_target(self, pod: DeletePod) -> None:
         """Give a pod the condition DisruptionTarget before its deletion, if `pod.why` gives a reason.
 
         With that condition, a Job need not count the pod's end as a failure. A slow patch goes on in the
         background, so that the deletion is not delayed.
         """
         if pod.why is not None:
-            marking = self._mark(pod, pod.why, deletion_sent)
-            task = asyncio.create_task(_while_leading(marking), name="mark a pod")
+            task = asyncio.create_task(_while_leading(self._mark(pod, pod.why)), name="mark a pod")
             self._condition_patch_tasks.add(task)
             task.add_done_callback(self._condition_patch_tasks.discard)
             await asyncio.wait([task], timeout=BORROWER_WRITE_TIMEOUT)
@@ -115,17 +106,15 @@ class Authors:
             await self._events.finish()
         await cancel_and_wait(*tasks)
 
-    async def _mark(self, pod: DeletePod, why: Disruption, deletion_sent: asyncio.Event) -> None:
-        """Patch the pod before its deletion if a slot is free in time, and otherwise after it."""
+    async def _mark(self, pod: DeletePod, why: Disruption) -> None:
+        """Patch the pod early if a slot for that is free in time. Otherwise let the deletions go first."""
         try:
             async with asyncio.timeout(BORROWER_WRITE_TIMEOUT):
                 await self._early_slots.acquire()
         except TimeoutError:
             if pod.stays_listed:
-                await deletion_sent.wait()
                 await asyncio.sleep(_YIELD_SECONDS)
-                async with self._late_slots:
-                    await self._patch_condition(pod, why)
+                await self._patch_condition(pod, why)
             return
         try:
             await self._patch_condition(pod, why)
@@ -135,8 +124,9 @@ class Authors:
     async def _patch_condition(self, pod: DeletePod, why: Disruption) -> None:
         status = {"conditions": [pod_condition(why, self._clock.now())]}
         try:
-            # `aside` bypasses the client's slots, so a hanging patch cannot delay a deletion.
-            await self._gateway.aside.merge_status(PODS, pod.namespace, pod.name, pod.uid, status)
+            async with self._slots:
+                # `aside` bypasses the client's slots, so a hanging patch cannot delay a deletion.
+                await self._gateway.aside.merge_status(PODS, pod.namespace, pod.name, pod.uid, status)
             self._last_patch_failed = False
         except NotFound:
             pass  # the pod has ended, and no Job waits for it

@@ -154,14 +154,9 @@ class ChildWrites:
 
     async def _delete_pod(self, action: act.DeletePod, outcome: Outcome) -> None:
         """A pod that is already gone counts as deleted, but gets no Event."""
-        async with self.child.authors.deleting(action) as on_send:
+        async with self.child.authors.deleting(action):
             deletion = self.client.delete(
-                PODS,
-                action.namespace,
-                action.name,
-                uid=action.uid,
-                grace_seconds=action.grace_seconds,
-                on_send=on_send,
+                PODS, action.namespace, action.name, uid=action.uid, grace_seconds=action.grace_seconds
             )
             if await unless_gone(deletion) is not None:
                 self.child.authors.count_ended(action)
