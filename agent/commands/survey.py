@@ -1,4 +1,4 @@
-"""Matches all processes of this machine once, for `match` and `check`, and explains doubtful results."""
+"""Matches all processes of this machine for `match` and `check`, and explains doubtful results."""
 
 import functools
 import os

@@ -37,6 +37,11 @@ def one_line(said: str, most: int | None = None) -> str:
     return line if most is None or len(line) <= most else f"{line[: most - 3]}..."
 
 
+def decoded_line(name: bytes) -> str:
+    """Return `one_line` of a process's name or path. Bytes that are not UTF-8 become escapes."""
+    return one_line(name.decode(errors="backslashreplace"))
+
+
 class WarningText(str):
     """A remark that commands print before their advice, and in colour. Its text begins with `WARNING`."""
 

@@ -19,7 +19,7 @@ from fivespot.core.agent.matching.match import Hit, Matcher, MatchResult, Miss, 
 from fivespot.core.agent.matching.process import Exclusion, ProcessFacts
 from fivespot.core.agent.matching.scans import Scan, next_scan
 from fivespot.core.protocol.request import reason_of_program
-from fivespot.core.texts.phrases import one_line
+from fivespot.core.texts.phrases import decoded_line
 
 _MAX_LOGGED: Final = 50
 """Hanging processes that get a line. With more, the arguments of most other processes are unread, too."""
@@ -285,4 +285,4 @@ class Programs:
 def _log_fields(facts: ProcessFacts) -> dict[str, str]:
     """Arguments are left out: they may be secret."""
     names = {"comm": facts.comm, "exe": facts.exe or b""}
-    return {key: one_line(name.decode("utf-8", "backslashreplace")) for key, name in names.items()}
+    return {key: decoded_line(name) for key, name in names.items()}

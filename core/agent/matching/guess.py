@@ -1,13 +1,13 @@
 """Guess whether a process runs a listed file in a folder that the agent may not enter.
 
 The file may be a link to any executable there. A needless reclaim is better than a missed program, so an
-executable of that name below the folder counts. Each report of such a match says that it is a guess.
+executable of that name below the folder counts. The log, `match` and `check` call that a guess.
 """
 
 from typing import NamedTuple
 
 from fivespot.core.agent.config.patterns import EXACT, EXCEPT, read_entry
-from fivespot.core.texts.phrases import one_line
+from fivespot.core.texts.phrases import decoded_line
 
 
 class Guess(NamedTuple):
@@ -19,20 +19,16 @@ class Guess(NamedTuple):
     def reason(self, reader: str) -> str:
         """Return why `reader`, such as "the service", has to guess."""
         return (
-            f"{reader} may not enter {_shown(self.folder)}, so it guesses from the name "
-            f"that {_shown(self.exe)} is the listed file"
+            f"{reader} may not enter {decoded_line(self.folder)}, so it guesses from the name "
+            f"that {decoded_line(self.exe)} is the listed file"
         )
 
     @property
     def remedy(self) -> str:
         """What to do about a wrong guess."""
         # Without `exact:`, an exception for `bin/solver` would also spare a listed `bin/solver-gui`.
-        entry = f"{EXCEPT}{EXACT}{_shown(self.exe)}"
+        entry = f"{EXCEPT}{EXACT}{decoded_line(self.exe)}"
         exception = read_entry(entry)
         if exception.remedy_if_invalid or exception.text.encode() != self.exe:
             entry = f"{EXCEPT} with the name of a folder that only this program has"
         return f"if that is another program, add the entry {entry}"
-
-
-def _shown(path: bytes) -> str:
-    return one_line(path.decode(errors="backslashreplace"))

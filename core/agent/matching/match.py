@@ -44,7 +44,7 @@ from fivespot.core.agent.matching.programs import (
     without_extension,
 )
 from fivespot.core.agent.matching.wine import as_windows_pattern, fold_windows
-from fivespot.core.texts.phrases import one_line
+from fivespot.core.texts.phrases import decoded_line
 
 
 class Field(enum.StrEnum):
@@ -74,7 +74,7 @@ class Hit:
 
     @property
     def in_normal_form(self) -> bool:
-        """Whether the process did not match as it was started."""
+        """Whether the hit is in one of the `_FURTHER_FORMS`."""
         return self.form_number > 0
 
 
@@ -207,8 +207,8 @@ class Matcher:
             overriding_result = _apply_exceptions(forms, facts)
             if overriding_result is not None:
                 return overriding_result
-        executable = undeleted(facts.exe or facts.comm).decode(errors="backslashreplace")
-        return attrs.evolve(hit, executable=one_line(executable))
+        executable = undeleted(facts.exe or facts.comm)
+        return attrs.evolve(hit, executable=decoded_line(executable))
 
     def match_without_exclusions(self, facts: ProcessFacts, lookups: PathLookups | None = None) -> Hit | None:
         """Match only a process's names and arguments, and ignore all exclusions. Return the hit, or None."""

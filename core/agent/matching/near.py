@@ -50,7 +50,8 @@ class Nearness(enum.StrEnum):
 class NearMiss:
     """The pattern that a person may expect to match, and why it does not.
 
-    `remedy` is a pattern that does match the process, for ARGUMENT, and for CASE unless that is of a folder.
+    `remedy` is a pattern that matches the process. Only ARGUMENT and CASE have one, and CASE has none if
+    only a folder has the listed name.
     """
 
     pattern: str

@@ -1,7 +1,7 @@
 """Find the script of R or Julia, for the normal form.
 
-Neither is in INTERPRETERS, because the entries `R` and `julia` also match folders, and an exception for a
-script does not spare it from them.
+A row in INTERPRETERS would lose matches: the entries `R` and `julia` would no longer match folders, and
+`except:fit` would spare a process that they match.
 """
 
 from typing import Final
