@@ -17,6 +17,10 @@ EVENT_PLACE_PROPERTY: Final = "X-FIVESPOT-PLACE"
 
 _FOLD: Final = re.compile(rb"(?:\r*\n|\r)[ \t]")
 """A folded line (RFC 5545, section 3.1). It may split a character, so remove it before decoding."""
+_JOINT: Final = re.compile(
+    rb"(?<=[\r\n]END:VCALENDAR)(?:[\s\0\x1a]|\xef\xbb\xbf)*+(?=BEGIN:VCALENDAR)", re.IGNORECASE
+)
+"""The place where `cat` has joined two files. It may lack a line break, or have a byte order mark."""
 _LINE: Final = re.compile(r'([A-Za-z-]++)((?:"[^"]*+"|[^":])*+):(.*)')
 _ZONE_OR_TYPE: Final = re.compile(r';(?:TZID|VALUE)=(?:"[^"]*"|[^;]*)', re.IGNORECASE)
 _DATES: Final = re.compile(r"[0-9]{8}Z?(,[0-9]{8}Z?)*")
@@ -78,7 +82,8 @@ def _tidy_lines(body: bytes) -> list[str]:
     # `_FOLD` does not match the bytes of UTF-16, so convert such a file to UTF-8 first.
     if office_encoding(body[:2]).startswith("utf-16"):
         body = office_text(body).encode()
-    text = office_text(_FOLD.sub(b"", body))
+    unfolded = _FOLD.sub(b"", body)
+    text = office_text(_JOINT.sub(b"\n", unfolded))
     return [line for line in map(_tidy, re.split("[\r\n]+", text)) if line]
 
 
@@ -153,6 +158,8 @@ def _event_places(lines: list[str]) -> list[slice]:
             start = begin_lines.pop()
             if component == "VEVENT":
                 places.append(slice(start, number + 1))
+        elif open_components == ["VCALENDAR"] and line.endswith("BEGIN:VCALENDAR"):
+            break  # a file ends within this line, and the next file begins
     if open_components:
         innermost = open_components[-1]
         raise ValueError(f"it is truncated: END:{innermost[:40]} is missing; export or download it again")

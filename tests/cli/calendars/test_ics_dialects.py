@@ -145,6 +145,51 @@ def test_truncated_file_is_refused(tmp_path):
                 read(path)
 
 
+def export(month, summary="Übung", line_break="\r\n"):
+    """Return a calendar with one event, and without a line break at its end."""
+    event = f"UID:{month}\nSUMMARY:{summary}\nDTSTART:2026{month:02}02T080000Z\nDURATION:PT1H"
+    return f"BEGIN:VCALENDAR\nBEGIN:VEVENT\n{event}\nEND:VEVENT\nEND:VCALENDAR".replace("\n", line_break)
+
+
+def test_joined_exports_are_all_read(tmp_path, subtests):
+    path = tmp_path / "joined.ics"
+    for case, parts in {
+        "plain": [export(month).encode() for month in (1, 2, 3)],
+        "marks": [export(month).encode("utf-8-sig") for month in (1, 2, 3)],
+        "UTF-16": [export(month).encode("utf-16") for month in (1, 2, 3)],
+        "LF": [export(month, line_break="\n").encode() for month in (1, 2, 3)],
+        "CR": [export(month, line_break="\r").encode() for month in (1, 2, 3)],
+        "lower case": [export(month).replace("VCALENDAR", "vcalendar").encode() for month in (1, 2, 3)],
+        "padding": [f"{export(month)} \x1a".encode() for month in (1, 2, 3)],
+        "mark after cp1252": [export(1).encode("cp1252"), *(export(it).encode("utf-8-sig") for it in (2, 3))],
+        "mark after a line of cp1252": [
+            f"{export(1)}\r\n".encode("cp1252"),
+            *(export(month).encode("utf-8-sig") for month in (2, 3)),
+        ],
+    }.items():
+        with subtests.test(case):
+            path.write_bytes(b"".join(parts))
+            assert [event.start.month for event in read(path).events] == [1, 2, 3]
+
+
+@pytest.mark.parametrize("fold", ["", "\n "], ids=["in a line", "after a fold"])
+def test_joint_of_exports_in_a_text_stays_text(tmp_path, fold):
+    joint = "END:VCALENDARBEGIN:VCALENDAR"
+    path = tmp_path / "one.ics"
+    path.write_bytes(export(1, summary=f"a{fold}{joint}\nDESCRIPTION:{fold}{joint}").encode())
+    assert [event.name for event in read(path).events] == [f"a{joint}"]
+
+
+def test_joined_exports_with_a_cut_one_are_refused(tmp_path):
+    path = tmp_path / "joined.ics"
+    first, second = export(1), export(2)
+    for lost in range(1, len(first) - first.index("\n")):
+        for text in (first[:-lost] + second, first + second[:-lost]):
+            path.write_bytes(text.encode())
+            with pytest.raises(InvalidSpec, match="truncated"):
+                read(path)
+
+
 @pytest.mark.quick(0)
 @pytest.mark.parametrize(
     ("rule", "words"),
