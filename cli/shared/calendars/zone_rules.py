@@ -10,6 +10,7 @@ import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
 from datetime import datetime, tzinfo
+from pickle import PicklingError
 from typing import Any, Final
 
 from fivespot.cli.shared.calendars.properties import WITH_ZONES, property_values, times_in
@@ -38,8 +39,13 @@ def zones_of_the_package() -> Iterator[None]:
             return zones.zone(listed) if listed else None
 
         def create_timezone(self, tz: Any) -> tzinfo:  # type: ignore[override]
+            try:
+                named = copy.deepcopy(tz)
+            except PicklingError as error:  # a zone of `zones.zone` cannot be copied
+                raise ValueError(
+                    f"the VTIMEZONE {str(tz.get('TZID'))!r} has a time with a TZID; remove `;TZID=...` there"
+                ) from error
             # With X-WR-TIMEZONE, the packages take a time whose offset has no name for one without a zone.
-            named = copy.deepcopy(tz)
             for part in named.subcomponents:
                 if not part.get("TZNAME"):
                     part["TZNAME"] = "local"

@@ -124,6 +124,29 @@ def test_zone_of_the_calendar_moves_no_time_of_a_defined_zone(tmp_path, name):
     assert starts(tmp_path, "X-WR-TIMEZONE:Asia/Tokyo\n" + definition(name) + noon_in(name)) == ["07-01 08"]
 
 
+@pytest.mark.parametrize("name", ["Atlantic/Reykjavik", "Africa/Accra", "GMT"])
+def test_zone_of_the_calendar_moves_no_series_at_offset_0(tmp_path, name):
+    series = event(f"DTSTART;TZID={name}:20260301T120000", "RRULE:FREQ=MONTHLY;COUNT=2")
+    assert starts(tmp_path, "X-WR-TIMEZONE:Europe/London\n" + series) == ["03-01 12", "04-01 12"]
+
+
+def test_series_in_gmt_keeps_its_own_summer_time(tmp_path):
+    series = event("DTSTART;TZID=GMT:20260301T120000", "RRULE:FREQ=MONTHLY;COUNT=2")
+    body = "X-WR-TIMEZONE:Asia/Tokyo\n" + definition("GMT", "+0000", "+0100") + series
+    assert starts(tmp_path, body) == ["03-01 12", "04-01 11"]
+
+
+@pytest.mark.parametrize("name", ["Campus", "GMT", "GMT Standard Time"])
+@pytest.mark.parametrize("line", ["DTSTART", "RDATE", "EXDATE"])
+def test_definition_with_a_zoned_time_is_refused(tmp_path, name, line):
+    start = "DTSTART:20100328T010000\n"
+    zoned = f"{line};TZID=Europe/London:20100328T010000\n"
+    body = definition(name).replace(start, zoned if line == "DTSTART" else start + zoned) + noon_in(name)
+    with pytest.raises(InvalidSpec, match=f"the VTIMEZONE '{name}' has a time with a TZID; remove"):
+        starts(tmp_path, body)
+    assert starts(tmp_path, body.replace(";TZID=Europe/London", "")) == ["07-01 08"]
+
+
 def test_days_in_a_redefined_zone_ask_for_timezone(tmp_path):
     day = "BEGIN:VEVENT\nDTSTART;VALUE=DATE:20260701\nEND:VEVENT\n"
     command = ("calendar", "--ics", written(tmp_path, "X-WR-TIMEZONE:GMT\n" + definition("GMT") + day))
