@@ -41,7 +41,7 @@ from fivespot.cli.shared.options.cluster import ClusterAccess
 from fivespot.cli.shared.printing.output import echo_manifests, echo_remarks
 from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.decision.reading import read_machine
-from fivespot.core.library.linting.k0s_reset import k0s_reset_notes
+from fivespot.core.library.linting.k0s_reset import k0s_reset_notes, k0s_reset_warnings
 from fivespot.core.library.linting.program_case import program_case_notes
 from fivespot.core.library.linting.reservation import reserves_memory
 from fivespot.core.library.remarks import grouped
@@ -75,7 +75,8 @@ def print_rows(
         output = _in_namespaces(output, reading.namespace)
         notes += _node_notes(output.machines, reading, options.pattern)
     else:
-        notes += k0s_reset_notes(map(read_machine, output.machines))
+        machines = [*map(read_machine, output.machines)]
+        notes += [*map(warning, k0s_reset_warnings(machines)), *k0s_reset_notes(machines)]
     heading = count_with_noun(len(output.machines), "machine")
     with progress(f"writing {heading}"):
         echo_manifests([*output.providers, *output.machines], options.output)

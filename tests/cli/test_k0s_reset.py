@@ -2,7 +2,7 @@
 
 import yaml
 
-from tests.cli.running import EXAMPLES, run, written
+from tests.cli.running import EXAMPLES, one_line, run, written
 from tests.support.builders import ABSENT, changed, scheduled_machine
 
 HOST = "spec.infrastructureSpec.spec"
@@ -30,7 +30,7 @@ def test_advised_line_ends_the_note(tmp_path, subtests):
         ({}, OLD, RESET),
         (V1BETA2, "cleanUpCommands", RESET),
         (V1BETA2 | {f"{HOST}.{OLD}": [RESET]}, "cleanUpCommands", RESET),
-        ({f"{HOST}.{OLD}": [], f"{K0S}.args": 7}, OLD, RESET),
+        ({f"{HOST}.{OLD}": None, f"{K0S}.args": 7}, OLD, RESET),
         ({f"{K0S}.k0sInstallDir": "/opt/bin/"}, OLD, "/opt/bin/k0s reset"),
         ({f"{K0S}.args": folders}, OLD, f"{RESET} --data-dir=/d --kubelet-root-dir=/k"),
     ]:
@@ -113,6 +113,8 @@ def test_reset_that_needs_no_flag_gets_no_note(tmp_path, subtests):
         ("--data-dir=", []),
         ("--data-dir='/d", []),
         ("--kubelet-root-dir=/k", []),
+        ("--kubelet-root-dir='/var/lib/k0s/kubelet'", []),
+        ("--kubelet-root-dir=/scratch", ["/opt/clean-up"]),
         ('--kubelet-extra-args="-v=1 --data-dir=/d"', []),
         ("--data-dir=/d", ["/opt/clean-up"]),
         ("--data-dir=/d", ["k0s reset --data-dir /d"]),
@@ -126,3 +128,37 @@ def test_shared_folder_gets_no_command_that_deletes_it(tmp_path):
     for folder in ("/", ".", "/home/", "/home/ann", "/data"):
         said = lint(tmp_path, ROOT | {f"{K0S}.args": [f"--data-dir={folder}"]}).err
         assert (RESET in said, "a folder that only k0s uses" in said) == (False, True)
+
+
+def test_folder_that_k0smotron_does_not_find_is_a_note(tmp_path, subtests):
+    for arg, folder in [('="/k"', "/k"), ("='/home/.k0s'", None), ("=/.k0s", "/.k0s"), ("  /k", "/k")]:
+        with subtests.test(arg):
+            changes = ROOT | {f"{K0S}.args": [f"--kubelet-root-dir{arg}"]}
+            done = lint(tmp_path, changes)
+            assert "the reset lacks --kubelet-root-dir" in done.err
+            assert "--kubelet-root-dir" not in done.out
+            if folder:
+                assert advised(done) == {OLD: [STOP, f"{RESET} --kubelet-root-dir={folder}"]}
+                assert "Note:" not in lint(tmp_path, changes | {f"{HOST}.{OLD}": advised(done)[OLD]}).err
+
+
+def test_reset_that_empties_a_shared_folder_is_a_note(tmp_path, subtests):
+    for flag, commands in [
+        ("--kubelet-root-dir", None),
+        ("--kubelet-root-dir", [STOP, f"{RESET} --kubelet-root-dir /scratch"]),
+        ("--data-dir", [STOP, f"{RESET} --data-dir=/scratch"]),
+    ]:
+        with subtests.test(f"{flag} {commands}"):
+            done = lint(tmp_path, ROOT | {f"{K0S}.args": [f"{flag}=/scratch"], f"{HOST}.{OLD}": commands})
+            assert "each reset deletes all of /scratch" in done.err
+            assert f"first give {flag} a folder" in done.err
+            assert "/scratch" not in done.out
+
+
+def test_init_warns_of_a_harmful_reset_in_its_pattern(tmp_path):
+    sheet = tmp_path / "hosts.csv"
+    sheet.write_text("name,address\na,10.0.0.1\nb,10.0.0.2\n")
+    like = written(tmp_path, changed(scheduled_machine(), {f"{K0S}.args": ["--kubelet-root-dir=/home/.k/k"]}))
+    done = run("init", sheet, "--like", like)
+    assert done.status == 0
+    assert one_line(done.err, "--kubelet-root-dir").startswith("Warning: a, b: ")

@@ -56,9 +56,11 @@ def test_machines_share_one_note() -> None:
 
 
 @contextlib.contextmanager
-def cluster(schedule: dict, folder: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
+def cluster(schedule: dict, folder: Path, monkeypatch: pytest.MonkeyPatch, machines=None) -> Iterator[None]:
     monkeypatch.setenv("FIVESPOT_KUBECONFIG", str(folder / "kubeconfig"))
-    with serving(stored([schedule, *desks(1)], datetime.now(UTC)), folder / "kubeconfig") as server:
+    with serving(
+        stored([schedule, *(machines or desks(1))], datetime.now(UTC)), folder / "kubeconfig"
+    ) as server:
         yield
         server.problems.clear()  # It has neither access reviews nor dry runs.
 
@@ -109,3 +111,17 @@ def test_invalid_schedule_is_left_to_its_condition() -> None:
     fleet = Fleet.from_documents([nights(), *desks(1)])
     fleet.providers[0].body["spec"]["timezone"] = "Europe/Londn"
     assert not list(lint_warnings(fleet, NOW))
+
+
+@pytest.mark.quick(0)
+@pytest.mark.parametrize("command", ["status", "doctor"])
+def test_harmful_reset_needs_attention(command: str, tmp_path: Path, monkeypatch) -> None:
+    cut = {"spec.bootstrapSpec.spec.args": ["--kubelet-root-dir=/home/.k0s/kubelet"]}
+    empty = {"spec.infrastructureSpec.spec.customCleanUpCommands": []}
+    machines = map(builders.changed, desks(4), [cut, cut, empty, {}])
+    with cluster(nights(), tmp_path, monkeypatch, machines):
+        piped, as_json = run(command), run(command, "-o", "json")
+    assert "Nothing needs attention" not in piped.out
+    for said, names in [("deletes all of /home/", "desk-01, default/desk-02"), ("an empty list", "desk-03")]:
+        assert one_line(piped.err, said).startswith(f"Warning: ScheduledMachine default/{names}: ")
+        assert said in as_json.out

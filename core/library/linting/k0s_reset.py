@@ -1,114 +1,219 @@
-"""Advise clean-up commands for a k0s worker that k0smotron's own reset may miss.
+"""Advise clean-up commands for a host of k0s whose reset does harm, or may miss something.
 
-k0smotron installs k0s by its full path and with `args`. But it runs a bare `k0s reset`, with no flag except
-`--kubelet-root-dir`, and only logs a failure. No manifest shows sudo's `secure_path`, or whether the data is
-meant to stay, so this is a note. It is no `Finding`, because the piped output of `lint` stays as released
-(ADR/0040).
+Without such commands, k0smotron runs a bare `k0s reset`, with no flag except `--kubelet-root-dir`, and only
+logs a failure. A harm that follows from the manifest alone is a warning. No manifest shows sudo's
+`secure_path`, or whose files a folder has, so the other risks are notes. These are no `Finding`s, because the
+piped output of `lint` stays as released (ADR/0040).
 """
 
-import itertools
 import json
 import posixpath
 import re
 import shlex
 from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Final
 
+import attrs
+
+from fivespot.core.api.machine_spec import ScheduledMachineSpec
 from fivespot.core.decision.observation import MachineView
-from fivespot.core.library.linting.embedded import clean_up_field
+from fivespot.core.library.linting.embedded import Pitfall, clean_up_field
+from fivespot.core.library.linting.k0s_flags import (
+    DELETED_BY_FLAG,
+    KUBELET_DIR,
+    FoundFolder,
+    flags_in,
+    found_folder,
+    is_same_folder,
+    texts_of,
+)
 from fivespot.core.texts.phrases import escape_controls, join_first_names
 
+_HOST: Final = "spec.infrastructureSpec.spec"
+_STOP_COMMANDS: Final = {
+    "K0sWorkerConfig": ("systemctl stop k0sworker",),
+    "K0sControllerConfig": ("{k0s} etcd leave", "systemctl stop k0scontroller"),
+}
 _ALWAYS_SEARCHED: Final = ("/bin", "/sbin", "/usr/bin", "/usr/sbin")
 _BARE_RESET: Final = re.compile(r"(?:^|[;&|(\n])\s*(?:sudo\s+)?k0s\s+reset\b")
 _ANY_RESET: Final = re.compile(r"\bk0s['\"]?\s+reset\b")
+_EXPANDED_BY_SHELL: Final = re.compile("[$`]|^~")
 _SHARED_FOLDER: Final = re.compile(
     r"(?s)[^/].*|/+(?:home(?:/[^/]+)?|data|mnt|opt|root|scratch|srv|var(?:/lib)?)?"
 )
 """A relative folder, or one that probably has the owner's files."""
-_DELETED_BY_FLAG: Final = {
-    "--data-dir": "all files in that folder",
-    "--kubelet-root-dir": "all files in that folder",
-    "--cri-socket": "all pods of that runtime",
-}
-"""The flags of the installation that the reset needs, too, and what it deletes with each."""
+_OWN_FOLDERS: Final = {"--data-dir": "/data/k0s", KUBELET_DIR: "/data/kubelet"}
+
+
+@attrs.frozen(kw_only=True)
+class _Reset:
+    """What decides the reset of one host.
+
+    Attributes:
+        field: the name of the clean-up commands.
+        commands: their value; None if k0smotron runs its own reset.
+        flags: those of the installation that the reset needs.
+        found: the folder that k0smotron hands to its own reset.
+    """
+
+    kind: str
+    install_dir: str
+    uses_sudo: bool
+    field: str
+    commands: list[str] | None
+    flags: dict[str, str]
+    found: FoundFolder | None
+
+    def lacks(self, flag: str) -> bool:
+        if self.commands is None:
+            return flag != KUBELET_DIR or self.found is None
+        return any(map(_ANY_RESET.search, self.commands)) and flag not in " ".join(self.commands)
+
+    def passed_flags(self) -> dict[str, str]:
+        if self.found is not None:
+            return {KUBELET_DIR: self.found.path}
+        return flags_in(filter(_ANY_RESET.search, self.commands or ()))
+
+
+def harmful_reset(spec: ScheduledMachineSpec | None) -> Pitfall | None:
+    """Return the pitfall if k0smotron would delete another folder than the kubelet's, or not stop k0s."""
+    reset = _reset_of(spec)
+    return _harm(reset) if reset is not None else None
+
+
+def k0s_reset_warnings(machines: Iterable[MachineView]) -> list[str]:
+    """Return a text for each group of machines with the same `harmful_reset`."""
+    return _by_machines(machines, _harm_text)
 
 
 def k0s_reset_notes(machines: Iterable[MachineView]) -> list[str]:
     """Return a note, which may have several lines, for each group of machines that need the same edit."""
-    names_by_advice = defaultdict(list)
+    return _by_machines(machines, _note)
+
+
+def _by_machines(machines: Iterable[MachineView], text_of: Callable[[_Reset], str]) -> list[str]:
+    names_by_text = defaultdict(list)
     for machine in machines:
-        if advice := _advice(machine):
-            names_by_advice[advice].append(machine.metadata.name)
-    return [f"{join_first_names(names)}: {advice}" for advice, names in names_by_advice.items()]
+        if (reset := _reset_of(machine.spec)) and (text := text_of(reset)):
+            names_by_text[text].append(machine.metadata.name)
+    return [f"{join_first_names(names)}: {text}" for text, names in names_by_text.items()]
 
 
-def _advice(machine: MachineView) -> str:
-    spec = machine.spec
-    if spec is None or spec.bootstrap_spec.kind != "K0sWorkerConfig":
-        return ""
+def _reset_of(spec: ScheduledMachineSpec | None) -> _Reset | None:
+    if spec is None or spec.bootstrap_spec.kind not in _STOP_COMMANDS:
+        return None
     host = spec.infrastructure_spec.spec
     # A pool replaces the host's fields, and after a job there is no clean-up.
     if spec.infrastructure_spec.kind != "RemoteMachine" or host.get("pool") or host.get("provisionJob"):
-        return ""
-    # For root, k0smotron leaves sudo out despite `useSudo`.
-    uses_sudo = host.get("useSudo") and (host.get("user") or "root") != "root"
-    folder = posixpath.normpath(str(spec.bootstrap_spec.spec.get("k0sInstallDir") or "/usr/local/bin"))
+        return None
+    bootstrap = spec.bootstrap_spec.spec
     field = clean_up_field(spec)
-    commands = _texts(host.get(field))
-    flags = _reset_flags(_texts(spec.bootstrap_spec.spec.get("args")))
-    risks = [
-        f"the reset lacks {flag}, so pods may outlive the loan "
-        f"(with it, k0s deletes {_DELETED_BY_FLAG[flag]}, so add it only if the owner has none there)"
-        for flag in flags
-        if _reset_lacks(flag, commands)
-    ]
-    is_bare = not commands or any(map(_BARE_RESET.search, commands))
-    if uses_sudo and is_bare and folder not in _ALWAYS_SEARCHED:
-        risks.insert(0, f"with useSudo, each reset fails if sudo's secure_path lacks {folder}")
-    return "; ".join([*risks, _remedy(folder, flags, field, commands)]) if risks else ""
-
-
-def _remedy(folder: str, flags: Mapping[str, str], field: str, commands: Sequence[str]) -> str:
-    reset = f"{shlex.quote(posixpath.join(folder, 'k0s'))} reset"
-    if any(re.search("[$`]|^~", value) for value in flags.values()):  # only the host's shell knows the value
-        return (
-            f"in spec.infrastructureSpec.spec.{field}, stop k0sworker and run `{reset}` "
-            f"with the same {' and '.join(flags)} as in spec.bootstrapSpec.spec.args"
-        )
-    for flag, value in flags.items():
-        if flag.endswith("-dir") and _SHARED_FOLDER.fullmatch(posixpath.normpath(value)):
-            return f"first give {flag} a folder that only k0s uses, such as /data/k0s"
-    reset += "".join(f" {flag}={shlex.quote(value)}" for flag, value in flags.items())
-    if commands:
-        return f"write `{escape_controls(reset)}` in spec.infrastructureSpec.spec.{field}"
-    return (
-        f"add to spec.infrastructureSpec.spec:\n  {field}: {json.dumps(['systemctl stop k0sworker', reset])}"
+    commands = host.get(field)
+    has_commands = isinstance(commands, list | tuple)
+    return _Reset(
+        kind=spec.bootstrap_spec.kind,
+        install_dir=posixpath.normpath(str(bootstrap.get("k0sInstallDir") or "/usr/local/bin")),
+        # For root, k0smotron leaves sudo out despite `useSudo`.
+        uses_sudo=bool(host.get("useSudo")) and (host.get("user") or "root") != "root",
+        field=field,
+        commands=texts_of(commands) if has_commands else None,
+        flags=flags_in(texts_of(bootstrap.get("args"))),
+        found=None if has_commands else found_folder(bootstrap),
     )
 
 
-def _reset_lacks(flag: str, commands: Sequence[str]) -> bool:
-    if not commands:
-        return flag != "--kubelet-root-dir"
-    return any(map(_ANY_RESET.search, commands)) and flag not in " ".join(commands)
+def _harm(reset: _Reset) -> Pitfall | None:
+    if reset.commands == []:
+        effect = "with an empty list, k0smotron neither stops nor resets k0s, so it runs on after the loan"
+        return Pitfall(f"{_HOST}.{reset.field}", None, effect, _remedy_for_harm(reset))
+    if (found := reset.found) is None:
+        return None
+    meant = reset.flags.get(KUBELET_DIR, found.written)
+    if is_same_folder(found.path, meant):
+        return None
+    effect = (
+        f"k0smotron hands `k0s reset` the first {KUBELET_DIR} only as far as it has "
+        f"ASCII letters, digits, /, _ and -, so each reset deletes all of {found.path}"
+    )
+    remedy = _remedy_for_harm(attrs.evolve(reset, flags=reset.flags | {KUBELET_DIR: meant}))
+    return Pitfall(f"spec.bootstrapSpec.spec.{found.field}", meant, effect, remedy)
 
 
-def _reset_flags(args: Sequence[str]) -> dict[str, str]:
-    try:
-        words = shlex.split(" ".join(args))  # k0smotron hands them to a shell, without quotes
-    except ValueError:  # an open quote: the installation fails
-        return {}
-    flags = {}
-    for index, word in enumerate(words):
-        flag, _, value = word.partition("=")
-        if flag in _DELETED_BY_FLAG:
-            # A path that is cut at an unquoted blank would make the reset delete another folder.
-            rest = itertools.takewhile(lambda each: not each.startswith("-"), words[index + 1 :])
-            flags[flag] = " ".join(filter(None, [value, *rest]))
-    if posixpath.normpath(flags.get("--data-dir", "")) == "/var/lib/k0s":  # the default
-        del flags["--data-dir"]
-    return {flag: value for flag, value in flags.items() if value}
+def _harm_text(reset: _Reset) -> str:
+    harm = _harm(reset)
+    return f"{harm.field}: {harm.effect}; {harm.remedy}" if harm else ""
 
 
-def _texts(value: object) -> list[str]:
-    return [str(each) for each in value] if isinstance(value, list | tuple) else []
+def _remedy_for_harm(reset: _Reset) -> str:
+    remedy = _remedy_without_command(reset) or f"write `{_commands_line(reset)}` in {_HOST}"
+    caveats = "".join(f"; with {flag}, k0s deletes {DELETED_BY_FLAG[flag]}" for flag in reset.flags)
+    # The controller does not update a RemoteMachine, and k0smotron reads the commands from there.
+    lent = (
+        f"a lent or joining host keeps its old reset, unless you first set {reset.field} in its RemoteMachine"
+    )
+    return f"{remedy}{caveats}; {lent}"
+
+
+def _note(reset: _Reset) -> str:
+    risks = list(_risks(reset))
+    if not risks or _harm(reset):
+        return ""
+    if remedy := _remedy_without_command(reset):
+        return "; ".join([*risks, remedy])
+    if reset.commands:
+        return "; ".join([*risks, f"write `{escape_controls(_command(reset))}` in {_HOST}.{reset.field}"])
+    return "; ".join([*risks, f"add to {_HOST}:\n  {_commands_line(reset)}"])
+
+
+def _risks(reset: _Reset) -> Iterator[str]:
+    is_bare = reset.commands is None or any(map(_BARE_RESET.search, reset.commands))
+    if reset.uses_sudo and is_bare and reset.install_dir not in _ALWAYS_SEARCHED:
+        yield f"with useSudo, each reset fails if sudo's secure_path lacks {reset.install_dir}"
+    for flag in filter(reset.lacks, reset.flags):
+        yield (
+            f"the reset lacks {flag}, so pods may outlive the loan "
+            f"(with it, k0s deletes {DELETED_BY_FLAG[flag]}, so add it only if the owner has none there)"
+        )
+    for folder in _shared_folders(reset.passed_flags()).values():
+        yield f"each reset deletes all of {escape_controls(folder)}, where the owner may have files"
+
+
+def _shared_folders(flags: Mapping[str, str]) -> dict[str, str]:
+    return {
+        flag: value
+        for flag, value in flags.items()
+        if flag in _OWN_FOLDERS
+        and not _EXPANDED_BY_SHELL.search(value)
+        and _SHARED_FOLDER.fullmatch(posixpath.normpath(value))
+    }
+
+
+def _remedy_without_command(reset: _Reset) -> str:
+    """Return the remedy if a command to paste would delete the owner's files, or cannot be known; else ""."""
+    if flag := next(iter(_shared_folders(reset.flags)), None):
+        return f"first give {flag} a folder that only k0s uses, such as {_OWN_FOLDERS[flag]}"
+    if any(map(_EXPANDED_BY_SHELL.search, reset.flags.values())):
+        stop = ", ".join(f"`{command}`" for command in _stop_commands(reset))
+        return escape_controls(
+            f"in {_HOST}.{reset.field}, run {stop} and `{_program(reset)} reset` "
+            f"with the same {' and '.join(reset.flags)} as in spec.bootstrapSpec.spec.args"
+        )
+    return ""
+
+
+def _commands_line(reset: _Reset) -> str:
+    return f"{reset.field}: {json.dumps([*_stop_commands(reset), _command(reset)])}"
+
+
+def _stop_commands(reset: _Reset) -> list[str]:
+    return [command.format(k0s=_program(reset)) for command in _STOP_COMMANDS[reset.kind]]
+
+
+def _command(reset: _Reset) -> str:
+    flags = (f"{flag}={shlex.quote(value)}" for flag, value in reset.flags.items())
+    return " ".join([_program(reset), "reset", *flags])
+
+
+def _program(reset: _Reset) -> str:
+    return shlex.quote(posixpath.join(reset.install_dir, "k0s"))

@@ -1,8 +1,10 @@
 """The warnings of `lint` about the objects in a cluster, for sites that have neither files nor alerts.
 
-The end of a calendar needs a person. Any other warning is about a spec that may be meant, so it is a note.
+The end of a calendar and a harmful reset need a person. Any other warning is about a spec that may be meant,
+so it is a note.
 """
 
+from collections import defaultdict
 from collections.abc import Iterator
 from datetime import datetime
 from typing import Final
@@ -13,6 +15,7 @@ from fivespot.cli.shared.health.rules.checks import CheckResult, note, remark
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.library.linting.findings import Finding, Level, findings_beyond_status
+from fivespot.core.library.linting.k0s_reset import harmful_reset
 from fivespot.core.library.remarks import grouped
 from fivespot.core.library.simulation.schedules import Providers
 from fivespot.core.schedule.calendar_end import END_FIELDS
@@ -28,6 +31,7 @@ def lint_warnings(fleet: Fleet, now: datetime, *, has_all_machines: bool = False
     If the fleet `has_all_machines`, the end of an unused calendar is a note, because its alert still fires.
     Invalid objects are left out: other checks report them.
     """
+    yield from _harmful_resets(fleet)
     providers = Providers(fleet.providers)
     followed = providers.at_or_below(key for each in fleet.machines if (key := each.provider_key))
     unused = {each.label for each in fleet.providers if each.key not in followed}
@@ -46,6 +50,17 @@ def lint_warnings(fleet: Fleet, now: datetime, *, has_all_machines: bool = False
         else:
             yield remark(finding.object, finding.text, _NEW_CALENDAR)
     yield from map(_shared_note, grouped(advice, lambda each: (_kind(each), each.field, each.text)).values())
+
+
+def _harmful_resets(fleet: Fleet) -> Iterator[CheckResult]:
+    keys_by_pitfall = defaultdict(list)
+    for machine in fleet.machines:
+        if pitfall := harmful_reset(machine.view.spec):
+            keys_by_pitfall[pitfall].append(machine.key)
+    for pitfall, keys in keys_by_pitfall.items():
+        subject = f"{SCHEDULED_MACHINE.name} {join_first_names(keys)}"
+        result = remark(subject, f"{pitfall.field}: {pitfall.effect}", pitfall.remedy)
+        yield attrs.evolve(result, machines=tuple(keys))
 
 
 def _kind(finding: Finding) -> str:

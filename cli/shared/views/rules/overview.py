@@ -102,8 +102,8 @@ class Overview:
                 yield NextChange(at=at, joins=joins, machines=tuple(machines))
 
 
-def of_run(fleet: Fleet, run: Run) -> Overview:
-    """Return the overview of a simulation of this fleet."""
+def of_run(fleet: Fleet, run: Run, warnings: tuple[str, ...] = ()) -> Overview:
+    """Return the overview of a simulation of this fleet, with these warnings."""
     groups = timelines(run, dict(_reported_causes(fleet)))
     # Count each machine under the activity with which its timeline begins.
     totals = Counter(group.periods[0].activity for group in groups if group.periods for _ in group.names)
@@ -115,7 +115,7 @@ def of_run(fleet: Fleet, run: Run) -> Overview:
         totals=totals,
         groups=groups,
         scripted=bool(run.script),
-        warnings=run.warnings,
+        warnings=warnings,
     )
 
 
@@ -149,8 +149,8 @@ def of_cluster(fleet: Fleet, now: datetime, obstacles: Obstacles | None = None) 
     statuses = (each.view.status for each in fleet.machines)
     lost = lost_windows((each.view for each in fleet.machines), now)
     linted = list(shortened(lint_warnings(fleet, now)))
-    ending = (each for each in linted if not each.is_note)
-    findings = (*shortened(obstacles.outages.findings), *needs_attention(fleet, now), *ending, *lost)
+    urgent = (each for each in linted if not each.is_note)
+    findings = (*shortened(obstacles.outages.findings), *needs_attention(fleet, now), *urgent, *lost)
     run = simulate(read_by(fleet, now), start=now, end=now + FORECAST)
     return Overview(
         fleet=fleet,
