@@ -36,6 +36,7 @@ def command(paths: tuple[str, ...], output: str) -> None:
     from fivespot.adapters.files.comments import has_comments  # noqa: PLC0415
     from fivespot.cli.migrate.rules import loss_warning, migrate, without_credentials  # noqa: PLC0415
     from fivespot.core.library.fleet import Fleet  # noqa: PLC0415
+    from fivespot.core.library.provider_copies import without_copies  # noqa: PLC0415
 
     content_by_file: dict[str, bytes] = {}  # to find the comments, which the parsed documents lack
     documents, problems = load_documents(
@@ -43,7 +44,7 @@ def command(paths: tuple[str, ...], output: str) -> None:
     )
     migrated = list(migrate(documents))
     require_valid_fleet(Fleet.from_documents(migrated, problems), paths, "migrated")
-    converted = [without_credentials(document.body) for document in migrated]
+    converted = [without_credentials(document.body) for document in without_copies(migrated)]
     echo_manifests((body for body, _ in converted), output)
     notes = [note for _, note in converted if note]
     files = {document.origin.file for document in documents}
@@ -52,5 +53,5 @@ def command(paths: tuple[str, ...], output: str) -> None:
             f"Note: the comments of {join_first_names(with_comments, limit=10)} are left out; "
             "copy those that you need"
         )
-    losses = filter(None, (loss_warning(document.body) for document in documents))
+    losses = filter(None, (loss_warning(document.body) for document in without_copies(documents)))
     echo_remarks(map(one_line, notes), warnings=map(one_line, losses))

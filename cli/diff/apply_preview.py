@@ -22,6 +22,7 @@ from fivespot.cli.shared.fleets.rules.apply_patch import (
 from fivespot.cli.shared.fleets.server_time import sandbox_time
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.library.fleet import Document, Fleet, Problem, object_label
+from fivespot.core.library.provider_copies import without_copies
 from fivespot.core.names import MACHINE_GROUP, PROVIDER_GROUP
 
 _RBAC_DENIAL: Final = re.compile(r'cannot \w+ resource "')
@@ -74,7 +75,7 @@ async def preview_apply(
     namespace gets no dry run.
     """
     stored = stored_objects(old)
-    ours = filter(_is_machine_or_provider, documents)
+    ours = filter(_is_machine_or_provider, without_copies(documents))
     remaining = (each for each in ours if None in scopes or each.body["metadata"]["namespace"] in scopes)
     in_sandbox = await sandbox_time(gateway) is not None
     previewer = _Previewer(gateway=gateway, flags=flags, stored=stored, in_sandbox=in_sandbox)

@@ -30,7 +30,7 @@ from fivespot.core.library.pauses import Pauses
 from fivespot.core.library.switches import switches_set_to_default
 from fivespot.core.names import CAPI_GROUP, CAPI_PAUSED_ANNOTATION, MACHINE_GROUP, PROVIDER_GROUP, group_of
 from fivespot.core.public.arguments import one_or_many, require_type
-from fivespot.core.public.values import deep_copy_of_json, short_repr
+from fivespot.core.public.values import deep_copy_of_json, is_same_json, short_repr
 
 DEFAULT_NAMESPACE = "default"
 _OUR_GROUPS: Final = (MACHINE_GROUP, PROVIDER_GROUP)
@@ -295,6 +295,7 @@ class Fleet:
         skipped: number of objects of each kind that 5-Spot does not define.
         skipped_files: entries of folders that were left out, such as a chart's values or a link to a folder.
         ignored_kustomizations: kustomization files that were found, but not applied.
+        provider_copies: the later documents of providers that have several equal ones.
     """
 
     machines: tuple[Machine, ...] = attrs.field(default=(), converter=tuple[Machine, ...])
@@ -303,6 +304,7 @@ class Fleet:
     skipped: Mapping[str, int] = attrs.field(factory=dict)
     skipped_files: tuple[str, ...] = ()
     ignored_kustomizations: tuple[str, ...] = ()
+    provider_copies: tuple[Provider, ...] = ()
 
     __repr__ = short_repr()
 
@@ -317,6 +319,7 @@ class Fleet:
 
         The items of a List are read as documents. None, which is an empty YAML document, is skipped.
         `problems`, from reading the documents, come first. Objects without a namespace are in `default`.
+        Equal documents of a provider are one provider; any other second document of an object is a problem.
         `allowed` are the API groups from which the cluster accepts bootstrap and infrastructure objects.
         """
         require_type("allowed", allowed, AllowedGroups, "an AllowedGroups")
@@ -327,9 +330,10 @@ class Fleet:
                 reader.read(document if isinstance(document, Document) else Document(document))
         return cls(
             machines=tuple(each.with_pauses(reader.pauses) for each in reader.machines),
-            providers=tuple(reader.providers),
+            providers=tuple(reader.providers.values()),
             problems=tuple(reader.problems),
             skipped=dict(sorted(reader.skipped.items())),
+            provider_copies=tuple(reader.provider_copies),
         )
 
     def with_pauses(self, pauses: Pauses) -> "Fleet":
@@ -396,7 +400,8 @@ class _Reader:
     problems: list[Problem]
     allowed: AllowedGroups
     machines: list[Machine] = attrs.field(factory=list)
-    providers: list[Provider] = attrs.field(factory=list)
+    providers: dict[tuple[str, str, str], Provider] = attrs.field(factory=dict)
+    provider_copies: list[Provider] = attrs.field(factory=list)
     skipped: Counter[str] = attrs.field(factory=Counter)
     seen: dict[tuple[str, str, str], Origin] = attrs.field(factory=dict)
     pauses: Pauses = attrs.field(factory=Pauses)
@@ -442,32 +447,36 @@ class _Reader:
         meta = document.body["metadata"]
         namespace = meta.get("namespace") or DEFAULT_NAMESPACE
         name = meta["name"]
-        earlier = self.seen.get((kind, namespace, name))
-        if earlier is not None:
+        key = (kind, namespace, name)
+        first = self.providers.get(key)
+        if first is not None and is_same_json(
+            _in_namespace(first.body, namespace), _in_namespace(body, namespace)
+        ):
+            self.provider_copies.append(attrs.evolve(first, origin=origin))
+            return
+        if (earlier := self.seen.get(key)) is not None:
             where = "an earlier document"
             if earlier.file:
                 where = f"{earlier.file}:{earlier.line_of('metadata.name')}"
             remedy = f"{where} already defines this object; rename one of the two, or leave one out"
             self._refuse(document, InvalidSpec("metadata.name", name, remedy))
             return
-        self.seen[kind, namespace, name] = origin
+        self.seen[key] = origin
         if kind == SCHEDULED_MACHINE.name:
             self._add_machine(document, namespace)
             return
-        self.providers.append(
-            Provider(
-                kind=kind,
-                api_version=api_version,
-                namespace=namespace,
-                name=name,
-                body=deep_copy_of_json(body),
-                origin=origin,
-            )
+        self.providers[key] = Provider(
+            kind=kind,
+            api_version=api_version,
+            namespace=namespace,
+            name=name,
+            body=deep_copy_of_json(body),
+            origin=origin,
         )
 
     def _add_machine(self, document: Document, namespace: str) -> None:
         body = document.body
-        normalized = {**body, "metadata": {**body["metadata"], "namespace": namespace}}
+        normalized = _in_namespace(body, namespace)
         status = body.get("status")
         if status and status.get("phase") not in _PHASES:
             # An unknown phase counts as absent, like every other invalid field of status.
@@ -481,6 +490,10 @@ class _Reader:
 
     def _refuse(self, document: Document, *errors: InvalidSpec) -> None:
         self.problems += (document.origin.problem(object_label(document.body), error) for error in errors)
+
+
+def _in_namespace(body: Mapping[str, Any], namespace: str) -> dict[str, Any]:
+    return {**body, "metadata": {**body["metadata"], "namespace": namespace}}
 
 
 def third_party_problems(body: Mapping[str, Any]) -> tuple[InvalidSpec, ...]:

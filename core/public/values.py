@@ -53,6 +53,24 @@ def deep_copy_of_json(value: Any) -> Any:
     return result
 
 
+def is_same_json(one: Any, other: Any) -> bool:
+    """Whether two values of decoded JSON or YAML are equal. Unlike for `==`, `true` is not 1."""
+    pending = [(one, other)]
+    compared = set()  # as in `deep_copy_of_json`: no recursion, and each pair of containers only once
+    while pending:
+        left, right = pending.pop()
+        if (id(left), id(right)) in compared:
+            continue
+        compared.add((id(left), id(right)))
+        if isinstance(left, Mapping) and isinstance(right, Mapping) and left.keys() == right.keys():
+            pending += ((left[key], right[key]) for key in left)
+        elif isinstance(left, list) and isinstance(right, list) and len(left) == len(right):
+            pending += zip(left, right, strict=True)
+        elif isinstance(left, bool) != isinstance(right, bool) or left != right:
+            return False
+    return True
+
+
 def short_repr(*names: str) -> Callable[[Any], str]:
     """Return a `__repr__` that shows these attributes, or else the public fields that are not the default.
 

@@ -18,6 +18,7 @@ from fivespot.core.api.kinds import SCHEDULED_MACHINE, kind_of
 from fivespot.core.api.merge_patch import merged
 from fivespot.core.library.fleet import Document, Fleet, Machine, Problem, Provider, object_label
 from fivespot.core.library.pauses import Pauses
+from fivespot.core.library.provider_copies import is_provider, problems_of_copies
 from fivespot.core.names import CAPI_GROUP, MACHINE_KIND
 
 _SWITCHES: Final = ("enabled", "killSwitch")
@@ -69,8 +70,11 @@ def applied(
     """
     stored_machines = {_label(each): each for each in old.machines if each.view.metadata.uid}
     stored_providers = {each.label: each for each in old.providers if each.body["metadata"].get("uid")}
+    written_providers = []
 
     def result(document: Document) -> Document:
+        if is_provider(document):
+            written_providers.append(document)
         label = object_label(document.body)
         if answers and label in answers:
             return attrs.evolve(document, body=answers[label])
@@ -81,6 +85,8 @@ def applied(
         return document
 
     new = Fleet.from_documents(map(result, documents), allowed=allowed)
+    # Copies that differ in the files may have the same result.
+    hidden = [each for each in problems_of_copies(written_providers) if each not in new.problems]
     kept = Fleet() if prune else old
     # The new objects come last, so that they replace the kept objects with the same key.
     all_machines = (
@@ -93,7 +99,7 @@ def applied(
     )
     return attrs.evolve(
         new,
-        problems=(*new.problems, *_refused_edits(new, old)),
+        problems=(*new.problems, *hidden, *_refused_edits(new, old)),
         machines=tuple({each.key: each for each in all_machines}.values()),
         providers=tuple({each.key: each for each in all_providers}.values()),
     )

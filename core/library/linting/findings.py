@@ -135,6 +135,7 @@ def lint(fleet: Fleet, *, at: datetime | None = None) -> tuple[Finding, ...]:
         *_lint_overrides(fleet),
         *_lint_switches(fleet),
         *_lint_providers(fleet),
+        *_lint_copies(fleet),
     ]
     return tuple(sorted(findings, key=lambda it: (_ORDER.index(it.level), it.file, it.line)))
 
@@ -364,6 +365,12 @@ def _lint_providers(fleet: Fleet) -> Iterator[Finding]:
             )
             text = f"5-Spot cannot compute this kind, so simulations use its status: {status_text}"
             yield _finding(provider, "kind", provider.kind, text, Level.NOTE)
+
+
+def _lint_copies(fleet: Fleet) -> Iterator[Finding]:
+    text = "an equal copy of an earlier document; kubectl accepts that, but kustomize refuses it"
+    for copy in fleet.provider_copies:
+        yield _finding(copy, "metadata.name", copy.name, text, Level.NOTE)
 
 
 def _composite_members(fleet: Fleet) -> Iterator[tuple[Provider, str, tuple[str, str, str]]]:

@@ -1,0 +1,40 @@
+"""Equal copies of a provider are one object, for commands that handle the documents besides their `Fleet`.
+
+Each output of `5spot init` has all the schedules of its machines, so files that share a freeze repeat it.
+`Fleet.from_documents` decides which copies are equal.
+"""
+
+from collections.abc import Iterable, Iterator
+
+from fivespot.core.kubernetes.bodies import value_at
+from fivespot.core.library.fleet import DEFAULT_NAMESPACE, Document, Fleet, Problem
+from fivespot.core.library.remarks import grouped
+from fivespot.core.names import PROVIDER_GROUP, group_of
+
+
+def is_provider(document: Document) -> bool:
+    """Whether the document is in the providers' API group. It may be invalid."""
+    return group_of(str(document.body.get("apiVersion"))) == PROVIDER_GROUP
+
+
+def without_copies(documents: Iterable[Document]) -> Iterator[Document]:
+    """Yield the documents, but of each provider only the first."""
+    seen = set()
+    for document in documents:
+        if is_provider(document):
+            if (key := _key(document)) in seen:
+                continue
+            seen.add(key)
+        yield document
+
+
+def problems_of_copies(providers: Iterable[Document]) -> tuple[Problem, ...]:
+    """Return the problems of the providers that have several documents, such as copies that differ."""
+    repeated = (each for same in grouped(providers, _key).values() if len(same) > 1 for each in same)
+    return Fleet.from_documents(repeated).problems
+
+
+def _key(document: Document) -> tuple[str, str, str]:
+    body = document.body
+    namespace = value_at(body, "metadata", "namespace") or DEFAULT_NAMESPACE
+    return str(body.get("kind")), str(namespace), str(value_at(body, "metadata", "name"))
