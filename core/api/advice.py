@@ -41,16 +41,21 @@ def for_unknown(name: str, schema: Schema, mapping: Mapping[str, Any]) -> str:
     If the field exists one level deeper and is no likely typo, say where it belongs. Otherwise suggest a
     similar field that is not set yet, or list the known ones.
     """
-    for parent, child in schema.properties.items():
+    usable = {field: child for field, child in schema.properties.items() if not _is_always_refused(child)}
+    for parent, child in usable.items():
         nested_fields = (child.item or child).properties
         if name in nested_fields and not difflib.get_close_matches(name, schema.properties, cutoff=0.8):
             place = f"an entry of `{parent}`" if child.item else f"`{parent}`"
             return f"unknown field here; it belongs in {place}"
-    unset_fields = [field for field in schema.properties if field not in mapping]
+    unset_fields = [field for field in usable if field not in mapping]
     similar = difflib.get_close_matches(name, unset_fields, n=1)
     if similar:
         return f"unknown field; did you mean `{similar[0]}`?"
     return f"unknown field; known here: {', '.join(schema.properties)}"
+
+
+def _is_always_refused(schema: Schema) -> bool:
+    return any(rule.cel == "false" for rule in schema.bounds.rules)
 
 
 def _how_to_write(schema: Schema) -> str:

@@ -4,7 +4,7 @@ import re
 from typing import Final
 
 PATTERN: Final = "^([1-9][0-9]{0,5}m|[1-9][0-9]{0,2}([.][0-9]{1,3})?|0[.]0{0,2}[1-9][0-9]{0,2})$"
-REMEDY: Final = "write a number of cores above 0, such as 500m or 1.5"
+REMEDY: Final = 'write a number of cores above 0, such as 500m or "1.5"'
 
 
 def cores_in(text: str) -> float | None:

@@ -211,7 +211,8 @@ class Rejoin(TextEnum):
         cel="!has(self.onLoad) || has(self.awayFor)",
         holds=lambda value: value.get("onLoad") is None or value.get("awayFor") is not None,
         states="needs `awayFor`",
-        remedy="set awayFor, such as 10m: it says for how long the load has to be low before the next loan",
+        remedy="set awayFor, such as 10m: it says for how long the load has to be low before the next loan; "
+        "without spec.node, remove onLoad",
         field="onLoad",
     ),
 )
@@ -303,7 +304,7 @@ _AWAY_NEEDS_NODE: Final = Rule(
     holds=lambda spec: (spec.get("reclaim") or {}).get("awayFor") is None or spec.get("node") is not None,
     states="needs `node`",
     remedy="with Cluster API, no agent can report between two loans; "
-    "lend the host with spec.node, or use spec.reclaim.rejoin instead of awayFor",
+    "lend the host with spec.node, or use spec.reclaim.rejoin instead of awayFor and onLoad",
     field="reclaim.awayFor",
 )
 _WAKE_NEEDS_NODE: Final = Rule(

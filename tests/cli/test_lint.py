@@ -59,7 +59,7 @@ def test_malformed_override_is_a_warning(tmp_path: Path) -> None:
     path = written(tmp_path, machine, builders.time_based())
     line = one_line(run("lint", path).out, ": warning: ")
     assert line.startswith(f"{path}:{line_number(path.read_text(), 'on till six')}: ")
-    assert "'on till six': the override is ignored; write on, off, or either with an end: on until 20" in line
+    assert """'on till six': the override is ignored; write "on", "off", or either with an end""" in line
 
 
 def test_query_that_may_return_zero_is_a_warning(tmp_path: Path) -> None:

@@ -48,7 +48,9 @@ def override_of(annotations: Mapping[str, str]) -> Override | InvalidSpec | None
     try:
         return Override(active=_STATES[state], until=parse_instant(end) if has_end else None)
     except (KeyError, ValueError):
-        return InvalidSpec(FIELD, text, "write on, off, or either with an end: on until 2026-03-02T18:00:00Z")
+        # Without quotes, YAML reads `on` and `off` as booleans.
+        remedy = 'write "on", "off", or either with an end: "on until 2026-03-02T18:00:00Z"'
+        return InvalidSpec(FIELD, text, remedy)
 
 
 def in_force(override: Override | InvalidSpec | None, now: datetime) -> Override | None:

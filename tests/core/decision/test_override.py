@@ -63,7 +63,9 @@ def test_malformed_override_is_ignored_and_reported(text: str) -> None:
     assert condition(decision.status, "OverrideValid").reason == "OverrideIgnored"
     said = condition(decision.status, "Scheduled")
     assert (said.status, said.reason) == ("True", "ScheduleActive")
-    assert f"metadata.annotations[\"{OVERRIDE}\"]: '{text}' is refused: write on, off, or" in said.message
+    assert (
+        f"""metadata.annotations["{OVERRIDE}"]: '{text}' is refused: write "on", "off", or""" in said.message
+    )
 
 
 def test_malformed_override_causes_one_warning() -> None:

@@ -405,7 +405,7 @@ spec:
                   message: 'the host would fall asleep again under its pods; set keepAwake: true, or remove wakeUp'
                   fieldPath: .wakeUp
                 - rule: '!has(self.onLoad) || has(self.awayFor)'
-                  message: 'set awayFor, such as 10m: it says for how long the load has to be low before the next loan'
+                  message: 'set awayFor, such as 10m: it says for how long the load has to be low before the next loan; without spec.node, remove onLoad'
                   fieldPath: .onLoad
               notice:
                 description: This long before its announced end, the Node gets the taint 5spot.finos.org/leaving:NoSchedule. From its join, it has that end in the label 5spot.finos.org/leaves-at.
@@ -510,7 +510,7 @@ spec:
               message: awayFor needs the node agent; list the owner's programs in spec.killIfCommands, set spec.reclaim.onUnlock or spec.reclaim.onLoad, or remove awayFor
               fieldPath: .reclaim.awayFor
             - rule: '!(has(self.reclaim) && has(self.reclaim.awayFor)) || has(self.node)'
-              message: with Cluster API, no agent can report between two loans; lend the host with spec.node, or use spec.reclaim.rejoin instead of awayFor
+              message: with Cluster API, no agent can report between two loans; lend the host with spec.node, or use spec.reclaim.rejoin instead of awayFor and onLoad
               fieldPath: .reclaim.awayFor
             - rule: '!(has(self.reclaim) && has(self.reclaim.wakeUp) && self.reclaim.wakeUp) || has(self.node)'
               message: with Cluster API, no agent can set a timer between two loans; lend the host with spec.node, or remove wakeUp
