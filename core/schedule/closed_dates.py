@@ -100,18 +100,30 @@ def _advice_if_open(spec: ScheduleSpec, line: Line, day: int, start: int, end: i
         until = ""
         if next_change is not None and next_change < midnight + DAY_SECONDS:
             until = f" until {format_clock(next_change)}"
+        remedy = _override_remedy(spec, day - 1, 'close: "24:00"')
         return (
             f"the window of the day before goes on past midnight, so {format_day(day)} is still open{until}; "
-            f'to end it at midnight, give {format_day(day - 1)} an override with close: "24:00", {_OTHER_WAY}'
+            f"to end it at midnight, {remedy}, {_OTHER_WAY}"
         )
     # The day before is not the cause. So a window that is open in the closed time belongs to the next day.
     is_open_in_closed_time = is_open_at_start or (next_change is not None and next_change < midnight + end)
     # An exchange's next session is meant to begin on a holiday's evening, so that needs no advice.
     is_exchange = not isinstance(spec, TimeBasedSpec)
     if is_open_in_closed_time and not is_exchange:
+        remedy = _override_remedy(spec, day + 1, 'open: "00:00"')
         return (
             f"the window of the next day begins before midnight, so {format_day(day)} is open then; "
-            f'to begin it at midnight, give {format_day(day + 1)} an override with open: "00:00", '
-            f"{_OTHER_WAY}"
+            f"to begin it at midnight, {remedy}, {_OTHER_WAY}"
         )
     return None
+
+
+def _override_remedy(spec: ScheduleSpec, day: int, setting: str) -> str:
+    """Return how to give `day` alone this setting. A second override of a date would be refused."""
+    for index, override in enumerate(spec.overrides):
+        dates = [days_of(text) for text in override.dates]
+        if dates == [Days(day, day)]:
+            return f"set {setting} in overrides[{index}]"
+        if any(days.first <= day <= days.last for days in dates):
+            return f"move {format_day(day)} from overrides[{index}] to a copy of it with {setting}"
+    return f"give {format_day(day)} an override with {setting}"

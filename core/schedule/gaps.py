@@ -27,6 +27,8 @@ class _LocalWindow(NamedTuple):
     end_field: str
     start: int
     end: int
+    may_exceed_day: bool = True
+    """Whether an earlier start can make it last more than 24 hours, as with `open` or `startDay`."""
 
 
 def short_gaps(spec: ScheduleSpec, line: Line) -> list[tuple[str, str, str]]:
@@ -78,17 +80,24 @@ def _gap_advice(spec: ScheduleSpec, closes: int, opens: int) -> tuple[str, str, 
     effect = f"from {format_clock(closes)} the schedule is {gap_effect_text(opens - closes)}"
     day = closes // DAY_SECONDS
     windows = [*_windows_on(spec, day), *_windows_on(spec, day - 1), *_windows_on(spec, day + 1)]
+    following = [window for window in windows if window.start == opens]
     for window in windows:
-        if window.end == closes and (remedy := _later_end_remedy(window, opens)):
+        if window.end == closes and (remedy := _later_end_remedy(window, opens, following)):
             return window.end_field, format_clock(closes), f"{effect}; {remedy}"
     # No window can end later, so advise an earlier start of the window after the gap.
-    for window in windows:
-        if window.start == opens:
+    for window in following:
+        if _can_start_at(window, closes):
             return window.start_field, format_clock(opens), f'{effect}; write "{format_clock(closes)}"'
     return "", format_clock(closes), f"{effect}; let the two windows touch"
 
 
-def _later_end_remedy(window: _LocalWindow, gap_end: int) -> str:
+def _can_start_at(window: _LocalWindow, earlier: int) -> bool:
+    """Whether `window` keeps its date and its end if it starts at the clock time of `earlier`."""
+    is_same_day = earlier // DAY_SECONDS == window.start // DAY_SECONDS
+    return is_same_day and (window.may_exceed_day or window.end - earlier <= DAY_SECONDS)
+
+
+def _later_end_remedy(window: _LocalWindow, gap_end: int, following: list[_LocalWindow]) -> str:
     """Return the advice to extend `window` over the gap that follows it; empty if it cannot end later."""
     if window.end % DAY_SECONDS == 0:
         return ""  # the window ends at midnight already
@@ -99,7 +108,7 @@ def _later_end_remedy(window: _LocalWindow, gap_end: int) -> str:
         return ""
     new_clock = "24:00" if new_end == next_midnight else format_clock(new_end)
     remedy = f'an end is not included, so write "{new_clock}"'
-    if new_end != gap_end:
+    if new_end != gap_end and any(_can_start_at(each, new_end) for each in following):
         remedy += ', and start the next window at "00:00"'
     return remedy
 
@@ -126,4 +135,6 @@ def _windows_on(spec: ScheduleSpec, day: int) -> Iterator[_LocalWindow]:
                 }
             break
     for path, (start, end) in segments.items():
-        yield _LocalWindow(f"{path}.start", f"{path}.end", midnight + start, midnight + end)
+        yield _LocalWindow(
+            f"{path}.start", f"{path}.end", midnight + start, midnight + end, may_exceed_day=start < 0
+        )

@@ -14,7 +14,7 @@ import attrs
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.texts.phrases import join_first_names
 from fivespot.core.times.instant import require_aware
-from fivespot.core.times.zones import DEFAULT_ZONE, zone
+from fivespot.core.times.zones import DEFAULT_ZONE, canonical, zone
 
 _WRITE_SPAN: Final = "write a duration in w, d, h, m and s, such as 90s, 1h30m or 7d"
 _WRITE_TIME: Final = "write a time such as now, 08:00, friday, 2026-03-02, 2026-03-04T19:00+01:00 or 1h30m"
@@ -108,10 +108,12 @@ class TypedTime:
         except OverflowError:
             raise InvalidSpec("", self.text, "it is outside the years 1 to 9999") from None
         if len(instants) > 1:
+            # A typed zone needs a slash, which an old name such as CET lacks.
+            example = min((name for name in map(canonical, zones) if "/" in name), default=DEFAULT_ZONE)
             remedy = (
                 "it is ambiguous, "
                 f"because the schedules have several time zones ({join_first_names(zones)}); "
-                f"add one, such as '{self.text} {min(zones)}'"
+                f"add one, such as '{self.text} {example}'"
             )
             raise InvalidSpec("", self.text, remedy)
         return instants.pop()
