@@ -33,9 +33,11 @@ def query_advice(query: str, *, hold_if_empty: bool) -> str | None:
     text = f"`{operator}` {effect}; write `{operator} bool`, which returns 1 or 0"
     counts_series = _without_counts(code) != code
     # With `bool`, a false comparison keeps its series, so set operators and counts have to change, too.
+    # Arithmetic drops a series that only one side has. `or` brings it back.
     if _SET_OPERATOR.search(code) or counts_series:
         text += (
-            "; do so in each comparison, and write `(a) * (b)` for `a and b`, `(a) + (b)` for `a or b`, "
+            "; do so in each comparison, and write `(a) * (b)` for `a and b`, "
+            "`(a) + (b) or (a) or (b)` for `a or b`, `(a) * ((b) == bool 0) or (a)` for `a unless b`, "
             "and sum for count"
         )
     return text

@@ -6,7 +6,7 @@ Otherwise, when memory runs out, the kernel kills the owner's programs before th
 import re
 from typing import Final
 
-from fivespot.core.api.machine_spec import ScheduledMachineSpec
+from fivespot.core.api.machine_spec import EmbeddedTemplate, ScheduledMachineSpec
 
 _RESERVED: Final = (
     r"(?:system|kube)-?[rR]eserved[^\w.]+(?:value[^\w.]+)?"
@@ -45,12 +45,7 @@ def memory_advice(spec: ScheduledMachineSpec) -> str:
         return ""
     if reserves_memory(spec.bootstrap_spec.spec):
         return ""
-    flag = "--system-reserved=memory=8Gi"
-    reserve = (
-        f"add --kubelet-extra-args={flag} to spec.bootstrapSpec.spec.args"
-        if spec.bootstrap_spec.kind == "K0sWorkerConfig"
-        else f"start the kubelet with {flag}"
-    )
+    reserve = _reservation_remedy(spec.bootstrap_spec)
     # The kubelet of a plain Node may reserve memory already: its flags are in no manifest.
     unless = "unless the kubelet reserves some, " if spec.node is not None else ""
     return (
@@ -58,3 +53,19 @@ def memory_advice(spec: ScheduledMachineSpec) -> str:
         f"{'set spec.reclaim.ownerFirst, or ' if spec.has_agent else ''}{reserve}, "
         "with the size that the owner needs"
     )
+
+
+def _reservation_remedy(bootstrap: EmbeddedTemplate) -> str:
+    # A further flag would replace what the spec reserves or passes already.
+    text = str(bootstrap.spec)
+    if "system-reserved" in text:
+        return "add memory=8Gi to the kubelet's --system-reserved"
+    if "systemReserved" in text:
+        return "add `memory: 8Gi` to the kubelet's systemReserved"
+    flag = "--system-reserved=memory=8Gi"
+    if bootstrap.kind != "K0sWorkerConfig":
+        return f"start the kubelet with {flag}"
+    arguments = bootstrap.spec.get("args")
+    if isinstance(arguments, list | tuple) and "--kubelet-extra-args" in arguments:
+        return f"add {flag} to the value of --kubelet-extra-args"
+    return f"add --kubelet-extra-args={flag} to spec.bootstrapSpec.spec.args"

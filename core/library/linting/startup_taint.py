@@ -31,7 +31,9 @@ def startup_taint_pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
     bootstrap = spec.bootstrap_spec.spec
     kind = spec.bootstrap_spec.kind
     if spec.reclaim is not None and spec.reclaim.require_agent and not has_taint(bootstrap, AGENT_TAINT):
-        if kind in KUBELET_TAINTS:
+        if "register-with-taints" in str(bootstrap):  # this flag overrides the list of `KUBELET_TAINTS`
+            remedy = f"add {_TAINT} to the kubelet's --register-with-taints"
+        elif kind in KUBELET_TAINTS:
             taints_field = KUBELET_TAINTS[kind]
             entry_in_syntax_of_kind = _ENTRIES.get(kind, _TAINT)
             remedy = f"add {entry_in_syntax_of_kind} to spec.bootstrapSpec.spec.{taints_field}"
