@@ -1,6 +1,7 @@
 """How to add an optional package to this installation of 5-Spot."""
 
 import os
+import shlex
 import sys
 from importlib.util import find_spec
 from pathlib import Path
@@ -16,13 +17,34 @@ _INSTALL_COMMANDS: Final = {
 
 
 def how_to_install(extra: str) -> str:
-    """Return advice with the command that adds an extra, for the installer of 5-Spot: pip, pipx or uv.
+    """Return advice with the command that adds an extra, and keeps the installer and an editable checkout.
 
-    The command also names the installed extras, because uv removes the extras that are not named.
+    The command also names the installed extras, because uv removes the extras that are not named. It is the
+    end of the advice, so add no full stop.
     """
-    commands = (
-        command for marker, command in _INSTALL_COMMANDS.items() if os.path.exists(Path(sys.prefix, marker))
-    )
-    install = next(commands, "pip install")
+    install = _install_command()
+    if install is None:
+        return (
+            f"use another installation, with the extra `{extra}`, because this one cannot add packages; "
+            "see docs/installing.md#install-the-cli"
+        )
     extras = ",".join(name for name, module in _MODULES.items() if name == extra or find_spec(module))
+    checkout = Path(__file__).resolve().parents[1]
+    if os.path.exists(checkout / "pyproject.toml"):
+        return f"run: {install} --editable {shlex.quote(f'{checkout}[{extras}]')}"
     return f"in the folder of 5-Spot's sources, run: {install} '.[{extras}]'"
+
+
+def _install_command() -> str | None:
+    """Return None if no installer reaches this Python, as in the image and in the agent's single file."""
+    for marker, command in _INSTALL_COMMANDS.items():
+        if os.path.exists(Path(sys.prefix, marker)):
+            return command
+    # The `pip` of the shell may belong to another Python.
+    python = shlex.quote(sys.executable)
+    if find_spec("pip"):
+        return f"{python} -m pip install"
+    settings = Path(sys.prefix, "pyvenv.cfg")
+    if os.path.exists(settings) and b"\nuv = " in settings.read_bytes():
+        return f"uv pip install --python {python}"
+    return None

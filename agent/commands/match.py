@@ -135,7 +135,7 @@ def _notes(config: str, settings: AgentConfig, surveyed: Survey) -> Iterator[str
             "check the host's network mounts."
         )
     if surveyed.found and not HAS_PSUTIL:
-        yield f"psutil is not installed; to see user and start, {how_to_install('agent')}."
+        yield f"psutil is not installed; to see user and start, {how_to_install('agent')}"
 
 
 def _as_json(config: str, settings: AgentConfig, surveyed: Survey) -> dict[str, Any]:

@@ -8,7 +8,8 @@ _WORD: Final = re.compile(r"\S+")
 _SHELL_WORD: Final = re.compile(r"""(?:'[^']*'|"[^"]*"|\S)+""")
 _COMMAND: Final = re.compile(
     r"(?:^ *|(?<=`)|(?<=[:;] )|(?<=  )|(?<=\brun ))"
-    r"(?P<command>(?:sudo|kubectl|5spot|5spot-agent|systemctl|clusterctl|helm) "
+    r"(?P<command>(?:sudo|kubectl|5spot|5spot-agent|systemctl|clusterctl|helm|cat|pipx|uv"
+    r"|(?:'[^']*'|\S+) -m pip) "
     r"""(?:'[^']*'|"[^"]*"|(?!\. | \(|, )[^`;])+)"""
 )
 """A command that the user may copy. It ends with its line, its clause or its backticks."""
