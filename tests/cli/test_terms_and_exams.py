@@ -1,5 +1,7 @@
 """A timetable ends with its term, and `lint` and `simulate` name the holidays that a class cancels."""
 
+import re
+import subprocess
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
@@ -7,6 +9,7 @@ import pytest
 import yaml
 
 from fivespot.core.names import CALENDAR_DAYS
+from fivespot.core.texts.folding import wrapped_to_width
 from tests.cli.calendar_runs import event
 from tests.cli.running import Ended, lines, one_line, run, written
 from tests.support.desks import plain_desk
@@ -60,6 +63,27 @@ def test_exchange_takes_only_whole_years() -> None:
 def test_series_without_an_end_needs_its_days(tmp_path: Path) -> None:
     ended = convert(tmp_path, event(CLASS))
     assert (ended.status, ended.out, "--years is missing" in ended.err) == (2, "", True)
+
+
+@pytest.mark.parametrize(("years_ahead", "rule"), [(-2, "YEARLY"), (1, "WEEKLY")])
+def test_days_advised_for_an_endless_series_have_events(tmp_path: Path, years_ahead: int, rule: str) -> None:
+    year = datetime.now(UTC).year + years_ahead
+    series = event(f"DTSTART:{year}1013T080000Z DURATION:PT2H RRULE:FREQ={rule}")
+    advised = re.findall(r"--years ([0-9]\S*)", convert(tmp_path, series).err)
+    assert [convert(tmp_path, series, "--years", days).status for days in advised] == [0, 0]
+
+
+def test_advice_to_join_terms_works_as_a_terminal_shows_it(tmp_path: Path) -> None:
+    start = datetime.now(UTC) + timedelta(days=40)
+    later = event(f"DTSTART:{start:%Y%m%d}T120000Z DURATION:PT2H", "Algebra")
+    for name, body in {"this-term.ics": TERM, "next-term.ics": later}.items():
+        (tmp_path / name).write_text(f"BEGIN:VCALENDAR\n{body}END:VCALENDAR")
+    warning = one_line(convert(tmp_path, later).err, "read both terms")
+    for width in (40, 80, 100):
+        command = wrapped_to_width(warning, width).partition("terms:")[2]
+        subprocess.run(["sh", "-ec", command], cwd=tmp_path, check=True, stdin=subprocess.DEVNULL)
+        both = run("calendar", "--ics", tmp_path / "both.ics", "--name", "both")
+        assert days_of(both) == f"2025-10-13/{start.date()}"
 
 
 @pytest.mark.parametrize(

@@ -15,6 +15,7 @@ from fivespot.core.errors import FivespotError
 from fivespot.core.times.zones import zone
 
 _YEARS_AHEAD: Final = 3
+_TERM: Final = timedelta(weeks=18)
 
 
 class YearsMissing(FivespotError):  # noqa: N818 - a fact about the arguments
@@ -45,17 +46,18 @@ def days_of_file(path: Path, timezone: str | None, margins: Margins, today: date
     Raises:
         YearsMissing: its events go on for years, as in a series without an end.
     """
-    year = today.year
-    widest_range = since or date(FIRST_YEAR, 1, 1), date(year + _YEARS_AHEAD, 12, 31)
+    widest_range = since or date(FIRST_YEAR, 1, 1), date(today.year + _YEARS_AHEAD, 12, 31)
     # `during` affects only the calendar, which is not used here.
     file, _calendar = read_events(path, timezone, widest_range, during="closed", margins=margins)
     if not file.events:
         return widest_range  # the caller reports that the file has no events
     first, last = days_of_events(file.events, file.zone)
     if last.year >= widest_range[1].year:
+        coming = [event for event in file.events if event.end.date() >= today]
+        start, _ = days_of_events(coming, file.zone)
         raise YearsMissing(
             f"--years is missing, and the events of {path} go on until {last.year} or longer; "
-            f"name the days to print, such as --years {year} or --years {year}-03-01/{year}-07-16"
+            f"name the days to print, such as --years {start.year} or --years {start}/{start + _TERM}"
         )
     return since or first, last
 
