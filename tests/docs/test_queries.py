@@ -56,6 +56,16 @@ def pod(name, phase, *, node="", owner="Job", unschedulable=False):
     }
 
 
+def kueue(*, active=0, inadmissible=0, reserving=0, queue="desks", role="leader"):
+    """Return the series of one replica of Kueue 0.19. An admitted Job counts only in `reserving`."""
+    labels = f'cluster_queue="{queue}", replica_role="{role}"'
+    return {
+        f'kueue_pending_workloads{{{labels}, status="active"}}': active,
+        f'kueue_pending_workloads{{{labels}, status="inadmissible"}}': inadmissible,
+        f"kueue_reserving_active_workloads{{{labels}}}": reserving,
+    }
+
+
 DESK = {'kube_node_spec_taint{node="desk", key="node.5spot.finos.org/lent", effect="NoSchedule"}': 1}
 CASES = {
     r"\(sum\(kube_pod_status_unschedulable.*": [
@@ -67,6 +77,15 @@ CASES = {
         (DESK | pod("elsewhere", "Running", node="server"), {"{}": 0}),
         (DESK | pod("daemon", "Running", node="desk", owner="DaemonSet"), {"{}": 0}),
         (DESK | pod("static", "Running", node="desk", owner="Node"), {"{}": 0}),
+    ],
+    r"sum\(kueue_pending_workloads.*": [
+        ({}, {}),
+        (kueue(), {"{}": 0}),
+        (kueue(active=1), {"{}": 1}),
+        (kueue(inadmissible=1), {"{}": 1}),
+        (kueue(reserving=1), {"{}": 1}),
+        (kueue(reserving=1) | kueue(role="follower"), {"{}": 1}),
+        (kueue() | kueue(queue="servers", inadmissible=1, reserving=1), {"{}": 0}),
     ],
     r"sum_over_time.*fivespot_machines_lent.*": [
         (
@@ -92,7 +111,8 @@ CASES = {
         ({'desk_busy{desk="1"}': 0, 'desk_busy{desk="2"}': 1}, {"{}": 0}),
     ],
     r"sum\(load\) < bool 1": [({"load": 0}, {"{}": 1}), ({"load": 1}, {"{}": 0})],
-    "jobs > bool 5": [({"jobs": 6}, {"{}": 1}), ({"jobs": 5}, {"{}": 0})],
+    "jobs > bool 5": [({"jobs": 6}, {"{}": 1}), ({"jobs": 5}, {"{}": 0}), ({}, {})],
+    r"jobs or vector\(0\)": [({}, {"{}": 0})],
     "jobs > 5": [({"jobs": 6}, {"jobs": 6}), ({"jobs": 5}, {})],
 }
 """For a pattern that matches one query: series for four hours, and the samples that it then returns."""
