@@ -73,7 +73,7 @@ def truth_of(answer: Any, *, hold_if_empty: bool = False) -> bool:
         message = "the query returns no sample, and onEmpty is Hold; check that Prometheus scrapes its series"
         raise QueryError(reasons.QUERY_EMPTY, message)
     if any(math.isnan(number) for number in numbers):
-        raise _unusable("a sample is NaN; guard the query, with `> 0` or `or vector(0)`")
+        raise _unusable("a sample is NaN; write `(QUERY) > bool 0`, which is true only for a sample above 0")
     return any(number != 0 for number in numbers)
 
 
