@@ -8,6 +8,7 @@ from typing import Any, Final, Self
 import aiohttp
 
 from fivespot._version import VERSION
+from fivespot.adapters.network.failures import failure_cause
 from fivespot.adapters.network.trust import client_context
 from fivespot.core.api import reasons
 from fivespot.core.provider.prometheus import truth_of
@@ -84,11 +85,11 @@ class Prometheus:
                 return response.status, await _read_body(response)
         except aiohttp.ClientConnectorCertificateError as error:
             message = f"the certificate of {self._url} is not trusted; check --prometheus-ca-file"
-            raise _query_failed(message, str(error.certificate_error)) from error
+            raise _query_failed(message, failure_cause(error)) from error
         except TimeoutError as error:
             raise _query_failed(f"no answer from {self._url} within {_TIMEOUT:g} s") from error
         except aiohttp.ClientError as error:
-            raise _query_failed(f"no answer from {self._url}", str(error)) from error
+            raise _query_failed(f"no answer from {self._url}", failure_cause(error)) from error
 
     def _decode(self, status: int, body: bytes) -> dict[str, Any]:
         if status in (401, 403):

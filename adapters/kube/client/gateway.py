@@ -49,6 +49,7 @@ from fivespot.adapters.kube.client.operations import Operations
 from fivespot.adapters.kube.client.proxied import NameCheck, refuse_local
 from fivespot.adapters.kube.client.service_account import SERVICE_ACCOUNT, in_cluster
 from fivespot.adapters.kube.client.socks import SocksConnector
+from fivespot.adapters.network.failures import failure_cause
 
 MAX_IN_FLIGHT: Final = 8
 """The limit on requests in flight (`InFlight`). With 16, a real API server does no more work than with 8."""
@@ -440,4 +441,4 @@ async def _send_without_retry(
         raise
     except (aiohttp.ClientOSError, aiohttp.ServerDisconnectedError) as error:
         # aiohttp repeats PUT and DELETE after exactly these two errors, so raise another type.
-        raise aiohttp.ClientConnectionError(str(error)) from error
+        raise aiohttp.ClientConnectionError(failure_cause(error)) from error

@@ -32,6 +32,7 @@ from fivespot.adapters.kube.client.errors import (
 )
 from fivespot.adapters.kube.client.hedging import hedged
 from fivespot.adapters.kube.client.in_flight import InFlight
+from fivespot.adapters.network.failures import failure_cause
 
 CONNECT_TIMEOUT = 5.0
 """Seconds to open a connection, with TCP and TLS, or to get a free one."""
@@ -315,9 +316,7 @@ class Transport:
         return b"".join(pieces)
 
     def _unavailable(self, request: ApiRequest, error: Exception) -> Unavailable:
-        # The text of a ClientConnectorError is mostly about aiohttp; its `os_error` has the cause.
-        cause = error.os_error if isinstance(error, aiohttp.ClientConnectorError) else error
-        explanation = str(cause)
+        explanation = failure_cause(error)
         if not explanation and isinstance(error, TimeoutError):
             explanation = "no answer in time"
         if not isinstance(error, frames.BadAnswer):

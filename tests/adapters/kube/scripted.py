@@ -66,6 +66,10 @@ class Reply:
         self._writer.write("\r\n".join([*lines, "", ""]).encode() + content)
         await self._writer.drain()
 
+    async def raw(self, data: bytes) -> None:
+        self._writer.write(data)
+        await self._writer.drain()
+
     async def begin(self) -> None:
         """Send the headers of a stream."""
         self._writer.write(b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n")
