@@ -17,6 +17,7 @@ from fivespot.cli.sandbox.controllers import Manifests, Sandbox, sandbox
 from fivespot.cli.sandbox.demo import play
 from fivespot.cli.sandbox.local_cluster.virtual_time import IdleSelector, VirtualClock
 from fivespot.cli.sandbox.local_cluster.virtual_time import run as run_loop
+from fivespot.cli.sandbox.logged_warnings import redirected_warnings
 from fivespot.cli.sandbox.paste import agent_command, export_command
 from fivespot.cli.sandbox.phases import Phases
 from fivespot.cli.sandbox.screen import Screen
@@ -66,8 +67,10 @@ def run(options: SandboxOptions, manifests: Manifests) -> int:
     clock = VirtualClock(options.start)
     on_terminal = sys.stdin.isatty() and sys.stdout.isatty()
     selector = IdleSelector(clock, options.speed or (_SPEED if on_terminal else None))
-    run_mode = _run_with_live_table if on_terminal else _run_with_log
-    return run_loop(lambda: run_mode(options, manifests, clock, selector), selector)
+    if on_terminal:
+        return run_loop(lambda: _run_with_live_table(options, manifests, clock, selector), selector)
+    with redirected_warnings(lambda text: echo_remarks(warnings=[text]), tracebacks=True):
+        return run_loop(lambda: _run_with_log(options, manifests, clock, selector), selector)
 
 
 async def _run_with_live_table(

@@ -2,7 +2,6 @@
 
 import asyncio
 import contextlib
-import logging
 import os
 import sys
 import termios
@@ -20,6 +19,7 @@ from fivespot.cli.sandbox.apiserver.store import Revision
 from fivespot.cli.sandbox.controllers import Sandbox
 from fivespot.cli.sandbox.local_cluster.virtual_time import IdleSelector, VirtualClock
 from fivespot.cli.sandbox.local_cluster.workloads import EVENTS
+from fivespot.cli.sandbox.logged_warnings import redirected_warnings
 from fivespot.cli.sandbox.table import View
 from fivespot.cli.shared.printing.terminal import console
 from fivespot.core.errors import FivespotError
@@ -62,7 +62,8 @@ class Screen:
         screen = console()
         unsubscribe = self._store.listen(self._on_store_change)
         with (
-            _redirected_warnings(self.report),
+            # On standard error, a warning would destroy the table.
+            redirected_warnings(self.report, tracebacks=False),
             _single_keys(self._on_key),
             screen.screen(),
         ):
@@ -155,19 +156,3 @@ def _single_keys(pressed: Callable[[bytes], None]) -> Iterator[None]:
     finally:
         loop.remove_reader(keyboard)
         termios.tcsetattr(keyboard, termios.TCSADRAIN, before)
-
-
-@contextlib.contextmanager
-def _redirected_warnings(on_warning: Callable[[str], None]) -> Iterator[None]:
-    """During the block, redirect logged warnings. On standard error, they would destroy the table."""
-
-    class Handler(logging.Handler):
-        def emit(self, record: logging.LogRecord) -> None:
-            on_warning(record.getMessage())
-
-    handler = Handler(logging.WARNING)
-    logging.getLogger().addHandler(handler)
-    try:
-        yield
-    finally:
-        logging.getLogger().removeHandler(handler)

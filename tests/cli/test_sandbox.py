@@ -40,6 +40,10 @@ def test_demo_has_a_reclaim_and_an_outage() -> None:
     assert done.status == 0, done.out + done.err
     assert one_line(done.out, "T21:10", "EmergencyRemove", "desk-7")
     assert "cannot be read" in one_line(done.out, "T01:")
+    assert sorted(line.partition(": ProviderNotFound: ")[0] for line in done.err.splitlines()) == [
+        "Warning: floor-2/desk-7",
+        "Warning: floor-2/desk-9",
+    ]
 
 
 def test_existing_file_is_not_replaced_by_the_kubeconfig(tmp_path: Path) -> None:
