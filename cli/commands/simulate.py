@@ -14,6 +14,7 @@ from fivespot.cli.shared.fleets.from_files import (
     defer_skip_notes,
     load_fleet,
     path_arguments,
+    reader_warnings,
     require_valid_fleet,
 )
 from fivespot.cli.shared.options.groups import group_options
@@ -23,8 +24,9 @@ from fivespot.cli.shared.options.selection import selection_options
 from fivespot.cli.shared.options.time_range import range_options, time_range
 from fivespot.cli.shared.printing.output import echo_remarks, output_option
 from fivespot.cli.shared.printing.terminal import progress
+from fivespot.cli.shared.views.run_remarks import applied_events, warnings_of
 from fivespot.cli.simulate.spreadsheet import print_records
-from fivespot.cli.simulate.timelines import print_run, remarks_of
+from fivespot.cli.simulate.timelines import print_run
 from fivespot.cli.simulate.verdicts import print_verdicts, summary_lines
 from fivespot.core.library.explanation import answers, verdicts
 from fivespot.core.library.fleet import Fleet
@@ -162,9 +164,9 @@ def command(
         whole = load_fleet(paths, allowed, selection.scope())
         require_valid_fleet(whole, paths, "simulated")
         fleet = _selected(whole, selection)
-        echo_remarks(warnings=paused_machine_warnings(fleet))
         notes = [f"Note: {text}" for text in (*third_party_notes(fleet), *missing_provider_notes(whole))]
         if at is not None:
+            echo_remarks(warnings=paused_machine_warnings(fleet))
             _print_instant(fleet, at, output, display_tz)
             echo_remarks(notes)
             return
@@ -179,13 +181,11 @@ def command(
         if output == "csv" and not run.machines:
             text = "-o csv has the phases of machines, and PATH has no machine; -o json has the providers"
             remarks.append(warning(text))
-        echo_remarks([*remarks_of(run, display_tz), *remarks, *notes])
-        echo_remarks(
-            warnings=(*past_warnings(fleet, begin, current_time()), *holiday_warnings(fleet, begin, until))
-        )
+        warnings = (*warnings_of(run, display_tz), *past_warnings(fleet, begin, current_time()))
+        echo_remarks([*applied_events(run, display_tz), *remarks, *notes], warnings=warnings)
     if _uses_terminal_format():
         output = "calendar"
-    _print_in_format(run, output, display_tz)
+    _print_in_format(run, output, display_tz, (*reader_warnings(), *warnings))
 
 
 def _uses_terminal_format() -> bool:
@@ -211,7 +211,8 @@ def _print_instant(fleet: Fleet, at: TypedTime, output: str, display_tz: str | N
             print_verdicts(machines, providers, output, display_tz)
 
 
-def _print_in_format(run: Run, output: str, display_tz: str | None) -> None:
+def _print_in_format(run: Run, output: str, display_tz: str | None, warnings: tuple[str, ...]) -> None:
+    """Only the page repeats `warnings`: its readers have not seen standard error."""
     if output == "calendar":
         from fivespot.cli.simulate.calendar import print_calendar  # noqa: PLC0415 - the other formats need no rich
 
@@ -220,7 +221,7 @@ def _print_in_format(run: Run, output: str, display_tz: str | None) -> None:
         from fivespot.cli.shared.views.page import page_of  # noqa: PLC0415 - the other formats need no jinja2
         from fivespot.cli.shared.views.rules.overview import of_run  # noqa: PLC0415
 
-        click.echo(page_of(of_run(run.fleet, run), display_tz))
+        click.echo(page_of(of_run(run.fleet, run, warnings), display_tz))
     elif output == "csv":
         print_records(run)
     else:

@@ -17,7 +17,7 @@ from fivespot.core.library.simulation.as_json import as_json, story_as_json
 from fivespot.core.library.simulation.grouping import once_per_group
 from fivespot.core.library.simulation.machine_story import MachineStory
 from fivespot.core.library.simulation.results import ProviderStory, Run
-from fivespot.core.texts.phrases import count_with_noun, warning
+from fivespot.core.texts.phrases import count_with_noun
 from fivespot.core.times.instant import format_instant
 from fivespot.core.times.zones import zone
 
@@ -38,17 +38,6 @@ def print_run(run: Run, output: str, display_tz: str | None) -> None:
     for text in _machine_texts(run, table):
         click.echo(text)
     click.echo("\n".join(_summary(run, display_tz)))
-
-
-def remarks_of(run: Run, display_tz: str | None) -> Iterator[str]:
-    """Yield the lines that `5spot simulate` prints on standard error: warnings, and the events of `--script`.
-
-    Each event has its local time, so that the user can check it. An event without an effect is a warning.
-    """
-    yield from map(warning, run.warnings)
-    for event in run.script:
-        text = f"{format_local_time(event.at, zone(display_tz or event.timezone))}  {event}"
-        yield warning(f"{text} has no effect: {event.ignored}") if event.ignored else f"script:  {text}"
 
 
 def _machine_texts(run: Run, render: Callable[[MachineStory], str]) -> Iterator[str]:

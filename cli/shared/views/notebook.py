@@ -7,6 +7,7 @@ import attrs
 
 from fivespot.cli.shared.views.page import page_of
 from fivespot.cli.shared.views.rules.overview import of_run
+from fivespot.cli.shared.views.run_remarks import warnings_of
 from fivespot.core.library.simulation.results import Run
 from fivespot.core.public.arguments import require_type
 
@@ -46,6 +47,6 @@ def page_of_run(run: Run, timezone: str | None) -> Page:
     refused = [f"not simulated: {problem}" for problem in run.problems[:_MOST_ROWS]]
     if len(run.problems) > _MOST_ROWS:
         refused.append("run.problems has more")
-    overview = of_run(fleet, attrs.evolve(run, warnings=(*refused, *run.warnings)))
+    overview = of_run(fleet, run, (*refused, *warnings_of(attrs.evolve(run, fleet=fleet), timezone)))
     rows = min(len(overview.groups) + len(overview.warnings), _MOST_ROWS)
     return Page(html=page_of(overview, timezone), height=_HEIGHT_ABOVE_ROWS + _ROW_HEIGHT * rows)
