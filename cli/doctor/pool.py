@@ -19,7 +19,7 @@ async def check_pool(
     `remedy` is that of `check_permissions`.
     """
     if await sandbox_time(gateway) is not None:
-        return []  # it refuses nothing, and has no dry run of a patch
+        return []  # it refuses nothing
     subject = f"{pool.SUBJECT}{subject_suffix}"
     results = await check_permissions(gateway, pool.POOL_RIGHTS, subject, account, remedy)
     if denied := [each for each in results if each.level is not CheckLevel.OK]:

@@ -47,6 +47,18 @@ async def test_merge_patch_with_the_current_version_succeeds(given: Given) -> No
 
 
 @contract
+async def test_dry_run_of_a_patch_checks_and_stores_nothing(given: Given) -> None:
+    made = await config_map(given, k="1")
+    path = given.path(CONFIG_MAPS, "a")
+    answer = await given.asked("PATCH", path, {"data": {"k": "2"}}, type=MERGE, dryRun="All")
+    assert (answer.status_code, answer.json()["data"]) == (200, {"k": "2"})
+    assert answer.json()["metadata"]["resourceVersion"] == made["metadata"]["resourceVersion"]
+    status = await given.refused("PATCH", path, {"metadata": {"uid": "x"}}, type=MERGE, dryRun="All")
+    assert status["code"] == 422
+    assert await given.read(CONFIG_MAPS, "a") == made
+
+
+@contract
 async def test_version_that_is_no_number_is_a_server_error(given: Given) -> None:
     await config_map(given)
     body = {"metadata": {"resourceVersion": "junk"}}

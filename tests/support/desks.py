@@ -127,5 +127,3 @@ def serving(objects: Iterable[Manifest], kubeconfig: Path) -> Iterator[FakeApi]:
             server.world.store.get(f"{kind.plural}.{kind.group}", key)["status"] = each["status"]
         add_leader(server)
         yield server
-        # Like a sandbox, this server has no dry run of a patch. `diff` then says that it guesses.
-        server.problems[:] = [each for each in server.problems if "patch with dryRun" not in str(each)]

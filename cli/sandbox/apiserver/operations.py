@@ -155,7 +155,8 @@ def _delete(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, 
 
 
 def _patch(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, Object]:
-    return 200, as_client_reads(target, writing.patch(world, target, _patch_function(target, content)))
+    item = writing.patch(world, target, _patch_function(target, content), dry_run="dryRun" in content.query)
+    return 200, as_client_reads(target, item)
 
 
 _OPERATIONS: dict[str, Callable[[ApiWorld, ApiTarget, Content], tuple[int, Object]]] = {

@@ -24,7 +24,7 @@ _QUERY = {
     },
     "create": {*_WRITING, "dryRun"},
     "update": _WRITING,
-    "patch": {*_WRITING, "force"},
+    "patch": {*_WRITING, "force", "dryRun"},
     "delete": set[str](),
 }
 _VERBS = {"POST": "create", "PUT": "update", "PATCH": "patch", "DELETE": "delete"}

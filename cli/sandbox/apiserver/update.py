@@ -15,7 +15,9 @@ SERVER_SET_METADATA = (
 _MODIFIED = "the object has been modified; please apply your changes to the latest version and try again"
 
 
-def replace_object(world: ApiWorld, target: ApiTarget, old: Object, item: Object) -> Object:
+def replace_object(
+    world: ApiWorld, target: ApiTarget, old: Object, item: Object, *, dry_run: bool = False
+) -> Object:
     """Replace the stored object `old` by `item`, for a PUT or a PATCH, and return the result.
 
     Raise Refused for a stale resourceVersion or an invalid change. An equal state changes nothing. If a
@@ -30,6 +32,8 @@ def replace_object(world: ApiWorld, target: ApiTarget, old: Object, item: Object
     tracks_managed_fields = not target.subresource and kind.plural in PLURALS_WITH_MANAGED_FIELDS
     if target.manager and tracks_managed_fields:
         new = with_manager(old, new, target.manager, world.now())
+    if dry_run:
+        return new
     # A namespace or CRD stays until its objects are gone; `finish_terminations` removes it then.
     if _is_deletion_complete(new["metadata"]) and kind not in (NAMESPACE, CRD):
         world.store.remove(kind.label, target.key)

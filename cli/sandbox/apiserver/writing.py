@@ -60,7 +60,9 @@ def put(world: ApiWorld, target: ApiTarget, body: Object) -> tuple[Object, bool]
     return replace_object(world, target, old, item), False
 
 
-def patch(world: ApiWorld, target: ApiTarget, apply_patch: Callable[[Object], Object]) -> Object:
+def patch(
+    world: ApiWorld, target: ApiTarget, apply_patch: Callable[[Object], Object], *, dry_run: bool = False
+) -> Object:
     """PATCH: `apply_patch` turns the current object, in the target's version, into the new one."""
     old = world.current(target)
     patched = apply_patch({**old, "apiVersion": target.api_version, "kind": target.kind.kind})
@@ -74,7 +76,7 @@ def patch(world: ApiWorld, target: ApiTarget, apply_patch: Callable[[Object], Ob
         raise patch_makes_no_object(refused.status["message"]) from refused
     if item["metadata"].get("name") != target.name:
         raise _name_mismatch(target, item["metadata"].get("name") or "")
-    return replace_object(world, target, old, item)
+    return replace_object(world, target, old, item, dry_run=dry_run)
 
 
 def _decoded_for_path(target: ApiTarget, body: Object) -> Object:

@@ -12,7 +12,8 @@ import pytest
 from tests.cli.running import FIVESPOT, one_line, run, written
 from tests.support import builders
 from tests.support.desks import desks, nights, placed, reclaimed, serving, stored
-from tests.support.faultyapi.server import FakeApi
+from tests.support.faultyapi.faults import Answer
+from tests.support.faultyapi.server import DRY_RUN, FakeApi
 
 ALWAYS = builders.reference("toggle", "ManualSpotSchedule")
 FLOOR = desks(3, schedule=ALWAYS)
@@ -111,6 +112,7 @@ def test_watch_outlasts_a_failure_and_ends_on_ctrl_c(server: FakeApi) -> None:
 
 @pytest.mark.quick(0)
 def test_diff_without_a_dry_run_names_its_guesses(server: FakeApi, tmp_path: Path) -> None:
+    server.faults.add(Answer(501, "NotImplemented"), times=None, verb=DRY_RUN)
     done = run("diff", written(tmp_path, builders.manual(active=False), *FLOOR))
     assert one_line(done.out, "the result for ManualSpotSchedule default/toggle is a guess")
 

@@ -41,7 +41,7 @@ from tests.support.faultyapi.watching import FaultyStream
 TOKEN = "a-token"
 _REFUSED = 400
 DRY_RUN = "dry-run"
-"""The verb of a dry run, in the audit log and for faults: it creates nothing."""
+"""The verb of a dry run, in the audit log and for faults: it stores nothing."""
 WRITES = frozenset({"create", "update", "patch", "delete"})
 _EFFECTS = web.RequestKey("effects", list[StreamEffect])
 
@@ -183,7 +183,7 @@ class FakeApi(ApiServer):
         try:
             response: web.StreamResponse | None = await _instead(early)
             if response is None:
-                response = self._refusal(entry, content) or self._stale_list(what, content)
+                response = self._refusal(entry, what.verb, content) or self._stale_list(what, content)
                 if response is None:
                     response = await super()._respond(request, user, what, content)
                     entry.done = response.status < _REFUSED
@@ -206,10 +206,9 @@ class FakeApi(ApiServer):
     ) -> FaultyStream:
         return FaultyStream(self.world, target, what, content, request[_EFFECTS])
 
-    def _refusal(self, entry: Entry, content: Content) -> web.Response | None:
-        """Return the answer to a request that the user may not make."""
-        what, user = entry.asked, entry.user
-        what = replace(what, verb="create") if what.verb == DRY_RUN else what
+    def _refusal(self, entry: Entry, verb: str, content: Content) -> web.Response | None:
+        """Return the answer to a request that the user may not make. A dry run needs its real `verb`."""
+        what, user = replace(entry.asked, verb=verb), entry.user
         # A real server authorizes a list or a watch of one object by that object's name.
         selected = re.fullmatch(r"metadata\.name=([^,]+)", content.query.get("fieldSelector", ""))
         named = replace(what, name=selected[1]) if selected else what
