@@ -28,7 +28,8 @@ def stored_verdict_warnings(fleet: Fleet, at: datetime, now: datetime) -> Iterat
             yield (
                 f"{providers[key].provider.label} is computed as {VERDICT_NAMES[computed]}, "
                 f"but its stored status is {VERDICT_NAMES[verdict.active]}{reason}. "
-                "The controller reads the stored status; for its decision, run `5spot explain` without --at"
+                "The controller reads the stored status; "
+                "for its decision, run `5spot explain MACHINE` without --at"
             )
 
 

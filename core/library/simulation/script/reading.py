@@ -168,7 +168,9 @@ class _Reader:
             similar_names = difflib.get_close_matches(name, self._by_name, n=1)
             advice = "add its manifest"
             if similar_names:
-                similar_key = self._by_name[similar_names[0]][0]
+                keys = self._by_name[similar_names[0]]
+                keys = [key for key in keys if not self._why_inapplicable(verb, key)] or keys
+                similar_key = next((key for key in keys if _matches_qualifiers(key, qualifiers)), keys[0])
                 advice = f"did you mean {'/'.join(similar_key)}?"
             remedy = f"no object is called so; {advice}"
         raise InvalidSpec(verb.value, text, remedy)
