@@ -90,7 +90,9 @@ async def _manifests_and_notes(
         *selection_notes,
         *node_list.system_notes(node.name for node in printed_nodes),
         *foreign_taint_notes(printed_nodes, options.pattern.machine),
-        *consent_notes(printed_nodes, namespace, with_machine=hosts_with_stored_machine),
+        *consent_notes(
+            printed_nodes, namespace, cluster.kubectl_flags, with_machine=hosts_with_stored_machine
+        ),
     ]
 
 
@@ -107,7 +109,7 @@ def _manifests_to_print(
     if wanted.follows_stored:
         # The output only adds to the cluster, so it omits the stored schedule.
         wanted = attrs.evolve(wanted, providers=[])
-    return output_of_new_objects(wanted, nodes, existing)
+    return output_of_new_objects(wanted, nodes, existing, is_stock=options.stock is not None)
 
 
 async def _read_existing(

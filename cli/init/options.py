@@ -1,5 +1,6 @@
 """`5spot init`: the values of its options, and which options go together."""
 
+import shlex
 from collections.abc import Callable, Mapping, Sequence
 from datetime import timedelta
 from typing import IO, Any, BinaryIO, Final
@@ -13,6 +14,7 @@ from fivespot.cli.init.rules.pattern import FleetPattern
 from fivespot.cli.init.rules.reclaim import agent_note, duration_text, rejoin_field, waits_for_owner
 from fivespot.cli.init.rules.reservation import SIZE
 from fivespot.cli.init.rules.sheet import column_name
+from fivespot.cli.init.schedule import ScheduleFile
 from fivespot.cli.shared.options.selection import checked_selector
 from fivespot.core.api.cores import REMEDY as CORES_REMEDY
 from fivespot.core.api.cores import cores_in
@@ -44,8 +46,16 @@ class SheetFile(click.File):
         """
         nodes = ctx.params.get("nodes") if ctx is not None else None
         if nodes and value != "-" and is_missing(value):
-            raise click.UsageError(f"put commas between the names: --nodes {nodes[-1]},{value}", ctx)
+            raise click.UsageError(_advice_on_two_words(nodes[-1], value), ctx)
         return super().convert(value, param, ctx)
+
+
+def _advice_on_two_words(first: str, second: str) -> str:
+    first = first.rstrip(",")
+    second = second.strip(",") or "NAME"
+    if bool(names_in(first)) != bool(names_in(second)):  # in a selector, a name would be read as a label
+        return f"repeat the option: {shlex.join(['--nodes', first, '--nodes', second])}"
+    return f"put commas between the names: --nodes {shlex.quote(f'{first},{second}')}"
 
 
 def size(_context: click.Context, _option: click.Parameter, text: str | None) -> str | None:
@@ -111,24 +121,48 @@ def require_one_source(sheet: BinaryIO | None, nodes: Sequence[str]) -> None:
         if not names_in(text):  # not a list of Node names, so it must be a label selector
             checked_selector(text, "--nodes")
     if nodes:
-        _refuse_options(_ONLY_WITH_SHEET | _ONLY_WITH_CLUSTER_API, "--nodes")
+        _refuse_options(_refusals(_ONLY_WITH_SHEET | _ONLY_WITH_CLUSTER_API, "--nodes"))
 
 
 def require_one_way_of_lending(pattern: FleetPattern) -> None:
     """Fail if an option for Cluster API is given for plain Nodes, or the other way round."""
+    _refuse_options(_refusals_of_other_way(pattern))
+
+
+def unusable_options(pattern: FleetPattern) -> dict[str, str]:
+    """Return, by flag, the advice that replaces an option which does not fit the given ones."""
+    given = click.get_current_context().params
+    advice = {option.opts[0]: text for option, text in _refusals_of_other_way(pattern).items()}
+    in_file = "the file of {} sets this for all rows, so make one sheet and one file for each value"
+    if given["like"] is not None:
+        advice = dict.fromkeys(("--timezone", "--k0s-version"), in_file.format("--like")) | advice
+    if isinstance(given["schedule"], ScheduleFile):
+        advice |= dict.fromkeys(("--timezone", "--like"), in_file.format("--schedule"))
     if pattern.is_plain:
-        _refuse_options(_ONLY_WITH_CLUSTER_API, "plain Nodes, which a sheet lists without --cluster")
-    else:
-        _refuse_options(_ONLY_WITH_PLAIN_NODES, "Cluster API")
+        advice["--cluster"] = f"{_ONLY_WITH_SHEET['cluster_name']}, so make one sheet for each cluster"
+    return advice
 
 
-def _refuse_options(refused: Mapping[str, str], source: str) -> None:
-    """Fail with a usage error if a `refused` option is given. Each parameter name maps to the reason."""
+def _refusals_of_other_way(pattern: FleetPattern) -> dict[click.Parameter, str]:
+    if pattern.is_plain:
+        return _refusals(_ONLY_WITH_CLUSTER_API, "plain Nodes, which a sheet lists without --cluster")
+    return _refusals(_ONLY_WITH_PLAIN_NODES, "Cluster API")
+
+
+def _refusals(reasons: Mapping[str, str], source: str) -> dict[click.Parameter, str]:
+    """Return the message for each option that `reasons` has, by the name of its parameter."""
+    return {
+        option: f"{option.opts[0]} does not work with {source}: {reasons[option.name]}"
+        for option in click.get_current_context().command.params
+        if option.name in reasons
+    }
+
+
+def _refuse_options(refusals: Mapping[click.Parameter, str]) -> None:
     context = click.get_current_context()
-    for option in context.command.params:
-        name = option.name or ""
-        if name in refused and context.get_parameter_source(name) is ParameterSource.COMMANDLINE:
-            raise click.UsageError(f"{option.opts[0]} does not work with {source}: {refused[name]}")
+    for option, message in refusals.items():
+        if context.get_parameter_source(option.name or "") is ParameterSource.COMMANDLINE:
+            raise click.UsageError(message)
 
 
 def require_agent(pattern: FleetPattern, *, has_programs: bool, programs_hint: str) -> None:

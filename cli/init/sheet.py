@@ -3,6 +3,7 @@
 `mapped` has the headings that `--column` gives to columns. `labels` are the columns that become labels.
 """
 
+import shlex
 from collections.abc import Mapping, Sequence
 from typing import BinaryIO, Final
 
@@ -10,11 +11,12 @@ import attrs
 import click
 
 from fivespot.cli.init.cluster import ClusterReading, read_cluster
-from fivespot.cli.init.options import require_agent
+from fivespot.cli.init.options import require_agent, unusable_options
 from fivespot.cli.init.pattern import InitOptions
 from fivespot.cli.init.rules.columns import (
     ADDRESS_HEADINGS,
     CLUSTER_API_SHEET,
+    COLUMNS,
     NODE_HEADINGS,
     PLAIN_NODE_SHEET,
     SheetKind,
@@ -73,7 +75,7 @@ def print_rows(
     notes += program_case_notes(machine["spec"].get("killIfCommands") for machine in output.machines)
     if options.pattern.is_plain:
         output = _in_namespaces(output, reading.namespace)
-        notes += _node_notes(output.machines, reading, options.pattern)
+        notes += _node_notes(output.machines, reading, options.pattern, cluster)
     else:
         machines = [*map(read_machine, output.machines)]
         notes += [*map(warning, k0s_reset_warnings(machines)), *k0s_reset_notes(machines)]
@@ -142,9 +144,10 @@ def _refuse_sheet_for_cluster_api(sheet: Sheet) -> None:
     filled = filled_columns(sheet.rows)
     has_logins = any(name in ADDRESS_HEADINGS or name.startswith("ssh") for name in filled)
     if has_logins and name_heading not in NODE_HEADINGS:
+        column = shlex.quote(f"node={name_heading}")
         raise click.UsageError(
             "--cluster is missing: 5spot init hosts.csv --cluster NAME\n"
-            f"If the hosts are Nodes of your cluster already, add --column node={name_heading} instead."
+            f"If the hosts are Nodes of your cluster already, add --column {column} instead."
         )
 
 
@@ -207,7 +210,7 @@ def _pattern_for_plain_nodes(
     notes: list[str] = []
     if has_like:
         pattern, notes = without_host_metadata(pattern, sheet.rows, labels, options.labels)
-    notes += column_notes(sheet, labels)
+    notes += column_notes(sheet, labels, unusable_options(pattern))
     notes += plain_node_notes(pattern.machine, has_programs=_has_programs(sheet))
     return pattern, notes
 
@@ -217,10 +220,11 @@ def _pattern_for_cluster_api(
 ) -> tuple[FleetPattern, list[str]]:
     pattern = options.pattern
     notes = owner_first_notes(pattern.machine) or _memory_notes(pattern)
+    heading_notes = column_notes(sheet, labels, unusable_options(pattern))
     if has_like:
         pattern, label_notes = without_host_metadata(pattern, sheet.rows, labels, options.labels)
-        return pattern, notes + label_notes + _copy_notes(pattern) + column_notes(sheet, labels)
-    notes += column_notes(sheet, labels)
+        return pattern, notes + label_notes + _copy_notes(pattern, sheet) + heading_notes
+    notes += heading_notes
     if note := agent_note(pattern.machine, has_programs=_has_programs(sheet)):
         notes.append(f"{note}; see docs/agent.md")
     return pattern, notes
@@ -250,12 +254,16 @@ def _in_namespaces(output: Output, default: str) -> Output:
     )
 
 
-def _node_notes(machines: Sequence[Manifest], reading: ClusterReading, pattern: FleetPattern) -> list[str]:
+def _node_notes(
+    machines: Sequence[Manifest], reading: ClusterReading, pattern: FleetPattern, cluster: ClusterAccess
+) -> list[str]:
+    has_remote_nodes = "kubeconfigSecretRef" in pattern.machine["spec"]
+    kubectl_flags = [] if has_remote_nodes else cluster.kubectl_flags
     by_namespace = grouped(machines, lambda manifest: manifest["metadata"]["namespace"])
     hosts_by_namespace = {namespace: [*map(host_of, members)] for namespace, members in by_namespace.items()}
     nodes = reading.nodes
     if nodes is None:  # the Nodes could not be read
-        return unchecked_notes(hosts_by_namespace)
+        return unchecked_notes(hosts_by_namespace, kubectl_flags)
     hosts = [*map(host_of, machines)]
     hosts_with_machine = reading.hosts_with_machine
     new_nodes = [nodes[name] for name in hosts if name not in hosts_with_machine]
@@ -269,11 +277,13 @@ def _node_notes(machines: Sequence[Manifest], reading: ClusterReading, pattern: 
     notes += foreign_taint_notes((nodes[name] for name in hosts if name in nodes), pattern.machine)
     for namespace, names in hosts_by_namespace.items():
         registered = [nodes[name] for name in names if name in nodes]
-        notes += consent_notes(registered, namespace, with_machine=hosts_with_machine)
+        notes += consent_notes(registered, namespace, kubectl_flags, with_machine=hosts_with_machine)
     return notes
 
 
-def _copy_notes(pattern: FleetPattern) -> list[str]:
+def _copy_notes(pattern: FleetPattern, sheet: Sheet) -> list[str]:
+    if all("ssh_secret" in row.cells for row in sheet.rows):  # no copy keeps the pattern's Secret
+        pattern = attrs.evolve(pattern, machine=with_value(pattern.machine, COLUMNS["ssh_secret"].field, ""))
     return [
         warning(
             f"the pattern's spec contains {word}, and so do the copies; "
@@ -302,5 +312,8 @@ def _require_labels(sheet: Sheet, labels: Sequence[str], mapped: Mapping[str, st
             raise click.BadParameter(message, param_hint=option)
         first = column_by_key.setdefault(label_key(name), name)
         if first != name:
-            message = f"{first!r} and {name!r} become one label; rename one with --column KEY=HEADING"
+            message = (
+                f"{first!r} and {name!r} become one label; "
+                "rename one with --column KEY=HEADING instead of its --label"
+            )
             raise click.BadParameter(message, param_hint=option)

@@ -36,7 +36,7 @@ def test_second_run_prints_only_what_changes_nothing(floors: Floors) -> None:
     machine["spec"] |= {"priority": 50, "enabled": True}
     again = floors.run(INIT)
     assert (again.status, again.out, "left out" in again.err) == (0, first.out, False)
-    assert again.err.endswith(f"{CONSENT_LABEL}=default\n")
+    assert again.err.endswith(f"{CONSENT_LABEL}=default --kubeconfig {floors.kubeconfig}\n")
     recorded = json.dumps({"metadata": {field: {"set-by": "hand"} for field in ("labels", "annotations")}})
     for part, key, value, said in (
         ("spec", "killIfCommands", ["java"], "differs in spec.killIfCommands; to change it: kubectl edit"),

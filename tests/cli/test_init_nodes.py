@@ -39,7 +39,8 @@ def test_each_lendable_node_gets_a_machine(floors: Floors) -> None:
     assert machines[1]["spec"]["nodeTaints"][0]["key"] == LENT_LABEL_AND_TAINT
     for body in (schedule, *machines):
         floors.add(body["metadata"]["namespace"], body)
-    assert ended.err.endswith(f"\nkubectl label node {LONG} desk-7 --overwrite {CONSENT_LABEL}=default\n")
+    consent = f"kubectl label node {LONG} desk-7 --overwrite {CONSENT_LABEL}=default"
+    assert ended.err.endswith(f"\n{consent} --kubeconfig {floors.kubeconfig}\n")
     assert [line.split()[4] for line in lines(ended.err, "left out")] == ["joined", "master"]
     assert CLOSED_TAINT in one_line(ended.err, "--register-with-taints")
     assert not [word for word in ("k0s", "SSH", "--reserve") if word in ended.err]
@@ -58,7 +59,7 @@ def test_consent_names_the_namespace_of_the_machines(floors: Floors) -> None:
     floors.kubeconfig.write_text(yaml.safe_dump(config))
     ended = floors.run(DESKS)
     assert {one["metadata"]["namespace"] for one in printed(ended)} == {"delhi"}
-    assert ended.err.endswith(f"{CONSENT_LABEL}=delhi\n")
+    assert ended.err.endswith(f"{CONSENT_LABEL}=delhi --kubeconfig {floors.kubeconfig}\n")
     assert "from another namespace: desk-7 (tokyo)" in ended.err
 
 

@@ -10,7 +10,6 @@ from typing import Final
 
 from fivespot.cli.init.rules.existing import (
     MAX_NAMES_PER_NOTE,
-    RENAME_SCHEDULE_REMEDY,
     UNLISTED_NAMESPACES_TEXT,
     Existing,
     Key,
@@ -24,6 +23,7 @@ from fivespot.cli.init.rules.existing import (
     label_of,
     provider_spec_text,
     references_of,
+    renaming_remedy,
 )
 from fivespot.cli.init.rules.stock_schedule import namesake_warnings
 from fivespot.core.decision.observation import NodeView
@@ -39,10 +39,13 @@ _INCOMPLETE: Final = warning(
 )
 
 
-def output_of_new_objects(wanted: Output, nodes: Sequence[NodeView], existing: Existing) -> Output:
+def output_of_new_objects(
+    wanted: Output, nodes: Sequence[NodeView], existing: Existing, *, is_stock: bool
+) -> Output:
     """Return the wanted manifests without those that would change a stored object, with notes on them.
 
-    `nodes` has the Node of each wanted machine, in the same order.
+    `nodes` has the Node of each wanted machine, in the same order. `is_stock` says that the wanted schedule
+    is the built-in one.
 
     Raises:
         FivespotError: nothing is left, or a stored object would begin to follow a new provider.
@@ -55,7 +58,7 @@ def output_of_new_objects(wanted: Output, nodes: Sequence[NodeView], existing: E
         providers = [each for each in providers if key_of(each) in stored]
     notes = _left_out_warnings(differing_providers, left_out)
     if machines:
-        notes += [_follows_stored_warning(stored[key]) for key in differing_providers]
+        notes += [_follows_stored_warning(stored[key], is_stock=is_stock) for key in differing_providers]
     notes += _unused_provider_warnings(wanted.providers, providers, differing_providers)
     is_anything_left_out = bool(notes)
     if is_anything_left_out:
@@ -135,11 +138,11 @@ def _machines_to_add(
     return machines, left_out
 
 
-def _follows_stored_warning(provider: Manifest) -> str:
+def _follows_stored_warning(provider: Manifest, *, is_stock: bool) -> str:
     return warning(
         f"the printed machines follow the cluster's {label_of(provider)} instead: "
         f"{provider_spec_text(provider)}; "
-        f"for other hours, {RENAME_SCHEDULE_REMEDY}"
+        f"for other hours, {renaming_remedy(is_stock=is_stock)}"
     )
 
 

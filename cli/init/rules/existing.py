@@ -25,7 +25,6 @@ Key: TypeAlias = tuple[str, str]
 """Kind and name."""
 MAX_NAMES_PER_NOTE: Final = 20
 """The number of objects that one note names."""
-RENAME_SCHEDULE_REMEDY: Final = "give your schedule another name, with --schedule NAME or in its file"
 UNLISTED_NAMESPACES_TEXT: Final = (
     "it is unknown whether another namespace lends these hosts: you may not list its machines"
 )
@@ -156,6 +155,16 @@ def key_of(body: Manifest) -> Key:
 def label_of(body: Manifest) -> str:
     """Return kind, namespace and name, for a message."""
     return f"{body['kind']} {name_of(body)}"
+
+
+def renaming_remedy(*, is_stock: bool) -> str:
+    """Return how to rename a printed schedule. `--schedule NAME` renames no member, and replaces a FILE."""
+    return f"give your schedule another name, {'with --schedule NAME' if is_stock else 'in its file'}"
+
+
+def export_remedy(kind: str, name: str, namespace: str) -> str:
+    """Return how to make the machines follow a stored schedule, whatever the other options are."""
+    return f"add --schedule FILE with the output of: kubectl get {kind.lower()} {name} -n {namespace} -o yaml"
 
 
 def edit_command(body: Manifest) -> str:

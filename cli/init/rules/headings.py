@@ -3,7 +3,7 @@
 import difflib
 import re
 import shlex
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Final
 
 from fivespot.cli.init.rules.columns import COLUMNS, REQUIRED
@@ -40,17 +40,18 @@ _FOR_ALL_ROWS: Final = {
 _SWITCH: Final = "(en|dis)abled|active|lend|skip|excluded?|kill_?switch"
 
 
-def column_notes(sheet: Sheet, labels: Sequence[str]) -> list[str]:
+def column_notes(sheet: Sheet, labels: Sequence[str], unusable: Mapping[str, str]) -> list[str]:
     """Return notes that name each renamed and each ignored column of the sheet.
 
     An ignored column gets a warning if its heading suggests that it was meant to have an effect. `labels` are
-    the columns that become labels, and so are not ignored.
+    the columns that become labels, and so are not ignored. `unusable` has other advice for each option that
+    does not fit the given ones.
     """
     notes = [_renaming_note(column, heading) for column, heading in sheet.heading_by_column.items()]
     used = {*sheet.kind.columns, *labels, *sheet.heading_by_column.values()}
     ignored_without_remedy = []
     for name in sorted(filled_columns(sheet.rows) - used):
-        if remedy := _remedy(name, sheet):
+        if remedy := _remedy(name, sheet, unusable):
             notes.append(warning(f"the column {name} is ignored; {remedy}"))
         else:
             ignored_without_remedy.append(name)
@@ -66,7 +67,7 @@ def _renaming_note(column: str, heading: str) -> str:
     return f"{subject} is read from the column {heading}"
 
 
-def _remedy(heading: str, sheet: Sheet) -> str:
+def _remedy(heading: str, sheet: Sheet, unusable: Mapping[str, str]) -> str:
     """Return advice for an ignored column whose heading suggests that it should have an effect; else "".
 
     For example, `timezone` needs an option of `5spot init`, and `software` may mean the column `programs`.
@@ -76,10 +77,11 @@ def _remedy(heading: str, sheet: Sheet) -> str:
         return "it has values, but no heading. If they belong to a list, put the whole list into one cell"
     looks_like_on_off_switch = re.fullmatch(_SWITCH, heading)
     if looks_like_on_off_switch:
-        return "every row is lent. To leave a row out, begin it with #"
+        # A mark in the first column may be read as a part of its value, as in `#1042`.
+        return "every row is lent. To leave a row out, write # before its name"
     for option, words in _FOR_ALL_ROWS.items():
         if re.fullmatch(words, heading):
-            return f"{option} sets this for all rows, so make one sheet for each value"
+            return unusable.get(option, f"{option} sets this for all rows, so make one sheet for each value")
     column = _similar_column(heading, sheet)
     if column is None:
         return ""

@@ -199,9 +199,9 @@ def node_problems(
         name = as_name(row.cells["name"])
         if name in nodes:
             if why := why_never_lent(nodes[name]):
-                yield _problem(file, row, "name", f"{why}; begin the row with # to leave it out")
+                yield _problem(file, row, "name", f"{why}; write # before the name to leave the row out")
         elif name not in with_machine:
-            remedy = "no Node has this name, so correct it, or begin the row with # to leave it out"
+            remedy = "no Node has this name, so correct it, or write # before the name to leave the row out"
             yield _problem(file, row, "name", f"{remedy}; {similar_node(name, nodes)}")
 
 

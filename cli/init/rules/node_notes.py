@@ -1,5 +1,6 @@
 """The notes of `5spot init` on plain Nodes: their systems and taints, the first drain, and the consent."""
 
+import shlex
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any, Final
 
@@ -110,12 +111,16 @@ def _eviction_text(node: str, pods: Sequence[PodView] | None) -> str:
 
 
 def consent_notes(
-    nodes: Sequence[NodeView], namespace: str, *, with_machine: Collection[str] = ()
+    nodes: Sequence[NodeView],
+    namespace: str,
+    kubectl_flags: Sequence[str],
+    *,
+    with_machine: Collection[str] = (),
 ) -> list[str]:
     """Return notes on what the Nodes need before they can be lent from `namespace`.
 
     A Node consents by a label whose value is the namespace. `with_machine` names the Nodes that have a
-    machine already; such a Node gets no note if it has consented.
+    machine already; such a Node gets no note if it has consented. `kubectl_flags` name the Nodes' cluster.
     """
     nodes = [
         node for node in nodes if node.name not in with_machine or node.labels.get(CONSENT_LABEL) != namespace
@@ -129,10 +134,12 @@ def consent_notes(
         consenting = attrs.evolve(node, labels={**node.labels, CONSENT_LABEL: namespace})
         if refused := refusal(Metadata(name=machine_name(node.name), namespace=namespace), consenting):
             notes.append(warning(refused.message))
-    return notes + _consent_label_notes(nodes, namespace)
+    return notes + _consent_label_notes(nodes, namespace, kubectl_flags)
 
 
-def _consent_label_notes(nodes: Sequence[NodeView], namespace: str) -> list[str]:
+def _consent_label_notes(
+    nodes: Sequence[NodeView], namespace: str, kubectl_flags: Sequence[str]
+) -> list[str]:
     notes = []
     consents = {node.name: node.labels.get(CONSENT_LABEL) for node in nodes}
     if given := [name for name, consent in consents.items() if consent == namespace]:
@@ -150,14 +157,18 @@ def _consent_label_notes(nodes: Sequence[NodeView], namespace: str) -> list[str]
         )
     if missing := [name for name, consent in consents.items() if consent != namespace]:
         notes.append(_CONSENT_COMMAND_HEADING)
-        notes.append(messages.consent_command(missing, namespace))
+        notes.append(_consent_command(missing, namespace, kubectl_flags))
     return notes
 
 
-def unchecked_notes(names: Mapping[str, Sequence[str]]) -> list[str]:
+def _consent_command(nodes: Sequence[str], namespace: str, kubectl_flags: Sequence[str]) -> str:
+    return " ".join([messages.consent_command(nodes, namespace), *map(shlex.quote, kubectl_flags)])
+
+
+def unchecked_notes(names: Mapping[str, Sequence[str]], kubectl_flags: Sequence[str]) -> list[str]:
     """Return the notes for Nodes that could not be read. `names` has the Node names of each namespace."""
     return [
         warning("the names of the Nodes are not checked, and 5-Spot will evict the pods that run there"),
         _CONSENT_COMMAND_HEADING,
-        *(messages.consent_command(nodes, namespace) for namespace, nodes in names.items()),
+        *(_consent_command(nodes, namespace, kubectl_flags) for namespace, nodes in names.items()),
     ]

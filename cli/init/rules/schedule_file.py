@@ -56,7 +56,9 @@ def with_schedule_of_file(
 
 def _top_schedule(providers: list[Provider], file: str) -> Provider:
     if not providers:
-        raise FivespotError(f"--schedule: {file} has no schedule; `5spot calendar --name NAME` prints one")
+        raise FivespotError(
+            f"--schedule: {file} has no schedule; `5spot calendar --ics FILE --name NAME` prints one"
+        )
     members = {(kind, each.namespace, name) for each in providers for kind, name in references_of(each.body)}
     tops = [each for each in providers if each.key not in members]
     if not tops:

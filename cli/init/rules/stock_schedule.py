@@ -13,6 +13,7 @@ from fivespot.cli.init.rules.existing import (
     Output,
     differing_fields,
     edit_command,
+    export_remedy,
     key_of,
     label_of,
     provider_spec_text,
@@ -144,8 +145,7 @@ def namesake_warnings(wanted: Output, existing: Existing) -> list[str]:
     warnings = [
         warning(
             f"the machines follow {kind} {name}, and not the cluster's {label_of(body)}; to follow that one, "
-            f"add --schedule FILE with the output of: kubectl get {body['kind'].lower()} {name} "
-            f"-n {body['metadata']['namespace']} -o yaml"
+            f"{export_remedy(body['kind'], name, body['metadata']['namespace'])}"
         )
         for body in existing.here
         if body["metadata"]["name"] == name and body["kind"] not in (kind, MACHINE_KIND)

@@ -7,15 +7,16 @@ import attrs
 
 from fivespot.cli.init.rules.existing import (
     MAX_NAMES_PER_NOTE,
-    RENAME_SCHEDULE_REMEDY,
     UNLISTED_NAMESPACES_TEXT,
     Existing,
     Key,
     Manifest,
     Output,
+    export_remedy,
     host_of,
     key_of,
     references_of,
+    renaming_remedy,
     replaced_fields,
     stored_machines,
 )
@@ -85,14 +86,14 @@ def _output_of_namespace(
     if stock is not None:
         updated_machines = stored_machines(manifests, existing)
         wanted = with_stored_schedule(wanted, stock, stored=existing.here, updated=updated_machines)
-    warnings = [*map(warning, _apply_warnings(wanted, existing))]
+    warnings = [*map(warning, _apply_warnings(wanted, existing, is_stock=stock is not None))]
     notes = [*wanted.notes, *namesake_warnings(wanted, existing), *warnings]
     if warnings:
         notes.append(_PREVIEW_HINT)
     return attrs.evolve(wanted, notes=notes)
 
 
-def _apply_warnings(wanted: Output, existing: Existing) -> Iterator[str]:
+def _apply_warnings(wanted: Output, existing: Existing, *, is_stock: bool) -> Iterator[str]:
     printed = {key_of(manifest): manifest for manifest in (*wanted.providers, *wanted.machines)}
     stored = {key_of(manifest): manifest for manifest in existing.here}
     overwritten = [key for key in printed if key in stored]
@@ -102,7 +103,7 @@ def _apply_warnings(wanted: Output, existing: Existing) -> Iterator[str]:
         if fields:
             yield f"an apply replaces {fields} of {_names_by_kind([stored[key] for key in keys])}"
     overwritten_machines = [stored[kind, name] for kind, name in overwritten if kind == MACHINE_KIND]
-    yield from _schedule_change_warnings(printed, overwritten_machines)
+    yield from _schedule_change_warnings(printed, overwritten_machines, is_stock=is_stock)
     if deleted := [stored[key] for key in overwritten if stored[key]["metadata"].get("deletionTimestamp")]:
         yield f"the cluster is deleting {_names_by_kind(deleted)}; apply again when that has ended"
     untouched = [manifest for key, manifest in stored.items() if key not in printed]
@@ -112,7 +113,8 @@ def _apply_warnings(wanted: Output, existing: Existing) -> Iterator[str]:
         if followers and is_new_or_changed:
             provider = " ".join(key)  # its kind and its name
             names = _names_by_kind(followers)
-            yield f"the new {provider} also decides for {names}; to avoid that, {RENAME_SCHEDULE_REMEDY}"
+            remedy = renaming_remedy(is_stock=is_stock)
+            yield f"the new {provider} also decides for {names}; to avoid that, {remedy}"
     yield from _second_machine_warnings(wanted.machines, untouched, other_namespaces=existing.elsewhere)
 
 
@@ -132,7 +134,9 @@ def _second_machine_warnings(
         yield UNLISTED_NAMESPACES_TEXT
 
 
-def _schedule_change_warnings(printed: Mapping[Key, Manifest], machines: Sequence[Manifest]) -> Iterator[str]:
+def _schedule_change_warnings(
+    printed: Mapping[Key, Manifest], machines: Sequence[Manifest], *, is_stock: bool
+) -> Iterator[str]:
     """Yield a warning for the stored `machines` that would follow another schedule after the apply."""
     # A machine's first reference is the kind and the name of its schedule.
     by_present_schedule = grouped(machines, lambda manifest: next(references_of(manifest)))
@@ -143,7 +147,10 @@ def _schedule_change_warnings(printed: Mapping[Key, Manifest], machines: Sequenc
             new_schedule_name = printed[key_of(moved[0])]["spec"]["schedule"]["name"]
             # `--schedule NAME` is no remedy if the new schedule has that name already.
             only_kind_changes = new_schedule_name == name
-            yield text if only_kind_changes else f"{text}; to keep it, add --schedule {name}"
+            # With --like, `--schedule NAME` would give the stored schedule the hours of that file.
+            namespace = moved[0]["metadata"]["namespace"]
+            remedy = f"add --schedule {name}" if is_stock else export_remedy(kind, name, namespace)
+            yield text if only_kind_changes else f"{text}; to keep it, {remedy}"
 
 
 def _names_by_kind(objects: Sequence[Manifest]) -> str:

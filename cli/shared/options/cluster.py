@@ -27,6 +27,12 @@ class ClusterAccess:
     acting_as: str | None = None
     groups: tuple[str, ...] = ()
 
+    @property
+    def kubectl_flags(self) -> list[str]:
+        """The arguments with which kubectl reaches the same cluster; none for the default one."""
+        flags = {"--kubeconfig": self.kubeconfig, "--context": self.context}
+        return [word for flag, value in flags.items() if value for word in (flag, value)]
+
     async def connect(self, *, announce: bool = False, restarts_login: bool = False) -> "Gateway":
         """Return a client for the cluster.
 

@@ -1,0 +1,160 @@
+"""A remedy that `5spot init` prints works as printed."""
+
+import re
+import shlex
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from fivespot.core.names import CONSENT_LABEL, PROVIDER_GROUP
+from tests.cli.floors import Floors, on_floors, provider, reference
+from tests.cli.init_runs import add_node, init, live, names, printed, store
+from tests.cli.running import Ended, lines, one_line, run, written
+from tests.support import builders
+from tests.support.desks import nights, plain_desk
+
+
+def of_sheet(folder: Path, text: str, *flags: str | Path) -> Ended:
+    (folder / "desks.csv").write_text(text, encoding="utf-8")
+    return run("init", folder / "desks.csv", *flags)
+
+
+def shell_words(text: str) -> list[str]:
+    """Return the arguments that a shell makes of a pasted text."""
+    done = subprocess.run(["sh", "-c", f"printf '%s\\n' {text}"], capture_output=True, text=True, check=True)
+    return done.stdout.splitlines()
+
+
+@on_floors
+def test_advised_form_of_nodes_selects_both_words(floors: Floors) -> None:
+    add_node(floors, "desk-7", ("row", "a"))
+    add_node(floors, "desk-8")
+    for typed, meant in {
+        "desk-7 desk-8": ["desk-7", "desk-8"],
+        "desk-7, desk-8": ["desk-7", "desk-8"],
+        "desk-7 ,desk-8": ["desk-7", "desk-8"],
+        "row=a desk-8": ["desk-7", "desk-8"],
+        "desk-8 row=a": ["desk-7", "desk-8"],
+        "role=desk 'row in (a)'": ["desk-7"],
+    }.items():
+        advised = one_line(floors.run("init --nodes", *shlex.split(typed)).err, "Error").rpartition(": ")[2]
+        assert names(floors.run("init", *shell_words(advised)))[1:] == meant, typed
+
+
+def test_advised_mark_leaves_the_row_out(tmp_path: Path) -> None:
+    """In the first column of these sheets, `#` is read as a part of the value."""
+    for first, second in (("#1042", "#1043"), ("101", "")):
+        sheet = f"tag,node,enabled\n{first},a,no\n{second},b,yes\n"
+        advice = one_line(of_sheet(tmp_path, sheet).err, "To leave a row out")
+        marked = (
+            sheet.replace(",a", ",#a") if "# before its name" in advice else sheet.replace("\n", "\n#", 1)
+        )
+        assert names(of_sheet(tmp_path, marked))[1:] == ["b"]
+
+
+def test_advised_calendar_prints_a_schedule(tmp_path: Path) -> None:
+    ics = tmp_path / "term.ics"
+    ics.write_text("BEGIN:VCALENDAR\nBEGIN:VEVENT\nDTSTART:20200302\nEND:VEVENT\nEND:VCALENDAR\n")
+    file = written(tmp_path, plain_desk("a"))
+    (command,) = re.findall("`5spot (.*?)`", of_sheet(tmp_path, "node\na\n", "--schedule", file).err)
+    file.write_text(run(*({"FILE": ics, "NAME": "term"}.get(word, word) for word in command.split())).out)
+    assert names(of_sheet(tmp_path, "node\na\n", "--schedule", file)) == ["term", "a"]
+
+
+@on_floors
+def test_advice_to_keep_a_schedule_keeps_its_hours(floors: Floors) -> None:
+    folder = floors.kubeconfig.parent
+    add_node(floors, "desk-7")
+    store(floors, floors.run("init --nodes desk-7 --schedule timetable --timezone Asia/Tokyo"))
+    like = written(folder, nights(), plain_desk("a"), name="like.yaml")
+    command = f"init --nodes desk-7 --overwrite --like {like}"
+    (value,) = re.findall(r"to keep it, add --schedule (\S+)", (first := floors.run(command)).err)
+    if value == "FILE":
+        ((kind, name),) = re.findall(r"kubectl get (\S+) (\S+) -n default -o yaml", first.err)
+        value = str(written(folder, live(floors, name, f"{kind}s.{PROVIDER_GROUP}")))
+    schedule, machine = printed(floors.run(command, "--schedule", value))
+    assert (machine["spec"]["schedule"]["name"], schedule["spec"]["timezone"]) == ("timetable", "Asia/Tokyo")
+
+
+@on_floors
+def test_advised_renaming_gives_the_hours_of_the_file(floors: Floors) -> None:
+    def flags(option: str, name: str) -> list[str]:
+        both = provider("CompositeSpotSchedule", "both", allOf=[reference("TimeBasedSpotSchedule", name)])
+        machine = plain_desk("a", schedule=reference("CompositeSpotSchedule", "both"))
+        file = written(floors.kubeconfig.parent, nights(name=name, timezone="Europe/Oslo"), both, machine)
+        return [option, str(file)]
+
+    add_node(floors, "desk-7")
+    for command in ("init --nodes desk-7 -n tokyo", "init --nodes desk-7 -n tokyo --overwrite"):
+        for option in ("--like", "--schedule"):
+            advice = one_line(floors.run(command, *flags(option, "nights")).err, "another name")
+            if "--schedule NAME" in advice:
+                ended = floors.run(command, *flags(option, "nights"), "--schedule=mine")
+            else:
+                ended = floors.run(command, *flags(option, "mine"))
+            assert ("Europe/Oslo" in ended.out, "another name" in ended.err) == (True, False)
+
+
+def test_advised_column_survives_the_shell(tmp_path: Path) -> None:
+    command = (tmp_path, "PC (tag),IP\ndesk-1,192.0.2.1\n", "--column", "name=PC (tag)")
+    (advised,) = re.findall("add (--column .*) instead", of_sheet(*command).err)
+    assert names(of_sheet(*command, *shell_words(advised)))[1:] == ["desk-1"]
+
+
+def test_advised_column_separates_two_labels(tmp_path: Path) -> None:
+    command = (tmp_path, "node,büro,buro\na,1,2\n", "--label=buro")
+    advice = one_line(of_sheet(*command, "--label=büro").err, "--column KEY=HEADING")
+    kept = [] if "instead of its --label" in advice else ["--label=büro"]
+    _, machine = printed(of_sheet(*command, *kept, "--column=office=büro"))
+    assert machine["metadata"]["labels"] == {"office": "1", "buro": "2"}
+
+
+def test_option_for_an_ignored_column_is_accepted(tmp_path: Path, subtests: pytest.Subtests) -> None:
+    like = written(tmp_path, nights(), builders.scheduled_machine())
+    values = {
+        "--timezone": ["UTC"],
+        "--k0s-version": ["v1.37.2+k0s.0"],
+        "--reserve-memory": ["8Gi"],
+        "--wake-up": [],
+        "--away-for": ["5m"],
+        "--cluster": ["night"],
+    }
+    headings = ",".join(option.removeprefix("--") for option in values)
+    for first, host, flags in (
+        ("node", "a", []),
+        ("node", "a", ["--schedule", like]),
+        ("name,address", "a,192.0.2.1", ["--cluster=night"]),
+        ("name,address", "a,192.0.2.1", ["--like", like]),
+    ):
+        sheet = f"{first},programs,{headings}\n{host},java{',x' * len(values)}\n"
+        err = of_sheet(tmp_path, sheet, *flags).err
+        assert len(lines(err, "Warning: the column ", "is ignored")) == len(values)
+        for option in re.findall(r"is ignored; (\S+) sets this", err):
+            with subtests.test(option, flags=flags[:1]):
+                assert of_sheet(tmp_path, sheet, *flags, option, *values[option]).status == 0
+
+
+def test_column_ssh_secret_ends_its_warning(tmp_path: Path) -> None:
+    own_key = {"spec.infrastructureSpec.spec.sshKeyRef": {"name": "desk-9-key"}}
+    like = written(tmp_path, builders.changed(builders.scheduled_machine("desk-9"), own_key))
+    sheet = "name,address,ssh_secret\na,192.0.2.1,a-key\nb,192.0.2.2,"
+    assert "add the column ssh_secret" in init(tmp_path, sheet, "--like", like).err
+    ended = init(tmp_path, f"{sheet}b-key", "--like", like)
+    assert ("desk-9" in ended.out, "add the column ssh_secret" in ended.err) == (False, False)
+
+
+@on_floors
+def test_consent_goes_to_the_cluster_that_was_read(floors: Floors) -> None:
+    add_node(floors, "desk-7")
+    kubeconfig = floors.kubeconfig.rename(floors.kubeconfig.with_name("my lab"))
+    cluster = ["--kubeconfig", str(kubeconfig), "--context", "5spot"]
+    for ended in (
+        run("init", "--nodes=desk-7", *cluster),
+        of_sheet(kubeconfig.parent, "node\ndesk-7\n", *cluster),
+    ):
+        words = shell_words(one_line(ended.err, "kubectl label"))
+        assert words[-5:] == [f"{CONSENT_LABEL}=default", *cluster]
+    remote = written(kubeconfig.parent, nights(), plain_desk("a", kubeconfigSecretRef={"name": "far"}))
+    ended = of_sheet(kubeconfig.parent, "node\ndesk-7\n", "--like", remote, *cluster)
+    assert one_line(ended.err, "kubectl label").endswith(f"{CONSENT_LABEL}=default")
