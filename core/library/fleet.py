@@ -434,7 +434,8 @@ class _Reader:
             if group == CAPI_GROUP:
                 self.pauses.add(kind, body, DEFAULT_NAMESPACE)
             return
-        is_third_party = group == PROVIDER_GROUP and kind_of(api_version, kind) is None
+        may_be_provider = group == PROVIDER_GROUP and kind != SCHEDULED_MACHINE.name
+        is_third_party = may_be_provider and kind_of(api_version, kind) is None
         errors = third_party_problems(body) if is_third_party else problems_of_document(body, self.allowed)
         if errors:
             self._refuse(document, *errors)

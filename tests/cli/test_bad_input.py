@@ -155,6 +155,12 @@ REFUSED = [
         says=("ScheduledMachine desk-2", "spec.priority", "300 " + _IS_REFUSED, "0 to 255"),
     ),
     Case(
+        id="a machine in the group of the providers",
+        text=manifests(builders.time_based(), MACHINE | {"apiVersion": builders.time_based()["apiVersion"]}),
+        at="kind: ScheduledMachine",
+        says=("write apiVersion: 5spot.finos.org/v1beta1",),
+    ),
+    Case(
         id="two documents of one name",
         text=manifests(MACHINE, builders.time_based(), MACHINE),
         at="name: desk-1",
