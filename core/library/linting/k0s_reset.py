@@ -133,8 +133,8 @@ def _harm(reset: _Reset) -> Pitfall | None:
     if is_same_folder(found.path, meant):
         return None
     effect = (
-        f"k0smotron hands `k0s reset` the first {KUBELET_DIR} only as far as it has "
-        f"ASCII letters, digits, /, _ and -, so each reset deletes all of {found.path}"
+        f"each reset deletes all of {found.path}; k0smotron reads the first {KUBELET_DIR} "
+        "only as far as it has ASCII letters, digits, /, _ and -"
     )
     remedy = _remedy_for_harm(attrs.evolve(reset, flags=reset.flags | {KUBELET_DIR: meant}))
     return Pitfall(f"spec.bootstrapSpec.spec.{found.field}", meant, effect, remedy)
@@ -150,7 +150,8 @@ def _remedy_for_harm(reset: _Reset) -> str:
     caveats = "".join(f"; with {flag}, k0s deletes {DELETED_BY_FLAG[flag]}" for flag in reset.flags)
     # The controller does not update a RemoteMachine, and k0smotron reads the commands from there.
     lent = (
-        f"a lent or joining host keeps its old reset, unless you first set {reset.field} in its RemoteMachine"
+        f"if the host is lent or joining, first set {reset.field} for its coming reset: "
+        "kubectl edit remotemachine NAME -n NAMESPACE"
     )
     return f"{remedy}{caveats}; {lent}"
 
