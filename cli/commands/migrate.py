@@ -28,7 +28,7 @@ def command(paths: tuple[str, ...], output: str) -> None:
     A PrometheusSpotSchedule loses `tls` and `bearerTokenSecretRef`. The flags of `5spot provider run` that
     replace them and `url` are printed on standard error.
 
-    All other objects are printed as they are. Comments are lost.
+    All other objects are printed as they are, and equal copies of a provider once. Comments are lost.
 
     If a cluster would refuse one of the objects, the command prints the reasons on standard error, and no
     manifest.
