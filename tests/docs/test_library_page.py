@@ -10,12 +10,13 @@ import pytest
 import yaml
 
 from fivespot.core import FivespotError
-from fivespot.core.names import FINALIZER
+from fivespot.core.names import CLOSED_TAINT, FINALIZER
 from tests.cli.running import EXAMPLES, ROOT, manifests, run
 from tests.docs import pages
 from tests.docs.sections import blocks, commands, section
 
 UNIT_TEST, FREEZE = "A unit test of a schedule", "A unit test of a freeze"
+OWN_HOSTS = "Drive hosts of your own"
 RUNS = [
     ("README.md", "Dry run"),  # in test_readme.py
     ("library.md", "Python library"),
@@ -25,7 +26,7 @@ RUNS = [
     ("library.md", "A live fleet"),  # in test_kr8s_examples.py
     ("library.md", UNIT_TEST),
     ("library.md", FREEZE),
-    ("library.md", "One reconcile with decide"),
+    ("library.md", OWN_HOSTS),
     *[("CONTRIBUTING.md", "A new provider kind")] * 3,  # in tests/core/provider/test_page.py
 ]
 """Page and heading of each example that a test runs."""
@@ -170,5 +171,34 @@ def test_unit_tests_refuse_an_invalid_manifest() -> None:
         _failures(UNIT_TEST)
 
 
-def test_decisions_are_those_that_the_page_asserts() -> None:
-    assert _run(*blocks("library.md", "One reconcile with decide", "python"))["held"].decided_by == "Held"
+def _loop(old: str = "", new: str = "") -> dict[str, Any]:
+    (program,) = blocks("library.md", OWN_HOSTS, "python")
+    assert old in program
+    return _run(program.replace(old, new))
+
+
+def test_own_loop_lends_reclaims_and_lends_again(capsys) -> None:
+    hosts = _loop()["hosts"]
+    rows = [line.split() for line in capsys.readouterr().out.splitlines()]
+    phases = {name: [(at[:5], phase) for at, each, phase, _ in rows if each == name][2:] for name in hosts}
+    assert phases["desk-2"] == [("19:00", "Active")]
+    assert phases["desk-1"] == [
+        ("19:00", "Active"),
+        ("19:05", "EmergencyRemove"),
+        ("19:05", "Disabled"),
+        ("19:35", "Pending"),
+        ("19:35", "Active"),
+    ]
+    desk = hosts["desk-1"]
+    assert (desk["pods"], desk["node"].taints, desk["machine"].metadata.annotations) == ((), (), {})
+
+
+def test_own_loop_performs_the_actions_of_a_morning() -> None:
+    hosts = _loop("18, 55", "6, 55")["hosts"]
+    assert {host["machine"].status.phase for host in hosts.values()} <= {"Inactive", "Disabled"}
+    assert [taint.key for taint in hosts["desk-2"]["node"].taints] == [CLOSED_TAINT]
+
+
+def test_own_loop_fails_on_an_unknown_action() -> None:
+    with pytest.raises(NotImplementedError, match="AddFinalizer"):
+        _loop(f'"{FINALIZER}"', "")
