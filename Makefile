@@ -25,12 +25,16 @@ export FIVESPOT_PROVIDER_CRDS ?= $(abspath ../shared/crds)
 # With this, Go's compiler and the API servers need a third less processor time, and a third more memory.
 programs test-slow test-oldest: export GOGC ?= 400
 
-.PHONY: demo test test-fast crds programs test-slow test-oldest test-release run-newest test-packaging test-memory test-k0s
+.PHONY: demo help test test-fast crds programs test-slow test-oldest test-release run-newest test-packaging test-memory test-k0s
 .PHONY: lint bench format generate install agent image tag release tools clean test-newer-python run-pythons FORCE
 .DELETE_ON_ERROR:
 
 demo: $(VENV)/.demo ## a day of the examples, on a cluster in this process; on a terminal, a live table
 	$(BIN)/5spot sandbox
+
+help: ## these targets
+	@sed -n 's/^$$([A-Z]*:%=\([a-z-]*\)%):.* ## /\1NAME: ## /; s/^\([a-zA-Z0-9-]*\):.* ## /\1|/p' Makefile | \
+	  awk -F '|' '{ printf "%-18s %s\n", $$1, $$2 }'
 
 test: $(VENV)/.installed ## lint, and the tests that need no real server, in their quick sizes
 	@$(MAKE) --no-print-directory --jobs 2 lint test-fast
@@ -112,7 +116,7 @@ test-packaging: $(VENV)/.installed ## of the slow tests, only those of wheel, ch
 # The oldest Kubernetes that the README promises.
 OLDEST := 1.30
 
-test-oldest: $(VENV)/.installed build/kubernetes-$(OLDEST)/.ready ## installation, admission, a day and a reclaim on that Kubernetes
+test-oldest: $(VENV)/.installed build/kubernetes-$(OLDEST)/.ready ## installation, admission, a day and a reclaim on the oldest promised Kubernetes
 	FIVESPOT_CONTROL_PLANE=build/kubernetes-$(OLDEST)/bin $(LIVE) -n 2 --timeout 1200 --tier=oldest tests/live
 
 test-k0s: $(VENV)/.installed ## loans with the real k0smotron and k0s, whose paths tests/README.md asks for; in no tier
@@ -156,7 +160,7 @@ build/kubernetes-%/.ready:
 # The wheel is tested on each Python that it promises.
 run-packaging test-packaging: $(PYTHONS:%=build/python-%/.ready)
 
-$(PYTHONS:%=test-python-%): test-python-%: build/python-%/.ready ## the README's two commands on that Python
+$(PYTHONS:%=test-python-%): test-python-%: build/python-%/.ready ## the README's two commands on one Python, such as 3.13
 	@$(MAKE) --no-print-directory demo VENV=build/venv-$* PYTHON=$(<D)/bin/python3 >/dev/null
 	@$(MAKE) --no-print-directory test VENV=build/venv-$* PYTHON=$(<D)/bin/python3
 

@@ -1,6 +1,7 @@
-"""The README's manifest and dry run. `test_readme_reclaim.py` runs its reclaim."""
+"""The README's manifest and dry run, and `make help`. `test_readme_reclaim.py` runs its reclaim."""
 
 import re
+import subprocess
 
 import pytest
 import yaml
@@ -36,3 +37,9 @@ def test_python_prints_what_its_comment_says(capsys):
     exec(program, {})
     (comment,) = re.findall("(?m)^# (.*)", program)
     assert capsys.readouterr().out == f"{comment}\n"
+
+
+def test_make_help_lists_each_described_target():
+    described = re.findall(r"(?m)^\S+:.* ## (.*)", (ROOT / "Makefile").read_text())
+    done = subprocess.run(["make", "--silent", "help"], capture_output=True, text=True, check=True)
+    assert [line.split(maxsplit=1)[1] for line in done.stdout.splitlines()] == described
