@@ -146,7 +146,8 @@ def test_reset_that_empties_a_shared_folder_is_a_note(tmp_path, subtests):
     for flag, commands in [
         ("--kubelet-root-dir", None),
         ("--kubelet-root-dir", [STOP, f"{RESET} --kubelet-root-dir /scratch"]),
-        ("--data-dir", [STOP, f"{RESET} --data-dir=/scratch"]),
+        ("--data-dir", [STOP, f"{RESET} --data-dir=/scratch || true"]),
+        ("--data-dir", [f"{STOP}; {RESET} --data-dir /scratch 2>&1", RESET]),
     ]:
         with subtests.test(f"{flag} {commands}"):
             done = lint(tmp_path, ROOT | {f"{K0S}.args": [f"{flag}=/scratch"], f"{HOST}.{OLD}": commands})

@@ -95,11 +95,6 @@ def arguments_after(text: str, arguments: list[str]) -> list[str]:
             ["--kubelet-extra-args=--system-reserved=cpu=2,memory=8Gi"],
         ),
         (
-            {},
-            ["--kubelet-extra-args", "--v=2"],
-            ["--kubelet-extra-args", "--v=2 --system-reserved=memory=8Gi"],
-        ),
-        (
             {"requireAgent": True, "ownerFirst": True},
             ["--kubelet-extra-args=--register-with-taints=a:NoSchedule"],
             [f"--kubelet-extra-args=--register-with-taints=a:NoSchedule,{AGENT_TAINT}:NoSchedule"],

@@ -66,11 +66,24 @@ def test_failed_installation_is_reset_with_the_cut_path():
     assert "deletes all of /home/;" in warning.text
 
 
-def test_unknown_or_shared_folder_gets_no_command():
-    for folder, deleted in [("/data/$(hostname)", "/data/"), ("/home/ann.lee", "/home/ann")]:
-        (warning,) = warnings({f"{K0S}.args": [f"{FLAG}={folder}"]})
-        assert f"deletes all of {deleted};" in warning.text
-        assert f"{FLAG}=" not in warning.text
+def test_unknown_or_shared_folder_is_left_out_of_the_commands(subtests):
+    for args, deleted, reset in [
+        ([f"{FLAG}=/data/$(hostname)"], "/data/", RESET),
+        ([f"{FLAG}=/home/ann.lee"], "/home/ann", RESET),
+        ([f"{FLAG}=/home/.k0s/k", "--data-dir=/data"], "/home/", f"{RESET} {FLAG}=/home/.k0s/k"),
+    ]:
+        with subtests.test(str(args)):
+            changes = {f"{K0S}.args": args}
+            (warning,) = warnings(changes)
+            assert f"deletes all of {deleted};" in warning.text
+            assert advised(warning) == {OLD: [STOP, reset]}
+            assert not warnings(changes | advised(warning))
+
+
+def test_default_folder_does_not_excuse_an_earlier_flag():
+    (warning,) = warnings({f"{K0S}.args": [f"{FLAG}=/home/ann/data", f"{FLAG}=/var/lib/k0s/kubelet"]})
+    assert f"all of /home/ann/data; k0smotron reads only the first {FLAG};" in warning.text
+    assert advised(warning) == {OLD: [STOP, RESET]}
 
 
 def test_empty_list_gets_the_commands(subtests):
@@ -99,6 +112,7 @@ def test_other_resets_are_spared(subtests):
         {f"{K0S}.args": [f'{FLAG}="/home/.k0s/kubelet"']},
         {f"{K0S}.args": [f"{FLAG}=/scratch"]},
         {f"{K0S}.postStartCommands": [f"echo '{FLAG}=/var/lib/kubelet' >> /etc/flags"]},
+        {f"{K0S}.preStartCommands": [f"(k0s reset {FLAG}=/var/lib/kubelet)"]},
         CUT | {OLD: [STOP, f"{RESET} {FLAG}=/home/.k0s/kubelet"]},
         CUT | {f"{HOST}.pool": "desks"},
         CUT | {f"{HOST}.provisionJob": {"sshCommand": "ssh"}},

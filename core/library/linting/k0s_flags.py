@@ -8,7 +8,7 @@ import itertools
 import posixpath
 import re
 import shlex
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from typing import Any, Final
 
 import attrs
@@ -29,7 +29,11 @@ _COMMAND_FIELDS: Final = (
     "postK0sCommands",
     "postStartCommands",
 )
-_FOUND_FOLDER: Final = re.compile(KUBELET_DIR + r"""[ =](?P<found>/[\w/-]+)(?P<rest>[^\s'";&|]*)""", re.ASCII)
+_FOUND_FOLDER: Final = re.compile(
+    KUBELET_DIR + r"""[ =](?P<found>/[\w/-]+)(?P<rest>[^\s'";&|()<>]*)""", re.ASCII
+)
+_ENDS_VALUE: Final = re.compile(r"[-;&|()<>]|[0-9]$")
+"""The next flag, an operator of the shell, or the number before a redirection."""
 
 
 @attrs.frozen
@@ -51,10 +55,13 @@ def found_folder(bootstrap: Mapping[str, Any]) -> FoundFolder | None:
     return None
 
 
-def flags_in(args: Iterable[str]) -> dict[str, str]:
-    """Return the values that a shell reads for the flags of `DELETED_BY_FLAG`, without the defaults."""
+def flags_in(command: str) -> dict[str, str]:
+    """Return the values that a shell reads for the flags of `DELETED_BY_FLAG`."""
+    lexer = shlex.shlex(command, posix=True, punctuation_chars=True)
+    lexer.whitespace_split = True
+    lexer.commenters = ""
     try:
-        words = shlex.split(" ".join(args))
+        words = list(lexer)
     except ValueError:  # an open quote: the command fails
         return {}
     flags = {}
@@ -62,13 +69,18 @@ def flags_in(args: Iterable[str]) -> dict[str, str]:
         flag, _, value = word.partition("=")
         if flag in DELETED_BY_FLAG:
             # A path that is cut at an unquoted blank would make the reset delete another folder.
-            rest = itertools.takewhile(lambda each: not each.startswith("-"), words[index + 1 :])
+            rest = itertools.takewhile(lambda each: not _ENDS_VALUE.match(each), words[index + 1 :])
             flags[flag] = " ".join(filter(None, [value, *rest]))
-    defaults = {"--data-dir": _DATA_DIR, KUBELET_DIR: f"{flags.get('--data-dir') or _DATA_DIR}/kubelet"}
+    return {flag: value for flag, value in flags.items() if value}
+
+
+def without_defaults(flags: Mapping[str, str]) -> dict[str, str]:
+    """Return the flags that a reset needs."""
+    defaults = {"--data-dir": _DATA_DIR, KUBELET_DIR: f"{flags.get('--data-dir', _DATA_DIR)}/kubelet"}
     return {
         flag: value
         for flag, value in flags.items()
-        if value and not (flag in defaults and is_same_folder(value, defaults[flag]))
+        if not (flag in defaults and is_same_folder(value, defaults[flag]))
     }
 
 

@@ -27,6 +27,7 @@ from fivespot.core.library.linting.k0s_flags import (
     found_folder,
     is_same_folder,
     texts_of,
+    without_defaults,
 )
 from fivespot.core.texts.phrases import escape_controls, join_first_names
 
@@ -53,7 +54,7 @@ class _Reset:
     Attributes:
         field: the name of the clean-up commands.
         commands: their value; None if k0smotron runs its own reset.
-        flags: those of the installation that the reset needs.
+        installed: the flags of the installation.
         found: the folder that k0smotron hands to its own reset.
     """
 
@@ -62,8 +63,12 @@ class _Reset:
     uses_sudo: bool
     field: str
     commands: list[str] | None
-    flags: dict[str, str]
+    installed: dict[str, str]
     found: FoundFolder | None
+
+    @property
+    def flags(self) -> dict[str, str]:
+        return without_defaults(self.installed)
 
     def lacks(self, flag: str) -> bool:
         if self.commands is None:
@@ -73,7 +78,7 @@ class _Reset:
     def passed_flags(self) -> dict[str, str]:
         if self.found is not None:
             return {KUBELET_DIR: self.found.path}
-        return flags_in(filter(_ANY_RESET.search, self.commands or ()))
+        return flags_in(" ; ".join(filter(_ANY_RESET.search, self.commands or ())))
 
 
 def harmful_reset(spec: ScheduledMachineSpec | None) -> Pitfall | None:
@@ -118,7 +123,7 @@ def _reset_of(spec: ScheduledMachineSpec | None) -> _Reset | None:
         uses_sudo=bool(host.get("useSudo")) and (host.get("user") or "root") != "root",
         field=field,
         commands=texts_of(commands) if has_commands else None,
-        flags=flags_in(texts_of(bootstrap.get("args"))),
+        installed=flags_in(" ".join(texts_of(bootstrap.get("args")))),
         found=None if has_commands else found_folder(bootstrap),
     )
 
@@ -129,14 +134,13 @@ def _harm(reset: _Reset) -> Pitfall | None:
         return Pitfall(f"{_HOST}.{reset.field}", None, effect, _remedy_for_harm(reset))
     if (found := reset.found) is None:
         return None
-    meant = reset.flags.get(KUBELET_DIR, found.written)
+    meant = reset.installed.get(KUBELET_DIR, found.written)
     if is_same_folder(found.path, meant):
         return None
-    effect = (
-        f"each reset deletes all of {found.path}; k0smotron reads the first {KUBELET_DIR} "
-        "only as far as it has ASCII letters, digits, /, _ and -"
-    )
-    remedy = _remedy_for_harm(attrs.evolve(reset, flags=reset.flags | {KUBELET_DIR: meant}))
+    effect = f"each reset deletes all of {found.path}; k0smotron reads only the first {KUBELET_DIR}"
+    if found.path != found.written or meant.startswith(found.path):
+        effect += ", as far as it has ASCII letters, digits, /, _ and -"
+    remedy = _remedy_for_harm(attrs.evolve(reset, installed=reset.installed | {KUBELET_DIR: meant}))
     return Pitfall(f"spec.bootstrapSpec.spec.{found.field}", meant, effect, remedy)
 
 
@@ -146,11 +150,23 @@ def _harm_text(reset: _Reset) -> str:
 
 
 def _remedy_for_harm(reset: _Reset) -> str:
-    remedy = _remedy_without_command(reset) or f"write `{_commands_line(reset)}` in {_HOST}"
-    caveats = "".join(f"; with {flag}, k0s deletes {DELETED_BY_FLAG[flag]}" for flag in reset.flags)
+    """Always name commands that end the harm, if need be without some flags."""
+    shared = _shared_folders(reset.flags)
+    flags = {
+        flag: value
+        for flag, value in reset.flags.items()
+        if flag not in shared and not _EXPANDED_BY_SHELL.search(value)
+    }
+    remedy = f"write `{_commands_line(attrs.evolve(reset, installed=flags))}` in {_HOST}"
+    caveats = "".join(
+        f"; with {flag}, k0s deletes {DELETED_BY_FLAG[flag]}"
+        if flag in flags
+        else f"; that leaves out {flag}, so then follow the note of lint"
+        for flag in reset.flags
+    )
     # The controller does not update a RemoteMachine, and k0smotron reads the commands from there.
     lent = (
-        f"if the host is lent or joining, first set {reset.field} for its coming reset: "
+        "if the host is lent or joining, first give its coming reset these commands: "
         "kubectl edit remotemachine NAME -n NAMESPACE"
     )
     return f"{remedy}{caveats}; {lent}"

@@ -65,7 +65,4 @@ def _reservation_remedy(bootstrap: EmbeddedTemplate) -> str:
     flag = "--system-reserved=memory=8Gi"
     if bootstrap.kind != "K0sWorkerConfig":
         return f"start the kubelet with {flag}"
-    arguments = bootstrap.spec.get("args")
-    if isinstance(arguments, list | tuple) and "--kubelet-extra-args" in arguments:
-        return f"add {flag} to the value of --kubelet-extra-args"
     return f"add --kubelet-extra-args={flag} to spec.bootstrapSpec.spec.args"
