@@ -73,6 +73,13 @@ def test_days_advised_for_an_endless_series_have_events(tmp_path: Path, years_ah
     assert [convert(tmp_path, series, "--years", days).status for days in advised] == [0, 0]
 
 
+def test_days_advised_for_a_long_event_are_not_past(tmp_path: Path) -> None:
+    today = datetime.now(UTC).date()
+    long = event(f"DTSTART;VALUE=DATE:20200101 DTEND;VALUE=DATE:{today.year + 8}0101")
+    year, _ = re.findall(r"--years ([0-9]\S*)", convert(tmp_path, long).err)
+    assert int(year) >= (today - timedelta(days=1)).year
+
+
 def test_advice_to_join_terms_works_as_a_terminal_shows_it(tmp_path: Path) -> None:
     start = datetime.now(UTC) + timedelta(days=40)
     later = event(f"DTSTART:{start:%Y%m%d}T120000Z DURATION:PT2H", "Algebra")

@@ -54,7 +54,7 @@ def days_of_file(path: Path, timezone: str | None, margins: Margins, today: date
     first, last = days_of_events(file.events, file.zone)
     if last.year >= widest_range[1].year:
         coming = [event for event in file.events if event.end.date() >= today]
-        start, _ = days_of_events(coming, file.zone)
+        start = max(days_of_events(coming, file.zone)[0], today)
         raise YearsMissing(
             f"--years is missing, and the events of {path} go on until {last.year} or longer; "
             f"name the days to print, such as --years {start.year} or --years {start}/{start + _TERM}"
