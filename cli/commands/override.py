@@ -107,8 +107,8 @@ def command(
       5spot override --all -n floor-2 --clear
 
     MACHINE is desk-7, sm/desk-7 or NAMESPACE/desk-7. The command sets the annotation 5spot.finos.org/override
-    on each machine, and names the override that it replaces. An `off` with several names, -l or --all never
-    shortens an `off`.
+    on each machine, and names the override that it replaces. If you select machines by several names, -l or
+    --all, a machine that is already off for longer keeps its override when you set off.
 
     With spec.node, on opens the Node and off closes it.
 
