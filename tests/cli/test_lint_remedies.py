@@ -82,8 +82,7 @@ def arguments_after(text: str, arguments: list[str]) -> list[str]:
     if place == f"{BOOTSTRAP}.args":
         return [*arguments, addition]
     assert place.split()[-1] in " ".join(arguments)
-    separator = " " if addition.startswith("--") else ","
-    return [*arguments[:-1], f"{arguments[-1]}{separator}{addition}"]
+    return [*arguments[:-1], f"{arguments[-1]},{addition}"]
 
 
 @pytest.mark.parametrize(
