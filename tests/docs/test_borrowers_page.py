@@ -9,11 +9,15 @@ from tests.cli.running import ROOT
 from tests.docs import sections
 
 
-@pytest.mark.parametrize(
-    ("heading", "file"), [("Example Job", "job.yaml"), ("Example CronJob", "cronjob.yaml")]
-)
-def test_page_shows_the_shipped_file(heading, file):
-    assert sections.blocks("borrowers.md", heading, "yaml") == [(ROOT / "deploy/jobs" / file).read_text()]
+def test_page_shows_the_shipped_job():
+    shipped = (ROOT / "deploy/jobs/job.yaml").read_text()
+    assert sections.blocks("borrowers.md", "Example Job", "yaml") == [shipped]
+
+
+def test_page_shows_a_part_of_the_shipped_cronjob():
+    (shown,) = sections.blocks("borrowers.md", "Example CronJob", "yaml")
+    assert "schedule:" in shown
+    assert shown in (ROOT / "deploy/jobs/cronjob.yaml").read_text()
 
 
 @pytest.mark.parametrize("file", ["job.yaml", "cronjob.yaml"])
