@@ -85,6 +85,21 @@ async def test_pod_of_a_silent_node_is_named(here: Lab, way_out: str) -> None:
     assert await named_after(here, way_out) == ["default/web-0"]
 
 
+@story_of_a_lab
+async def test_pod_that_only_a_finalizer_keeps_is_not_named(here: Lab) -> None:
+    await lend(here)
+    here.pod("job-0")
+    store, key = here.child.world.store, ("default", "job-0")
+    pod = store.get("pods", key) or {}
+    ended = {"deletionTimestamp": here.child.world.now(), "deletionGracePeriodSeconds": 0}
+    kept = pod["metadata"] | ended | {"finalizers": ["batch.kubernetes.io/job-tracking"]}
+    store.put("pods", key, pod | {"metadata": kept})
+    # On a Node that answers, no pod without a grace period is named.
+    here.node_is_silent()
+    await here.rest(1)
+    assert await named_after(here, "kill switch") == ["default/web-0"]
+
+
 @pytest.mark.quick(0)
 @story_of_a_lab
 async def test_each_drain_names_the_pod_that_it_skips(here: Lab) -> None:
