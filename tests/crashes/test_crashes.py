@@ -42,7 +42,6 @@ def lived(name: str, death: Death | None = None) -> Lived:
                 await rest(here)
             finally:
                 await here.end()
-            here.assert_invariants()
             assert here.lives == (1 if death is None or len(here.calls) < death.call else 2)
             return Lived(ending(here), here.calls, here.begins)
 

@@ -7,7 +7,7 @@ from fivespot.core.names import LENT_LABEL_AND_TAINT, RECLAIM_REQUESTED
 from tests.crashes.stories import ask_for_the_host, up
 from tests.support.faultyapi.faults import Answer, Delay
 from tests.support.site.lab import Lab, lab
-from tests.support.site.site import DESK, site
+from tests.support.site.site import DESK
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 pytestmark = pytest.mark.usefixtures("way")
@@ -60,7 +60,7 @@ def _is_mark(asked) -> bool:
 def test_pods_are_marked_and_their_owner_gets_one_event() -> None:
     async def story(clock: VirtualClock) -> None:
         metrics = Metrics()
-        async with site(start=False, metrics=metrics, clock=clock, kind=Lab) as here:
+        async with lab(clock, metrics=metrics) as here:
             await _busy_desk(here)
             ask_for_the_host(here)
             await here.until_phase("Disabled")
@@ -82,7 +82,7 @@ def test_pods_are_marked_and_their_owner_gets_one_event() -> None:
 @pytest.mark.parametrize(("finalizers", "marks"), [([JOB_FINALIZER], 12), ([], 8)])
 def test_only_a_pod_that_stays_gets_a_late_mark(finalizers: list[str], marks: int) -> None:
     async def story(clock: VirtualClock) -> None:
-        async with lab(clock) as here:
+        async with lab(clock, breaks="marked pods") as here:
             await here.start_controller()
             await up(here, reclaim={})
             for number in range(12):
@@ -98,11 +98,13 @@ def test_only_a_pod_that_stays_gets_a_late_mark(finalizers: list[str], marks: in
 
 @pytest.mark.quick(0)
 @pytest.mark.parametrize(
-    "fault", [Delay(3600), Answer(403), Answer(500)], ids=["hangs", "forbidden", "fails"]
+    ("fault", "breaks"),
+    [(Delay(3600), "marked pods"), (Answer(403), ""), (Answer(500), "")],
+    ids=["hangs", "forbidden", "fails"],
 )
-def test_marks_and_events_delay_no_deletion(fault) -> None:
+def test_marks_and_events_delay_no_deletion(fault, breaks: str) -> None:
     async def story(clock: VirtualClock) -> None:
-        async with lab(clock) as here:
+        async with lab(clock, breaks=breaks) as here:
             await _busy_desk(here)
             here.child.faults.add(fault, verb="patch", resource="pods", when=_is_mark, times=None)
             here.child.faults.add(fault, resource="events", times=None)
@@ -124,8 +126,11 @@ def test_marks_and_events_delay_no_deletion(fault) -> None:
     [(0.1, _reclaim, 0), (0.3, _kill, 0), (0.3, _reclaim, 0.1)],
 )
 def test_marks_of_a_floor_keep_pace_with_deletions(write_seconds, take_back, seconds_between_hosts) -> None:
+    # A late mark lets the deletion go first (ADR/0055). Only a slower deletion is still in flight by then.
+    breaks = "marked pods" if write_seconds < 0.25 else ""
+
     async def story(clock: VirtualClock) -> None:
-        async with lab(clock) as here:
+        async with lab(clock, breaks=breaks) as here:
             await _busy_floor(here)
             for verb in ("patch", "delete"):
                 here.child.faults.add(Delay(write_seconds), verb=verb, resource="pods", times=None)
@@ -145,7 +150,7 @@ def test_marks_of_a_floor_keep_pace_with_deletions(write_seconds, take_back, sec
 @pytest.mark.quick(0)
 def test_hanging_marks_are_limited_and_delay_no_deletion() -> None:
     async def story(clock: VirtualClock) -> None:
-        async with lab(clock) as here:
+        async with lab(clock, breaks="marked pods") as here:
             await _busy_floor(here)
             hanging = here.child.faults.add(Delay(3600), verb="patch", resource="pods", times=None)
             for count, host in enumerate(FLOOR, 1):

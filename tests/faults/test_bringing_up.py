@@ -95,7 +95,7 @@ def test_orphaned_machine_keeps_running_and_is_adopted() -> None:
     """After 5-Spot was reinstalled, the new ScheduledMachine with the same name adopts the Machine."""
 
     async def story(clock: VirtualClock) -> None:
-        async with lab(clock) as here:
+        async with lab(clock, breaks="finalizer last") as here:
             await here.start_controller()
             here.add_machine()
             await here.until_phase("Active")

@@ -114,7 +114,6 @@ async def test_each_drain_names_the_pod_that_it_skips(here: Lab) -> None:
         await here.rest(1000)
         assert (len(named(here)), f"skips-{night}" in named(here)[-1]) == (night, True)
     assert "web-0" not in str(named(here))
-    here.broken[:] = [it for it in here.broken if "['skips-" not in it]  # the lab does not know the label
 
 
 @story_of_a_lab

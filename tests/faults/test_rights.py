@@ -122,7 +122,6 @@ async def _told_with_all_rights(clock: VirtualClock, name: str) -> set[Right]:
             if entry.code == 403
         ]
         assert not refused
-        here.assert_invariants()
         return {
             right
             for cluster, server in (("management", here.management), ("child", here.child))
@@ -181,7 +180,6 @@ def test_missing_right_is_named_and_works_after_the_grant(
                 finally:
                     telling.cancel()
             _is_calm(here)
-            here.assert_invariants()
 
     run_virtually(story)
 

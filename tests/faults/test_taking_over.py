@@ -32,6 +32,8 @@ def _create_as_finos(here: Lab) -> None:
         )
     }
     status = {"phase": "Active", "ready": True, "inSchedule": True, "conditions": [], **references}
+    # The lab takes an update of the status for our controller's, so the machine arrives whole.
+    store.remove(MACHINES, key)
     store.put(
         MACHINES,
         key,
@@ -63,7 +65,7 @@ def _create_as_finos(here: Lab) -> None:
 @pytest.mark.parametrize("recreated", [False, True], ids=["in place", "with a new ScheduledMachine"])
 def test_machine_of_finos_stays_and_leaves_on_schedule(recreated: bool) -> None:
     async def story(clock: VirtualClock) -> None:
-        async with lab(clock) as here:
+        async with lab(clock, breaks="finalizer last" if recreated else "") as here:
             _create_as_finos(here)
             await here.until(lambda: bool(here.node()))
             if recreated:

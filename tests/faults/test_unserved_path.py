@@ -26,7 +26,6 @@ def test_reclaim_is_stored_and_finished(times: int) -> None:
             await here.rest(2 * MINUTE)
             await here.end()
             assert (rule.hits, here.phase()) == (times, "Disabled")
-            here.assert_invariants()
 
     run_virtually(story)
 

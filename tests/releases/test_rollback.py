@@ -189,7 +189,6 @@ async def rolled_back(
             yield here
             for task in tasks:
                 task.cancel()
-        here.assert_invariants()
 
 
 def _pruned(here: Lab, item: Object) -> Object:

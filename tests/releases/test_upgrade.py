@@ -137,7 +137,6 @@ async def upgraded(release: str, clock: VirtualClock) -> AsyncIterator[Lab]:
             await here.end()
             for task in tasks:
                 task.cancel()
-        here.assert_invariants()
 
 
 def _phases(here: Lab) -> dict[str, str]:

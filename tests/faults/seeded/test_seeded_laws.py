@@ -92,9 +92,7 @@ async def morning(clock: VirtualClock, seed: int) -> tuple[Office, Laws]:
 @pytest.mark.parametrize("seed", chosen_seeds([*seeds(2, 24), *sized((), _FOUND_DEFECTS)]))
 def test_owners_get_their_machines_back(seed: int) -> None:
     office, laws = run_virtually(lambda clock: morning(clock, seed))
-    # The other invariants of the lab do not know pods whose label exempts them from a drain.
-    broken = [*laws.broken.items(), *(each for each in office.here.broken if "DisruptionTarget" in each)]
-    assert not broken, "\n".join(map(str, (*office.weather.ends, *office.desks.values())))
+    assert not laws.broken, "\n".join(map(str, (*office.weather.ends, *office.desks.values())))
 
 
 async def _heal(world: Night, laws: NightLaws) -> None:

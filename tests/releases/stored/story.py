@@ -116,8 +116,6 @@ def take_over(here: Lab, objects: list[Object]) -> None:
     here.others.asleep.update(("plain-ending", "plain-off"))
     here.child.create("v1", "namespaces", {"metadata": {"name": SYSTEM_NAMESPACE}})
     put(objects, here.management, here.child)
-    # The invariants are about the controller's changes, not about the order of the objects.
-    here.broken.clear()
     here.changes.clear()
 
 

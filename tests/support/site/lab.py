@@ -24,12 +24,12 @@ from fivespot.cli.sandbox.apiserver.deleting import delete
 from fivespot.cli.sandbox.apiserver.requests import RequestInfo
 from fivespot.cli.sandbox.apiserver.store import Key, Revision
 from fivespot.cli.sandbox.apiserver.world import ApiTarget
-from fivespot.core.names import CLOSED_TAINT, FINALIZER, MACHINE_LABEL, SYSTEM_NAMESPACE
+from fivespot.core.names import CAPI_DRAIN_LABEL, CLOSED_TAINT, FINALIZER, MACHINE_LABEL, SYSTEM_NAMESPACE
 from tests.support.faultyapi import FakeApi
 from tests.support.faultyapi.faults import Cut
 from tests.support.faultyapi.server import WRITES
 from tests.support.site.scenario import DESK, NAMESPACE, gateway_to
-from tests.support.site.site import CAPI, CLUSTER, MACHINES, Site, site
+from tests.support.site.site import CAPI, CLUSTER, HOSTS, MACHINES, Site, site
 from tests.support.site.standins import CLUSTERS, MADE, Others
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
@@ -356,7 +356,7 @@ class Lab(Site):
         if new:
             self._seen.add(new["metadata"]["uid"])
         if (change.resource, change.key) in self.strangers:
-            self._wrong(f"a stranger's object was changed: {change}")
+            self._wrong("strangers stay", f"a stranger's object was changed: {change}")
         if change.resource in MADE and not old:
             self._look_at_creation(change.resource, new)
         if change.resource == CAPI and old and not _going(old) and (not new or _going(new)):
@@ -366,8 +366,8 @@ class Lab(Site):
         if change.resource == "pods" and old and not _going(old) and (not new or _going(new)):
             self._look_at_ended_pod(change.key, old)
 
-    def _wrong(self, what: str) -> None:
-        self.broken.append(f"after {len(self.calls)} calls: {what}")
+    def _wrong(self, invariant: str, what: str) -> None:
+        self.broken.append(f"{invariant}: {what}, after {len(self.calls)} calls")
 
     def _owner(self, item: Object) -> Object | None:
         name = (item["metadata"].get("labels") or {}).get(MACHINE_LABEL, "")
@@ -377,29 +377,51 @@ class Lab(Site):
         """The owner must have its finalizer before anything is created for it."""
         owner = self._owner(item)
         if owner is not None and FINALIZER not in (owner["metadata"].get("finalizers") or []):
-            self._wrong(f"{label} was created before the finalizer was there")
+            self._wrong("finalizer first", f"{label} was created before the finalizer was there")
 
     def _look_at_deletion(self, capi: Object) -> None:
-        """Only a reason in the status, or the kill switch, may delete a Machine.
+        """Only a reason in the status, or a kill switch of its host, may delete a Machine.
 
         Its pods have ended by then, or the time of the drain is up.
         """
         owner = self._owner(capi)
-        if owner is None or capi["metadata"]["name"] in self.vanishing or owner["spec"].get("killSwitch"):
+        if owner is None or capi["metadata"]["name"] in self.vanishing or self._is_killed(owner):
             return
         status = owner.get("status") or {}
         shutdown, reclaim = status.get("shutdown") or {}, status.get("reclaim") or {}
         if (status.get("provisioning") or {}).get("replacing") == capi["metadata"]["uid"]:
             return
         if not shutdown and reclaim.get("state") != "InProgress":
-            self._wrong(f"the Machine was deleted without a stored intent: {status}")
+            if not self._is_status_refused(owner):
+                self._wrong("stored intent", f"the Machine was deleted without a stored intent: {status}")
         elif shutdown.get("manner") == "Graceful" and (left := self._working_pods(capi)):
             now = self.clock.now()
             over = self._passed(shutdown.get("drainDeadline"), now) and self._passed(
                 shutdown.get("startedAt"), now
             )
             if not over and not self._going_cluster():
-                self._wrong(f"the Machine was deleted with {left} on its Node")
+                self._wrong("drain first", f"the Machine was deleted with {left} on its Node")
+
+    def _is_status_refused(self, machine: Object) -> bool:
+        """Whether the server has refused the last status as invalid. That must not keep a host lent."""
+        wanted = "scheduledmachines", "status", machine["metadata"]["name"]
+        codes = [
+            entry.code
+            for entry in self.management.writes
+            if entry.code and (entry.asked.resource, entry.asked.subresource, entry.asked.name) == wanted
+        ]
+        return codes[-1:] == [422]
+
+    def _is_killed(self, machine: Object) -> bool:
+        """Whether the kill switch is on for a machine, or for another that names the host of its loan."""
+        store, meta = self.management.world.store, machine["metadata"]
+        lent = _address(store.get(HOSTS, (meta["namespace"], meta["name"])))
+        killed_hosts = {
+            _address(other["spec"].get("infrastructureSpec"))
+            for (namespace, _), other in store.items(MACHINES)
+            if namespace == meta["namespace"] and other["spec"].get("killSwitch")
+        }
+        return bool(machine["spec"].get("killSwitch") or (lent and lent in killed_hosts))
 
     def _look_at_ended_pod(self, key: Key, pod: Object) -> None:
         """A pod that the controller deletes has DisruptionTarget, unless that patch has failed or is slow."""
@@ -415,7 +437,7 @@ class Lab(Site):
             and not entry.done
         }
         if ("delete", "") in unfinished and ("patch", "status") not in unfinished:
-            self._wrong(f"pod {key[1]} was deleted without DisruptionTarget")
+            self._wrong("marked pods", f"pod {key[1]} was deleted without DisruptionTarget")
 
     def _going_cluster(self) -> bool:
         found = self.management.world.store.get(CLUSTERS, (NAMESPACE, CLUSTER))
@@ -431,25 +453,26 @@ class Lab(Site):
     def _look_at_machine(self, old: Object, new: Object) -> None:
         before, after = (_finalizers(item) for item in (old, new))
         if FINALIZER in before and FINALIZER not in after and (left := self._made_for(old)):
-            self._wrong(f"the finalizer went before {left}")
+            self._wrong("finalizer last", f"the finalizer went before {left}")
         was, says = old.get("status") or {}, new.get("status") or {}
-        if was == says or not new:
+        # Only a restore creates a machine with a status, and its other objects may follow in any order.
+        if was == says or not (old and new):
             return
         name, phase = new["metadata"]["name"], says.get("phase")
         if phase in RESTING and phase != was.get("phase") and (left := self._made_for(new)):
-            self._wrong(f"{name} is {phase}, and there is {left}")
+            self._wrong("true phase", f"{name} is {phase}, and there is {left}")
         for ref in ("machineRef", "bootstrapRef", "infrastructureRef", "nodeRef"):
             if (uid := (says.get(ref) or {}).get("uid")) and uid not in self._seen:
-                self._wrong(f"{name} has a {ref} that never was: {says[ref]}")
+                self._wrong("true references", f"{name} has a {ref} that never was: {says[ref]}")
         if says.get("ready") and not was.get("ready"):
             node = self.node((says.get("nodeRef") or {}).get("name", ""))
             ready = [c for c in (node.get("status") or {}).get("conditions", []) if c["type"] == "Ready"]
             if not ready or ready[0]["status"] != "True":
-                self._wrong(f"{name} is ready, and its Node is {node or 'not there'}")
+                self._wrong("true readiness", f"{name} is ready, and its Node is {node or 'not there'}")
         drained = [(part.get("shutdown") or {}).get("drainedAt") for part in (was, says)]
         capi = self.get(CAPI, name)
         if drained[1] and not drained[0] and capi and (left := self._working_pods(capi)):
-            self._wrong(f"{name} is drained, and there is {left}")
+            self._wrong("true drain", f"{name} is drained, and there is {left}")
 
     def _made_for(self, machine: Object) -> list[str]:
         meta = machine["metadata"]
@@ -463,28 +486,39 @@ class Lab(Site):
             and (item["metadata"].get("labels") or {}).get(MACHINE_LABEL) == meta["name"]
         ]
 
-    def assert_invariants(self) -> None:
-        """Check the invariants that need the whole story, and report all violations.
-
-        Raises:
-            AssertionError: an invariant was violated, now or earlier.
-        """
-        evicted = Counter(self.evicted())
-        self.broken += [f"{name} was evicted {count} times" for name, count in evicted.items() if count > 1]
-        assert not self.broken, "\n".join(self.broken)
+    def _look_at_evictions(self) -> None:
+        for name, count in Counter(self.evicted()).items():
+            if count > 1:
+                self._wrong("one eviction", f"{name} was evicted {count} times")
 
 
 @asynccontextmanager
-async def lab(clock: VirtualClock, *, active: bool = True) -> AsyncIterator[Lab]:
-    """A site without a running controller, in which everything else works."""
-    async with site(clock=clock, start=False, active=active, kind=Lab) as here, AsyncExitStack() as stack:
+async def lab(
+    clock: VirtualClock, *, active: bool = True, metrics: Metrics | None = None, breaks: str = ""
+) -> AsyncIterator[Lab]:
+    """A site without a running controller, in which everything else works.
+
+    Args:
+        metrics: those of the first controller.
+        breaks: the name of the invariant that the story violates on purpose.
+
+    Raises:
+        AssertionError: the block has ended without an error, and has violated another invariant, or has not
+            violated the named one.
+    """
+    opened = site(clock=clock, start=False, active=active, metrics=metrics, kind=Lab)
+    async with opened as here, AsyncExitStack() as stack:
         here._stack = stack
         stack.callback(here.others.close)
         yield here
+    here._look_at_evictions()
+    unexpected = [it for it in here.broken if not it.startswith(f"{breaks}: ")]
+    assert not unexpected, "\n".join(unexpected)
+    assert here.broken or not breaks, f"the story does not violate the invariant {breaks!r}"
 
 
 def story_of_a_lab(story: Callable[..., Awaitable[None]]) -> Callable[..., None]:
-    """Make a test of a story whose first argument is a lab. End its controller, and check the invariants."""
+    """Make a test of a story whose first argument is a lab, and end its controller."""
 
     @functools.wraps(story)
     def test(**arguments: Any) -> None:
@@ -493,7 +527,6 @@ def story_of_a_lab(story: Callable[..., Awaitable[None]]) -> Callable[..., None]
                 await story(here, **arguments)
                 if here.lives:
                     await here.end()
-                here.assert_invariants()
 
         run_virtually(whole)
 
@@ -561,6 +594,10 @@ def _going(item: Object) -> bool:
     return bool(item["metadata"].get("deletionTimestamp"))
 
 
+def _address(infrastructure: Object | None) -> str | None:
+    return ((infrastructure or {}).get("spec") or {}).get("address")
+
+
 def is_working(pod: Object, node: str | None) -> bool:
     """Whether a pod is on a Node, and a drain has to end it."""
     meta = pod["metadata"]
@@ -570,10 +607,18 @@ def is_working(pod: Object, node: str | None) -> bool:
     return pod["spec"].get("nodeName") == node and not (daemon or static or ended)
 
 
-def awaited_pods(server: FakeApi, node: str | None) -> list[str]:
-    """Return the pods that a drain awaits. A stopping host starts no pod, and a silent one also ends none."""
+def _skips_drain(pod: Object) -> bool:
+    return (pod["metadata"].get("labels") or {}).get(CAPI_DRAIN_LABEL) == "skip"
+
+
+def awaited_pods(server: FakeApi, node: str | None, *, is_killed: bool = False) -> list[str]:
+    """Return the pods that a drain awaits. A stopping host starts no pod, and a silent one also ends none.
+
+    The label `skip` exempts a pod from a drain, but not from the kill switch.
+    """
     store = server.world.store
     pods = [pod for _, pod in store.items("pods") if is_working(pod, node)]
+    pods = [pod for pod in pods if is_killed or not _skips_drain(pod)]
     found = store.get("nodes", ("", node or "")) or {}
     conditions = found.get("status", {}).get("conditions", ())
     is_silent = any((it["type"], it["status"]) == ("Ready", "Unknown") for it in conditions)

@@ -199,7 +199,7 @@ class PlainNode:
         if (change.resource, change.key[1]) != ("nodes", self.name) or not (old := change.old):
             return
         if not (new := change.new):
-            self.report(f"plain Node: Node {self.name} is deleted")
+            self.report(f"Node stays: Node {self.name} is deleted")
         elif self.by_user:
             self.needs_cordon |= _is_open(new) and not _is_open(old)
         else:
@@ -232,12 +232,12 @@ class PlainNode:
             names.CLAIMED_BY_ANNOTATION, ""
         )
         if consent != NAMESPACE and not claim.startswith(f"{consent}/"):
-            self.report(f"plain Node: Node {self.name} is changed without consent")
+            self.report(f"consent: Node {self.name} is changed without consent")
         if self.foreign_cordon and old["spec"].get("unschedulable") and not new["spec"].get("unschedulable"):
-            self.report(f"plain Node: the foreign cordon of Node {self.name} is lifted")
+            self.report(f"cordon stays: the foreign cordon of Node {self.name} is lifted")
         machine = self.here.management.world.store.get(MACHINES, (NAMESPACE, self.name))
         if machine and _is_lent(new) and not _is_lent(old) and not machine["metadata"].get("finalizers"):
-            self.report(f"plain Node: Node {self.name} is lent before its machine has the finalizer")
+            self.report(f"finalizer first: Node {self.name} is lent before its machine has the finalizer")
 
 
 def begins_a_loan(change: Revision) -> bool:

@@ -9,7 +9,7 @@ from fivespot.core.names import CAPI_PAUSED_ANNOTATION, FINALIZER
 from tests.support.site import plain_node
 from tests.support.site.lab import RESTING, awaited_pods, is_working
 from tests.support.site.plain_node import PlainNode
-from tests.support.site.scenario import DESK
+from tests.support.site.scenario import DESK, NAMESPACE
 from tests.support.site.site import MACHINES, Site
 from tests.support.site.way import Way
 
@@ -81,17 +81,19 @@ class PlainNodeWay(Way):
     def _look(self, change: Revision) -> None:
         name, wrong = change.key[1], self.here.broken.append
         if self.ends_a_loan(change) and name in self.nodes:
-            if left := set(awaited_pods(self.here.child, name)) & set(self.nodes[name].pods()):
-                wrong(f"the loan of {name} has ended with {sorted(left)} on its Node")
+            machine = self.here.management.world.store.get(MACHINES, (NAMESPACE, name)) or {"spec": {}}
+            awaited = awaited_pods(self.here.child, name, is_killed=bool(machine["spec"].get("killSwitch")))
+            if left := set(awaited) & set(self.nodes[name].pods()):
+                wrong(f"drain first: the loan of {name} has ended with {sorted(left)} on its Node")
         elif change.resource == MACHINES and name in self.lent():
             old, new = (item or {"metadata": {}} for item in (change.old, change.new))
             had, has = (FINALIZER in (item["metadata"].get("finalizers") or ()) for item in (old, new))
             was, phase = ((item.get("status") or {}).get("phase") for item in (old, new))
             if had and not has:
-                wrong(f"the finalizer of {name} went before its loan")
+                wrong(f"finalizer last: the finalizer of {name} went before its loan")
             if phase != was and phase in RESTING:
-                wrong(f"{name} is {phase}, and its Node is lent")
+                wrong(f"true phase: {name} is {phase}, and its Node is lent")
         elif change.resource == "pods" and change.old and not change.new:
             node = change.old["spec"].get("nodeName")
             if node in self.nodes and node in self.here.others.asleep:
-                wrong(f"pod {name} has vanished, and its kubelet has not confirmed that")
+                wrong(f"confirmed end: pod {name} has vanished, and its kubelet has not confirmed that")

@@ -50,7 +50,7 @@ class Site:
         children: the child clusters by the names of their Clusters; `child` is the first.
         others: Cluster API, kubelets and the garbage collector. They act without delay.
         way: how the machines of `add_machine` lend their hosts.
-        broken: violated invariants.
+        broken: the violations of invariants. Each begins with the invariant's name and a colon.
     """
 
     management: FakeApi
