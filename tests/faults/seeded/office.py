@@ -283,7 +283,7 @@ class Office:
         """Do as docs/reclaim.md says if a restore has lost a whole reclaim, but the host has left."""
         capi = self.here.get(CAPI, RECLAIMED) or {}
         if capi.get("status", {}).get("nodeRef") and not self.desks[RECLAIMED].held:
-            self.here.others.delete(CAPI, (NAMESPACE, RECLAIMED))
+            self.here.delete_capi_machine(RECLAIMED)
 
     def _repeat_changes(self, before: ObjectStore, store: ObjectStore) -> None:
         """Let providers, kubelets, agents and owners write again what a restore has lost."""
@@ -340,7 +340,7 @@ class Office:
 
     async def _delete_machines(self, _: Fault) -> None:
         for name in self.desks:
-            self.here.others.delete(CAPI, (NAMESPACE, name))
+            self.here.delete_capi_machine(name)
 
     async def _pause(self, fault: Fault) -> None:
         self._pauses += 1

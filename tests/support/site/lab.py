@@ -210,6 +210,12 @@ class Lab(Site):
     def delete_machine(self, name: str = DESK, **options: str) -> None:
         self._delete("5spot.finos.org", "v1beta1", "scheduledmachines", name, options)
 
+    def delete_capi_machine(self, name: str = DESK) -> None:
+        """Delete a Machine as a user does. Its successor again needs a reason in the status."""
+        self.vanishing.add(name)
+        self.others.delete(CAPI, (NAMESPACE, name))
+        self.vanishing.remove(name)
+
     def _delete(self, group: str, version: str, plural: str, name: str, options: Object) -> None:
         kind = self.management.world.kinds.find(group, version, plural)
         assert kind is not None
