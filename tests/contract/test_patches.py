@@ -48,7 +48,8 @@ async def test_merge_patch_with_the_current_version_succeeds(given: Given) -> No
 
 @contract
 async def test_dry_run_of_a_patch_checks_and_stores_nothing(given: Given) -> None:
-    made = await config_map(given, k="1")
+    await config_map(given, k="1")
+    made = await given.read(CONFIG_MAPS, "a")
     path = given.path(CONFIG_MAPS, "a")
     answer = await given.asked("PATCH", path, {"data": {"k": "2"}}, type=MERGE, dryRun="All")
     assert (answer.status_code, answer.json()["data"]) == (200, {"k": "2"})
