@@ -126,8 +126,8 @@ class _Previewer:
 
     async def _add_dry_run(self, document: Document, manifest: Object, last: Any, *, exists: bool) -> str:
         permission = _Permission(manifest["kind"], manifest["metadata"]["namespace"], creates=not exists)
-        if self._in_sandbox:
-            return "a sandbox has no dry run"
+        if self._in_sandbox and self._flags.server_side:
+            return "a sandbox has no server-side apply"
         if permission in self._denials:
             return self._denials[permission]
         try:

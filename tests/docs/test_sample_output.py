@@ -68,3 +68,13 @@ def test_commands_print_what_the_manual_shows(subtests):
                 wait_until(
                     lambda: "1 reclaimed" in run("status").out, seconds=120, what="the hold", every=0.5
                 )
+
+
+@pytest.mark.quick(0)
+@pytest.mark.usefixtures("sandbox")
+def test_diff_guesses_only_a_server_side_apply(tmp_path):
+    edited = written(tmp_path, _machine("desk-9", "nights"), name="edited.yaml")
+    assert ["is a guess" in run("diff", edited, *flags).out for flags in ([], ["--server-side"])] == [
+        False,
+        True,
+    ]
