@@ -1,4 +1,4 @@
-"""Equal copies of a provider are one object, for commands that handle the documents besides their `Fleet`.
+"""Equal copies of a provider are one object, also in commands that print or send the documents themselves.
 
 Each output of `5spot init` has all the schedules of its machines, so files that share a freeze repeat it.
 `Fleet.from_documents` decides which copies are equal.

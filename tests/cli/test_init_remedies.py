@@ -21,7 +21,7 @@ def of_sheet(folder: Path, text: str, *flags: str | Path) -> Ended:
 
 
 def shell_words(text: str) -> list[str]:
-    """Return the arguments that a shell makes of a pasted text."""
+    """Return the arguments into which `sh` splits a pasted text."""
     done = subprocess.run(["sh", "-c", f"printf '%s\\n' {text}"], capture_output=True, text=True, check=True)
     return done.stdout.splitlines()
 

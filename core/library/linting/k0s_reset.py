@@ -2,8 +2,8 @@
 
 Without such commands, k0smotron runs a bare `k0s reset`, with no flag except `--kubelet-root-dir`, and only
 logs a failure. A harm that follows from the manifest alone is a warning. No manifest shows sudo's
-`secure_path`, or whose files a folder has, so the other risks are notes. These are no `Finding`s, because the
-piped output of `lint` stays as released (ADR/0040).
+`secure_path`, or whose files a folder has, so the other risks are notes. The notes are no `Finding`s, because
+the piped output of `lint` stays as released (ADR/0040).
 """
 
 import json
@@ -150,7 +150,7 @@ def _harm_text(reset: _Reset) -> str:
 
 
 def _remedy_for_harm(reset: _Reset) -> str:
-    """Always name commands that end the harm, if need be without some flags."""
+    """Always name commands that end the harm, but leave out a flag whose folder is shared or unknown."""
     shared = _shared_folders(reset.flags)
     flags = {
         flag: value

@@ -4,7 +4,6 @@ The end of a calendar and a harmful reset need a person. Any other warning is ab
 so it is a note.
 """
 
-from collections import defaultdict
 from collections.abc import Iterator
 from datetime import datetime
 from typing import Final
@@ -53,14 +52,13 @@ def lint_warnings(fleet: Fleet, now: datetime, *, has_all_machines: bool = False
 
 
 def _harmful_resets(fleet: Fleet) -> Iterator[CheckResult]:
-    keys_by_pitfall = defaultdict(list)
-    for machine in fleet.machines:
-        if pitfall := harmful_reset(machine.view.spec):
-            keys_by_pitfall[pitfall].append(machine.key)
-    for pitfall, keys in keys_by_pitfall.items():
+    for pitfall, machines in grouped(fleet.machines, lambda each: harmful_reset(each.view.spec)).items():
+        if pitfall is None:
+            continue
+        keys = tuple(each.key for each in machines)
         subject = f"{SCHEDULED_MACHINE.name} {join_first_names(keys)}"
         result = remark(subject, f"{pitfall.field}: {pitfall.effect}", pitfall.remedy)
-        yield attrs.evolve(result, machines=tuple(keys))
+        yield attrs.evolve(result, machines=keys)
 
 
 def _kind(finding: Finding) -> str:
