@@ -1,5 +1,7 @@
 """Equal copies of a provider are one object, in the library and in each command that reads files."""
 
+import re
+
 import pytest
 import yaml
 
@@ -82,7 +84,9 @@ def test_copy_does_not_change_the_output(command, tmp_path):
     sheet.write_text("name,address\na,10.0.0.1\n")
     words = [{"ONCE": once, "SHEET": sheet}.get(word, word) for word in command]
     expected, done = run(*words, once), run(*words, twice)
-    assert (done.status, done.out.replace("twice", "once")) == (0, expected.out)
+    real_time = re.compile(r"It took \d+ s")
+    assert done.status == 0
+    assert real_time.sub("", done.out).replace("twice", "once") == real_time.sub("", expected.out)
 
 
 def test_two_offices_get_from_their_sheets_to_simulate(tmp_path):
