@@ -48,6 +48,7 @@ HEADINGS = {
     "1bd286f": ("../CHANGELOG.md", "Back to 0.7.0"),
     "2c9c839": ("../CHANGELOG.md", "Back to 0.8.0"),
     "6a6d669": ("../CHANGELOG.md", "Back to 0.8.1"),
+    "7a81d44": ("../CHANGELOG.md", "Back to 0.8.2"),
 }
 """Page and heading of the steps that lead from the successor of a release back to it."""
 

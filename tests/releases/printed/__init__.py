@@ -28,6 +28,7 @@ ORDER = (
     "1bd286f",
     "2c9c839",
     "6a6d669",
+    "7a81d44",
 )
 """The releases, oldest first."""
 ENVIRONMENT = {"KUBECONFIG": os.devnull, "RECLAIM_PROC_ROOT": "proc"}
