@@ -10,7 +10,7 @@ from fivespot.cli.shared.calendars.zone_rules import overrides_package
 from fivespot.core.texts.phrases import one_line
 from fivespot.core.times import zones
 
-_SINGLE_VALUED: Final = ("DTSTART", "DTEND", "DURATION", "RECURRENCE-ID")
+_SINGLE_VALUED: Final = ("DTSTART", "DTEND", "DURATION", "RECURRENCE-ID", "UID")
 _TIME_PROPERTIES: Final = (*WITH_ZONES, "DURATION", "RRULE")
 _SIGNIFICANT: Final = (*_TIME_PROPERTIES, "STATUS", "SUMMARY")
 """If one of these differs, two events differ. The time of the export, or a reminder, does not count."""
@@ -22,11 +22,16 @@ def refuse_if_misread(calendars: Sequence[Any]) -> None:
     """Raise ValueError if a part of a file's parsed calendars is unreadable or ambiguous."""
     _refuse_ambiguous_zone_names(calendars)
     for calendar in calendars:
+        if calendar.get("CALSCALE", "GREGORIAN") != "GREGORIAN":
+            raise ValueError(
+                f"CALSCALE is {_written(calendar, 'CALSCALE')}, but only GREGORIAN is supported; "
+                "correct it, or export the calendar with Gregorian dates"
+            )
         home = calendar.get("X-WR-TIMEZONE")
         if home is not None and iana_name(home) is None:
             raise ValueError(
-                f"X-WR-TIMEZONE is {str(home)!r}, which is no time zone of IANA or Windows; correct it, "
-                "or remove the line and use --timezone"
+                f"X-WR-TIMEZONE is {_written(calendar, 'X-WR-TIMEZONE')}, which is no time zone of IANA or "
+                "Windows; correct it, or remove the line and use --timezone"
             )
         seen: dict[tuple[str, str, int], Any] = {}
         for event in calendar.walk("VEVENT"):
@@ -36,9 +41,11 @@ def refuse_if_misread(calendars: Sequence[Any]) -> None:
 
 
 def name_of(part: Any) -> str:
-    """Return the name of an event, or of a part of a time zone, for a message."""
-    unnamed = "an event without a name" if part.name == "VEVENT" else "a VTIMEZONE"
-    return one_line(str(part.get("SUMMARY") or part.get("UID") or unnamed), 200)
+    """Return the name of an event or of a time zone, for a message."""
+    if part.name == "VTIMEZONE":
+        return f"the VTIMEZONE {_written(part, 'TZID')}"
+    titles = (*property_values(part, "SUMMARY"), *property_values(part, "UID"))
+    return one_line(str(next(filter(None, titles), "an event without a name")), 200)
 
 
 def periods(calendar: Any) -> Iterator[timedelta]:
@@ -49,6 +56,12 @@ def periods(calendar: Any) -> Iterator[timedelta]:
                 yield end
             elif isinstance(start, datetime) and isinstance(end, datetime):
                 yield end - start
+
+
+def _written(part: Any, name: str) -> str:
+    texts = (value if isinstance(value, str) else value.to_ical() for value in property_values(part, name))
+    decoded = (text.decode() if isinstance(text, bytes) else text for text in texts)
+    return " and ".join(repr(one_line(text, 100)) for text in decoded)
 
 
 def _refuse_ambiguous_zone_names(calendars: Sequence[Any]) -> None:
@@ -89,6 +102,9 @@ def _problems(event: Any, seen: dict[tuple[str, str, int], Any]) -> Iterator[str
     ]
     if broken or repeated:
         yield from (*broken, *repeated)
+        return
+    if not isinstance(event.get("SEQUENCE", 0), int | float):
+        yield f"SEQUENCE is {_written(event, 'SEQUENCE')}; write one whole number from 0 to {2**31 - 1}"
         return
     if "EXRULE" in event:
         # RFC 5545 has removed EXRULE, so the iCalendar libraries ignore it.

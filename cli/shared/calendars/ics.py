@@ -17,6 +17,7 @@ from fivespot.cli.shared.calendars.home_zone import common_home, has_dates, has_
 from fivespot.cli.shared.calendars.ics_lines import EVENT_PLACE_PROPERTY, prepare_for_parser
 from fivespot.cli.shared.calendars.limits import MAX_BYTES, refuse_too_many
 from fivespot.cli.shared.calendars.mixed_types import unify_types
+from fivespot.cli.shared.calendars.read_lines import only_read_lines
 from fivespot.cli.shared.calendars.rules.dialects import instant_meant, whole_minutes
 from fivespot.cli.shared.calendars.rules.events import CalendarEvent
 from fivespot.cli.shared.calendars.rules.margins import Margins
@@ -112,12 +113,13 @@ def event_file(
     try:
         body = _read_limited(path)
         source = prepare_for_parser(body, begin, end)
+        text = only_read_lines(source.text)
         with zones_of_the_package():
             with warnings.catch_warnings():
                 # The packages warn about a vendor's name for a time zone, although they understand it.
                 warnings.simplefilter("ignore")
-                calendars = icalendar.Calendar.from_ical(source.text.encode(), multiple=True)
-            refuse_too_many(calendars, ("STANDARD", "DAYLIGHT"), begin, end)  # the rules of time zones
+                calendars = icalendar.Calendar.from_ical(text.encode(), multiple=True)
+            refuse_too_many(calendars, "VTIMEZONE", begin, end)
             for calendar in calendars:
                 apply_own_zones(calendar)
             refuse_if_misread(calendars)
@@ -130,7 +132,7 @@ def event_file(
                 zone = zones.zone(home if home and needs_home else zones.DEFAULT_ZONE)
             for calendar in calendars:
                 unify_types(calendar, zone)
-            refuse_too_many(calendars, ("VEVENT",), begin, end, source.single_days)
+            refuse_too_many(calendars, "VEVENT", begin, end, source.single_days)
             unread_part_warnings = tuple(unread_parts(calendars))
             search_start = begin - _longest_period(calendars)
             occurrences = sorted(

@@ -30,11 +30,11 @@ def refuse_too_many_single(occurrences: int) -> None:
 
 
 def refuse_too_many(
-    calendars: Sequence[Any], components: Sequence[str], begin: date, end: date, single_days: int = 0
+    calendars: Sequence[Any], component: str, begin: date, end: date, single_days: int = 0
 ) -> None:
     """Refuse calendars that exceed MAX_OCCURRENCES from `begin` to `end`, or MAX_SINCE_START.
 
-    `components` names the iCalendar components to count: events, or the clock changes of zones.
+    `component` says what to count: the occurrences of each VEVENT, or the clock changes of each VTIMEZONE.
     `single_days`, those of the occurrences that no rule makes, count towards MAX_OCCURRENCES.
 
     Raises:
@@ -42,9 +42,11 @@ def refuse_too_many(
     """
     since_start = 0
     in_range = single_days
-    for part in _components_named(calendars, components):
+    for named, part in _parts_with_rules(calendars, component):
         for rule in property_values(part, "RRULE"):
-            rule_label = f"{name_of(part)}: RRULE {rule.to_ical().decode()[:100]}"
+            rule_label = f"{name_of(named)}: RRULE {rule.to_ical().decode()[:100]}"
+            if len(property_values(part, "DTSTART")) != 1:
+                raise ValueError(f"{rule_label}: write exactly one DTSTART in its {part.name}")
             days_per_occurrence = max(1, min(part.duration, end - begin).days) if part.name == "VEVENT" else 1
             try:
                 for start in _starts(rule, _naive(part["DTSTART"].dt), _naive(end)):
@@ -55,10 +57,12 @@ def refuse_too_many(
                 raise ValueError(f"{rule_label}: {error}") from error
 
 
-def _components_named(calendars: Sequence[Any], names: Sequence[str]) -> Iterator[Any]:
+def _parts_with_rules(calendars: Sequence[Any], component: str) -> Iterator[tuple[Any, Any]]:
+    """Yield each event twice, or each zone with each of its parts."""
     for calendar in calendars:
-        for name in names:
-            yield from calendar.walk(name)
+        for named in calendar.walk(component):
+            for part in named.subcomponents if component == "VTIMEZONE" else [named]:
+                yield named, part
 
 
 def _require_within_limits(in_range: int, since_start: int) -> None:

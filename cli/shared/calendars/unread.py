@@ -10,7 +10,7 @@ from fivespot.cli.shared.calendars.guesses import name_of
 from fivespot.cli.shared.calendars.mixed_types import has_other_times
 from fivespot.core.texts.phrases import join_first_names, one_line
 
-_TIMING: Final = (
+TIMING: Final = (
     "DTSTART",
     "DTEND",
     "DURATION",
@@ -24,11 +24,11 @@ _TIMING: Final = (
 
 
 @functools.lru_cache(maxsize=256)
-def _intended_property(name: str) -> str:
+def intended_property(name: str) -> str:
     """Return the timing property, such as DTSTART, that `name` seems to misspell; else empty."""
-    if name in _TIMING or name.startswith("X-"):
+    if name in TIMING or name.startswith("X-"):
         return ""
-    similar = difflib.get_close_matches(name, _TIMING, n=1, cutoff=0.78)
+    similar = difflib.get_close_matches(name, TIMING, n=1, cutoff=0.78)
     return similar[0] if similar else ""
 
 
@@ -56,7 +56,7 @@ def unread_parts(calendars: Sequence[Any]) -> Iterator[str]:
         if broken := [why for name, why in event.errors if not name]:
             yield f"{name_of(event)}: a line is left out ({one_line(broken[0], 200)}); correct that line"
         for name in event:
-            if intended := _intended_property(name):
+            if intended := intended_property(name):
                 yield f"{name_of(event)}: the line {one_line(name)} is left out; did you mean {intended}?"
         start = event["DTSTART"].dt
         has_exceptions = "EXDATE" in event or str(event.get("UID")) in uids_with_moved_occurrence

@@ -18,6 +18,7 @@ from fivespot.core.times import zones
 
 _FIXED_BUT_LINKED: Final = ("EST", "HST", "MST")
 """tzdata links these names to cities, which had other offsets long ago."""
+_REQUIRED_IN_PART: Final = ("DTSTART", "TZOFFSETFROM", "TZOFFSETTO")
 _PARSER_LOCK: Final = threading.Lock()
 
 
@@ -32,24 +33,30 @@ def zones_of_the_package() -> Iterator[None]:
 
     class PackageZones(ZONEINFO):
         def knows_timezone_id(self, tzid: str) -> bool:
-            return _listed_name(tzid) is not None
+            return listed_name(tzid) is not None
 
         def timezone(self, name: str) -> tzinfo | None:
-            listed = _listed_name(name)
+            listed = listed_name(name)
             return zones.zone(listed) if listed else None
 
-        def create_timezone(self, tz: Any) -> tzinfo:  # type: ignore[override]
+        def create_timezone(self, tz: Any) -> tzinfo | None:  # type: ignore[override]
+            if not tz.subcomponents:  # `read_lines.py` leaves only the name of a zone that no event uses
+                return None
+            label = f"the VTIMEZONE {str(tz.get('TZID'))!r}"
             try:
                 named = copy.deepcopy(tz)
             except PicklingError as error:  # a zone of `zones.zone` cannot be copied
-                raise ValueError(
-                    f"the VTIMEZONE {str(tz.get('TZID'))!r} has a time with a TZID; remove `;TZID=...` there"
-                ) from error
-            # With X-WR-TIMEZONE, the packages take a time whose offset has no name for one without a zone.
+                raise ValueError(f"{label} has a time with a TZID; remove `;TZID=...` there") from error
             for part in named.subcomponents:
+                if missing := [name for name in _REQUIRED_IN_PART if name not in part]:
+                    raise ValueError(f"{label} has a {part.name} without {missing[0]}; add that line")
+                # With X-WR-TIMEZONE, the packages take a time whose offset has no name for a floating one.
                 if not part.get("TZNAME"):
                     part["TZNAME"] = "local"
-            return super().create_timezone(named)
+            try:
+                return super().create_timezone(named)
+            except ValueError as error:
+                raise ValueError(f"{label}: {error}; correct it, or export the calendar in UTC") from error
 
     with _PARSER_LOCK:
         state = dict(vars(tzp))
@@ -60,30 +67,35 @@ def zones_of_the_package() -> Iterator[None]:
             vars(tzp).update(state)
 
 
-def _listed_name(tzid: object) -> str | None:
+def listed_name(tzid: object) -> str | None:
+    """Return the name under which tzdata lists a TZID; None if it does not."""
     name = str(tzid).strip("/").removeprefix("posix/")
     return name if name in zones.names() else None
 
 
+def is_fixed_name(tzid: object) -> bool:
+    """Whether a TZID is a name of tzdata that means a fixed offset, such as `GMT`."""
+    name = listed_name(tzid)
+    return name is not None and (name in _FIXED_BUT_LINKED or zones.zone(name).utcoffset(None) is not None)
+
+
 def overrides_package(definition: Any) -> bool:
     """Whether a VTIMEZONE counts although tzdata has its name."""
-    name = _listed_name(definition.get("TZID"))
-    if name is None or not definition.walk("DAYLIGHT"):
+    if not is_fixed_name(definition.get("TZID")) or not definition.walk("DAYLIGHT"):
         return False
-    is_fixed = name in _FIXED_BUT_LINKED or zones.zone(name).utcoffset(None) is not None
     # Outlook writes a DAYLIGHT with the standard offset for a zone without summer time.
     offsets = {
         offset.td
         for part in definition.subcomponents
         for offset in (*property_values(part, "TZOFFSETFROM"), *property_values(part, "TZOFFSETTO"))
     }
-    return is_fixed and len(offsets) > 1
+    return len(offsets) > 1
 
 
 def own_zones(calendar: Any) -> dict[str, tzinfo]:
     """Return the zones of a calendar that override those of tzdata, by name."""
     definitions = filter(overrides_package, calendar.walk("VTIMEZONE"))
-    return {str(_listed_name(each["TZID"])): each.to_tz(lookup_tzid=False) for each in definitions}
+    return {str(listed_name(each["TZID"])): each.to_tz(lookup_tzid=False) for each in definitions}
 
 
 def apply_own_zones(calendar: Any) -> None:

@@ -112,3 +112,20 @@ def written(tmp_path: Path, body: str) -> Path:
 
 def read(path: Path) -> EventFile:
     return event_file(path, BERLIN, FIRST, LAST)
+
+
+def definition(name, winter="+0300", summer="+0400"):
+    return (
+        f"BEGIN:VTIMEZONE\nTZID:{name}\nBEGIN:DAYLIGHT\nTZOFFSETFROM:{winter}\nTZOFFSETTO:{summer}\n"
+        "DTSTART:20100328T010000\nRRULE:FREQ=YEARLY;BYMONTH=3;BYDAY=-1SU\nEND:DAYLIGHT\n"
+        f"BEGIN:STANDARD\nTZOFFSETFROM:{summer}\nTZOFFSETTO:{winter}\n"
+        "DTSTART:20101031T020000\nRRULE:FREQ=YEARLY;BYMONTH=10;BYDAY=-1SU\nEND:STANDARD\nEND:VTIMEZONE\n"
+    )
+
+
+def event(*lines):
+    return "\n".join(("BEGIN:VEVENT", "UID:1", "DURATION:PT1H", *lines, "END:VEVENT\n"))
+
+
+def noon_in(name):
+    return event(f"DTSTART;TZID={name}:20260701T120000")

@@ -9,27 +9,10 @@ import pytest
 from icalendar.timezone import tzp
 
 from fivespot.core.errors import InvalidSpec
-from tests.cli.calendars.ics_files import read, written
+from tests.cli.calendars.ics_files import definition, event, noon_in, read, written
 from tests.cli.running import process, run
 
 NEXT_CALENDAR = "END:VCALENDAR\nBEGIN:VCALENDAR\n"
-
-
-def definition(name, winter="+0300", summer="+0400"):
-    return (
-        f"BEGIN:VTIMEZONE\nTZID:{name}\nBEGIN:DAYLIGHT\nTZOFFSETFROM:{winter}\nTZOFFSETTO:{summer}\n"
-        "DTSTART:20100328T010000\nRRULE:FREQ=YEARLY;BYMONTH=3;BYDAY=-1SU\nEND:DAYLIGHT\n"
-        f"BEGIN:STANDARD\nTZOFFSETFROM:{summer}\nTZOFFSETTO:{winter}\n"
-        "DTSTART:20101031T020000\nRRULE:FREQ=YEARLY;BYMONTH=10;BYDAY=-1SU\nEND:STANDARD\nEND:VTIMEZONE\n"
-    )
-
-
-def event(*lines):
-    return "\n".join(("BEGIN:VEVENT", "UID:1", "DURATION:PT1H", *lines, "END:VEVENT\n"))
-
-
-def noon_in(name):
-    return event(f"DTSTART;TZID={name}:20260701T120000")
 
 
 def starts(tmp_path, body):
