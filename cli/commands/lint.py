@@ -20,9 +20,10 @@ from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.errors import as_json_scalar
 from fivespot.core.library.linting import Finding, Level, lint
 from fivespot.core.library.linting.k0s_reset import k0s_reset_notes
-from fivespot.core.library.linting.program_case import program_case_notes
+from fivespot.core.library.linting.program_names import program_name_notes
 from fivespot.core.library.linting.repeats import as_lines
 from fivespot.core.library.linting.unchecked_providers import third_party_notes
+from fivespot.core.library.provider_copies import differing_copy_notes
 from fivespot.core.library.selection import Selection
 from fivespot.core.texts.phrases import count_with_noun
 from fivespot.core.times.typed_time import TypedTime
@@ -62,8 +63,7 @@ def command(
 
     A finding that more than three objects have is printed once, with a count and some of their places.
     In a pipe, each error and warning has its own line. -o json lists each finding. Advice on resets of
-    k0s, on capitals in programs' names, on misspelt kinds and on the type of status.active goes to standard
-    error.
+    k0s, on the names of programs, on misspelt kinds and on the type of status.active goes to standard error.
 
     Exit status: 0 without errors, 1 with errors or if PATH has no object of 5-Spot.
     """
@@ -88,7 +88,7 @@ def command(
     if not counts[Level.ERROR]:  # After errors, standard error begins with their number.
         notes += third_party_notes(fleet)
         notes += k0s_reset_notes(machine.view for machine in fleet.machines)
-        notes += program_case_notes(
+        notes += program_name_notes(
             each.view.spec.kill_if_commands for each in fleet.machines if each.view.spec
         )
     echo_remarks(f"Note: {note}" for note in notes)
@@ -99,6 +99,7 @@ def command(
         f"{count_with_noun(len(fleet.providers), 'provider')}"
     )
     click.echo(f"{finding_counts}; a cluster accepts {accepted}", err=True)
+    echo_remarks(differing_copy_notes(fleet))
     if counts[Level.ERROR] or (strict and counts[Level.WARNING]):
         click.get_current_context().exit(1)
 

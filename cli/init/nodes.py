@@ -15,6 +15,7 @@ from fivespot.cli.init.rules.existing import Existing, Output, host_of, stored_m
 from fivespot.cli.init.rules.labels import without_host_metadata
 from fivespot.cli.init.rules.node_notes import consent_notes, drain_notes, foreign_taint_notes
 from fivespot.cli.init.rules.nodes import lendable, node_manifests, with_node_labels
+from fivespot.cli.init.rules.notes import program_notes
 from fivespot.cli.init.rules.reclaim import plain_node_notes, waits_for_owner
 from fivespot.cli.init.rules.stock_schedule import with_stored_schedule
 from fivespot.cli.init.rules.update import output_with_apply_notes
@@ -23,7 +24,6 @@ from fivespot.cli.shared.printing.output import echo_manifests, echo_remarks
 from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.errors import FivespotError
-from fivespot.core.library.linting.program_case import program_case_notes
 from fivespot.core.texts.phrases import count_with_noun, warning
 
 if TYPE_CHECKING:
@@ -44,8 +44,7 @@ def print_machines(options: InitOptions, cluster: ClusterAccess, node_arguments:
         "these hosts stay lent while their owners work; add --program NAME or --on-unlock"
     )
     agent_notes = plain_node_notes(pattern.machine, has_programs=False)  # empty if the hosts get no agent
-    case_notes = program_case_notes([pattern.machine["spec"].get("killIfCommands")])
-    pattern_notes = [*options.notes, *label_notes, *(agent_notes or [no_agent_warning]), *case_notes]
+    pattern_notes = [*options.notes, *label_notes, *(agent_notes or [no_agent_warning])]
     options = attrs.evolve(options, pattern=pattern, notes=pattern_notes)
     output, notes = asyncio.run(_manifests_and_notes(options, cluster, node_arguments))
     echo_manifests([*output.providers, *output.machines], options.output)
@@ -85,6 +84,7 @@ async def _manifests_and_notes(
     drains_at_once = waits_for_owner(options.pattern.machine)
     return output, [
         heading,
+        *program_notes(output.machines),
         *drain_notes(new_nodes, pods, at_once=drains_at_once),
         *options.notes,
         *selection_notes,

@@ -32,7 +32,13 @@ from fivespot.cli.init.rules.node_notes import (
     unchecked_notes,
 )
 from fivespot.cli.init.rules.nodes import with_node_labels
-from fivespot.cli.init.rules.notes import cell_notes, line_notes, replacement_notes, unprotected_notes
+from fivespot.cli.init.rules.notes import (
+    cell_notes,
+    line_notes,
+    program_notes,
+    replacement_notes,
+    unprotected_notes,
+)
 from fivespot.cli.init.rules.pattern import FleetPattern, with_value
 from fivespot.cli.init.rules.reclaim import agent_note, owner_first_notes, plain_node_notes, waits_for_owner
 from fivespot.cli.init.rules.sheet import MAX_BYTES, Sheet, column_name, filled_columns, read_sheet
@@ -44,7 +50,6 @@ from fivespot.cli.shared.printing.output import echo_manifests, echo_remarks
 from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.library.linting.k0s_reset import k0s_reset_notes, k0s_reset_warnings
-from fivespot.core.library.linting.program_case import program_case_notes
 from fivespot.core.library.linting.reservation import reserves_memory
 from fivespot.core.library.remarks import grouped
 from fivespot.core.names import MACHINE_KIND
@@ -72,7 +77,6 @@ def print_rows(
         manifests, node_label_notes = _with_node_labels(manifests, node_label_keys, reading)
         notes += node_label_notes
     output = output_with_apply_notes(manifests, reading.existing, reading.namespace, options.stock)
-    notes += program_case_notes(machine["spec"].get("killIfCommands") for machine in output.machines)
     if options.pattern.is_plain:
         output = _in_namespaces(output, reading.namespace)
         notes += _node_notes(output.machines, reading, options.pattern, cluster)
@@ -85,7 +89,9 @@ def print_rows(
     # The summary describes the pattern's schedule, so omit it if the machines follow one from the cluster.
     if not output.follows_stored:
         heading += f" {options.pattern.summary}"
-    echo_remarks([heading, *output.notes, *reading.notes, *options.notes, *notes])
+    echo_remarks(
+        [heading, *program_notes(output.machines), *output.notes, *reading.notes, *options.notes, *notes]
+    )
 
 
 def _read_sheet_and_labels(

@@ -5,11 +5,14 @@ Each output of `5spot init` has all the schedules of its machines, so files that
 """
 
 from collections.abc import Iterable, Iterator
+from typing import Final
 
 from fivespot.core.kubernetes.bodies import value_at
 from fivespot.core.library.fleet import DEFAULT_NAMESPACE, Document, Fleet, Problem
 from fivespot.core.library.remarks import grouped
 from fivespot.core.names import PROVIDER_GROUP, group_of
+
+SAME_EDIT: Final = "if several files share it, keep its name, and make the same edit in each copy"
 
 
 def is_provider(document: Document) -> bool:
@@ -32,6 +35,18 @@ def problems_of_copies(providers: Iterable[Document]) -> tuple[Problem, ...]:
     """Return the problems of the providers that have several documents, such as copies that differ."""
     repeated = (each for same in grouped(providers, _key).values() if len(same) > 1 for each in same)
     return Fleet.from_documents(repeated).problems
+
+
+def differing_copy_notes(fleet: Fleet) -> list[str]:
+    """Return a note for each provider of which a later document was refused, because it differs."""
+    # The first document has the same name and was accepted, so nothing else can be wrong with that name.
+    refused = {problem.object for problem in fleet.problems if problem.field == "metadata.name"}
+    return [
+        f"Note: the copies of {provider.label} differ; {SAME_EDIT}"
+        for provider in fleet.providers
+        if provider.label in refused
+        or (provider.namespace == DEFAULT_NAMESPACE and f"{provider.kind} {provider.name}" in refused)
+    ]
 
 
 def _key(document: Document) -> tuple[str, str, str]:

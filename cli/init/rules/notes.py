@@ -6,7 +6,7 @@ Each generator `_*_cases` yields pairs of a topic and one case.
 
 import re
 from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import chain
 from typing import Any, Final
 
@@ -18,6 +18,7 @@ from fivespot.cli.init.rules.spelling import as_label, as_name, is_placeholder, 
 from fivespot.core.agent.config.mistakes import may_be_list
 from fivespot.core.errors import short_repr_for_message
 from fivespot.core.kubernetes.bodies import value_at
+from fivespot.core.library.linting.program_names import program_name_notes
 from fivespot.core.texts.phrases import WarningText, count_with_noun, warning
 
 _MAX_EXAMPLES: Final = 10
@@ -47,6 +48,12 @@ def unprotected_notes(rows: Sequence[SheetRow], pattern: Mapping[str, Any]) -> l
     which = "no machine has a program" if len(lines) == len(rows) else f"no program in {_line_ranges(lines)}"
     remedy = "fill in the column programs, or add --on-unlock"
     return [warning(f"{which}, so these hosts stay lent while their owners work; {remedy}")]
+
+
+def program_notes(machines: Iterable[Mapping[str, Any]]) -> list[str]:
+    """Return the notes on programs that may never match, between empty lines, so that they stand out."""
+    notes = program_name_notes(machine["spec"].get("killIfCommands") for machine in machines)
+    return ["", *(f"Note: {note}" for note in notes), ""] if notes else []
 
 
 def replacement_notes(

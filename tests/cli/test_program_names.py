@@ -1,0 +1,118 @@
+"""`init` and `lint` name the entries that may not be the name of the running program."""
+
+import re
+import shlex
+from pathlib import Path
+
+import pytest
+
+from fivespot.core.agent.config.commands import config_from, entry_patterns
+from fivespot.core.agent.matching.match import Hit, Matcher
+from fivespot.core.agent.matching.programs import INTERPRETERS, interpreter
+from fivespot.core.library.linting.program_names import program_name_notes
+from tests.cli.floors import Floors, on_floors
+from tests.cli.init_runs import add_node
+from tests.cli.running import one_line, run
+from tests.core.agent.corpus import facts, rscript
+
+CASE = "may never match: the names of programs are case-sensitive"
+FILES = {
+    "Firefox": "/usr/lib/firefox-esr/firefox-esr",
+    "GIMP": "/usr/bin/gimp-2.10",
+    "QGIS": "/usr/bin/qgis.bin",
+    "LibreOffice": "/usr/lib/libreoffice/program/soffice.bin",
+    "ParaView": "/opt/ParaView-5.13/bin/paraview-real",
+    "RStudio": "/usr/lib/rstudio/rstudio",
+    "Matlab": "/usr/local/MATLAB/R2026a/bin/glnxa64/MATLAB",
+    "Java": "/usr/lib/jvm/java-17-openjdk-amd64/bin/java",
+}
+
+
+def running(path, *arguments):
+    return facts(Path(path).name.encode()[:15], path, (path, *arguments))
+
+
+def fires(process, *entries):
+    return isinstance(Matcher(config_from(entry_patterns(entries))).match(process), Hit)
+
+
+def advised(word):
+    (note,) = program_name_notes([[word]])
+    _, _, _, entry = shlex.split(one_line(note, "5spot-agent match"))
+    assert f"Write {entry}." in note
+    return entry
+
+
+def test_only_plain_words_with_capitals_get_the_note():
+    spared = ["R", "MATLAB", "Rscript", "java", "exact:Xvnc", "except:Gradle", "argv:Foo", "nocase:Firefox"]
+    spared += ["Excel.EXE", r"C:\Games\Go", "/opt/Blender", "Blender -b", "Java*"]
+    assert program_name_notes([spared, None]) == []
+    (note,) = program_name_notes([[*spared, "Blender"], [" Blender ", "GIMP", "Éditeur"]])
+    assert note.startswith(f"Blender, GIMP, Éditeur {CASE}")
+
+
+def test_advised_entry_matches_the_real_file():
+    assert [word for word, path in FILES.items() if not fires(running(path), advised(word))] == []
+
+
+def test_advised_entry_matches_all_that_the_word_does(subtests):
+    shapes = ["/opt/{}", "/opt/{}-5.13/bin/real", "/bin/{}-esr", "/bin/{}.bin", "/bin/x-{}", "/{}/{}.sh"]
+    for word in (*FILES, "Éditeur", "Straße", "İzleyici", "VeryLongProgramName", "Notepad++"):
+        if interpreter(word.lower().encode()) in INTERPRETERS:  # `nocase:` seeks them only in file names
+            continue
+        with subtests.test(word):
+            paths = [shape.format(word, word) for shape in shapes]
+            processes = [
+                *map(running, paths),
+                *map(rscript, paths),
+                *(running("/bin/sh", it) for it in paths),
+            ]
+            assert all(fires(process, word) for process in processes)
+            assert [each.argv for each in processes if not fires(each, advised(word))] == []
+
+
+def test_word_stays_text_in_the_advised_command():
+    (note,) = program_name_notes([["Tom&Jerry\x1b"]])
+    assert one_line(note, "5spot-agent match").endswith("--program 'nocase:Tom&Jerry\\u001b'")
+
+
+def test_entry_advised_for_rscript_matches_its_job(subtests):
+    for entry in ("Rscript", "exact:Rscript", "nocase:rscript", "/usr/bin/Rscript", "Rscript fit.R"):
+        with subtests.test(entry):
+            # An entry of another machine, and one that the agent leaves out, do not help.
+            (note,) = program_name_notes([["R"], [entry, "r", "except:exact:r", " "], [entry]])
+            (added,) = re.findall(r"add (\S+),", note)
+            job = rscript("fit.R")
+            assert (fires(job, entry), fires(job, entry, added)) == (False, True)
+            assert program_name_notes([[entry, added]]) == []
+
+
+def test_list_that_needs_no_entry_for_r_gets_no_note(subtests):
+    for r in ("R", "nocase:r", "/usr/lib/R/", "/opt/R/4.4.1/lib/R/bin/exec/R"):
+        with subtests.test(r):
+            assert program_name_notes([["Rscript", r]]) == []
+    assert program_name_notes([["java", "except:Rscript"], ["/opt/Rscripts/run"]]) == []
+
+
+@pytest.mark.parametrize("flag", ["--column=node=name", "--cluster=night"])
+def test_init_and_lint_note_a_fleets_words_once(tmp_path: Path, flag: str) -> None:
+    rows = [f"desk-{number},192.0.2.{number},Blender; Rscript; RStudio" for number in range(1, 6)]
+    (tmp_path / "lab.csv").write_text("\n".join(["name,address,programs", *rows]))
+    made = run("init", tmp_path / "lab.csv", flag, "--timezone=UTC")
+    (tmp_path / "fleet.yaml").write_text(made.out)
+    for ended in (made, run("lint", "--strict", tmp_path / "fleet.yaml")):
+        assert one_line(ended.err, f"Blender, RStudio {CASE}")
+        assert one_line(ended.err, "Rscript", "exact:R")
+        assert (ended.status, "nocase" in ended.out, "exact" in ended.out) == (0, False, False)
+
+
+@on_floors
+def test_init_sets_the_note_apart_before_its_others(floors: Floors) -> None:
+    add_node(floors, "lab-1")
+    sheet = floors.kubeconfig.with_name("lab.csv")
+    sheet.write_text("node\nlab-1\n")
+    for source in ("--nodes=lab-1", sheet):
+        ended = run("init", source, "--program=Blender", "--kubeconfig", floors.kubeconfig)
+        before, note, _ = ended.err.split("\n\n")
+        assert before.splitlines()[-1].startswith("1 machine")
+        assert note.startswith(f"Note: Blender {CASE}")
