@@ -11,6 +11,8 @@ OLD = "customCleanUpCommands"
 V1BETA2 = {"spec.infrastructureSpec.apiVersion": "infrastructure.cluster.x-k8s.io/v1beta2"}
 STOP = "systemctl stop k0sworker"
 RESET = "/usr/local/bin/k0s reset"
+ONLY_K0S = "that is right if only k0s uses it"
+RUNS_ON = "k0s runs on after the loan, unless a script"
 ROOT = {f"{HOST}.user": "root"}
 
 
@@ -22,6 +24,10 @@ def lint(folder, changes, *flags):
 
 def advised(done):
     return yaml.safe_load(done.err.partition(f"add to {HOST}:\n")[2].partition("\n")[0])
+
+
+def notes_with_an_edit(done):
+    return [line for line in done.err.splitlines() if line.startswith("Note:") and ONLY_K0S not in line]
 
 
 def test_advised_line_ends_the_note(tmp_path, subtests):
@@ -92,7 +98,7 @@ def test_reset_gets_the_flags_also_for_root(tmp_path, subtests):
             assert advised(done) == {OLD: [STOP, f"{RESET} {flags}"]}
             assert "secure_path" not in done.err
             assert done.out.count('"level"') == before.count('"level"')
-            assert "Note:" not in lint(tmp_path, changes | {f"{HOST}.{OLD}": advised(done)[OLD]}).err
+            assert not notes_with_an_edit(lint(tmp_path, changes | {f"{HOST}.{OLD}": advised(done)[OLD]}))
 
 
 def test_own_reset_gets_the_flag_that_it_lacks(tmp_path):
@@ -112,12 +118,12 @@ def test_reset_that_needs_no_flag_gets_no_note(tmp_path, subtests):
         ("--data-dir=/var/lib/k0s/", []),
         ("--data-dir=", []),
         ("--data-dir='/d", []),
-        ("--kubelet-root-dir=/k", []),
+        ("--kubelet-root-dir=/kubelet", []),
         ("--kubelet-root-dir='/var/lib/k0s/kubelet'", []),
-        ("--kubelet-root-dir=/scratch", ["/opt/clean-up"]),
+        ("--kubelet-root-dir=/scratch", ["/opt/clean-up-k0s"]),
         ('--kubelet-extra-args="-v=1 --data-dir=/d"', []),
-        ("--data-dir=/d", ["/opt/clean-up"]),
-        ("--data-dir=/d", ["k0s reset --data-dir /d"]),
+        ("--data-dir=/d", ["/opt/clean-up-k0s"]),
+        ("--data-dir=/d/k0s", ["k0s reset --data-dir /d/k0s"]),
     ]:
         with subtests.test(f"{arg} {commands}"):
             changes = ROOT | {f"{K0S}.args": [arg], f"{HOST}.{OLD}": commands or None}
@@ -139,7 +145,7 @@ def test_folder_that_k0smotron_does_not_find_is_a_note(tmp_path, subtests):
             assert "--kubelet-root-dir" not in done.out
             if folder:
                 assert advised(done) == {OLD: [STOP, f"{RESET} --kubelet-root-dir={folder}"]}
-                assert "Note:" not in lint(tmp_path, changes | {f"{HOST}.{OLD}": advised(done)[OLD]}).err
+                assert not notes_with_an_edit(lint(tmp_path, changes | {f"{HOST}.{OLD}": advised(done)[OLD]}))
 
 
 def test_reset_that_empties_a_shared_folder_is_a_note(tmp_path, subtests):
@@ -154,6 +160,65 @@ def test_reset_that_empties_a_shared_folder_is_a_note(tmp_path, subtests):
             assert "each reset deletes all of /scratch" in done.err
             assert f"first give {flag} a folder" in done.err
             assert "/scratch" not in done.out
+
+
+def test_other_folder_that_a_reset_empties_is_a_note(tmp_path, subtests):
+    for arg, commands, folder in [
+        ("--kubelet-root-dir=/mnt/ssd", None, "/mnt/ssd"),
+        ("--data-dir=/mnt/ssd", [STOP, f"{RESET} --data-dir=/mnt/ssd"], "/mnt/ssd"),
+        ("--data-dir=/d/k0s", [STOP, f"{RESET} --data-dir=/d/k0s/../ssd"], "/d/k0s/../ssd"),
+        ("--data-dir=$DISK", [STOP, f"{RESET} --data-dir=$DISK"], "the folder of --data-dir"),
+    ]:
+        with subtests.test(f"{arg} {commands}"):
+            done = lint(tmp_path, ROOT | {f"{K0S}.args": [arg], f"{HOST}.{OLD}": commands})
+            note = one_line(done.err, f"each reset deletes all of {folder}; {ONLY_K0S}")
+            assert folder not in done.out
+            subfolder = note.partition("append ")[2].split()[0]
+            followed = {f"{HOST}.{OLD}": commands and [STOP, commands[1] + subfolder]}
+            assert "Note:" not in lint(tmp_path, ROOT | {f"{K0S}.args": [arg + subfolder]} | followed).err
+
+
+def test_folder_of_k0s_or_with_other_advice_gets_no_such_note(tmp_path, subtests):
+    for arg, commands in [
+        ("--kubelet-root-dir=/mnt/ssd/kubelet", None),
+        ("--kubelet-root-dir=/mnt/K0s/pods", None),
+        ("--kubelet-root-dir=/scratch", None),
+        ("--kubelet-root-dir=/mnt/ssd/.pods", None),
+        ("--data-dir=/mnt/ssd", None),
+        ("--cri-socket=remote:/run/c.sock", [STOP, f"{RESET} --cri-socket=remote:/run/c.sock"]),
+    ]:
+        with subtests.test(f"{arg} {commands}"):
+            assert ONLY_K0S not in lint(tmp_path, {f"{K0S}.args": [arg], f"{HOST}.{OLD}": commands}).err
+
+
+def test_commands_without_k0s_get_its_stop_and_reset(tmp_path, subtests):
+    logs = ["rm -rf /var/log/pods"]
+    controller = ["/usr/local/bin/k0s etcd leave", "systemctl stop k0scontroller", RESET]
+    for changes, commands, added in [
+        ({}, logs, [STOP, RESET]),
+        ({}, ["rm -f /etc/k0s.token", "/opt/clean-up"], [STOP, RESET]),
+        ({f"{K0S}.args": ["--data-dir=/d/k0s"]}, logs, [STOP, f"{RESET} --data-dir=/d/k0s"]),
+        ({f"{K0S}.args": ["--data-dir=/home"]}, logs, [STOP, RESET]),
+        ({"spec.bootstrapSpec.kind": "K0sControllerConfig"}, logs, controller),
+    ]:
+        with subtests.test(f"{changes} {commands}"):
+            done = lint(tmp_path, changes | {f"{HOST}.{OLD}": commands})
+            assert yaml.safe_load(one_line(done.err, RUNS_ON, f"{HOST}.{OLD}").split("`")[1]) == added
+            assert OLD not in done.out
+            assert RUNS_ON not in lint(tmp_path, changes | {f"{HOST}.{OLD}": added + commands}).err
+
+
+def test_commands_that_may_stop_k0s_get_no_such_note(tmp_path, subtests):
+    for commands in (
+        None,
+        [],
+        [STOP],
+        ["/opt/k0s-clean-up"],
+        ["rm -r /var/log/pods && k0s stop"],
+        ["rm /a", STOP],
+    ):
+        with subtests.test(str(commands)):
+            assert RUNS_ON not in lint(tmp_path, {f"{HOST}.{OLD}": commands}).err
 
 
 def test_init_warns_of_a_harmful_reset_in_its_pattern(tmp_path):

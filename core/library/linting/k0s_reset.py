@@ -2,8 +2,8 @@
 
 Without such commands, k0smotron runs a bare `k0s reset`, with no flag except `--kubelet-root-dir`, and only
 logs a failure. A harm that follows from the manifest alone is a warning. No manifest shows sudo's
-`secure_path`, or whose files a folder has, so the other risks are notes. The notes are no `Finding`s, because
-the piped output of `lint` stays as released (ADR/0040).
+`secure_path`, what a script does, or whose files a folder has, so the other risks are notes. The notes are no
+`Finding`s, because the piped output of `lint` stays as released (ADR/0040).
 """
 
 import json
@@ -39,6 +39,8 @@ _STOP_COMMANDS: Final = {
 _ALWAYS_SEARCHED: Final = ("/bin", "/sbin", "/usr/bin", "/usr/sbin")
 _BARE_RESET: Final = re.compile(r"(?:^|[;&|(\n])\s*(?:sudo\s+)?k0s\s+reset\b")
 _ANY_RESET: Final = re.compile(r"\bk0s['\"]?\s+reset\b")
+_REMOVAL: Final = re.compile(r"\brm\s[^;&|\n]*")
+_FOLDER_OF_K0S: Final = re.compile("k0s|kubelet", re.IGNORECASE)
 _EXPANDED_BY_SHELL: Final = re.compile("[$`]|^~")
 _SHARED_FOLDER: Final = re.compile(
     r"(?s)[^/].*|/+(?:home(?:/[^/]+)?|data|mnt|opt|root|scratch|srv|var(?:/lib)?)?"
@@ -70,6 +72,12 @@ class _Reset:
     def flags(self) -> dict[str, str]:
         return without_defaults(self.installed)
 
+    @property
+    def may_leave_k0s_running(self) -> bool:
+        """Whether there are commands, and none mentions k0s, except to delete a file such as its token."""
+        commands = "\n".join(self.commands or ())
+        return bool(self.commands) and "k0s" not in _REMOVAL.sub("", commands)
+
     def lacks(self, flag: str) -> bool:
         if self.commands is None:
             return flag != KUBELET_DIR or self.found is None
@@ -93,15 +101,16 @@ def k0s_reset_warnings(machines: Iterable[MachineView]) -> list[str]:
 
 
 def k0s_reset_notes(machines: Iterable[MachineView]) -> list[str]:
-    """Return a note, which may have several lines, for each group of machines that need the same edit."""
-    return _by_machines(machines, _note)
+    """Return each note once, with the machines that it concerns. A note may have several lines."""
+    return _by_machines(machines, _edit_note, _folder_note)
 
 
-def _by_machines(machines: Iterable[MachineView], text_of: Callable[[_Reset], str]) -> list[str]:
+def _by_machines(machines: Iterable[MachineView], *rules: Callable[[_Reset], str]) -> list[str]:
     names_by_text = defaultdict(list)
     for machine in machines:
-        if (reset := _reset_of(machine.spec)) and (text := text_of(reset)):
-            names_by_text[text].append(machine.metadata.name)
+        if reset := _reset_of(machine.spec):
+            for text in filter(None, (rule(reset) for rule in rules)):
+                names_by_text[text].append(machine.metadata.name)
     return [f"{join_first_names(names)}: {text}" for text, names in names_by_text.items()]
 
 
@@ -157,7 +166,10 @@ def _remedy_for_harm(reset: _Reset) -> str:
         for flag, value in reset.flags.items()
         if flag not in shared and not _EXPANDED_BY_SHELL.search(value)
     }
-    remedy = f"write `{_commands_line(attrs.evolve(reset, installed=flags))}` in {_HOST}"
+    safe = attrs.evolve(reset, installed=flags)
+    remedy = f"write `{_commands_line(safe)}` in {_HOST}"
+    if reset.commands:
+        remedy = f"add `{_commands_as_json(safe)}` at the beginning of that list"
     caveats = "".join(
         f"; with {flag}, k0s deletes {DELETED_BY_FLAG[flag]}"
         if flag in flags
@@ -172,7 +184,12 @@ def _remedy_for_harm(reset: _Reset) -> str:
     return f"{remedy}{caveats}; {lent}"
 
 
-def _note(reset: _Reset) -> str:
+def _edit_note(reset: _Reset) -> str:
+    if reset.may_leave_k0s_running:
+        return (
+            f"{_HOST}.{reset.field} replace k0smotron's stop and reset, so k0s runs on after the loan, "
+            f"unless a script among them stops it; {_remedy_for_harm(reset)}"
+        )
     risks = list(_risks(reset))
     if not risks or _harm(reset):
         return ""
@@ -181,6 +198,23 @@ def _note(reset: _Reset) -> str:
     if reset.commands:
         return "; ".join([*risks, f"write `{escape_controls(_command(reset))}` in {_HOST}.{reset.field}"])
     return "; ".join([*risks, f"add to {_HOST}:\n  {_commands_line(reset)}"])
+
+
+def _folder_note(reset: _Reset) -> str:
+    """Name the emptied folders that are not known as shared, and whose path does not say whose they are."""
+    if _harm(reset):
+        return ""
+    passed = reset.passed_flags()
+    notes = []
+    for flag, path in passed.items():
+        is_known = flag in _shared_folders(passed) or _FOLDER_OF_K0S.search(posixpath.normpath(path))
+        if flag in _OWN_FOLDERS and not is_known:
+            folder = f"the folder of {flag}" if _EXPANDED_BY_SHELL.search(path) else escape_controls(path)
+            notes.append(
+                f"each reset deletes all of {folder}; that is right if only k0s uses it; "
+                f"otherwise append /{posixpath.basename(_OWN_FOLDERS[flag])} to each {flag}"
+            )
+    return "; ".join(notes)
 
 
 def _risks(reset: _Reset) -> Iterator[str]:
@@ -220,7 +254,11 @@ def _remedy_without_command(reset: _Reset) -> str:
 
 
 def _commands_line(reset: _Reset) -> str:
-    return f"{reset.field}: {json.dumps([*_stop_commands(reset), _command(reset)])}"
+    return f"{reset.field}: {_commands_as_json(reset)}"
+
+
+def _commands_as_json(reset: _Reset) -> str:
+    return json.dumps([*_stop_commands(reset), _command(reset)])
 
 
 def _stop_commands(reset: _Reset) -> list[str]:
