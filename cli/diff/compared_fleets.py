@@ -11,7 +11,12 @@ from fivespot.adapters.files.collector import without_garbage_collection
 from fivespot.cli.diff.rules.applying import applied, applied_pauses, in_namespace, namespaces_of
 from fivespot.cli.diff.rules.edits import edited_fields, edited_specs
 from fivespot.cli.diff.rules.first_drain import new_nodes
-from fivespot.cli.shared.fleets.from_files import load_documents, require_no_problems, require_valid_fleet
+from fivespot.cli.shared.fleets.from_files import (
+    load_documents,
+    require_no_fleet_problems,
+    require_no_problems,
+    require_valid_fleet,
+)
 from fivespot.cli.shared.health.rules.checks import CheckResult, warning
 from fivespot.cli.shared.health.rules.obstacles import Obstacles
 from fivespot.cli.shared.options.cluster import ClusterAccess
@@ -67,7 +72,7 @@ def _checked_fleet(fleet: Fleet) -> Fleet:
 
     An empty fleet is accepted: a change may add the first machine or drop the last.
     """
-    require_no_problems(fleet.problems, "compared")
+    require_no_fleet_problems(fleet, "compared")
     return fleet
 
 
@@ -135,7 +140,8 @@ async def from_cluster(
             answers=preview.answers,
             client_side=not flags.server_side,
         )
-        require_no_problems(new.problems or preview.refused, "compared")
+        require_no_fleet_problems(new, "compared")
+        require_no_problems(preview.refused, "compared")
         old, new = await _with_missing_providers(gateway, old, new, scopes)
         obstacles = await read_obstacles(gateway, new.machines, *lease)
         nodes, node_warnings = await read_nodes(gateway, new_nodes(old, new))

@@ -16,7 +16,7 @@ from click.shell_completion import CompletionItem
 from fivespot.adapters.files.unread import ENDINGS
 from fivespot.cli.init.rules.pattern import FleetPattern, with_schedule_name
 from fivespot.cli.init.rules.schedule_file import with_schedule_of_file
-from fivespot.cli.shared.fleets.from_files import PATH, load_fleet, require_no_problems
+from fivespot.cli.shared.fleets.from_files import PATH, load_fleet, require_no_fleet_problems
 from fivespot.cli.shared.options.objects import OBJECT
 from fivespot.core.texts.phrases import warning
 
@@ -71,7 +71,7 @@ def with_schedule(pattern: FleetPattern, schedule: str | ScheduleFile) -> tuple[
     if isinstance(schedule, str):
         return with_schedule_name(pattern, schedule), _warnings_about_name(schedule)
     fleet = load_fleet([schedule.path], click.get_current_context().params.get("allowed"))
-    require_no_problems(fleet.problems, done="printed")
+    require_no_fleet_problems(fleet, done="printed")
     file = "standard input" if schedule.path == "-" else schedule.path
     return with_schedule_of_file(pattern, fleet, file, datetime.now(UTC))
 

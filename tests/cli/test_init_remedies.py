@@ -89,6 +89,7 @@ def test_advised_renaming_gives_the_hours_of_the_file(floors: Floors) -> None:
     for command in ("init --nodes desk-7 -n tokyo", "init --nodes desk-7 -n tokyo --overwrite"):
         for option in ("--like", "--schedule"):
             advice = one_line(floors.run(command, *flags(option, "nights")).err, "another name")
+            assert ("make the same edit in each copy" in advice) == ("in its file" in advice)
             if "--schedule NAME" in advice:
                 ended = floors.run(command, *flags(option, "nights"), "--schedule=mine")
             else:

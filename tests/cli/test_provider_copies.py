@@ -17,6 +17,7 @@ from tests.support.faultyapi.server import DRY_RUN
 (DESK,) = desks(1)
 (IN_DEFAULT,) = placed("default", [nights()])
 REFUSED = "already defines this object"
+SAME_EDIT = "make the same edit in each copy"
 
 
 def folders(tmp_path, *more):
@@ -64,8 +65,7 @@ def test_lint_notes_that_kustomize_refuses_a_copy(tmp_path):
     assert len(load(twice, strict=True).providers) == 1
 
 
-@pytest.mark.quick(2)
-@pytest.mark.parametrize(
+commands_that_read_files = pytest.mark.parametrize(
     "command",
     [
         ("simulate", *WEEK),
@@ -78,11 +78,43 @@ def test_lint_notes_that_kustomize_refuses_a_copy(tmp_path):
     ],
     ids=lambda command: command[0],
 )
+
+
+def with_paths(command, once):
+    sheet = once.with_name("hosts.csv")
+    sheet.write_text("name,address\na,10.0.0.1\n")
+    return [{"ONCE": once, "SHEET": sheet}.get(word, word) for word in command]
+
+
+@pytest.mark.quick(2)
+@commands_that_read_files
+def test_copy_that_differs_needs_the_same_edit(command, tmp_path):
+    once, twice = folders(tmp_path, nights(start="19:00"))
+    done = run(*with_paths(command, once), twice)
+    assert (done.out, REFUSED in done.err) == ("", True)
+    assert one_line(done.err, "the copies of TimeBasedSpotSchedule default/nights differ", SAME_EDIT)
+
+
+def test_lint_advises_the_same_edit_only_for_copies(tmp_path, subtests):
+    edited = nights(start="19:00")
+    for documents, is_advised in [
+        ([nights(), edited], True),
+        (placed("lab", [nights(), edited]), True),
+        ([nights(), DESK, DESK], False),
+        ([nights(), nights(name="Nights")], False),
+        ([*placed("lab", [nights()]), nights(start="25:00")], False),
+    ]:
+        with subtests.test(str(documents)):
+            done = run("lint", written(tmp_path, *documents))
+            assert done.err.startswith("1 error")
+            assert (SAME_EDIT in done.err, SAME_EDIT in done.out) == (is_advised, False)
+
+
+@pytest.mark.quick(2)
+@commands_that_read_files
 def test_copy_does_not_change_the_output(command, tmp_path):
     once, twice = folders(tmp_path, IN_DEFAULT)
-    sheet = tmp_path / "hosts.csv"
-    sheet.write_text("name,address\na,10.0.0.1\n")
-    words = [{"ONCE": once, "SHEET": sheet}.get(word, word) for word in command]
+    words = with_paths(command, once)
     expected, done = run(*words, once), run(*words, twice)
     real_time = re.compile(r"It took \d+ s")
     assert done.status == 0

@@ -15,6 +15,7 @@ from fivespot.core.api.merge_patch import merged
 from fivespot.core.decision.cluster_api.manifest import host_in
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.kubernetes.bodies import name_of, value_at
+from fivespot.core.library.provider_copies import SAME_EDIT
 from fivespot.core.library.switches import SWITCHES
 from fivespot.core.names import MACHINE_KIND
 from fivespot.core.provider.composite import read_composite
@@ -159,7 +160,8 @@ def label_of(body: Manifest) -> str:
 
 def renaming_remedy(*, is_stock: bool) -> str:
     """Return how to rename a printed schedule. `--schedule NAME` renames no member, and replaces a FILE."""
-    return f"give your schedule another name, {'with --schedule NAME' if is_stock else 'in its file'}"
+    how = "with --schedule NAME" if is_stock else f"in its file; but {SAME_EDIT}"
+    return f"give your schedule another name, {how}"
 
 
 def export_remedy(kind: str, name: str, namespace: str) -> str:

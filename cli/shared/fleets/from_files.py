@@ -192,18 +192,26 @@ def require_valid_fleet(fleet: "Fleet", paths: Sequence[str], done: str) -> None
     Raises:
         click.ClickException: exit status 1, after all problems were printed.
     """
-    require_no_problems(fleet.problems, done)
+    require_no_fleet_problems(fleet, done)
     require_nonempty_fleet(fleet, paths)
 
 
-def require_no_problems(problems: Sequence["Problem"], done: str) -> None:
-    """Print the problems with the input, and end the command if there is one.
+def require_no_fleet_problems(fleet: "Fleet", done: str) -> None:
+    """As `require_no_problems`, with the notes that need the rest of the fleet."""
+    from fivespot.core.library.provider_copies import differing_copy_notes  # noqa: PLC0415 - not for --help
+
+    require_no_problems(fleet.problems, done, differing_copy_notes(fleet))
+
+
+def require_no_problems(problems: Sequence["Problem"], done: str, notes: Sequence[str] = ()) -> None:
+    """Print the problems with the input and the notes on them, and end the command if there is one.
 
     `done` is a past participle such as `simulated`, for the message `nothing was simulated`.
     """
     for problem in problems:
         click.echo(str(problem), err=True)
     if problems:
+        echo_remarks(notes)
         raise click.ClickException(f"{count_with_noun(len(problems), 'problem')}; nothing was {done}")
 
 
