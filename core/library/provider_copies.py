@@ -12,7 +12,7 @@ from fivespot.core.library.fleet import DEFAULT_NAMESPACE, Document, Fleet, Prob
 from fivespot.core.library.remarks import grouped
 from fivespot.core.names import PROVIDER_GROUP, group_of
 
-SAME_EDIT: Final = "if several files share it, keep its name, and make the same edit in each copy"
+SAME_EDIT: Final = "if several files are meant to share it, make the same edit in each copy, and rename none"
 
 
 def is_provider(document: Document) -> bool:

@@ -203,7 +203,8 @@ def test_commands_without_k0s_get_its_stop_and_reset(tmp_path, subtests):
     ]:
         with subtests.test(f"{changes} {commands}"):
             done = lint(tmp_path, changes | {f"{HOST}.{OLD}": commands})
-            assert yaml.safe_load(one_line(done.err, RUNS_ON, f"{HOST}.{OLD}").split("`")[1]) == added
+            items = one_line(done.err, RUNS_ON, f"{HOST}.{OLD}").split("`")[1]
+            assert yaml.safe_load(f"[{items}]") == added
             assert OLD not in done.out
             assert RUNS_ON not in lint(tmp_path, changes | {f"{HOST}.{OLD}": added + commands}).err
 
@@ -214,6 +215,7 @@ def test_commands_that_may_stop_k0s_get_no_such_note(tmp_path, subtests):
         [],
         [STOP],
         ["/opt/k0s-clean-up"],
+        ["podman run --rm tools k0s reset"],
         ["rm -r /var/log/pods && k0s stop"],
         ["rm /a", STOP],
     ):

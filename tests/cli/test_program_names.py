@@ -39,15 +39,17 @@ def fires(process, *entries):
 def advised(word):
     (note,) = program_name_notes([[word]])
     _, _, _, entry = shlex.split(one_line(note, "5spot-agent match"))
-    assert f"Write {entry}." in note
+    assert f"Write {entry} instead." in note
     return entry
 
 
 def test_only_plain_words_with_capitals_get_the_note():
     spared = ["R", "MATLAB", "Rscript", "java", "exact:Xvnc", "except:Gradle", "argv:Foo", "nocase:Firefox"]
-    spared += ["Excel.EXE", r"C:\Games\Go", "/opt/Blender", "Blender -b", "Java*"]
+    spared += ["Excel.EXE", r"C:\Games\Go", "/opt/Blender", "Blender -b", "Java*", "Firefox"]
     assert program_name_notes([spared, None]) == []
-    (note,) = program_name_notes([[*spared, "Blender"], [" Blender ", "GIMP", "Éditeur"]])
+    (note,) = program_name_notes(
+        [[*spared, "Blender"], [" Blender ", "GIMP", "exact:nocase:GIMP", "Éditeur"]]
+    )
     assert note.startswith(f"Blender, GIMP, Éditeur {CASE}")
 
 

@@ -160,7 +160,7 @@ def label_of(body: Manifest) -> str:
 
 def renaming_remedy(*, is_stock: bool) -> str:
     """Return how to rename a printed schedule. `--schedule NAME` renames no member, and replaces a FILE."""
-    how = "with --schedule NAME" if is_stock else f"in its file; but {SAME_EDIT}"
+    how = "with --schedule NAME" if is_stock else f"in its file; {SAME_EDIT}"
     return f"give your schedule another name, {how}"
 
 

@@ -39,7 +39,7 @@ _STOP_COMMANDS: Final = {
 _ALWAYS_SEARCHED: Final = ("/bin", "/sbin", "/usr/bin", "/usr/sbin")
 _BARE_RESET: Final = re.compile(r"(?:^|[;&|(\n])\s*(?:sudo\s+)?k0s\s+reset\b")
 _ANY_RESET: Final = re.compile(r"\bk0s['\"]?\s+reset\b")
-_REMOVAL: Final = re.compile(r"\brm\s[^;&|\n]*")
+_REMOVAL: Final = re.compile(r"(?<![\w-])rm\s[^;&|\n]*")
 _FOLDER_OF_K0S: Final = re.compile("k0s|kubelet", re.IGNORECASE)
 _EXPANDED_BY_SHELL: Final = re.compile("[$`]|^~")
 _SHARED_FOLDER: Final = re.compile(
@@ -167,9 +167,11 @@ def _remedy_for_harm(reset: _Reset) -> str:
         if flag not in shared and not _EXPANDED_BY_SHELL.search(value)
     }
     safe = attrs.evolve(reset, installed=flags)
-    remedy = f"write `{_commands_line(safe)}` in {_HOST}"
     if reset.commands:
-        remedy = f"add `{_commands_as_json(safe)}` at the beginning of that list"
+        items = ", ".join(map(json.dumps, _stop_and_reset(safe)))
+        remedy = f"begin that list with `{items}`"
+    else:
+        remedy = f"write `{_commands_line(safe)}` in {_HOST}"
     caveats = "".join(
         f"; with {flag}, k0s deletes {DELETED_BY_FLAG[flag]}"
         if flag in flags
@@ -202,19 +204,21 @@ def _edit_note(reset: _Reset) -> str:
 
 def _folder_note(reset: _Reset) -> str:
     """Name the emptied folders that are not known as shared, and whose path does not say whose they are."""
-    if _harm(reset):
-        return ""
     passed = reset.passed_flags()
-    notes = []
-    for flag, path in passed.items():
-        is_known = flag in _shared_folders(passed) or _FOLDER_OF_K0S.search(posixpath.normpath(path))
-        if flag in _OWN_FOLDERS and not is_known:
-            folder = f"the folder of {flag}" if _EXPANDED_BY_SHELL.search(path) else escape_controls(path)
-            notes.append(
-                f"each reset deletes all of {folder}; that is right if only k0s uses it; "
-                f"otherwise append /{posixpath.basename(_OWN_FOLDERS[flag])} to each {flag}"
-            )
-    return "; ".join(notes)
+    folders = {
+        flag: f"the folder of {flag}" if _EXPANDED_BY_SHELL.search(path) else escape_controls(path)
+        for flag, path in passed.items()
+        if flag in _OWN_FOLDERS
+        and flag not in _shared_folders(passed)
+        and not _FOLDER_OF_K0S.search(posixpath.normpath(path))
+    }
+    if not folders or _harm(reset):
+        return ""
+    edits = " and ".join(f"/{posixpath.basename(_OWN_FOLDERS[flag])} to each {flag}" for flag in folders)
+    return (
+        f"each reset deletes all of {' and '.join(folders.values())}; that is right if only k0s uses it; "
+        f"otherwise append {edits}; a lent host keeps its old reset, see docs/cluster-api.md"
+    )
 
 
 def _risks(reset: _Reset) -> Iterator[str]:
@@ -254,11 +258,11 @@ def _remedy_without_command(reset: _Reset) -> str:
 
 
 def _commands_line(reset: _Reset) -> str:
-    return f"{reset.field}: {_commands_as_json(reset)}"
+    return f"{reset.field}: {json.dumps(_stop_and_reset(reset))}"
 
 
-def _commands_as_json(reset: _Reset) -> str:
-    return json.dumps([*_stop_commands(reset), _command(reset)])
+def _stop_and_reset(reset: _Reset) -> list[str]:
+    return [*_stop_commands(reset), _command(reset)]
 
 
 def _stop_commands(reset: _Reset) -> list[str]:

@@ -7,12 +7,12 @@ stays as released (ADR/0040).
 
 import posixpath
 import shlex
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from typing import Final
 
 from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.config.mistakes import mistakes
-from fivespot.core.agent.config.patterns import EXACT, NOCASE, Pattern, read_entry
+from fivespot.core.agent.config.patterns import EXACT, NOCASE, Pattern, covers, read_entry
 from fivespot.core.agent.matching.match import Matcher
 from fivespot.core.agent.matching.process import ProcessFacts
 from fivespot.core.texts.phrases import escape_controls
@@ -22,18 +22,16 @@ _R_IN_ITS_HOME: Final = "/bin/exec/R"
 _R_OF_DEBIAN: Final = f"/usr/lib/R{_R_IN_ITS_HOME}".encode()
 _R_SESSION: Final = ProcessFacts(pid=2, ppid=1, comm=b"R", exe=_R_OF_DEBIAN, argv=(_R_OF_DEBIAN,), cgroup=b"")
 _RSCRIPT_NOTE: Final = (
-    "Rscript becomes R at once, so a job that began before the loan may not give the host back. "
-    f"Beside Rscript, add {EXACT}R, which matches each R session."
+    "Rscript becomes R at once, so it misses a script that already runs when the host is lent. "
+    f"To the same list, add {EXACT}R, which matches each R session."
 )
 
 
 def program_name_notes(lists: Iterable[Iterable[str] | None]) -> list[str]:
     """Return each note once for the lists of a fleet. A note may have several lines."""
     distinct = dict.fromkeys(tuple(entries or ()) for entries in lists)
-    words = dict.fromkeys(entry.strip() for entries in distinct for entry in entries)
-    notes = []
-    if doubtful := [escape_controls(word) for word in words if _may_have_wrong_case(word)]:
-        notes.append(_case_note(doubtful))
+    words = dict.fromkeys(word for entries in distinct for word in _words_in_doubtful_case(entries))
+    notes = [_case_note([*map(escape_controls, words)])] if words else []
     if any(map(_has_rscript_without_r, distinct)):
         notes.append(_RSCRIPT_NOTE)
     return notes
@@ -45,11 +43,19 @@ def _case_note(words: list[str]) -> str:
     options = " ".join(f"--program {shlex.quote(remedy)}" for remedy in remedies)
     return (
         f"{', '.join(words)} may never match: the names of programs are case-sensitive. "
-        f"Write {', '.join(remedies)}.\n"
-        "  That also matches folders and services of such a name, so run this twice on a host:\n"
+        f"Write {', '.join(remedies)} instead.\n"
+        "  That also matches folders and services of such a name, so try it twice on a host:\n"
         f"    5spot-agent match {options}\n"
-        "  Each entry must fire while its program runs, and nothing may fire once the programs are closed."
+        "  While a program runs, its entry must fire. Once all are closed, nothing may fire; "
+        "else see docs/agent.md."
     )
+
+
+def _words_in_doubtful_case(entries: tuple[str, ...]) -> Iterator[str]:
+    patterns = [*map(read_entry, entries)]
+    for word in filter(_may_have_wrong_case, map(str.strip, entries)):
+        if not any(covers(each, Pattern(word, ignore_case=True)) for each in patterns):
+            yield word
 
 
 def _may_have_wrong_case(entry: str) -> bool:
