@@ -22,7 +22,7 @@ _R_IN_ITS_HOME: Final = "/bin/exec/R"
 _R_OF_DEBIAN: Final = f"/usr/lib/R{_R_IN_ITS_HOME}".encode()
 _R_SESSION: Final = ProcessFacts(pid=2, ppid=1, comm=b"R", exe=_R_OF_DEBIAN, argv=(_R_OF_DEBIAN,), cgroup=b"")
 _RSCRIPT_NOTE: Final = (
-    "Rscript becomes R at once, so it misses a script that already runs when the host is lent. "
+    "Rscript becomes R at once, so it can miss a script that already runs when the host is lent. "
     f"To the same list, add {EXACT}R, which matches each R session."
 )
 
