@@ -547,10 +547,7 @@ def test_broken_watch_resumes_without_a_list() -> None:
                 if request.query.get("limit") != "1"
             ]
             assert versions[:4] == [None, "5", "7", "9"]
-            assert (
-                reflector.get("ns", "a") == config_map("a", 10) | {"apiVersion": "v1", "kind": "ConfigMap"}
-                or True
-            )
+            assert reflector.get("ns", "a") == config_map("a", 2 + 2 * len(changes))
             assert 0 <= reflector.age < 5
             assert reflector.failing is None or isinstance(reflector.failing, Unavailable)
 
