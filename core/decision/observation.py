@@ -83,6 +83,12 @@ class MachineView:
     its plain Node. `digest` changes when the spec needs a new dry run. `edited_at` is when a user last wrote
     spec or annotations, by the API server's clock; None if unknown. `status_stored_at` is the same for the
     status.
+
+    Do not change the spec with `attrs.evolve`. `intent`, `host` and the digests are computed from the spec
+    when the manifest is read, and would keep their old values. `decide` reads the kill switch, `enabled` and
+    the other fields of a removal from `intent`, so the host would stay lent. Instead, edit the manifest, take
+    a new view from `Fleet.from_documents(manifest).machines[0].view`, and give it the old view's `metadata`
+    and `status` with `attrs.evolve`.
     """
 
     metadata: Metadata

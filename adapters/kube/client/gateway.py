@@ -81,7 +81,7 @@ class Gateway(Operations):
         gate: makes the gateway's own requests wait during its `urgent` block.
         reserved: the same operations for urgent work. They have their own slots (`InFlight`), so a reclaim or
             a kill switch does not queue behind ordinary requests.
-        aside: the same for the optional writes of urgent work. They need no slot, so cannot delay `reserved`.
+        aside: the same for the optional writes of urgent work. They take no slot from `reserved`.
         unfenced: the same without a slot and without the fence; for lease renewal.
         fence: called before every write (`http.Fence`). The election sets it, so that only the leader writes.
         answered: called with the verb and HTTP code of every request; for metrics.

@@ -16,7 +16,11 @@ _EDITORS: Final = word_set(
     "zed-editor cursor emacs-pgtk batcat meld kdiff3 rstudio positron spyder idle idle3 thonny "
     "evince papers okular atril zathura eog loupe gwenview soffice.bin libreoffice nautilus dolphin thunar"
 )
-"""Editors and viewers beyond those of `only_mentions`. A new name there would end matches of `argv:`."""
+"""Editors and viewers: a file in their arguments is open, and does not run, so it is no near miss.
+
+`only_mentions` knows other editors. Do not move these names there: the agent does not search the arguments
+of those programs, so an owner's entry such as `argv:fit.R` would stop matching `rstudio fit.R`.
+"""
 _DOCUMENTS: Final = word_set(
     "txt md log out rout csv tsv json yaml yml toml xml html conf cfg ini pid sock service desktop "
     "pdf tex odt ods odp doc docx xls xlsx pptx png jpg jpeg gif svg tif tiff mp3 mp4 mkv zip gz "

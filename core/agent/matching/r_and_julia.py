@@ -1,7 +1,12 @@
 """Find the script of R or Julia, for the normal form.
 
-A row in INTERPRETERS would lose matches: the entries `R` and `julia` would no longer match folders, and
-`except:fit` would spare a process that they match.
+R and Julia are interpreters, but are left out of `programs.INTERPRETERS` on purpose. If they were listed
+there, an owner's `killIfCommands` would match fewer processes, in two ways:
+
+* The name of a listed interpreter matches only a file name. So the entry `julia` would stop matching the
+  other programs in a folder such as `/opt/julia/`.
+* The script of a listed interpreter is compared with the exceptions from the start. So with the entries `R`
+  and `except:fit`, R would stop matching while it runs `fit.R`.
 """
 
 from typing import Final

@@ -22,7 +22,12 @@ from fivespot.core.reconcile.urgency import BORROWER_WRITE_TIMEOUT
 
 _LOG: Final = logging.getLogger(__name__)
 _PATCHES_IN_FLIGHT: Final = 32
-"""Fewer fall behind the deletions. More that hang would take the deletions' seats in the API server."""
+"""How many patches of the condition DisruptionTarget may be in flight at once.
+
+With a lower limit, many pods would get the condition long after their deletion, too late for their Jobs.
+With a higher one, patches that hang would sooner use up the requests that the API server runs at once for
+this controller, and the deletions would queue behind them.
+"""
 _EARLY_PATCHES: Final = 8
 """Of these, the patches for which deletions wait. More would compete with them for the server's processor."""
 _YIELD_SECONDS: Final = 0.25
@@ -65,7 +70,7 @@ class Authors:
         """Give a pod the condition DisruptionTarget before its deletion, if `pod.why` gives a reason.
 
         With that condition, a Job need not count the pod's end as a failure. A slow patch goes on in the
-        background, so that the deletion is not delayed.
+        background, so that the deletion need not wait for its response.
         """
         if pod.why is not None:
             task = asyncio.create_task(_while_leading(self._mark(pod, pod.why)), name="mark a pod")
@@ -125,7 +130,7 @@ class Authors:
         status = {"conditions": [pod_condition(why, self._clock.now())]}
         try:
             async with self._slots:
-                # `aside` bypasses the client's slots, so a hanging patch cannot delay a deletion.
+                # `aside` bypasses the client's slots, so a hanging patch takes no slot from a deletion.
                 await self._gateway.aside.merge_status(PODS, pod.namespace, pod.name, pod.uid, status)
             self._last_patch_failed = False
         except NotFound:
