@@ -49,7 +49,7 @@ def open_detector(choice: Choice, procfs: Procfs, poll_interval: float) -> Detec
             raise DetectorUnavailable(
                 f"pyroute2 is not installed; use --detector netlink, or {how_to_install('agent')}"
             )
-        # Imported only here: the single-file agent has no pyroute2, and the package takes 15 MB of memory.
+        # Imported only here: the single-file agent has no pyroute2, and the package takes memory once loaded.
         from fivespot.adapters.node.pyroute2_connector import open_pyroute2  # noqa: PLC0415
 
         return Detector(choice, reason, open_pyroute2(procfs.own_pid()))
