@@ -171,9 +171,11 @@ def test_unit_tests_refuse_an_invalid_manifest() -> None:
         _failures(UNIT_TEST)
 
 
-def _loop(old: str = "", new: str = "") -> dict[str, Any]:
+def _loop(old: str = "", new: str = "", *, kill_switch: bool = True) -> dict[str, Any]:
     (program,) = blocks("library.md", OWN_HOSTS, "python")
     assert old in program
+    if not kill_switch:  # the assertions after the loop expect it
+        program = program.replace("killSwitch=True", "").partition("\nassert ")[0]
     return _run(program.replace(old, new))
 
 
@@ -181,7 +183,8 @@ def test_own_loop_lends_reclaims_and_lends_again(capsys) -> None:
     hosts = _loop()["hosts"]
     rows = [line.split() for line in capsys.readouterr().out.splitlines()]
     phases = {name: [(at[:5], phase) for at, each, phase, _ in rows if each == name][2:] for name in hosts}
-    assert phases["desk-2"] == [("19:00", "Active")]
+    assert phases["desk-2"] == [("19:00", "Active"), ("19:45", "ShuttingDown"), ("19:45", "Terminated")]
+    assert [taint.key for taint in hosts["desk-2"]["node"].taints] == [CLOSED_TAINT]
     assert phases["desk-1"] == [
         ("19:00", "Active"),
         ("19:05", "EmergencyRemove"),
@@ -194,9 +197,22 @@ def test_own_loop_lends_reclaims_and_lends_again(capsys) -> None:
 
 
 def test_own_loop_performs_the_actions_of_a_morning() -> None:
-    hosts = _loop("18, 55", "6, 55")["hosts"]
+    hosts = _loop("18, 55", "6, 55", kill_switch=False)["hosts"]
     assert {host["machine"].status.phase for host in hosts.values()} <= {"Inactive", "Disabled"}
     assert [taint.key for taint in hosts["desk-2"]["node"].taints] == [CLOSED_TAINT]
+
+
+def test_own_loop_keeps_a_hold_through_an_edit(capsys) -> None:
+    edit = '    if second == 900:\n        edit_spec(hosts["desk-1"], priority=7)\n'
+    _loop("    if second == 3000:", f"{edit}    if second == 3000:")
+    edited = capsys.readouterr().out
+    _loop()
+    assert edited == capsys.readouterr().out
+
+
+def test_own_loop_refuses_an_invalid_edit() -> None:
+    with pytest.raises(AssertionError, match="kill_switch"):
+        _loop("killSwitch=True", "kill_switch=True")
 
 
 def test_own_loop_fails_on_an_unknown_action() -> None:
