@@ -83,6 +83,11 @@ def test_unreadable_copy_holds_since_the_machine_exists():
     assert (restored.state, restored.observed_at) == (ReclaimState.HELD, BORN)
 
 
+def test_unreadable_copy_in_a_manifest_holds_since_now():
+    obs = with_meta(down(machine(annotations={RECLAIM_HOLD: "?"})), created_at=None)
+    assert look(obs).status.reclaim.observed_at == NOW
+
+
 def test_window_before_rejoin_is_set_ends_no_hold():
     obs = _answer(_answer(with_spec(_held(), reclaim={}), 10, False), 70, True)
     assert _is_held(_answer(with_spec(obs, reclaim={"rejoin": "NextWindow"}), 80, True))

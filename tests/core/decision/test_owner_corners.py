@@ -117,6 +117,16 @@ def test_answer_of_a_restored_loan_ends_no_hold():
     assert states.is_closed(life.fake.node)
 
 
+def test_inherited_hold_ends_when_the_owner_is_away():
+    life = lived("held", happens(desk.consent_moves_here))
+    assert "this ends when the owner has been away for" in life.view.status.message
+
+
+def test_inherited_hold_of_an_operator_names_the_node():
+    life = lived("held by an operator", happens(desk.consent_moves_here))
+    assert life.view.status.reclaim.reason == "the Node has kept the hold of an earlier reclaim"
+
+
 def test_node_found_open_closes_also_if_wanted_by_then():
     life = lived("open, and not wanted", happens(moves.ACTIVE))
     assert not states.is_open(life.fake.node)

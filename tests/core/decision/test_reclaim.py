@@ -18,6 +18,7 @@ from fivespot.core.api.machine_status import (
 )
 from fivespot.core.decision.actions import ClearReclaimRequest, CopyHold, Delete, DeleteNode
 from fivespot.core.decision.knowledge import Present, Unknown
+from fivespot.core.decision.lending import owner_waits
 from fivespot.core.decision.node.drain import forced_deletion
 from fivespot.core.decision.observation import NodeView, Observation
 from fivespot.core.decision.reclaim import request as reclaims
@@ -174,6 +175,11 @@ def test_request_without_reclaim_enabled_is_reported_once() -> None:
     assert "ReclaimHonoured" not in {entry.type for entry in made.status.conditions}
 
 
+def test_request_without_reclaim_enabled_stops_no_pods() -> None:
+    assert owner_waits(machine(**_OPEN), _ASKED.value)
+    assert not owner_waits(machine(), _ASKED.value)
+
+
 def test_request_counts_once_reclaim_is_enabled() -> None:
     obs, _ = follow(up(node=_ASKED))
     assert look(with_spec(obs, **_OPEN)).status.phase == "EmergencyRemove"
@@ -183,6 +189,7 @@ def test_request_counts_once_reclaim_is_enabled() -> None:
 
 _LAST_NODE = up().machine.status.last_node
 _LAST_JOIN = LastJoin(started_at=BORN - 24 * HOUR, joined_at=BORN - 24 * HOUR)
+_YESTERDAY = ReclaimRecord(observed_at=BORN - 24 * HOUR, held_at=BORN - 24 * HOUR)
 _OLD = node(annotations=requested(format_instant(BORN - SECOND)))
 
 
@@ -200,6 +207,8 @@ def _new(seen: Present[NodeView]) -> Observation:
             {"last_node": attrs.evolve(_LAST_NODE, uid="yesterday"), "last_join": _LAST_JOIN},
             id="status of before the join",
         ),
+        pytest.param({"last_join": _LAST_JOIN}, id="no last Node"),
+        pytest.param({"last_node": _LAST_NODE, "reclaim": Reclaim()}, id="no earlier reclaim"),
     ],
 )
 @pytest.mark.parametrize("paused", [False, True])
@@ -222,6 +231,18 @@ def test_stale_request_is_recorded_and_then_removed() -> None:
     obs, made = follow(attrs.evolve(obs, node=node()))
     assert made.status.node_ref is not None
     assert made.groups == ()
+
+
+@pytest.mark.parametrize(
+    "status",
+    [
+        pytest.param({"reclaim": Reclaim(stale_cleared_for="uid-earlier")}, id="after another stale request"),
+        pytest.param({"reclaim": Reclaim(history=(_YESTERDAY,)), "last_join": None}, id="never joined"),
+    ],
+)
+def test_request_for_the_previous_machine_is_stale(status: dict[str, Any]) -> None:
+    made = look(with_status(_new(_OLD), **status))
+    assert (made.status.phase, "ReclaimRequestStale" in events(made)) == ("Active", True)
 
 
 def test_only_one_stale_request_is_removed_per_machine() -> None:
@@ -261,6 +282,40 @@ def test_stale_request_of_an_unreadable_machine_is_found() -> None:
     obs = with_status(_asked(node=_OLD, capi_machine=UNREADABLE), node_ref=None, last_join=_LAST_JOIN)
     assert look(obs).status.reclaim is None
     assert look(attrs.evolve(obs, node=_ASKED)).status.reclaim is not None
+
+
+def test_request_counts_if_the_machines_age_is_unknown() -> None:
+    obs = with_status(_asked(node=_OLD, capi_machine=UNREADABLE), node_ref=None, last_join=_LAST_JOIN)
+    assert look(with_status(obs, last_scheduled_time=None)).status.phase == "EmergencyRemove"
+
+
+def test_request_on_an_orphan_counts_after_a_stale_one() -> None:
+    obs = with_status(_asked(**_NOTHING, last_node=_ASKED), reclaim=Reclaim(stale_cleared_for="uid-capi"))
+    assert reclaims.in_progress(look(obs).status.reclaim)
+
+
+# Requests that the controller notices late
+
+_STORED_AT = NOW - 50 * SECOND
+
+
+@pytest.mark.parametrize(
+    ("status", "edited_at", "received"),
+    [
+        pytest.param({}, None, _STORED_AT, id="during a loan"),
+        pytest.param({"machine_ref": None, "lent_since": BORN}, None, _STORED_AT, id="plain Node"),
+        pytest.param({"last_scheduled_time": None}, None, _STORED_AT, id="start of the loan is unknown"),
+        pytest.param({"machine_ref": None}, None, None, id="no loan"),
+        pytest.param({"last_scheduled_time": NOW - 9 * SECOND}, None, None, id="before the loan"),
+        pytest.param({"observed_generation": 2}, BORN, _STORED_AT, id="after an edit"),
+        pytest.param({"observed_generation": 2}, NOW - 9 * SECOND, NOW - 9 * SECOND, id="before an edit"),
+        pytest.param({"observed_generation": 2}, None, None, id="time of the edit is unknown"),
+    ],
+)
+def test_request_waits_only_while_it_could_count(status: Any, edited_at: Any, received: Any) -> None:
+    view = attrs.evolve(with_status(_asked(), **status).machine, edited_at=edited_at)
+    asked = node(annotations=requested(), requested_at=_STORED_AT)
+    assert reclaims.received_at(view, asked.value, NOW) == received
 
 
 # Deleting the pods
@@ -446,6 +501,12 @@ def test_request_during_a_hold_is_ignored() -> None:
     assert look(_held(last_node=_ASKED)).status.reclaim.state is ReclaimState.HELD  # type: ignore[union-attr]
 
 
+def test_request_does_not_replace_the_hold_of_a_lent_host() -> None:
+    hold = _held().machine.status.reclaim
+    made = look(with_status(_asked(), reclaim=hold), NOW + HOUR)
+    assert (made.status.reclaim, "EmergencyReclaim" in events(made)) == (hold, False)
+
+
 def test_third_reclaim_within_ten_minutes_is_reported() -> None:
     def with_history(*minutes: int) -> list[str]:
         history = tuple(
@@ -456,6 +517,11 @@ def test_third_reclaim_within_ten_minutes_is_reported() -> None:
     assert "RapidReReclaim" in with_history(10, 5)
     assert "RapidReReclaim" not in with_history(11, 5)
     assert "RapidReReclaim" not in with_history(5)
+
+
+def test_reclaims_without_a_time_do_not_count_as_rapid() -> None:
+    obs = with_status(_asked(), reclaim=Reclaim(history=(ReclaimRecord(), ReclaimRecord())))
+    assert events(look(obs)) == ["EmergencyReclaim"]
 
 
 def test_history_has_ten_reclaims_at_most() -> None:

@@ -1,12 +1,13 @@
 """Holds that end by themselves: at the next window, or after a time that backs off."""
 
+import json
 from datetime import timedelta
 from typing import Any
 
 import attrs
 import pytest
 
-from fivespot.core.api.machine_status import Reclaim, ReclaimState, ScheduledMachineStatus
+from fivespot.core.api.machine_status import Reclaim, ReclaimRecord, ReclaimState, ScheduledMachineStatus
 from fivespot.core.decision.observation import Observation
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.reclaim.hold_copy import has_hold_copy
@@ -118,6 +119,25 @@ def test_repeated_reclaims_double_the_hold(after: str, lent: list[int], holds: l
     assert found == holds
 
 
+@pytest.mark.parametrize(("noticed", "hours"), [(NOW - 2 * _MINUTE, 2), (None, 1)])
+def test_slow_removal_does_not_hide_a_repeat(noticed, hours):
+    """The last hold ended 61 minutes before this removal ends."""
+    last = ReclaimRecord(held_at=NOW - HOUR - 61 * _MINUTE)
+    obs = _held(attrs.evolve(_BEGUN, observed_at=noticed, history=(last,)), rejoinAfter="1h")
+    assert obs.machine.status.reclaim.hold_until == NOW + hours * HOUR
+
+
+@pytest.mark.parametrize("history", [(), (ReclaimRecord(),)])
+def test_hold_without_a_start_does_not_expire(history):
+    obs = _held(attrs.evolve(_BEGUN, state=ReclaimState.HELD, history=history), rejoinAfter="1h")
+    assert reclaims.held(_after(obs, {600: _ON}).machine.status.reclaim)
+
+
+def test_new_reclaim_shows_no_back_off_of_the_last_hold():
+    last = ReclaimRecord(held_at=NOW - 48 * HOUR, repeats=2)
+    assert reclaims.hold_doublings(attrs.evolve(_BEGUN, history=(last,))) is None
+
+
 def test_restored_hold_keeps_its_back_off() -> None:
     held = _held(reclaims.hold(_BEGUN, NOW, None, repeats=2), rejoinAfter="1h")
     obs = _after(_restored(held, rejoinAfter="1h"), {90: _ON})
@@ -141,6 +161,16 @@ def test_copy_holds_only_its_own_machine_or_host(renamed, address, held):
     made = look(obs)
     assert (reclaims.held(made.status.reclaim), has_hold_copy(obs.machine)) == (held, held)
     assert kinds(made) == ([] if held else ["CopyHold"])
+
+
+def test_copy_holds_a_renamed_machine_with_an_invalid_spec():
+    obs = with_meta(_restored(_held(), rejoinAfter="soon"), name="renamed")
+    assert reclaims.held(look(obs).status.reclaim)
+
+
+def test_copy_names_no_host_while_the_spec_is_invalid():
+    obs = at_rest(with_spec(_held(), reclaim={"rejoinAfter": "soon"}))
+    assert "host" not in json.loads(_copy(obs)[RECLAIM_HOLD])
 
 
 def test_end_of_a_hold_creates_nothing_on_a_killed_host():
