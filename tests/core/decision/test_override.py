@@ -136,3 +136,12 @@ def test_removed_override_is_reported_once(spec):
 def test_override_that_has_ended_is_removed_silently():
     obs = at_rest(down(machine(annotations={OVERRIDE: "off until 2026-03-02T12:30:00Z"})))
     assert warnings(look(with_meta(at_rest(obs, NOW + HOUR), annotations={}), NOW + HOUR)) == []
+
+
+@pytest.mark.parametrize(
+    ("opens", "ends"),
+    [(None, NOW + HOUR), ("2026-03-02T14:00:00Z", NOW + HOUR), ("2026-03-02T12:30:00Z", None)],
+)
+def test_offer_ends_with_the_override_unless_a_window_opens(opens, ends):
+    obs = up(provider=provider(False, nextTransitionTime=opens), keeps_record=True)
+    assert look(overridden(obs, ONE)).status.record.offer_changes_at == ends

@@ -7,26 +7,34 @@ import pytest
 
 from fivespot.core.api.machine_status import Manner, Reclaim, ReclaimedNode, ReclaimState
 from fivespot.core.decision.cluster_api.build_context import context_of
+from fivespot.core.decision.knowledge import Present, Unknown
 from fivespot.core.decision.observation import Observation
 from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.decision.want.target import Target, chain
-from fivespot.core.names import OVERRIDE
+from fivespot.core.names import CONSENT_LABEL, OVERRIDE
+from fivespot.core.protocol.request import KEEP_REASON
 from tests.model.observations import (
     GONE,
+    HOUR,
+    NAMESPACE,
     NOW,
+    UNREACHABLE,
     cluster,
     deleted,
     down,
     leaving,
+    look,
     machine,
     node,
     provider,
+    reason,
     requested,
     shutdown,
     up,
     with_spec,
     with_status,
 )
+from tests.model.plain_node.states import NODE, registered
 
 _RECLAIM = Reclaim(
     state=ReclaimState.IN_PROGRESS,
@@ -98,6 +106,10 @@ def test_deleted_cluster_does_not_decide(lowest: bool) -> None:
     assert (target.decider.value, target.up) == ("Provider", lowest)
 
 
+def test_own_kill_switch_is_named_before_that_of_a_twin() -> None:
+    assert _target(up(machine(killSwitch=True), host_killed_by="twin")).why == "spec.killSwitch is true"
+
+
 # How fast a machine is removed
 
 
@@ -108,6 +120,7 @@ def test_deleted_cluster_does_not_decide(lowest: bool) -> None:
         ({"enabled": False}, {}, {}, Manner.GRACEFUL),
         ({}, {"cluster": cluster(deleting=True)}, {}, Manner.GRACEFUL),
         ({"killSwitch": True}, {}, {}, Manner.NOW),
+        ({"enabled": False}, {"host_killed_by": "twin"}, {}, Manner.NOW),
         ({}, {}, {"reclaim": _RECLAIM}, Manner.NOW),
         ({}, {}, {"reclaim": _HELD}, Manner.GRACEFUL),
         ({"killIfCommands": ["java"]}, {"node": node(annotations=requested())}, {}, Manner.NOW),
@@ -143,3 +156,23 @@ def test_request_on_the_node_of_another_machine_is_ignored() -> None:
     stranger = node(provider_id="metal://other", annotations=requested())
     assert _target(up(machine(reclaim={}), node=stranger)).up
     assert not _target(down(machine(reclaim={}), node=stranger)).up
+
+
+# A plain Node
+
+_PLAIN = {"node": {"name": NODE}, "clusterName": None, "bootstrapSpec": None, "infrastructureSpec": None}
+
+
+@pytest.mark.parametrize(("killed", "expected"), [(False, NOW + HOUR), (True, None)])
+def test_end_of_a_keep_is_announced_unless_killed(killed: bool, expected: Any) -> None:
+    obs = down(machine(**_PLAIN, killSwitch=killed), provider=provider(), node=UNREACHABLE)
+    held = with_status(obs, reclaim=attrs.evolve(_HELD, reason=KEEP_REASON), kept_until=NOW + HOUR)
+    assert look(held).status.next_transition == expected
+
+
+def test_plain_node_stays_closed_without_its_kubeconfig() -> None:
+    """The old connection still works, but a restarted controller could not close the Node again."""
+    closed = attrs.evolve(registered(), labels={CONSENT_LABEL: NAMESPACE})
+    obs = down(machine(**_PLAIN), provider=provider(), node=Present(closed), pods=Present(()))
+    made = look(attrs.evolve(obs, access_lost=Unknown("KubeconfigMissing", "gone")))
+    assert (made.status.phase, reason(made)) == ("Pending", "KubeconfigMissing")

@@ -12,7 +12,8 @@ from fivespot.core.api.reasons import PROVIDER_CRD_NOT_INSTALLED
 from fivespot.core.decision.actions import Create
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown
 from fivespot.core.decision.observation import Observation, ProviderView
-from fivespot.core.decision.want.verdict import verdict_of
+from fivespot.core.decision.want.verdict import announced_end, verdict_of
+from fivespot.core.names import OVERRIDE
 from fivespot.core.times.instant import format_instant
 from tests.model.observations import (
     GONE,
@@ -28,6 +29,7 @@ from tests.model.observations import (
     down,
     events,
     follow,
+    leaving,
     look,
     machine,
     provider,
@@ -134,6 +136,14 @@ def test_restored_machine_without_status_keeps_running() -> None:
     assert (made.status.phase, made.status.decided_by) == ("Active", "NeverResolved")
 
 
+def test_missing_answer_keeps_no_drain_or_override_lent() -> None:
+    by_override = at_rest(standing(machine(annotations={OVERRIDE: "on"}), provider=GONE)).machine.status
+    draining = with_status(leaving(provider=GONE), spot_schedule=None)
+    for obs in (standing(machine(by_override), provider=GONE), draining):
+        status = look(obs).status
+        assert (status.phase, status.decided_by) == ("ShuttingDown", "NeverResolved")
+
+
 def test_provider_without_any_answer_creates_nothing() -> None:
     made = look(down(provider=GONE))
     assert (made.status.phase, made.groups) == ("Inactive", ())
@@ -225,6 +235,29 @@ def test_last_resolved_answer_is_held() -> None:
     assert (later.active, later.last_transition_time) == (False, NOW + SECOND)
 
 
+@pytest.mark.parametrize(
+    "edit",
+    [
+        {"resolved": False},
+        {"active": False},
+        {"message": "?"},
+        {"held_from": "K/old"},
+        {"ignored_answer": True},
+    ],
+    ids=str,
+)
+def test_present_answer_corrects_the_stored_one(edit: dict[str, Any]) -> None:
+    right = up().machine.status.spot_schedule
+    assert right is not None
+    made = look(with_status(up(), spot_schedule=attrs.evolve(right, **edit)))
+    assert attrs.evolve(made.status.spot_schedule, changed_at=None) == right
+
+
+def test_flapping_without_times_in_status_keeps_the_loan() -> None:
+    edited = SpotScheduleStatus(active=True, ignored_answer=True)
+    assert look(with_status(up(provider=GONE), spot_schedule=edited)).status.phase == "Active"
+
+
 def test_next_transition_alone_is_written_once_a_minute() -> None:
     obs = up(
         provider=provider(nextTransitionTime=format_instant(NOW + timedelta(hours=2))),
@@ -246,10 +279,17 @@ def test_next_transition_is_written_with_other_changes() -> None:
     assert made.status.next_cleanup is None
 
 
-def test_announced_transition_stays_while_unreadable() -> None:
-    obs = up(provider=provider(nextTransitionTime=format_instant(NOW + timedelta(hours=2))))
+@pytest.mark.parametrize("lent", [True, False])
+def test_announced_transition_stays_while_unreadable(lent: bool) -> None:
+    announces = provider(lent, nextTransitionTime=format_instant(NOW + timedelta(hours=2)))
+    obs = up(provider=announces) if lent else down(provider=announces)
     obs = stored(obs, look(obs))
     assert look(attrs.evolve(obs, provider=UNREADABLE)).status.next_transition == NOW + timedelta(hours=2)
+
+
+def test_announced_start_is_not_an_announced_end() -> None:
+    verdict = verdict_of(provider(False, nextTransitionTime=format_instant(NOW + SECOND)), _REFERENCE)
+    assert announced_end(verdict, machine().status) is None
 
 
 def test_unreadable_provider_does_not_delay_a_deletion() -> None:
@@ -305,6 +345,31 @@ def test_unsteady_provider_creates_only_once_steady() -> None:
     assert actions(look(obs, NOW + 30 * MINUTE))
 
 
+def test_ignored_answer_is_reported_as_held() -> None:
+    assert _unsteady().machine.status.decided_by == "Held"
+
+
+def test_steady_provider_starts_a_new_count() -> None:
+    disabled = with_spec(_unsteady(), enabled=False)
+    spot = look(disabled, NOW + 14 * MINUTE).status.spot_schedule
+    assert spot is not None
+    assert (spot.reason, spot.changed_at) == ("Resolved", None)
+
+
+@pytest.mark.parametrize(
+    ("third", "announced", "flaps"),
+    [(11, None, True), (11.1, None, False), (5, 5, False), (5, 6, False), (5, 6.1, True)],
+)
+def test_three_unannounced_changes_in_ten_minutes_flap(
+    third: float, announced: float | None, flaps: bool
+) -> None:
+    """The times are minutes. The provider's clock may be a minute ahead."""
+    times = {"nextTransitionTime": format_instant(NOW + announced * MINUTE)} if announced else {}
+    obs = _flip(_flip(up(), False, 1), True, 2, **times)
+    made = look(attrs.evolve(obs, provider=provider(False)), NOW + third * MINUTE)
+    assert ("ProviderUnsteady" in events(made)) is flaps
+
+
 def test_announced_changes_always_count() -> None:
     """Each window lasts a minute. The announced end of a window counts, too."""
     obs = up()
@@ -346,8 +411,28 @@ def test_edit_of_an_unsteady_provider_counts_at_once() -> None:
     assert actions(look(attrs.evolve(_unsteady(), provider=provider(generation=2)), NOW + 5 * MINUTE))
 
 
+def test_other_provider_ends_the_flapping_at_once() -> None:
+    assert actions(look(with_spec(_unsteady(), schedule=reference("weekends")), NOW + 5 * MINUTE))
+
+
 def test_window_of_zero_lets_every_change_count() -> None:
     assert actions(look(_unsteady(), NOW + 5 * MINUTE, unsteady_window=timedelta(0)))
+
+
+def _flipped_without_window() -> Observation:
+    """Return a machine whose provider has changed three times at noon, under a window of zero."""
+    obs = up()
+    for active in (False, True, False):
+        obs, _ = follow(attrs.evolve(obs, provider=provider(active)), unsteady_window=timedelta(0))
+    return obs
+
+
+def test_window_of_zero_reports_no_flapping() -> None:
+    assert condition(_flipped_without_window().machine.status, "SpotScheduleResolved").reason == "Resolved"
+
+
+def test_longer_window_does_not_report_old_changes() -> None:
+    assert "ProviderUnsteady" not in events(look(_flipped_without_window(), NOW + 60 * MINUTE))
 
 
 # A provider that is silent or lost
