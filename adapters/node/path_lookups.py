@@ -179,17 +179,25 @@ class ProcessPaths:
             real_paths = self._real_paths(absolute)
             if is_relative:  # the process may have changed its working directory since its start
                 exists = _guarded(cwd + b"/", lambda: _has_file(self._in_proc("cwd/"), path))
+            elif is_guess:
+                root = self._root()
+                exists = _guarded(absolute, lambda: _has_file(root, absolute))
         except Hangs:
             self._hangs = True
         if exists is False or (is_guess and not exists):
             return ()
         return list(dict.fromkeys((os.path.normpath(absolute), *real_paths)))
 
-    def _real_paths(self, path: bytes) -> list[bytes]:
+    def _mount_namespace(self) -> bytes:
         if self._namespace is None:
             self._namespace = self._files.link("ns/mnt") or b""
-        root = self._in_proc("root") if self._namespace else self._host.root
-        target_of = functools.partial(self._host.recent_link, self._namespace, root)
+        return self._namespace
+
+    def _root(self) -> bytes:
+        return self._in_proc("root") if self._mount_namespace() else self._host.root
+
+    def _real_paths(self, path: bytes) -> list[bytes]:
+        target_of = functools.partial(self._host.recent_link, self._mount_namespace(), self._root())
         folder, _, name = path.rpartition(b"/")
         real_folder = real_path(folder, target_of)
         if real_folder is None:

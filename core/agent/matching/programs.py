@@ -202,10 +202,14 @@ class Operand(NamedTuple):
     @property
     def completions(self) -> list[tuple[bytes, bytes]]:
         """The stem and ending of each file that the operand may mean, as `-m train` means `train.py`."""
-        if self.path.startswith(b"/") or self.path.endswith(SUFFIXES):
+        if self.path.endswith(SUFFIXES):
             return []
+        endings = _COMPLETIONS.get(self.interpreter, ())
+        if self.path.startswith(b"/"):
+            # Such a path names its package already, and only Node.js adds an ending to a path.
+            return [(self.path, b".js")] if b".js" in endings else []
         stem = self.path if self.is_path else self.path.replace(b".", b"/")
-        return [(stem, ending) for ending in _COMPLETIONS.get(self.interpreter, ())]
+        return [(stem, ending) for ending in endings]
 
 
 def operands_of(

@@ -117,6 +117,26 @@ def test_working_directory_counts_only_with_the_file(opt: Path, command: str, ex
     assert fires(5, "v4", root=opt / "proc") is expected
 
 
+@pytest.mark.parametrize(
+    ("command", "file", "expected"),
+    [
+        ("node server", "server.js", True),
+        ("node {opt}/v4/bin/server", "server.js", True),
+        ("node {opt}/my_cad/bin/server", "server.js", True),
+        ("node {opt}/v4-old/bin/server", "server.js", False),
+        ("python3 {opt}/v4/bin/train", "train.py", False),
+    ],
+)
+def test_node_completes_the_ending_of_any_path(opt: Path, command: str, file: str, expected: bool) -> None:
+    (opt / "my_cad").symlink_to("v4")
+    (opt / "v4/bin" / file).touch()
+    argv = [word.format(opt=opt).encode() for word in command.split()]
+    fake_process(opt / "proc", 5, comm=argv[0], argv=argv, exe=f"/usr/bin/{argv[0].decode()}")
+    (opt / "proc/5/cwd").symlink_to(opt / "v4/bin")
+    entries = (file, f"{opt}/v4/bin/{file}")
+    assert [fires(5, entry, root=opt / "proc") for entry in entries] == [expected, expected]
+
+
 def test_exception_follows_links_like_the_entry(opt: Path) -> None:
     for command, expected in {"modeler 60": False, "./render.sh": True}.items():
         with start(opt, command) as pid:
