@@ -89,6 +89,11 @@ def test_reset_gets_the_flags_also_for_root(tmp_path, subtests):
         (["--data-dir=/d"], "--data-dir=/d"),
         (["--cri-socket", "remote:/run/c.sock", "-v"], "--cri-socket=remote:/run/c.sock"),
         (["--data-dir=/old", "--data-dir /d --kubelet-root-dir=/k"], "--data-dir=/d --kubelet-root-dir=/k"),
+        (["--data-dir=/d --kubelet-root-dir=/d/kubelet"], "--data-dir=/d"),
+        (
+            ["--data-dir=/d --kubelet-root-dir=/var/lib/k0s/kubelet"],
+            "--data-dir=/d --kubelet-root-dir=/var/lib/k0s/kubelet",
+        ),
         (['--data-dir="/my disk/a;b"'], "--data-dir='/my disk/a;b'"),
         (["--data-dir=/disk/a b"], "--data-dir='/disk/a b'"),
     ]:

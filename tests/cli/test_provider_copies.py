@@ -57,6 +57,11 @@ def test_other_namespace_has_another_provider():
     assert (len(fleet.providers), fleet.provider_copies, fleet.problems) == (2, (), ())
 
 
+def test_migrate_keeps_a_namesake_in_another_namespace(tmp_path):
+    done = run("migrate", written(tmp_path, *placed("london", [nights()]), *placed("tokyo", [nights()])))
+    assert [each["metadata"]["namespace"] for each in yaml.safe_load_all(done.out)] == ["london", "tokyo"]
+
+
 def test_lint_notes_that_kustomize_refuses_a_copy(tmp_path):
     _, twice = folders(tmp_path, IN_DEFAULT)
     done = run("lint", "--strict", twice)

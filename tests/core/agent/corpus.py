@@ -152,6 +152,7 @@ CORPUS = (
         "/usr/lib/wine/wine64-preloader",
         ["/usr/lib/wine/wine64-preloader", "/usr/lib/wine/wine64", "C:\\tools\\blender.exe"],
     ),
+    _row("wine with an option, and no program", "", "wine64", "/usr/lib/wine/wine64", "wine64 --blender"),
     _row("blender", "blender", "blender", "/usr/bin/blender", "blender -b scene.blend"),
     _row("blender's module", "python3 blender", "python3", "/usr/bin/python3.11", "python3 -Im blender.app"),
     _row("an executable that may not be read", "blender", "blender", None, "/usr/bin/blender -b scene.blend"),

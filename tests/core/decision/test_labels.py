@@ -87,6 +87,7 @@ def test_step_goes_in_the_write_that_lowers_the_hours():
         (_hours("4"), {}),
         (_hours("3"), {}),
         ({HOURS_LEFT_LABEL: "5"}, {HOURS_LEFT_LABEL: "4"}),
+        ({HOURS_LEFT_LABEL: "many"}, {HOURS_LEFT_LABEL: "4"}),
         (_stays(4, 8), _stays(8, value=None)),
     ],
 )

@@ -2,8 +2,8 @@
 
 import pytest
 
-from fivespot.core.agent.config.digest import expected_heartbeat
-from fivespot.core.agent.config.file import parse
+from fivespot.core.agent.config.digest import expected_heartbeat, list_digest
+from fivespot.core.agent.config.file import AgentConfig, parse
 from fivespot.core.agent.config.node_list import config_in_annotation
 from fivespot.core.decision.actions import LabelNode, SetTaints
 from fivespot.core.decision.knowledge import Unknown
@@ -82,6 +82,16 @@ def test_startup_taint_stays_until_the_agent_watches(
     after = next((it.taints for it in actions(made) if isinstance(it, SetTaints)), found.value.taints)
     assert after == ((taint(), taint(AGENT_TAINT)) if stays else (taint(),))
     assert condition(made.status, "NodeTainted").reason != "TaintOwnershipConflict"
+
+
+@pytest.mark.parametrize(("entry", "is_tainted"), [("java", True), ("argv:a", False)])
+def test_agent_ready_mentions_the_taint_only_if_it_is_set(entry: str, is_tainted: bool) -> None:
+    """The agent watches for nothing. It leaves `argv:a` out, so then it has the list of the spec."""
+    found = node(annotations={AGENT_HEARTBEAT: list_digest(AgentConfig())})
+    made = look(up(machine(killIfCommands=[entry]), node=found))
+    taints = [each for it in actions(made) if isinstance(it, SetTaints) for each in it.taints]
+    assert (taint(AGENT_TAINT) in taints) is is_tainted
+    assert ("a taint keeps new pods away" in condition(made.status, "AgentReady").message) is is_tainted
 
 
 @pytest.mark.parametrize("key", removed_by(NodeStep.LEAVE, KeyLocation.TAINT))

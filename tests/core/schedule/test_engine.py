@@ -7,6 +7,7 @@ import pytest
 
 from fivespot.core.schedule import CAPITAL_MARKETS, TIME_BASED, Interval, Schedule, compile_schedule
 from fivespot.core.times import zones
+from tests.support.sizes import sized
 
 SECOND = timedelta(seconds=1)
 ALWAYS = {"daysOfWeek": ["mon-sun"], "hoursOfDay": ["0-23"]}
@@ -125,8 +126,9 @@ def test_integer_methods_agree_with_datetime_methods():
 # Schedules that never change
 
 
-@pytest.mark.quick(0)
-@pytest.mark.parametrize("timezone", ["UTC", "America/New_York", "Antarctica/Troll", "Africa/Monrovia"])
+@pytest.mark.parametrize(
+    "timezone", sized(["UTC"], ["UTC", "America/New_York", "Antarctica/Troll", "Africa/Monrovia"])
+)
 @pytest.mark.parametrize(
     ("spec", "answer"),
     [
@@ -179,6 +181,14 @@ def test_window_in_a_repeated_hour_opens_twice():
         (fold, fold + half),
     ]
     assert schedule.next_transition(fold + half) is None
+
+
+@pytest.mark.parametrize(("start", "end", "minutes"), [("01:00", "01:30", 0), ("01:30", "01:45", -15)])
+def test_last_transition_is_found_across_a_clock_change(start, end, minutes):
+    spec = {"windows": [{"days": ["sun"], "start": start, "end": end}], "timezone": "America/New_York"}
+    schedule = compiled(**spec, validFrom="2026-11-01", validThrough="2026-11-01")
+    fold = datetime(2026, 11, 1, 6, tzinfo=UTC)
+    assert schedule.prev_transition(fold + timedelta(minutes=10)) == fold + timedelta(minutes=minutes)
 
 
 # The ends of the calendar.
@@ -291,6 +301,11 @@ def test_validity_beats_overrides_which_beat_holidays():
     spec = {**OFFICE, "holidays": ["2026-06-10"], "validThrough": "2026-06-10"}
     reopened = {"dates": ["2026-06-10/2026-06-11"], "windows": [{"start": "12:00", "end": "13:00"}]}
     assert opened(compiled(**spec, overrides=[reopened]), at(10), at(13)) == [(at(10, 12), at(10, 13))]
+
+
+def test_override_without_windows_opens_no_holiday():
+    spec = {**OFFICE, "holidays": ["2026-06-10"], "overrides": [{"dates": ["2026-06-10"], "close": "12:00"}]}
+    assert opened(compiled(**spec), at(10), at(11)) == []
 
 
 def test_early_close_clips_sessions_but_not_override_windows():

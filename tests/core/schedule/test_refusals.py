@@ -150,6 +150,7 @@ def test_value_that_is_no_spec_is_refused(name):
 @pytest.mark.parametrize("kind", [None, "", "timeBasedSpotSchedule", "ManualSpotSchedule", 5, [], "\udcff"])
 def test_unknown_kind_is_refused(kind):
     assert refusal(kind, TIME_BASED_SPEC).field == "kind"
+    assert str(refusal(kind, None)) == str(refusal(kind, TIME_BASED_SPEC))
 
 
 json_values = st.recursive(

@@ -57,6 +57,7 @@ def test_each_obstacle_gets_one_warning(subtests: pytest.Subtests) -> None:
     late = node(wake_at=None, away_for=Duration.parse("10m"))
     no_lock = {"gnome_idle_times": {1000: IdleTimes(lock=None, suspend=900)}}
     vnc = {"remote_desktops": [("Xtigervnc", 1000)]}
+    ended_xrdp = attrs.evolve(DESKTOP, seat="", remote=True, state="closing")
     console = {"sessions": [attrs.evolve(DESKTOP, type="tty")]}
     for name, changes, words in (
         ("the quick start's desk", {}, []),
@@ -73,6 +74,7 @@ def test_each_obstacle_gets_one_warning(subtests: pytest.Subtests) -> None:
         ("TigerVNC beside a desktop", vnc, ["TigerVNC, which logind does not show"]),
         ("X2Go", {"remote_desktops": [("x2goagent", 1001)] * 2}, ["add x2goagent to the machine's programs"]),
         ("VNC for xrdp", vnc | {"sessions": [attrs.evolve(DESKTOP, seat="", remote=True)]}, []),
+        ("VNC after a logout from xrdp", vnc | {"sessions": [ended_xrdp]}, ["logind does not show"]),
         ("VNC without onUnlock", vnc | {"on_unlock": False}, []),
         ("light-locker", desktop("light-locker"), []),
         ("i3lock", desktop("i3"), ["i3lock does not tell"]),

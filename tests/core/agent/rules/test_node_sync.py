@@ -78,6 +78,10 @@ def test_request_with_a_lost_response_is_counted_once(node, own: bool) -> None:
     assert not loan_of(agent.state, agent.clock(), agent.clock.uptime + 5).just_requested
 
 
+def test_restarted_agent_shows_the_program_of_a_request() -> None:
+    assert Steps().answer(REQUESTED).send(JAVA).loan.match.executable == "/bin/java"
+
+
 def test_owner_sees_the_cause_of_the_request() -> None:
     agent = Steps().answer(LENT).send(JAVA, Matched("later"))
     assert agent.loan.match.executable == "/bin/java"

@@ -3,7 +3,7 @@
 import attrs
 import pytest
 
-from fivespot.core.agent.actions import BeginScan, StoreList
+from fivespot.core.agent.actions import BeginScan, SetProblem, StoreList
 from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.events import (
     ConfigRead,
@@ -77,6 +77,17 @@ def test_stored_list_has_the_keys_that_older_agents_skip() -> None:
 
 def test_agent_without_a_list_is_not_ready() -> None:
     assert "no list yet" in Steps("").problems("configuration")[0]
+
+
+@pytest.mark.parametrize(
+    ("listed", "joins", "level"), [(JAVA, True, "info"), (JAVA, False, "error"), (STEAM, True, "error")]
+)
+def test_missing_list_is_an_error_unless_a_join_brings_it(listed, joins: bool, level: str) -> None:
+    files = frozenset({"kubelet.conf"} if joins else ())
+    agent = Steps(listed).send(HostChecked(kubelet_files=frozenset()), HostChecked(kubelet_files=files))
+    assert agent.send(ConfigRead(AgentConfig(), "no list")).take(SetProblem)[-1] == SetProblem(
+        "configuration", "no list", level
+    )
 
 
 @pytest.mark.parametrize(("listed", "source"), [(STEAM, "a file"), (JAVA, "the ScheduledMachine")])
