@@ -122,22 +122,20 @@ def _unannounced_changes(
 ) -> tuple[datetime, ...]:
     """Return the times of the provider's last three unannounced changes of its answer.
 
-    A change that was announced, or that follows an edit of the provider or of `spec.schedule`, empties the
-    list.
+    An announced change empties the list. So does an edit of the provider or of `spec.schedule`.
     """
     has_new_generation = stored.generation not in (None, verdict.generation)
     is_other_provider = stored.held_from not in (None, provider_name)
-    was_edited = has_new_generation or is_other_provider
-    was_unsteady = stored.ignored_answer is not None
-    if was_edited and was_unsteady:
+    if has_new_generation or is_other_provider:
         return ()  # an edit ends the flapping, even if the answer is the same
+    was_unsteady = stored.ignored_answer is not None
     earlier_changes = stored.changed_at or ()
     # During flapping, the provider's real answer is in `ignored_answer`, and `active` may differ from it.
     last_answer = stored.ignored_answer if was_unsteady else stored.active
     has_answer_changed = last_answer is not None and last_answer is not verdict.active
     if not has_answer_changed:
         return earlier_changes
-    if was_edited or _is_announced_change(stored, now, due):
+    if _is_announced_change(stored, now, due):
         return ()
     return (*earlier_changes, now)[-_UNSTEADY_CHANGE_COUNT:]
 

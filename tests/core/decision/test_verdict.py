@@ -415,6 +415,13 @@ def test_other_provider_ends_the_flapping_at_once() -> None:
     assert actions(look(with_spec(_unsteady(), schedule=reference("weekends")), NOW + 5 * MINUTE))
 
 
+def test_other_provider_inherits_no_changes() -> None:
+    obs = _flip(_flip(up(), False, 1), True, 2)
+    obs = at_rest(with_spec(obs, schedule=reference("weekends")), NOW + 3 * MINUTE)
+    made = look(attrs.evolve(obs, provider=provider(False)), NOW + 4 * MINUTE)
+    assert "ProviderUnsteady" not in events(made)
+
+
 def test_window_of_zero_lets_every_change_count() -> None:
     assert actions(look(_unsteady(), NOW + 5 * MINUTE, unsteady_window=timedelta(0)))
 
