@@ -27,6 +27,7 @@ from fivespot.core.decision.reclaim.request import hold_doublings
 from fivespot.core.library.explanation import Explanation
 from fivespot.core.names import OVERRIDE
 from fivespot.core.protocol.features import AWAY_FOR, KEEP_AWAKE, WAKE_UP, events_of
+from fivespot.core.protocol.request import NO_REASON
 from fivespot.core.texts.phrases import count_with_noun, join_first_names
 from fivespot.core.times.instant import NO_END, format_instant
 from fivespot.core.times.zones import zone
@@ -266,7 +267,7 @@ def _reclaim_facts(explained: Explanation, instant: Callable[[datetime], str]) -
     if reclaim is None or reclaim.state is None:
         return
     state = _reclaim_state_text(explained, reclaim.state)
-    yield "reclaim", f"{state}: {reclaim.reason or 'no reason given'}"
+    yield "reclaim", f"{state}: {reclaim.reason or NO_REASON}"
     if reclaim.observed_at is not None:
         yield "", f"noticed {instant(reclaim.observed_at)}"
     if reclaim.running_pods:

@@ -28,6 +28,8 @@ def hold_after_reclaim(context: ReconcileContext) -> tuple[Reclaim | None, tuple
     if record is None:
         return None, ()
     if reclaims.held(record):
+        if record.observed_at is None:  # after an edit by hand; a release needs this time
+            record = attrs.evolve(record, observed_at=context.now)
         until = reclaims.hold_until(context.machine)
         if until != record.hold_until:
             record = attrs.evolve(record, hold_until=until)

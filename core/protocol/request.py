@@ -18,6 +18,7 @@ from fivespot.core.times.instant import format_instant, instant_or_none
 REASON_LENGTH: Final = 128
 KEEP_REASON: Final = "owner-keeps: for a limited time"
 PRESENCE_REASON: Final = "the owner was there"
+NO_REASON: Final = "no reason given"
 """Names neither program nor trigger, for the copy of a hold that borrowers can read."""
 _PROGRAM: Final = "process-match"
 _PRESENCE_PREFIXES: Final = frozenset({_PROGRAM, *(trigger.reason for trigger in TRIGGERS)})
@@ -71,7 +72,7 @@ class Request:
     @property
     def reason(self) -> str:
         """The reason that the requester wrote, shortened to one printable line for the machine's status."""
-        return _printable_reason(self.text) or "no reason given"
+        return _printable_reason(self.text) or NO_REASON
 
     @property
     def at(self) -> datetime | None:

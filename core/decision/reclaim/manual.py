@@ -10,7 +10,7 @@ from fivespot.core.decision.owner.host import stored_kept_until
 from fivespot.core.decision.reclaim.request import held, in_progress
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import KUBECTL_FIELD_MANAGER
-from fivespot.core.protocol.request import reason_by_hand, request_annotations
+from fivespot.core.protocol.request import NO_REASON, reason_by_hand, request_annotations
 from fivespot.core.times.instant import format_instant
 
 
@@ -66,7 +66,7 @@ def reclaimed(machine: MachineView) -> ReclaimedMachine | None:
         namespace=meta.namespace,
         name=meta.name,
         leaving=in_progress(stored),
-        reason=stored.reason or "no reason given",
+        reason=stored.reason or NO_REASON,
         since=stored.observed_at,
         until=ends.at,
         running_pods=stored.running_pods or (),

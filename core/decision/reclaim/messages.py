@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from fivespot.core.names import RECLAIM_HOLD
+from fivespot.core.protocol.request import NO_REASON
 from fivespot.core.texts.phrases import join_first_names
 
 HOLD_UNREADABLE: Final = f"the annotation {RECLAIM_HOLD} has no reason that can be read"
@@ -13,7 +14,7 @@ HELD_BY_NODE: Final = "the Node has kept the hold of an earlier reclaim"
 
 
 def reclaim_in_progress(reason: str | None) -> str:
-    return f"reclaim in progress: {reason}"
+    return f"reclaim in progress: {reason or NO_REASON}"
 
 
 def reclaim_held(reason: str | None, release: str = "", *, ends: str = "") -> str:
@@ -22,7 +23,7 @@ def reclaim_held(reason: str | None, release: str = "", *, ends: str = "") -> st
     `ends` says in words when the hold ends by itself. Without that, the message shows `release`, the command
     that releases it, if one is given.
     """
-    text = f"kept out of the cluster after a reclaim: {reason}"
+    text = f"kept out of the cluster after a reclaim: {reason or NO_REASON}"
     if ends:
         return f"{text}; this ends {ends}"
     return f"{text}; to release it: {release}" if release else text

@@ -11,7 +11,8 @@ from fivespot.core.api.machine_status import Reclaim, ReclaimRecord, ReclaimStat
 from fivespot.core.decision.observation import Observation
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.reclaim.hold_copy import has_hold_copy
-from fivespot.core.names import RECLAIM_HOLD
+from fivespot.core.decision.reclaim.manual import reclaimed
+from fivespot.core.names import RECLAIM_HOLD, RECLAIM_RELEASE
 from fivespot.core.times.instant import format_instant
 from tests.model.observations import (
     HOUR,
@@ -178,3 +179,14 @@ def test_end_of_a_hold_creates_nothing_on_a_killed_host():
     assert look(obs).status.phase == "Disabled"
     made = look(obs, NOW + 2 * HOUR)
     assert (made.status.phase, [kind for kind in kinds(made) if "Create" in kind]) == ("Terminated", [])
+
+
+def test_hold_without_time_and_reason_can_be_released() -> None:
+    """Only an edit of the status by hand makes such a hold."""
+    obs = _held(Reclaim(state=ReclaimState.HELD))
+    entry = reclaimed(obs.machine)
+    assert entry is not None
+    assert "reclaim: no reason given; to release it: kubectl annotate" in obs.machine.status.message
+    assert obs.machine.status.message.endswith(f"{RECLAIM_RELEASE}={entry.release}")
+    released = at_rest(with_meta(obs, annotations={RECLAIM_RELEASE: entry.release}))
+    assert not reclaims.held(released.machine.status.reclaim)
