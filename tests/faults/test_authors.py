@@ -1,4 +1,4 @@
-"""The controller sets DisruptionTarget before it deletes a pod, and emits an Event. Neither delays it."""
+"""The controller sets DisruptionTarget before it deletes a pod, and emits an Event. It waits for neither."""
 
 import pytest
 

@@ -18,8 +18,8 @@ _EDITORS: Final = word_set(
 )
 """Editors and viewers: a file in their arguments is open, and does not run, so it is no near miss.
 
-`only_mentions` knows other editors. Do not move these names there: the agent does not search the arguments
-of those programs, so an owner's entry such as `argv:fit.R` would stop matching `rstudio fit.R`.
+Do not add these names to `programs._READERS`. The agent ignores the arguments of the programs in that set, so
+an owner's entry such as `argv:fit.R` would stop matching `rstudio fit.R`.
 """
 _DOCUMENTS: Final = word_set(
     "txt md log out rout csv tsv json yaml yml toml xml html conf cfg ini pid sock service desktop "

@@ -5,8 +5,8 @@ there, an owner's `killIfCommands` would match fewer processes, in two ways:
 
 * The name of a listed interpreter matches only a file name. So the entry `julia` would stop matching the
   other programs in a folder such as `/opt/julia/`.
-* The script of a listed interpreter is compared with the exceptions from the start. So with the entries `R`
-  and `except:fit`, R would stop matching while it runs `fit.R`.
+* An `except:` entry also applies to the script of a listed interpreter. So with the entries `R` and
+  `except:fit`, R would stop matching while it runs `fit.R`.
 """
 
 from typing import Final
