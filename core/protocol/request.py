@@ -16,9 +16,9 @@ from fivespot.core.protocol.features import TRIGGERS, Trigger
 from fivespot.core.times.instant import format_instant, instant_or_none
 
 REASON_LENGTH: Final = 128
+NO_REASON: Final = "no reason given"
 KEEP_REASON: Final = "owner-keeps: for a limited time"
 PRESENCE_REASON: Final = "the owner was there"
-NO_REASON: Final = "no reason given"
 """Names neither program nor trigger, for the copy of a hold that borrowers can read."""
 _PROGRAM: Final = "process-match"
 _PRESENCE_PREFIXES: Final = frozenset({_PROGRAM, *(trigger.reason for trigger in TRIGGERS)})
