@@ -179,9 +179,9 @@ class ProcessPaths:
             real_paths = self._real_paths(absolute)
             if is_relative:  # the process may have changed its working directory since its start
                 exists = _guarded(cwd + b"/", lambda: _has_file(self._in_proc("cwd/"), path))
-            elif is_guess:
+            elif is_guess and real_paths:  # the kernel would follow an absolute link in the agent's root
                 root = self._root()
-                exists = _guarded(absolute, lambda: _has_file(root, absolute))
+                exists = _guarded(real_paths[0], lambda: _has_file(root, real_paths[0]))
         except Hangs:
             self._hangs = True
         if exists is False or (is_guess and not exists):

@@ -137,6 +137,16 @@ def test_node_completes_the_ending_of_any_path(opt: Path, command: str, file: st
     assert [fires(5, entry, root=opt / "proc") for entry in entries] == [expected, expected]
 
 
+def test_completed_path_is_sought_in_the_root_of_the_process(opt: Path) -> None:
+    (opt / "current").symlink_to("/v4")
+    (opt / "v4/server.js").touch()
+    fake_process(opt / "proc", 5, comm=b"node", argv=[b"node", b"/current/server"], exe="/usr/bin/node")
+    (opt / "proc/5/root").symlink_to(opt)
+    (opt / "proc/5/ns").mkdir()
+    (opt / "proc/5/ns/mnt").symlink_to("mnt:[1]")
+    assert fires(5, "/v4/server.js", root=opt / "proc")
+
+
 def test_exception_follows_links_like_the_entry(opt: Path) -> None:
     for command, expected in {"modeler 60": False, "./render.sh": True}.items():
         with start(opt, command) as pid:
