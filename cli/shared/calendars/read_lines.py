@@ -107,6 +107,11 @@ def _zone_name(definition: Sequence[_Line]) -> str:
         raise ValueError(f"the VTIMEZONE {names[0]!r} has a second TZID, {names[1]!r}; remove one")
     if names == [""]:
         raise ValueError("a VTIMEZONE has an empty TZID; write the zone's name there, or remove the zone")
+    if not names and (broken := next((line.text for line in definition if not line.name), None)):
+        raise ValueError(
+            f"a VTIMEZONE has no TZID, and its line {one_line(broken, 100)!r} cannot be read; "
+            "write the zone's name as TZID:name"
+        )
     return "".join(names)
 
 
@@ -140,7 +145,7 @@ def _for_parser(line: _Line, read_zones: Mapping[int, str]) -> str:
         return _of_zone_rules(line, read_zones[line.zone])
     elif line.name in ("BEGIN", "END"):
         return line.text if line.zone is None or line.component == "VTIMEZONE" else ""
-    elif not line.name and _HINT_OF_READ_LINE.search(line.text):
+    elif not line.name and _HINT_OF_READ_LINE.search(line.text.replace(" ", "")):
         raise ValueError(f"the line {one_line(line.text, 100)!r} cannot be read; write it as NAME:value")
     if line.name in _OF_CALENDAR and line.depth == 1:
         return line.text

@@ -40,8 +40,8 @@ def zones_of_the_package() -> Iterator[None]:
             return zones.zone(listed) if listed else None
 
         def create_timezone(self, tz: Any) -> tzinfo | None:  # type: ignore[override]
-            if not tz.subcomponents:  # `read_lines.py` leaves only the name of a zone that no event uses
-                return None
+            if not tz.subcomponents and "TZOFFSETTO" not in tz:
+                return None  # `read_lines.py` leaves only the name of a zone that no event uses
             label = f"the VTIMEZONE {str(tz.get('TZID'))!r}"
             try:
                 named = copy.deepcopy(tz)

@@ -16,7 +16,8 @@ BACKWARDS = "20260102T000000Z/20260101T000000Z"
 CAMPUS = definition("Campus") + noon_in("Campus")
 GMT = definition("GMT") + noon_in("GMT")
 BERLIN = definition("Europe/Berlin") + noon_in("Europe/Berlin")
-UNUSED = definition("Tokyo Standard Time") + event(NOON)
+TOKYO = "Tokyo Standard Time"
+UNUSED = definition(TOKYO) + event(NOON)
 WITHOUT_SUMMER = definition("UTC", summer="+0300") + noon_in("UTC")
 
 
@@ -68,7 +69,10 @@ def test_fault_in_a_read_part_is_named(tmp_path, subtests):
         (GMT.replace(f"{START}\n", ""), "write exactly one DTSTART in its DAYLIGHT"),
         (BERLIN.replace("TZID:", "TZID:Campus\nTZID:"), "'Campus' has a second TZID, 'Europe/Berlin'"),
         (definition("") + event(NOON), "a VTIMEZONE has an empty TZID; write"),
-        (GMT.replace("TZID:", "TZID "), "the line 'TZID GMT' cannot be read; write"),
+        (GMT.replace("TZID:", "TZID "), "line 'TZID GMT' cannot be read; write"),
+        (GMT.replace("TZID:", ":"), "a VTIMEZONE has no TZID, and its line ':GMT' cannot be read; write"),
+        (part("VTIMEZONE", f"TZID:{TOKYO}", OFFSET, "TZOFFSETTO:+0300") + f"\n{noon_in(TOKYO)}", TOKYO),
+        (f"X-WR-TIME ZONE Asia/Tokyo\n{CAMPUS}", "the line 'X-WR-TIME ZONE Asia/Tokyo' cannot be read"),
         (event(NOON).replace(":VEVENT", " VEVENT"), "the line 'BEGIN VEVENT' cannot be read"),
         (f"X-WR-TIMEZONE Asia/Tokyo\n{CAMPUS}", "the line 'X-WR-TIMEZONE Asia/Tokyo' cannot be read"),
         (f"X-WR-TIMEZONE:UTC\nX-WR-TIMEZONE:GMT\n{CAMPUS}", "X-WR-TIMEZONE is 'UTC' and 'GMT', which"),
@@ -84,12 +88,11 @@ def test_fault_in_a_read_part_is_named(tmp_path, subtests):
 
 
 def test_unusual_file_keeps_its_times(tmp_path, subtests):
-    windows = "Tokyo Standard Time"
-    to_do = part("VTODO", f"DUE;TZID={windows}:20260101T000000")
+    to_do = part("VTODO", f"DUE;TZID={TOKYO}:20260101T000000")
     for case, body, hours in (
         ("a path to a defined zone", definition("Campus") + noon_in("/vendor/1/Campus"), [8]),
         ("an escaped name", definition(r"A\, B") + noon_in('"A, B"'), [8]),
-        ("a name before its definition", f"{to_do}\n{definition(windows)}{noon_in(windows)}", [3]),
+        ("a name before its definition", f"{to_do}\n{definition(TOKYO)}{noon_in(TOKYO)}", [3]),
         ("blanks after BEGIN and END", event(NOON).replace(":VEVENT", " :VEVENT"), [12]),
         ("an event in a to-do", f"{part('VTODO', event(NOON))}\n", [12]),
     ):
