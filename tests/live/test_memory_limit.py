@@ -7,21 +7,27 @@ import pytest
 
 from tests.support.memory import desks
 from tests.support.memory.cluster import running
-from tests.support.memory.experiment import in_group
+from tests.support.memory.experiment import Run, in_group
 from tests.support.memory.with_kubelet import job
 from tests.support.node.binaries import NodePrograms
 
 
-def test_owners_program_survives_only_with_the_limit(agent_file: Path, tmp_path: Path) -> None:
-    runs = in_group(agent_file, tmp_path, 1, "open steps mapped")
-    assert [(run.case, run.protected, run.is_unharmed) for run in runs] == [
-        ("open", False, False),
-        ("steps", False, False),
-        ("mapped", False, True),
-        ("open", True, True),
-        ("steps", True, True),
-        ("mapped", True, True),
+@pytest.fixture(scope="module")
+def runs(agent_file: Path, tmp_path_factory: pytest.TempPathFactory) -> list[Run]:
+    return in_group(agent_file, tmp_path_factory.mktemp("memory"), 1, "open edges steps mapped")
+
+
+def test_owners_program_survives_only_with_the_limit(runs: list[Run]) -> None:
+    assert [(run.case, run.protected) for run in runs if not run.spares_owner] == [
+        ("open", False),
+        ("steps", False),
     ]
+
+
+def test_limit_spares_the_pods_that_fit(runs: list[Run]) -> None:
+    """`open` is left out: its pod may outrun the unit, and the kernel then ends a DaemonSet's pod, too."""
+    spared = {run.case: run.pods_live for run in runs if run.protected and run.case != "open"}
+    assert spared == {"edges": True, "steps": True, "mapped": True}
 
 
 @pytest.mark.ci(0)

@@ -34,8 +34,12 @@ class Run(NamedTuple):
     pods_live: bool
 
     @property
+    def spares_owner(self) -> bool:
+        return self.survived and self.swapped < _MOST_SWAPPED
+
+    @property
     def is_unharmed(self) -> bool:
-        return self.survived and self.swapped < _MOST_SWAPPED and self.pods_live
+        return self.spares_owner and self.pods_live
 
 
 def in_group(agent: Path, folder: Path, runs: int, cases: str) -> list[Run]:
