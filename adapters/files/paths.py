@@ -21,7 +21,7 @@ from fivespot.core.library.fleet import Problem
 from fivespot.core.texts.encodings import is_marked_utf16
 
 MAX_BYTES: Final = 256 * 2**20
-"""A larger file is refused. `kubectl get -o json` prints up to 160 MB for 10,000 machines."""
+"""A larger file is refused. `kubectl get -o json` prints about 160 MB for 10,000 machines."""
 _EXAMPLES: Final = ("deploy/examples", "deploy/quickstart.yaml")
 """The manual names these paths, which only a clone has."""
 

@@ -1,4 +1,4 @@
-"""The controller sets DisruptionTarget before it deletes a pod, and emits an Event. It waits for neither."""
+"""The controller sets DisruptionTarget before it deletes a pod, and emits an Event. It waits only briefly."""
 
 import pytest
 

@@ -25,7 +25,7 @@ _PATCHES_IN_FLIGHT: Final = 32
 """How many patches of the condition DisruptionTarget may be in flight at once.
 
 With a lower limit, many pods would get the condition long after their deletion, too late for their Jobs.
-With a higher one, patches that hang would sooner use up the requests that the API server runs at once for
+With a higher one, hanging patches would more often use up the concurrent requests that the API server allows
 this controller, and the deletions would queue behind them.
 """
 _EARLY_PATCHES: Final = 8
