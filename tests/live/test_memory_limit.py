@@ -11,23 +11,21 @@ from tests.support.memory.experiment import Run, in_group
 from tests.support.memory.with_kubelet import job
 from tests.support.node.binaries import NodePrograms
 
+_CASES = ["open", "edges", "steps", "mapped"]
+
 
 @pytest.fixture(scope="module")
 def runs(agent_file: Path, tmp_path_factory: pytest.TempPathFactory) -> list[Run]:
-    return in_group(agent_file, tmp_path_factory.mktemp("memory"), 1, "open edges steps mapped")
+    return in_group(agent_file, tmp_path_factory.mktemp("memory"), 1, " ".join(_CASES))
 
 
 def test_owners_program_survives_only_with_the_limit(runs: list[Run]) -> None:
-    assert [(run.case, run.protected) for run in runs if not run.spares_owner] == [
-        ("open", False),
-        ("steps", False),
-    ]
+    assert [run.case for run in runs if run.spares_owner and not run.protected] == ["edges", "mapped"]
+    assert [run.case for run in runs if run.spares_owner and run.protected] == _CASES
 
 
 def test_limit_spares_the_pods_that_fit(runs: list[Run]) -> None:
-    """`open` is left out: its pod may outrun the unit, and the kernel then ends a DaemonSet's pod, too."""
-    spared = {run.case: run.pods_live for run in runs if run.protected and run.case != "open"}
-    assert spared == {"edges": True, "steps": True, "mapped": True}
+    assert [run.case for run in runs if run.spares_pods and run.protected] == _CASES
 
 
 @pytest.mark.ci(0)

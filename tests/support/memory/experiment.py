@@ -38,8 +38,9 @@ class Run(NamedTuple):
         return self.survived and self.swapped < _MOST_SWAPPED
 
     @property
-    def is_unharmed(self) -> bool:
-        return self.spares_owner and self.pods_live
+    def spares_pods(self) -> bool:
+        """In `open`, the pod may outrun the unit. The kernel then ends a DaemonSet's pod, too."""
+        return self.pods_live or self.case.startswith("open")
 
 
 def in_group(agent: Path, folder: Path, runs: int, cases: str) -> list[Run]:
@@ -138,7 +139,7 @@ def main() -> None:
     for place in given.places:
         with tempfile.TemporaryDirectory() as folder:
             if place == "group":
-                runs = in_group(agent, Path(folder), given.runs, "open grows crowded mapped")
+                runs = in_group(agent, Path(folder), given.runs, "open edges grows crowded mapped")
             else:
                 runs = in_guest(agent, Path(folder), given.runs, place, given.kernel.resolve())
         for (case, protected), group in groupby(runs, lambda run: run[:2]):
@@ -150,7 +151,7 @@ def main() -> None:
                 f"the pods that fit survived {sum(run.pods_live for run in same)}",
                 flush=True,
             )
-        harmed |= any(run.protected and not run.is_unharmed for run in runs)
+        harmed |= any(run.protected and not (run.spares_owner and run.spares_pods) for run in runs)
     sys.exit("the owner's program, or a pod that fits, was harmed with ownerFirst" if harmed else 0)
 
 

@@ -26,6 +26,8 @@ ended() { ! grep -qs '^VmRSS' "/proc/$1/status"; }
 settled() { [ -e "$WORK/$1" ] || ended "$2"; }
 limit_below() { [ "$(cat "$MEMORY/kubepods/$LIMIT")" -lt $(($1 << 20)) ]; }
 limit_above() { ! limit_below "$1"; }
+pod_limit() { cat "$MEMORY/kubepods/pod/$LIMIT"; }
+pod_is_unlimited() { [ "$(pod_limit)" = "$unlimited" ]; }
 protected() { [ -n "$unit" ]; }
 
 # start GROUP ADJUSTMENT COMMAND...
@@ -88,7 +90,7 @@ stop_unit() { kill $unit; wait $unit || echo "failed: the unit ended with $?"; u
 # their percent in swap, and whether the pods that fit survived.
 measure() {
   for _ in $(seq "$2"); do
-    ! protected || await limit_above 560
+    ! protected || { await limit_above 560; await pod_is_unlimited; }
     ! ended $plugin || plugin
     owners= spared=
     $1
@@ -124,7 +126,7 @@ experiment() {
   echo '{"uids": ["plugin"], "closed": false}' >"$WORK/own-pods.json"
   # As below a user's service manager.
   chown 1000 "$MEMORY"/owner/memory.swap*
-  before=$(settings)
+  before=$(settings) unlimited=$(pod_limit)
   plugin
   for case in "$@"; do measure $case 1; done
   start_unit "$WORK"
