@@ -18,8 +18,10 @@ from fivespot.core.agent.resources.weights import parse_weight
 
 _UNLIMITED: Final = 2**62
 """cgroup v1 shows no limit as a number above this."""
+_HEADROOM_BYTES: Final = (0, 2 * MIB, 4 * MIB, 8 * MIB, 16 * MIB)
+"""How far above a group's usage each try sets its limit in cgroup v1."""
 _OOM_PROBE_BYTES: Final = 24 * MIB
-"""More than `limit_above` leaves free, also if the group shrinks meanwhile."""
+"""More than `_HEADROOM_BYTES` leaves free, also if the group shrinks meanwhile."""
 _CPU_TURN_SECONDS: Final = 0.06
 """The processor time for the child that allocates `_OOM_PROBE_BYTES`, and then for the pod that ends."""
 _MIN_WRITE_SECONDS: Final = 0.01
@@ -145,18 +147,35 @@ class MemoryGroups:
         process only when the group needs memory at its limit. So after EBUSY, this lowers the limit to just
         above the usage, allocates memory in the group, and then tries `limit` again.
         """
-        try:
-            file.write_text(str(limit))
-        except OSError as error:
-            if error.errno != errno.EBUSY:
-                raise
-            lowest_accepted = memory.limit_above(self._charged_bytes(group))
-            present_limit = int(kernel_text(file) or 0)
-            if lowest_accepted < present_limit:
-                file.write_text(str(lowest_accepted))
-            if self.usage(group).unreclaimable_bytes > limit and self.has_process(group):
-                _allocate_in(file.parent)
-            file.write_text(str(limit))
+        if _is_accepted(file, limit) or not self._stop_growth_v1(group, file):
+            return
+        if self.usage(group).unreclaimable_bytes > limit and self.has_process(group):
+            _allocate_in(file.parent)
+        file.write_text(str(limit))
+
+    def _stop_growth_v1(self, group: str, file: Path) -> bool:
+        """Lower the limit to just above the group's usage, and return whether that has worked.
+
+        A growing pod can pass that value before it is written, so each further try leaves more headroom. The
+        next reading would be too late: the limit of all pods rises with their use, into the owner's reserve.
+        """
+        present_limit = int(kernel_text(file) or 0)
+        for headroom in _HEADROOM_BYTES:
+            lowest_accepted = memory.limit_above(self._charged_bytes(group) + headroom)
+            if lowest_accepted >= present_limit or _is_accepted(file, lowest_accepted):
+                return True
+        return False
+
+
+def _is_accepted(file: Path, limit: int) -> bool:
+    """Write a limit of cgroup v1, and return False if the group's usage stays above it."""
+    try:
+        file.write_text(str(limit))
+    except OSError as error:
+        if error.errno != errno.EBUSY:
+            raise
+        return False
+    return True
 
 
 def _allocate_in(group: Path) -> None:

@@ -1,15 +1,21 @@
 """The memory limit of the pods, in real control groups. `make test-memory` has the whole experiment."""
 
+import os
+import subprocess
 from functools import partial
 from pathlib import Path
 
 import pytest
 
+from fivespot.adapters.node.memory_groups import MemoryGroups
+from fivespot.core.agent.resources.memory import MIB
+from tests.support.controlplane.waiting import wait_until
 from tests.support.memory import desks
 from tests.support.memory.cluster import running
-from tests.support.memory.experiment import Run, in_group
+from tests.support.memory.experiment import Run, build_hog, in_group
 from tests.support.memory.with_kubelet import job
 from tests.support.node.binaries import NodePrograms
+from tests.support.node.host import cgroup
 
 _CASES = ["open", "edges", "steps", "mapped"]
 
@@ -26,6 +32,29 @@ def test_owners_program_survives_only_with_the_limit(runs: list[Run]) -> None:
 
 def test_limit_spares_the_pods_that_fit(runs: list[Run]) -> None:
     assert [run.case for run in runs if run.spares_pods and run.protected] == _CASES
+
+
+@pytest.mark.skipif(not desks.V1.is_dir(), reason="only cgroup v1 refuses a limit below the usage")
+@pytest.mark.skipif(os.geteuid() != 0, reason="control groups need root")
+@pytest.mark.filterwarnings("ignore:.*use of fork:DeprecationWarning")
+def test_growing_pod_does_not_outrun_its_own_limit(tmp_path: Path) -> None:
+    """If it does, the limit of all pods follows it up, and the kernel may end the owner's program."""
+    groups, name = MemoryGroups(desks.V1.parent), f"5spot-growing-{os.getpid()}"
+    script = f"echo 0 >{desks.V1 / name}/cgroup.procs && exec {build_hog(tmp_path)} 900 {tmp_path}/full"
+    is_limited = []
+    with cgroup(name):
+        for _ in range(100):
+            with subprocess.Popen(["sh", "-c", script]) as pod:
+                try:
+                    wait_until(
+                        partial(groups.exceeds, name, 32 * MIB), seconds=60, what="the pod grows", every=0.001
+                    )
+                    groups.set_limit(name, 16 * MIB)
+                finally:
+                    pod.kill()
+            is_limited.append(groups.has_limit(name))
+            groups.set_limit(name, 2**63 - 1)
+    assert is_limited.count(False) == 0
 
 
 @pytest.mark.ci(0)
