@@ -147,7 +147,9 @@ class MemoryGroups:
         process only when the group needs memory at its limit. So after EBUSY, this lowers the limit to just
         above the usage, allocates memory in the group, and then tries `limit` again.
         """
-        if _is_accepted(file, limit) or not self._stop_growth_v1(group, file):
+        if _try_limit(file, limit):
+            return
+        if not self._stop_growth_v1(group, file):
             return
         if self.usage(group).unreclaimable_bytes > limit and self.has_process(group):
             _allocate_in(file.parent)
@@ -162,12 +164,12 @@ class MemoryGroups:
         present_limit = int(kernel_text(file) or 0)
         for headroom in _HEADROOM_BYTES:
             lowest_accepted = memory.limit_above(self._charged_bytes(group) + headroom)
-            if lowest_accepted >= present_limit or _is_accepted(file, lowest_accepted):
+            if lowest_accepted >= present_limit or _try_limit(file, lowest_accepted):
                 return True
         return False
 
 
-def _is_accepted(file: Path, limit: int) -> bool:
+def _try_limit(file: Path, limit: int) -> bool:
     """Write a limit of cgroup v1, and return False if the group's usage stays above it."""
     try:
         file.write_text(str(limit))

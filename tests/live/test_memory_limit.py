@@ -17,7 +17,7 @@ from tests.support.memory.with_kubelet import job
 from tests.support.node.binaries import NodePrograms
 from tests.support.node.host import cgroup
 
-_CASES = ["open", "edges", "steps", "mapped"]
+_CASES = ["open", "enters_reserve", "steps", "mapped"]
 
 
 @pytest.fixture(scope="module")
@@ -26,12 +26,16 @@ def runs(agent_file: Path, tmp_path_factory: pytest.TempPathFactory) -> list[Run
 
 
 def test_owners_program_survives_only_with_the_limit(runs: list[Run]) -> None:
-    assert [run.case for run in runs if run.spares_owner and not run.protected] == ["edges", "mapped"]
+    assert [run.case for run in runs if run.spares_owner and not run.protected] == [
+        "enters_reserve",
+        "mapped",
+    ]
     assert [run.case for run in runs if run.spares_owner and run.protected] == _CASES
 
 
 def test_limit_spares_the_pods_that_fit(runs: list[Run]) -> None:
-    assert [run.case for run in runs if run.spares_pods and run.protected] == _CASES
+    pods_live = {run.case: run.pods_live for run in runs if run.protected and not run.may_lose_plugin}
+    assert pods_live == {"enters_reserve": True, "steps": True, "mapped": True}
 
 
 @pytest.mark.skipif(not desks.V1.is_dir(), reason="only cgroup v1 refuses a limit below the usage")
@@ -53,7 +57,7 @@ def test_growing_pod_does_not_outrun_its_own_limit(tmp_path: Path) -> None:
                 finally:
                     pod.kill()
             is_limited.append(groups.has_limit(name))
-            groups.set_limit(name, 2**63 - 1)
+            groups.set_limit(name, 2**63 - 1)  # no limit, as cgroup v1 spells it
     assert is_limited.count(False) == 0
 
 

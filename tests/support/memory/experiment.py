@@ -38,9 +38,9 @@ class Run(NamedTuple):
         return self.survived and self.swapped < _MOST_SWAPPED
 
     @property
-    def spares_pods(self) -> bool:
+    def may_lose_plugin(self) -> bool:
         """In `open`, the pod may outrun the unit. The kernel then ends a DaemonSet's pod, too."""
-        return self.pods_live or self.case.startswith("open")
+        return self.case.startswith("open")
 
 
 def in_group(agent: Path, folder: Path, runs: int, cases: str) -> list[Run]:
@@ -139,7 +139,7 @@ def main() -> None:
     for place in given.places:
         with tempfile.TemporaryDirectory() as folder:
             if place == "group":
-                runs = in_group(agent, Path(folder), given.runs, "open edges grows crowded mapped")
+                runs = in_group(agent, Path(folder), given.runs, "open enters_reserve grows crowded mapped")
             else:
                 runs = in_guest(agent, Path(folder), given.runs, place, given.kernel.resolve())
         for (case, protected), group in groupby(runs, lambda run: run[:2]):
@@ -151,7 +151,9 @@ def main() -> None:
                 f"the pods that fit survived {sum(run.pods_live for run in same)}",
                 flush=True,
             )
-        harmed |= any(run.protected and not (run.spares_owner and run.spares_pods) for run in runs)
+        harmed |= not all(
+            run.spares_owner and (run.pods_live or run.may_lose_plugin) for run in runs if run.protected
+        )
     sys.exit("the owner's program, or a pod that fits, was harmed with ownerFirst" if harmed else 0)
 
 

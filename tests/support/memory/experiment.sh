@@ -48,7 +48,7 @@ followed() { ! protected || { echo $KUBELETS >"$MEMORY/kubepods/$LIMIT"; await l
 # If the unit is late, the pod reaches the limit of all pods, and the kernel ends the plugin first.
 open() { owner 300; ! protected || await limit_below 600; pod 850; }
 # The same, but the pod stops in the reserve, below the limit of all pods. So the result does not depend on speed.
-edges() { owner 300; pod 440; ! protected || await ended $pod; }
+enters_reserve() { owner 300; pod 440; ! protected || await ended $pod; }
 # A pod holds its memory and rests. The owner's program grows as fast as it can.
 grows() { pod 520; owner 600; }
 # The same while the owner keeps two cores busy. A pod that ends needs a core, too.
