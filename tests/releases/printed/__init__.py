@@ -29,6 +29,7 @@ ORDER = (
     "2c9c839",
     "6a6d669",
     "7a81d44",
+    "a9c3100",
 )
 """The releases, oldest first."""
 ENVIRONMENT = {"KUBECONFIG": os.devnull, "RECLAIM_PROC_ROOT": "proc"}
