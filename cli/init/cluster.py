@@ -18,8 +18,9 @@ from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.decision.observation import NodeView, PodView
 from fivespot.core.decision.reading.child_cluster import read_node
 from fivespot.core.errors import FivespotError
-from fivespot.core.kubernetes.bodies import labels_of
+from fivespot.core.kubernetes.bodies import labels_of, name_of
 from fivespot.core.library.fleet import DEFAULT_NAMESPACE
+from fivespot.core.names import MACHINE_KIND
 from fivespot.core.texts.phrases import one_line, warning
 
 if TYPE_CHECKING:
@@ -61,6 +62,17 @@ class ClusterReading:
     def hosts_with_machine(self) -> set[str]:
         """The hosts that have a machine in a namespace of the sheet."""
         return {host_of(machine) for existing in self.existing.values() for machine in existing.here}
+
+    @property
+    def machines(self) -> list[Manifest]:
+        """The stored machines of all namespaces that could be read, each once."""
+        by_name = {
+            name_of(body): body
+            for existing in self.existing.values()
+            for body in (*existing.here, *(existing.elsewhere or ()))
+            if body["kind"] == MACHINE_KIND
+        }
+        return [*by_name.values()]
 
 
 @attrs.frozen(kw_only=True)

@@ -24,7 +24,7 @@ from fivespot.cli.init.rules.columns import (
 from fivespot.cli.init.rules.existing import Manifest, Output, host_of
 from fivespot.cli.init.rules.headings import column_notes
 from fivespot.cli.init.rules.labels import inherited_columns, without_host_metadata
-from fivespot.cli.init.rules.manifests import manifests_of, node_problems
+from fivespot.cli.init.rules.manifests import commented_machines, manifests_of, node_problems
 from fivespot.cli.init.rules.node_notes import (
     consent_notes,
     drain_notes,
@@ -41,6 +41,7 @@ from fivespot.cli.init.rules.notes import (
 )
 from fivespot.cli.init.rules.pattern import FleetPattern, with_value
 from fivespot.cli.init.rules.reclaim import agent_note, owner_first_notes, plain_node_notes, waits_for_owner
+from fivespot.cli.init.rules.retirement import machines_left_behind, retirement_notes
 from fivespot.cli.init.rules.sheet import MAX_BYTES, Sheet, column_name, filled_columns, read_sheet
 from fivespot.cli.init.rules.spelling import label_key
 from fivespot.cli.init.rules.update import output_with_apply_notes
@@ -77,6 +78,10 @@ def print_rows(
         manifests, node_label_notes = _with_node_labels(manifests, node_label_keys, reading)
         notes += node_label_notes
     output = output_with_apply_notes(manifests, reading.existing, reading.namespace, options.stock)
+    left_behind = machines_left_behind(
+        reading.machines, commented_machines(sheet, options.pattern), output.machines, reading.namespace
+    )
+    notes += retirement_notes(left_behind, cluster.kubectl_flags)
     if options.pattern.is_plain:
         output = _in_namespaces(output, reading.namespace)
         notes += _node_notes(output.machines, reading, options.pattern, cluster)

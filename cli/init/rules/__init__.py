@@ -6,5 +6,5 @@
 * From Nodes to machines: `choice`, then `nodes`.
 * What to print, given the `existing` objects: `update` prints all machines, and `addition` changes no stored
   object. Either way, `stock_schedule` decides which schedule the machines follow.
-* Further notes: `headings`, `notes` and `node_notes`.
+* Further notes: `headings` with `participation`, `notes`, `node_notes` and `retirement`.
 """

@@ -7,6 +7,7 @@ from collections.abc import Mapping, Sequence
 from typing import Final
 
 from fivespot.cli.init.rules.columns import COLUMNS, REQUIRED
+from fivespot.cli.init.rules.participation import are_yes_or_no, may_say_who_takes_part
 from fivespot.cli.init.rules.sheet import Sheet, filled_columns
 from fivespot.core.texts.phrases import join_first_names, warning
 
@@ -37,7 +38,8 @@ _FOR_ALL_ROWS: Final = {
     "--reserve-disk": "reserved?_disk",
 }
 """Headings of settings that only an option makes."""
-_SWITCH: Final = "(en|dis)abled|active|lend|skip|excluded?|kill_?switch"
+# A mark in the first column may be read as a part of its value, as in `#1042`.
+_EVERY_ROW_IS_LENT: Final = "every row is lent. To leave a row out, write # before its name"
 
 
 def column_notes(sheet: Sheet, labels: Sequence[str], unusable: Mapping[str, str]) -> list[str]:
@@ -49,12 +51,19 @@ def column_notes(sheet: Sheet, labels: Sequence[str], unusable: Mapping[str, str
     """
     notes = [_renaming_note(column, heading) for column, heading in sheet.heading_by_column.items()]
     used = {*sheet.kind.columns, *labels, *sheet.heading_by_column.values()}
+    ignored_with_yes_or_no = []
     ignored_without_remedy = []
     for name in sorted(filled_columns(sheet.rows) - used):
         if remedy := _remedy(name, sheet, unusable):
             notes.append(warning(f"the column {name} is ignored; {remedy}"))
+        elif are_yes_or_no(row.cells[name] for row in sheet.rows if name in row.cells):
+            ignored_with_yes_or_no.append(name)
         else:
             ignored_without_remedy.append(name)
+    if ignored_with_yes_or_no:  # no warning: such a column may as well say which hosts have a GPU
+        names = ", ".join(ignored_with_yes_or_no)
+        subject = f"the columns {names} are" if len(ignored_with_yes_or_no) > 1 else f"the column {names} is"
+        notes.append(f"{subject} ignored; {_EVERY_ROW_IS_LENT}")
     if ignored_without_remedy:
         all_names = join_first_names(ignored_without_remedy, len(ignored_without_remedy))
         notes.append(f"ignored columns: {all_names}; --label COLUMN makes one a label")
@@ -75,14 +84,13 @@ def _remedy(heading: str, sheet: Sheet, unusable: Mapping[str, str]) -> str:
     has_generated_heading = re.fullmatch("column_[0-9]+", heading)
     if has_generated_heading:
         return "it has values, but no heading. If they belong to a list, put the whole list into one cell"
-    looks_like_on_off_switch = re.fullmatch(_SWITCH, heading)
-    if looks_like_on_off_switch:
-        # A mark in the first column may be read as a part of its value, as in `#1042`.
-        return "every row is lent. To leave a row out, write # before its name"
+    column = _similar_column(heading, sheet)
+    # `Lending priority` means a column, but `Kill switch` only resembles one.
+    if may_say_who_takes_part(heading, has_other_meaning=column is not None):
+        return _EVERY_ROW_IS_LENT
     for option, words in _FOR_ALL_ROWS.items():
         if re.fullmatch(words, heading):
             return unusable.get(option, f"{option} sets this for all rows, so make one sheet for each value")
-    column = _similar_column(heading, sheet)
     if column is None:
         return ""
     # If two columns have the same heading, one of the two gets a name like "programs (column 7)".

@@ -65,6 +65,16 @@ def manifests_of(
     return [*providers, *machines], sorted(problems, key=lambda problem: problem.line)
 
 
+def commented_machines(sheet: Sheet, pattern: FleetPattern) -> Iterator[Mapping[str, Any]]:
+    """Yield the machine that each commented-out line would give as a row, without its refused cells."""
+    for row in sheet.commented:
+        values, _ = _parse_row(row, sheet.kind)
+        if "address" in sheet.kind.required:
+            values.setdefault("address", "")  # the pattern's address is that of another host
+        if "name" in values:
+            yield _machine_of_row(pattern, values)
+
+
 def _parse_row(row: SheetRow, kind: SheetKind) -> tuple[dict[str, Any], list[tuple[str, str]]]:
     """Parse a row; return the value of each known column, and column and remedy for each refused cell."""
     values = {}

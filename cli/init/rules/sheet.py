@@ -85,12 +85,14 @@ class Sheet:
     Attributes:
         heading_by_column: the heading of each column that was found under another name.
         left_out: the numbers of the lines that are left out, in order, by the reason.
+        commented: the lines that are commented out, read as rows without their marks. Some may be prose.
     """
 
     rows: list[SheetRow]
     heading_by_column: Mapping[str, str]
     left_out: Mapping[LeftOut, Sequence[int]]
     kind: SheetKind
+    commented: Sequence[SheetRow]
 
 
 @attrs.frozen
@@ -158,6 +160,7 @@ def read_sheet(
     comment_columns = _comment_columns(records, indexes)
     is_host = _row_test(indexes, len(header), kind)
     rows: list[SheetRow] = []
+    commented: list[SheetRow] = []
     left_out: dict[LeftOut, list[int]] = {reason: [] for reason in LeftOut}
     left_out[LeftOut.TITLE] += (n for n, text in enumerate(lines[:skipped], 1) if re.search(r"\w", text))
     for record in (header_record, *records):
@@ -172,6 +175,9 @@ def read_sheet(
         left_out[LeftOut.CONTINUED] += record.later_lines
         if is_comment:
             left_out[LeftOut.COMMENT].append(record.line)
+            commented.append(
+                _sheet_row(_uncommented(record, delimiter, indexes, header), indexes, len(header))
+            )
             continue
         if not _is_header(_headings(record), header, indexes, mapped, kind):
             rows.append(_sheet_row(record, indexes, len(header)))
@@ -183,7 +189,8 @@ def read_sheet(
         message = f"there is no row below the header{qualifier}; add one for each host"
         raise BadSheet(located(file, header_record.line, message))
     renamed = {column: heading for column, heading in sources.items() if column != heading}
-    return Sheet(rows, renamed, {reason: numbers for reason, numbers in left_out.items() if numbers}, kind)
+    lines_by_reason = {reason: numbers for reason, numbers in left_out.items() if numbers}
+    return Sheet(rows, renamed, lines_by_reason, kind, commented)
 
 
 def _text_lines(data: bytes, file: str) -> list[str]:
@@ -235,6 +242,25 @@ def _column_indexes(header: Sequence[str], sources: Mapping[str, str]) -> dict[s
 def _is_comment(cell: str) -> bool:
     """Whether a cell begins with the mark of a comment. `#N/A` and `#REF!` are errors of formulas."""
     return _COMMENT.match(cell) is not None and not _FORMULA_ERROR.fullmatch(cell)
+
+
+def _uncommented(
+    record: _Record, delimiter: str, indexes: Mapping[str, int], header: Sequence[str]
+) -> _Record:
+    """Return the record as it was before it was commented out."""
+    cells = list(record.cells)
+    if before_quote := re.match(r'[#/;-]+ *(?=")', cells[0]):
+        # In `#"Lee, Ada",desk-2`, the mark has hidden the quote from the parser.
+        text = record.texts[0].lstrip().removeprefix(before_quote[0])
+        reader = csv.reader([text], delimiter=delimiter, skipinitialspace=True)
+        with contextlib.suppress(csv.Error):  # a comment need not be valid CSV
+            cells = [cell.strip() for cell in next(reader)]
+    is_mark_in_extra_cell = not cells[0].strip("#/") and (indexes["name"] == 0 or len(cells) > len(header))
+    if is_mark_in_extra_cell:
+        del cells[0]
+    return attrs.evolve(
+        record, cells=[re.sub(r"^\W+", "", cell) if _is_comment(cell) else cell for cell in cells]
+    )
 
 
 def _comment_columns(records: Sequence[_Record], indexes: Mapping[str, int]) -> set[int]:
