@@ -16,7 +16,7 @@ from typing import Final
 import attrs
 
 from fivespot.adapters.node.workers import Hangs, count_reads_in_flight, read_with_hang_guard
-from fivespot.core.agent.matching.proc_stat import Stat, parse_stat
+from fivespot.core.agent.matching.proc_stat import Stat, Usage, parse_stat, parse_usage
 
 MAX_CMDLINE: Final = 256 * 1024
 """Most bytes read of a command line. An argument, like a class path, has up to 128 KiB (MAX_ARG_STRLEN)."""
@@ -77,6 +77,14 @@ class ProcessFiles:
             return self.stat()
         except Hangs:
             return None
+
+    def usage(self) -> Usage:
+        """Return the user and memory of the process; they are unknown if it has ended, or the read hangs."""
+        try:
+            text = read_with_hang_guard(self._full_path("status"), lambda: self.content("status"))
+        except Hangs:
+            text = None
+        return parse_usage(text or b"")
 
     def link(self, name: str) -> bytes | None:
         """Return the target of a link such as `exe`; None for a zombie, a hang, or lack of rights."""

@@ -11,8 +11,17 @@ from fivespot.adapters.node.details import HAS_PSUTIL
 from fivespot.adapters.node.files import is_missing
 from fivespot.adapters.node.procfs import Procfs
 from fivespot.adapters.options import is_given, setting
+from fivespot.agent.commands.missed_entries import missed_entry_notes
 from fivespot.agent.commands.program_option import config_of_programs
-from fivespot.agent.commands.survey import Found, Survey, guess_warnings, near_miss_advice, printable, survey
+from fivespot.agent.commands.survey import (
+    Found,
+    Survey,
+    aligned,
+    guess_warnings,
+    near_miss_advice,
+    printable,
+    survey,
+)
 from fivespot.agent.config.file import load
 from fivespot.agent.config.node_list import service_follows_node
 from fivespot.core.agent.config.errors import NothingToMatch
@@ -51,8 +60,11 @@ from fivespot.core.times.instant import format_instant
 def command(config: str, programs: Sequence[str], proc_root: str, output: str) -> None:
     """Show which running programs match, and which nearly match.
 
-    For a program that matches, `run` requests the machine back. This command changes nothing. It reads the
-    arguments of programs, but never shows them: they may contain secrets.
+    For a program that matches, `run` requests the machine back. This command changes nothing.
+
+    If an entry matches no running program, a note on standard error names it, and shows the entries to write
+    for the largest programs. Such an entry is the name of the executable, or of the script, module, jar or
+    class that an interpreter runs. No other argument is shown, because it may contain a secret.
 
     Without --config and --program, it uses the list of the installed agent.
     """
@@ -79,6 +91,8 @@ def command(config: str, programs: Sequence[str], proc_root: str, output: str) -
         click.echo(f"Warning: {text}", err=True)
     for text in near_miss_advice(surveyed.found, Nearness.ARGUMENT):
         click.echo(f"Note: {text}", err=True)
+    for text in missed_entry_notes(settings, surveyed, procfs):
+        click.echo(f"Note: {text}", err=True)
 
 
 def _table(surveyed: Survey) -> Iterator[str]:
@@ -94,9 +108,7 @@ def _table(surveyed: Survey) -> Iterator[str]:
         rows.append(
             (str(facts.pid), printable(facts.comm), *_answer_cells(process.answer), exe, *user_and_start)
         )
-    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-    for row in rows:
-        yield "  ".join(map(str.ljust, row, widths)).rstrip()
+    yield from aligned(rows)
     yield ""
 
 

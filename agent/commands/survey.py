@@ -3,8 +3,8 @@
 import functools
 import os
 import time
-from collections.abc import Iterator, Sequence
-from typing import Final
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from typing import Final, NamedTuple, TypeVar
 
 import attrs
 import click
@@ -21,6 +21,8 @@ from fivespot.core.agent.matching.near import NearMiss, NearMisses, Nearness
 from fivespot.core.agent.matching.normal_form import listed_paths
 from fivespot.core.agent.matching.process import AgentIdentity, ProcessFacts
 
+T = TypeVar("T")
+
 _READINGS = 5
 _BETWEEN_READINGS = 0.005
 """Seconds. An exec that is in progress ends long before the last reading."""
@@ -34,56 +36,72 @@ _ADVICE: Final = {
 class Found:
     """A process that matches, is a near miss, or is undecided.
 
-    `service_hit` is set if the service would match it by a guess. Only root can tell that.
+    `service_hit` is set if the service would match it by a guess. Only root can tell that. A hit names one
+    entry; `firing_entries` has each that matches the process.
     """
 
     facts: ProcessFacts
     answer: Hit | NearMiss | Undecided
     details: Details | None
     service_hit: Hit | None = None
+    firing_entries: frozenset[Pattern] = frozenset()
 
 
 @attrs.frozen
 class Survey:
-    """The result for one machine. `unreadable` counts the processes whose executable may not be read.
+    """The result for one machine. `itself` is this command, which never matches."""
 
-    `hanging` has the pids of the processes that were matched only by their names, because a read hangs.
-    """
-
-    processes: int
-    unreadable: int
+    examined: tuple[ProcessFacts, ...]
+    itself: AgentIdentity
     found: tuple[Found, ...]
-    hanging: tuple[int, ...] = ()
+
+    @property
+    def processes(self) -> int:
+        """How many processes were examined."""
+        return len(self.examined)
+
+    @property
+    def unreadable(self) -> int:
+        """How many processes have an executable that may not be read."""
+        return sum(it.exe is None and not it.is_kernel_thread and not it.is_dead for it in self.examined)
+
+    @property
+    def hanging(self) -> tuple[int, ...]:
+        """The pids of the processes that were matched only by their names, because a read hangs."""
+        return tuple(facts.pid for facts in self.examined if facts.read_hangs)
+
+
+class _Examined(NamedTuple):
+    facts: ProcessFacts
+    answer: Hit | Undecided | NearMiss | None
+    firing_entries: frozenset[Pattern]
 
 
 def survey(config: AgentConfig, procfs: Procfs) -> Survey:
     """Match every process as the installed agent would. Only the process of this command is left out."""
     itself = _only_this_process(procfs)
-    process_count = 0
-    unreadable_exe_count = 0
+    guesses = _guesses_of_service(procfs.root, config, itself)
+    examined = _examine_all(procfs, config, itself)
     found = []
-    hanging_pids = []
-    service_hits = _guesses_of_service(procfs.root, config, itself)
-    for facts, own_answer in _examine_all(procfs, config, itself):
-        if facts.read_hangs:
-            hanging_pids.append(facts.pid)
-        process_count += 1
-        if facts.exe is None and not facts.is_kernel_thread and not facts.is_dead:
-            unreadable_exe_count += 1
-        service_hit = service_hits.get(facts.pid)
+    for facts, own_answer, own_entries in examined:
+        service_hit, guessed_entries = guesses.get(facts.pid, (None, frozenset()))
         answer = own_answer if isinstance(own_answer, Hit) else service_hit or own_answer
         if answer is not None:
-            found.append(Found(facts, answer, details_of(facts.pid, procfs.root), service_hit))
-    return Survey(
-        process_count, unreadable_exe_count, tuple(sorted(found, key=_sort_key)), tuple(hanging_pids)
-    )
+            details = details_of(facts.pid, procfs.root)
+            found.append(Found(facts, answer, details, service_hit, own_entries | guessed_entries))
+    return Survey(tuple(each.facts for each in examined), itself, tuple(sorted(found, key=_sort_key)))
 
 
-def _guesses_of_service(proc_root: str, config: AgentConfig, itself: AgentIdentity) -> dict[int, Hit]:
+def _guesses_of_service(
+    proc_root: str, config: AgentConfig, itself: AgentIdentity
+) -> dict[int, tuple[Hit, frozenset[Pattern]]]:
     if os.geteuid() != 0 or not listed_paths(config.patterns).wanted_files:
         return {}
-    examined = _examine_all(Procfs(proc_root, ServicePaths), config, itself)
-    return {facts.pid: answer for facts, answer in examined if isinstance(answer, Hit) and answer.guess}
+    return {
+        facts.pid: (answer, entries)
+        for facts, answer, entries in _examine_all(Procfs(proc_root, ServicePaths), config, itself)
+        if isinstance(answer, Hit) and answer.guess
+    }
 
 
 def _only_this_process(procfs: Procfs) -> AgentIdentity:
@@ -93,21 +111,23 @@ def _only_this_process(procfs: Procfs) -> AgentIdentity:
     return AgentIdentity(pid=itself.pid, family=family)
 
 
-def _examine_all(
-    procfs: Procfs, config: AgentConfig, itself: AgentIdentity
-) -> Iterator[tuple[ProcessFacts, Hit | Undecided | NearMiss | None]]:
-    """Read and match each process in a job with a deadline, because a read of /proc can hang."""
+def _examine_all(procfs: Procfs, config: AgentConfig, itself: AgentIdentity) -> list[_Examined]:
     matcher = Matcher(config)
     near_misses = NearMisses(config)
+    return results_of_jobs(
+        functools.partial(_examine, procfs, pid, matcher, near_misses, itself) for pid in _pids(procfs)
+    )
+
+
+def results_of_jobs(functions: Iterable[Callable[[], T | None]]) -> list[T]:
+    """Run each function in a job, because a read of /proc can hang. Return the results that are not None."""
     jobs = []
-    for pid in _pids(procfs):
-        job = Job(functools.partial(_examine, procfs, pid, matcher, near_misses, itself))
+    for function in functions:
+        job = Job(function)
         # Start the next job soon even if this one hangs, so that the time-outs overlap and do not add up.
         job.wait(JOB_WAIT_SECONDS)
         jobs.append(job)
-    for job in jobs:
-        if examined := job.result():
-            yield examined
+    return [result for job in jobs if (result := job.result()) is not None]
 
 
 def _pids(procfs: Procfs) -> list[int]:
@@ -122,7 +142,7 @@ def _pids(procfs: Procfs) -> list[int]:
 
 def _examine(
     procfs: Procfs, pid: int, matcher: Matcher, near_misses: NearMisses, itself: AgentIdentity
-) -> tuple[ProcessFacts, Hit | Undecided | NearMiss | None] | None:
+) -> _Examined | None:
     """Read and match one process, and again while it is undecided. Return None if it has ended."""
     examined = None
     for reading in range(_READINGS):
@@ -135,7 +155,9 @@ def _examine(
         lookups = procfs.lookups(ProcessFiles(procfs.root, pid), matcher)
         result = matcher.match(facts, itself, lookups=lookups)
         reported = near_misses.of(facts, itself, lookups) if isinstance(result, Miss) else result
-        examined = lookups.with_hangs(facts), reported
+        entries = matcher.config.wanted_entries if isinstance(result, Hit) else ()
+        firing = frozenset(each for each in entries if matcher.fires_alone(each, facts, itself, lookups))
+        examined = _Examined(lookups.with_hangs(facts), reported, firing)
         if not isinstance(result, Undecided):
             break
     return examined
@@ -179,3 +201,10 @@ def printable(name: bytes | str) -> str:
     text = name.decode("utf-8", "backslashreplace") if isinstance(name, bytes) else name
     # `ascii` gives the escape sequence in quotes, which the slice removes.
     return "".join(character if character.isprintable() else ascii(character)[1:-1] for character in text)
+
+
+def aligned(rows: Sequence[Sequence[str]]) -> Iterator[str]:
+    """Yield the lines of a table."""
+    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+    for row in rows:
+        yield "  ".join(map(str.ljust, row, widths)).rstrip()

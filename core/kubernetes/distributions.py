@@ -84,6 +84,11 @@ DISTRIBUTIONS: Final = (
 
 KUBELET_KUBECONFIGS: Final = tuple(each.kubelet_kubeconfig for each in DISTRIBUTIONS)
 KUBELET_PROCESSES: Final = frozenset(each.process.encode() for each in DISTRIBUTIONS)
+KUBERNETES_EXECUTABLES: Final = (
+    rb"^/(?:var/lib/k0s|var/lib/rancher|snap/microk8s)/"
+    rb"|/(?:kube-[a-z-]+|kubeadm|kubelite|k3s-[a-z]+|rke2|etcd|cri-dockerd|containerd-[^/]+)$"
+)
+"""A regular expression for the paths of what the distributions run outside pods."""
 CONTROL_PLANE_LABELS: Final = tuple(
     dict.fromkeys(label for each in DISTRIBUTIONS for label in each.control_plane_labels)
 )

@@ -1,6 +1,7 @@
 """`5spot-agent run` as a process of its own, and what it logs."""
 
 import fcntl
+import io
 import json
 import os
 import queue
@@ -8,11 +9,15 @@ import signal
 import subprocess
 import sys
 from collections.abc import Iterator, Sequence
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import ExitStack, contextmanager, redirect_stderr, redirect_stdout, suppress
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from threading import Thread
 from typing import Any, TextIO
+
+import pytest
+
+from fivespot.agent.main import main
 
 AGENT = Path(sys.executable).with_name("5spot-agent")
 _SECONDS = 240
@@ -94,3 +99,15 @@ def agent(
 
 def command(*arguments: str | Path) -> subprocess.CompletedProcess[str]:
     return subprocess.run([AGENT, *arguments], capture_output=True, text=True, timeout=240, check=False)
+
+
+def in_process(*arguments: str | Path) -> subprocess.CompletedProcess[str]:
+    """Run in this process, which is faster. There the agent ignores the programs that a test starts."""
+    out, err, status = io.StringIO(), io.StringIO(), 0
+    with pytest.MonkeyPatch.context() as patch, redirect_stdout(out), redirect_stderr(err):
+        patch.setattr(sys, "argv", ["5spot-agent", *map(str, arguments)])
+        try:
+            main()
+        except SystemExit as end:
+            status = end.code
+    return subprocess.CompletedProcess(arguments, status, out.getvalue(), err.getvalue())

@@ -91,7 +91,8 @@ def test_root_names_each_guess_of_the_service(opt: Path, entry: str) -> None:
 def test_sure_match_and_open_folder_need_no_guess(opt: Path) -> None:
     assert match(opt, ["{}/my suite/19/bin/viewer"]) == (["another name"], "")
     (opt / "my suite").chmod(0o751)
-    assert match(opt, ["{}/my suite/18/bin/solver"]) == ([], "")
+    fires, remarks = match(opt, ["{}/my suite/18/bin/solver"])
+    assert (fires, "Warning" in remarks) == ([], False)
 
 
 @pytest.mark.quick(0)

@@ -1,33 +1,18 @@
 """`5spot-agent match`, with real programs."""
 
 import getpass
-import io
 import json
 import subprocess
 import sys
-from contextlib import redirect_stderr, redirect_stdout
 from pathlib import Path
 from typing import Any
 
 import pytest
 
 from fivespot._version import VERSION
-from fivespot.agent.main import main
 from tests.adapters.node.started import fake_process, program, running, script, started, unique
-from tests.agent.running import AGENT, command
+from tests.agent.running import AGENT, command, in_process
 from tests.core.agent.corpus import SYSTEMD_POD
-
-
-def agent(*arguments: str | Path) -> subprocess.CompletedProcess[str]:
-    """Run in this process, which is faster. There the agent ignores the programs that a test starts."""
-    out, err, status = io.StringIO(), io.StringIO(), 0
-    with pytest.MonkeyPatch.context() as patch, redirect_stdout(out), redirect_stderr(err):
-        patch.setattr(sys, "argv", ["5spot-agent", *map(str, arguments)])
-        try:
-            main()
-        except SystemExit as end:
-            status = end.code
-    return subprocess.CompletedProcess(arguments, status, out.getvalue(), err.getvalue())
 
 
 def config(folder: Path, *commands: str, more: str = "") -> Path:
@@ -36,15 +21,15 @@ def config(folder: Path, *commands: str, more: str = "") -> Path:
     return file
 
 
-def table(*arguments: str | Path, run=agent) -> list[list[str]]:
+def table(*arguments: str | Path, run=in_process) -> list[list[str]]:
     done = run("match", *arguments)
-    assert (done.returncode, done.stderr) == (0, "")
+    assert (done.returncode, "Warning" in done.stderr) == (0, False)
     return [line.split() for line in done.stdout.splitlines()]
 
 
-def answers(*arguments: str | Path, run=agent) -> dict[str, Any]:
+def answers(*arguments: str | Path, run=in_process) -> dict[str, Any]:
     done = run("match", "-o", "json", *arguments)
-    assert (done.returncode, done.stderr) == (0, "")
+    assert (done.returncode, "Warning" in done.stderr) == (0, False)
     found: dict[str, Any] = json.loads(done.stdout)
     return found
 
@@ -131,7 +116,7 @@ def test_match_reads_another_proc_root_with_its_pods(tmp_path: Path) -> None:
 
 def test_match_reports_a_configuration_without_patterns(tmp_path: Path) -> None:
     file = config(tmp_path)
-    done = agent("match", "--config", file)
+    done = in_process("match", "--config", file)
     assert done.returncode == 0
     assert f"Nothing can fire: {file} names no program to look for." in done.stdout
 
@@ -150,13 +135,13 @@ def test_match_names_the_line_of_an_invalid_configuration(
     file = tmp_path / "reclaim.toml"
     if content is not None:
         file.write_text(content)
-    done = agent("match", "--config", file)
+    done = in_process("match", "--config", file)
     assert (done.returncode, done.stdout) == (1, "")
     assert done.stderr.startswith("Error: " + message.format(file=file))
 
 
 def test_match_refuses_a_folder_as_configuration(tmp_path: Path) -> None:
-    done = agent("match", "--config", tmp_path)
+    done = in_process("match", "--config", tmp_path)
     assert done.returncode == 1
     assert (
         done.stderr
@@ -166,7 +151,7 @@ def test_match_refuses_a_folder_as_configuration(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("root", ["", "missing"])
 def test_match_refuses_a_folder_that_is_not_proc(tmp_path: Path, root: str) -> None:
-    done = agent("match", "--config", config(tmp_path, "java"), "--proc-root", tmp_path / root)
+    done = in_process("match", "--config", config(tmp_path, "java"), "--proc-root", tmp_path / root)
     assert done.returncode == 1
     assert "name a folder where proc is mounted" in done.stderr
 
@@ -175,7 +160,7 @@ def test_match_refuses_a_folder_that_is_not_proc(tmp_path: Path, root: str) -> N
 def test_reader_that_stops_early_is_no_error(tmp_path: Path) -> None:
     pipeline = f"'{AGENT}' match --config '{config(tmp_path, 'sh', 'python3')}' | true"
     done = subprocess.run(["sh", "-c", pipeline], capture_output=True, text=True, check=True)
-    assert done.stderr == ""
+    assert [word for word in ("Error", "Traceback", "Exception") if word in done.stderr] == []
 
 
 @pytest.mark.quick(0)
@@ -199,7 +184,7 @@ def test_escape_codes_do_not_reach_the_terminal(tmp_path: Path) -> None:
     with running([program(tmp_path, name), "60"]):
         logged = command("run", "--once", "--dry-run", "--poll", "--log-format", "text", "--config", file)
     file.write_text(f"{json.dumps(name)} = 1")
-    for printed in (logged.stderr, agent("match", "--config", file).stderr):
+    for printed in (logged.stderr, in_process("match", "--config", file).stderr):
         assert r"\u001b]0;x\u0007" in printed
         assert "\x1b" not in printed
 
@@ -208,35 +193,35 @@ def test_entries_are_tried_without_a_file(tmp_path: Path) -> None:
     fake_process(tmp_path, 5, comm=b"java", argv=[b"java", b"Pricer"], exe="/bin/java")
     fake_process(tmp_path, 6, comm=b"java", argv=[b"java", b"GradleDaemon"], exe="/bin/java")
     entries = ("--program", "nocase:JAVA", "--program", "except:GradleDaemon")
-    shown = json.loads(agent("match", *entries, "--proc-root", tmp_path, "-o", "json").stdout)
+    shown = json.loads(in_process("match", *entries, "--proc-root", tmp_path, "-o", "json").stdout)
     assert [[it["pid"] for it in shown[key]] for key in ("fires", "nearMisses")] == [[5], [6]]
 
 
 @pytest.mark.parametrize(("more", "why"), [("--program= ", "blank pattern"), ("--config=x", "give only one")])
 def test_wrong_use_of_program_is_refused(more: str, why: str) -> None:
-    done = agent("match", "--program=java", more)
+    done = in_process("match", "--program=java", more)
     assert (done.returncode, why in done.stderr) == (2, True)
 
 
 @pytest.mark.parametrize("pid", [1, 7])
 def test_hidden_processes_get_a_warning(tmp_path: Path, pid: int) -> None:
     fake_process(tmp_path, pid, comm=b"sh")
-    assert ("hidepid" in agent("match", "--program=java", "--proc-root", tmp_path).stderr) == (pid != 1)
+    assert ("hidepid" in in_process("match", "--program=java", "--proc-root", tmp_path).stderr) == (pid != 1)
 
 
 def test_path_with_an_exception_gets_no_warning(tmp_path: Path) -> None:
     fake_process(tmp_path, 1, comm=b"sh")
     entries = ("--program=/opt/a/solver", "--program=except:/opt/b/solver")
-    assert "Warning" not in agent("match", *entries, "--proc-root", tmp_path).stdout
+    assert "Warning" not in in_process("match", *entries, "--proc-root", tmp_path).stdout
 
 
 def test_match_advises_argv_once_and_shows_no_argument(tmp_path: Path) -> None:
     for pid in (1, 2):
         fake_process(tmp_path, pid, comm=b"octave", argv=[b"octave", b"/secret/fit.m"], exe="/bin/octave")
-    done = agent("match", "--program=fit", "--proc-root", tmp_path)
+    done = in_process("match", "--program=fit", "--proc-root", tmp_path)
     assert done.stdout.count("near miss: file in an argument") == 2
     assert "secret" not in done.stdout + done.stderr
-    (note,) = done.stderr.splitlines()
+    (note,) = [line for line in done.stderr.splitlines() if "argv:" in line]
     assert len(answers("--program", note.split()[-1], "--proc-root", tmp_path)["fires"]) == 2
 
 

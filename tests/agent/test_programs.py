@@ -229,6 +229,20 @@ def test_agent_outlasts_a_dead_mount(proc: Path, tmp_path: Path) -> None:
 
 
 @pytest.mark.quick(0)
+@needs_fuse
+def test_match_shows_programs_beside_a_dead_mount(proc: Path, tmp_path: Path) -> None:
+    (dead := tmp_path / "dead").mkdir()
+    start(proc, 5, f"python3 {dead}/train.py")
+    start(proc, 6, f"python3 {dead}/tool")
+    start(proc, 7, "steam", hangs="cmdline")
+    start(proc, 8, "gimp", hangs="status")
+    match = [AGENT, "match", f"--program={dead}/bin/java", f"--proc-root={proc}"]
+    done = subprocess.run([*with_dead_mount(dead), *match], capture_output=True, text=True, check=True)
+    rows = done.stderr.partition("EXECUTABLE\n")[2].splitlines()
+    assert {row.split()[0] for row in rows} == {"init", "train.py", "python3", "steam", "gimp"}
+
+
+@pytest.mark.quick(0)
 def test_match_names_hangs_and_ancestors(proc: Path) -> None:
     start(proc, 5, "dockerd", cgroup=SYSTEMD_POD)
     start(proc, 6, "java", cgroup=DOCKER, ppid=5)

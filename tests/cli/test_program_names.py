@@ -73,6 +73,53 @@ def test_advised_entry_matches_all_that_the_word_does(subtests):
             assert [each.argv for each in processes if not fires(each, advised(word))] == []
 
 
+def test_capitals_of_a_class_or_ending_get_no_note():
+    assert program_name_notes([["ij.ImageJ", "model.R", "org.gradle.Main"]]) == []
+
+
+def test_name_of_a_product_gets_the_command_as_it_is(subtests):
+    products = ["Visual Studio Code", "Blender 3.4", "Blender (LTS)", "python notebooks", "Half-Life 2"]
+    for entry in (*products, "nocase:VS Code", "Tom's Editor", "Visual Basic .NET"):
+        with subtests.test(entry):
+            (note,) = program_name_notes([[entry], [f" {entry}"]])
+            assert note.startswith(f"{entry!r} may never match: an entry with a space is searched in the")
+            assert shlex.split(one_line(note, "5spot-agent match"))[2:] == ["--program", entry]
+            assert "nocase" not in note.replace(entry, "")
+            assert "An entry that fires is right" in note
+
+
+def test_command_path_and_file_are_no_product():
+    spared = [
+        "blender -b",
+        "argv:npm start",
+        "except:VS Code",
+        "/opt/My App/run",
+        "./run all",
+        "bin/tool run",
+    ]
+    spared += ["Salt Mine.exe", r"C:\Program Files\Go", "Go Kart.x86_64", "python train.py", "java, excel"]
+    assert program_name_notes([spared]) == []
+
+
+def test_words_and_products_share_one_command():
+    (note,) = program_name_notes([["GNU Octave", "GIMP"]])
+    assert one_line(note, "5spot-agent match").endswith("--program nocase:GIMP --program 'GNU Octave'")
+
+
+def test_prefix_after_argv_is_moved_before_it(subtests):
+    for entry, better in {
+        "argv:nocase:solver": "nocase:argv:solver",
+        "exact:argv:nocase: argv:solver": "exact:nocase:argv:solver",
+        "argv:except:solver": "except:argv:solver",
+        "argv:nocase:blender -b": "nocase:blender -b",
+        "argv:exact:R": "exact:R",
+    }.items():
+        with subtests.test(entry):
+            (note,) = program_name_notes([["java", entry]])
+            assert note.endswith(f"Write {better!r} instead.")
+    assert program_name_notes([["nocase:argv:solver", "argv:ray::IDLE", "argv:--mode exact:1"]]) == []
+
+
 def test_word_stays_text_in_the_advised_command():
     (note,) = program_name_notes([["Tom&Jerry\x1b"]])
     assert one_line(note, "5spot-agent match").endswith("--program 'nocase:Tom&Jerry\\u001b'")
@@ -106,6 +153,17 @@ def test_init_and_lint_note_a_fleets_words_once(tmp_path: Path, flag: str) -> No
         assert one_line(ended.err, f"Blender, RStudio {CASE}")
         assert one_line(ended.err, "Rscript", "exact:R")
         assert (ended.status, "nocase" in ended.out, "exact" in ended.out) == (0, False, False)
+
+
+def test_init_and_lint_note_products_and_refuse_nothing(tmp_path: Path) -> None:
+    (tmp_path / "lab.csv").write_text("node,programs\ndesk-1,Blender 3.4; argv:nocase:solver\n")
+    made = run("init", tmp_path / "lab.csv", "--timezone=UTC")
+    (tmp_path / "fleet.yaml").write_text(made.out)
+    for ended in (made, run("lint", "--strict", tmp_path / "fleet.yaml")):
+        assert one_line(ended.err, "'Blender 3.4' may never match")
+        assert one_line(ended.err, "Write 'nocase:argv:solver'")
+        assert (ended.status, "never match" in ended.out) == (0, False)
+    assert "5spot-agent match" in one_line(made.err, "put commas in it")
 
 
 @on_floors

@@ -27,12 +27,13 @@ _HOST = {
 def test_single_file_names_the_packages_it_lacks(agent_file: Path, tmp_path: Path) -> None:
     name = unique()
     config = tmp_path / "reclaim.toml"
-    config.write_text(f'match_commands = ["{name}"]\n')
+    config.write_text(f'match_commands = ["{name}", "{unique()}"]\n')
     with running([program(tmp_path, name), "60"]):
         shown = subprocess.run(
             [agent_file, "match", "--config", config], capture_output=True, text=True, check=True
         )
     assert name in shown.stdout
+    assert re.search(r"MEMORY +EXECUTABLE\n +\S+ +[1-9]\d* MiB", shown.stderr)
     assert "psutil is not installed" in shown.stdout
     command = [agent_file, "run", "--dry-run", "--detector", "pyroute2", "--config", config]
     refused = subprocess.run(command, capture_output=True, text=True, check=False)

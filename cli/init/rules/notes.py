@@ -207,6 +207,9 @@ def _program_cases(rows: Sequence[SheetRow]) -> Iterator[tuple[str, str]]:
                 )
             elif may_be_list(entry):
                 yield (
-                    warning("each read as one program; if it is a list, put commas in it"),
+                    warning(
+                        "each read as one program; try it with `5spot-agent match` on a host, "
+                        "or if it is a list, put commas in it"
+                    ),
                     short_repr_for_message(entry),
                 )

@@ -91,6 +91,17 @@ class AgentConfig:
         return tuple(attrs.evolve(pattern, ignore_case=True) for pattern in patterns)
 
     @property
+    def wanted_entries(self) -> tuple[Pattern, ...]:
+        """The patterns that request the machine back, each once, and without `ignore_case` applied."""
+        as_written = attrs.evolve(self, ignore_case=False).patterns
+        return tuple(dict.fromkeys(it for it in as_written if not it.is_exception))
+
+    def with_only(self, pattern: Pattern) -> "AgentConfig":
+        """Return this configuration with one pattern in place of all that are no exceptions."""
+        programs = (pattern, *(it for it in self.programs if it.is_exception))
+        return attrs.evolve(self, match_commands=(), match_argv_substrings=(), programs=programs)
+
+    @property
     def wanted_pattern_texts(self) -> tuple[str, ...]:
         """The texts of the patterns that request the machine back."""
         return tuple(dict.fromkeys(it.text for it in self.patterns if not it.is_exception))

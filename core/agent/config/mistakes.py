@@ -45,6 +45,8 @@ class _Typo(NamedTuple):
     """Whether a program's real name may look like this typo."""
     is_part: bool = False
     """Whether the correction is only a part of a name or path, which `exact:` would not match."""
+    may_be_process_title: bool = False
+    """Whether a process may call itself so, as in `worker:gpu0`. The correction would then miss it."""
 
 
 @functools.lru_cache(maxsize=256)
@@ -71,6 +73,9 @@ def _warning_for(entry: str, pattern: Pattern, exceptions: list[Pattern]) -> str
     if pattern.remedy_if_invalid:
         return f"the node agent leaves this entry out: {pattern.remedy_if_invalid}"
     typo = None if ARGV_PREFIX in entry else _first_typo(pattern)
+    if typo is not None and typo.may_be_process_title:
+        as_title = quoted(pattern.qualifiers + ARGV_PREFIX + pattern.text)
+        return f"{typo.why}; correct or remove it. If it begins the title of a process, write {as_title}"
     if typo is not None:
         better = " and ".join(map(quoted, _suggested_entries(pattern))) or "the name of each program"
         advice = f"{typo.why}; write {better}"
@@ -88,6 +93,28 @@ def title_note(entry: str) -> str:
     if typo is None:
         return ""
     return "this is read as the name of one file, letter for letter: not as a list, a pattern or quoted text"
+
+
+def prefix_order_note(entry: str) -> str:
+    """Return a note with the right order if a prefix follows `argv:`; else empty.
+
+    That is no mistake of `mistakes`, because a command line may contain such a text.
+    """
+    pattern = read_entry(entry)
+    qualifiers = pattern.qualifiers
+    text = pattern.text
+    while text.startswith(_PREFIXES):
+        inner = read_entry(text)
+        qualifiers += inner.qualifiers
+        text = inner.text
+    reordered = (read_entry(qualifiers + prefix + text) for prefix in (ARGV_PREFIX, ""))
+    better = next((each for each in reordered if not each.remedy_if_invalid), None)
+    if text == pattern.text or better is None:
+        return ""
+    return (
+        f"{entry.strip()!r} searches for the text {pattern.text!r}, because {ARGV_PREFIX} has to be the last "
+        f"prefix. Write {better.entry!r} instead."
+    )
 
 
 def config_mistakes(config: AgentConfig) -> list[str]:
@@ -112,6 +139,20 @@ def may_be_list(entry: str) -> bool:
     is_name_or_path = _PLAIN.fullmatch(text)
     is_one_command_with_options = _OPTION.search(text) and not _AFTER_COMMAND.search(text)
     return ARGV_PREFIX not in entry and not is_name_or_path and not is_one_command_with_options
+
+
+def entry_for_name(name: str) -> str:
+    """Return an entry that names this file, and that a sheet can hold without a warning; empty without one.
+
+    A name that looks like a list or a pattern needs `argv:`. Of a name with separators, only the longest part
+    is left.
+    """
+    if not name.isprintable():
+        return ""
+    if read_entry(name) == Pattern(name) and not (mistakes((name,)) or may_be_list(name)):
+        return name
+    entry = ARGV_PREFIX + max(_PUNCTUATION.split(name), key=len).strip()
+    return "" if mistakes((entry,)) else entry
 
 
 def _split_into_programs(text: str) -> list[str]:
@@ -228,12 +269,17 @@ def _unknown_prefix(pattern: Pattern) -> _Typo | None:
     if match is None:
         return None
     prefix = match.group()
-    if prefix in ("!", "not:"):  # the author means an exception
-        known_prefix = EXCEPT
-    else:
-        similar = difflib.get_close_matches(prefix.lower(), _PREFIXES, n=1, cutoff=0.5)
-        known_prefix = similar[0] if similar else ""
-    if not known_prefix and pattern.in_command_line:
-        return None  # no mistake: a server may set its command line to a title such as `postgres: writer`
+    rest = pattern.text.removeprefix(prefix)
     why = f"{prefix} is none of the prefixes {' '.join(_PREFIXES)}"
-    return _Typo(why, [known_prefix + pattern.text.removeprefix(prefix)], fits_title=False)
+    if prefix in ("!", "not:"):  # the author means an exception
+        return _Typo(why, [EXCEPT + rest], fits_title=False)
+    is_process_title = rest.startswith(":")  # as in `ray::IDLE`
+    similar = [] if is_process_title else difflib.get_close_matches(prefix.lower(), _PREFIXES, 1, cutoff=0.5)
+    if similar:
+        may_be_title = rest.startswith(" ") and prefix.lower() not in _PREFIXES
+        return _Typo(why, [similar[0] + rest], fits_title=False, may_be_process_title=may_be_title)
+    if pattern.in_command_line:
+        return None  # no mistake: a server may set its command line to a title such as `postgres: writer`
+    if is_process_title:
+        return _Typo(why, [ARGV_PREFIX + pattern.text], fits_title=False)
+    return _Typo(why, [rest], fits_title=False, may_be_process_title=True)

@@ -116,6 +116,7 @@ class Matcher:
         self._normal_windows_list = _prepared(windows_patterns, fold_windows)
         self._needs_line = any(pattern.in_command_line for pattern in windows_patterns)
         self._listed_paths = listed_paths(config.patterns)
+        self._matcher_by_single_pattern: dict[Pattern, Matcher] = {}
         self._paths_by_file_name: dict[bytes, list[bytes]] = {}
         for pattern in config.patterns:
             if pattern.text.startswith("/"):
@@ -213,6 +214,15 @@ class Matcher:
     def match_without_exclusions(self, facts: ProcessFacts, lookups: PathLookups | None = None) -> Hit | None:
         """Match only a process's names and arguments, and ignore all exclusions. Return the hit, or None."""
         return self._hit_in_any_form(facts, lookups, None, with_comm=True)[0]
+
+    def fires_alone(
+        self, pattern: Pattern, facts: ProcessFacts, itself: AgentIdentity, lookups: PathLookups | None
+    ) -> bool:
+        """Whether a process would match if the list had only this pattern, and its exceptions."""
+        matchers = self._matcher_by_single_pattern
+        if pattern not in matchers:
+            matchers[pattern] = Matcher(self.config.with_only(pattern))
+        return isinstance(matchers[pattern].match(facts, itself, lookups=lookups), Hit)
 
     def entries_of(self, hit: Hit) -> frozenset[Pattern]:
         """Return the patterns that may have caused a hit: those with its text, whatever their prefixes."""

@@ -69,7 +69,6 @@ class NearMisses:
         self._without_pod_or_except_rule = Matcher(attrs.evolve(config, scope=Scope.ALL, programs=wanted))
         inexact = tuple(attrs.evolve(pattern, exact=False) for pattern in wanted)
         self._inexact = Matcher(attrs.evolve(config, programs=inexact))
-        self._exceptions = [pattern for pattern in config.patterns if pattern.is_exception]
         self._wanted = [pattern for pattern in config.patterns if not pattern.is_exception]
         self._names = [pattern for pattern in self._wanted if not pattern.in_command_line]
         names = [pattern.text for pattern in self._names]
@@ -91,8 +90,7 @@ class NearMisses:
             return NearMiss(loose.pattern, why) if isinstance(loose, Hit) else None
 
         def would_match(pattern: Pattern) -> bool:
-            config = AgentConfig(programs=(pattern, *self._exceptions), scope=self._strict.config.scope)
-            return isinstance(Matcher(config).match(facts, itself, lookups=lookups), Hit)
+            return self._strict.fires_alone(pattern, facts, itself, lookups)
 
         result = self._strict.match(facts, itself, lookups=lookups)
         if result == Miss(Exclusion.POD):

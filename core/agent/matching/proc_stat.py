@@ -1,4 +1,6 @@
-"""The fields of /proc/PID/stat that the agent uses. See proc_pid_stat(5)."""
+"""The fields of /proc/PID/stat and status that the agent uses. See proc_pid_stat(5), proc_pid_status(5)."""
+
+import re
 
 import attrs
 
@@ -65,6 +67,21 @@ def parse_stat(text: bytes) -> Stat | None:
         )
     except ValueError:
         return None
+
+
+@attrs.frozen
+class Usage:
+    """The real user of a process, and its memory. They are None and 0 if they are unknown."""
+
+    uid: int | None = None
+    resident_bytes: int = 0
+
+
+def parse_usage(text: bytes) -> Usage:
+    """Parse the text of /proc/PID/status."""
+    numbers = dict(re.findall(rb"^(Uid|VmRSS):\s+(\d+)", text, re.MULTILINE))
+    uid = int(numbers[b"Uid"]) if b"Uid" in numbers else None
+    return Usage(uid, int(numbers.get(b"VmRSS", 0)) * 1024)
 
 
 def is_orphan_of(ended: ProcessFacts, other: Stat, parent: Stat | None) -> bool:

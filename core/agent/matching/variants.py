@@ -56,6 +56,11 @@ def without_build(name: bytes) -> bytes:
     return variant["name"] if variant else name
 
 
+def is_interpreter(file_name: bytes) -> bool:
+    """Whether a file is any build of an interpreter whose scripts `scripts_of` finds."""
+    return _interpreter_of(file_name) in INTERPRETERS
+
+
 def _interpreter_of(file_name: bytes) -> bytes:
     name = interpreter(file_name)
     plain = name if name in INTERPRETERS else without_build(name)

@@ -1,23 +1,27 @@
 """Name the entries of `killIfCommands` that may not be the name of the running program.
 
-`Firefox` is a product's name, and `Rscript` becomes `R` at once. No manifest shows the host's files, so these
-are notes, and their advice only widens a list. They are no `Finding`s, because the piped output of `lint`
-stays as released (ADR/0040).
+`Firefox` and `Visual Studio Code` are the names of products, and `Rscript` becomes `R` at once. No manifest
+shows the host's files, so these are notes, and `5spot-agent match` has the answer. They are no `Finding`s,
+because the piped output of `lint` stays as released (ADR/0040).
 """
 
 import posixpath
+import re
 import shlex
 from collections.abc import Iterable, Iterator
 from typing import Final
 
 from fivespot.core.agent.config.file import AgentConfig
-from fivespot.core.agent.config.mistakes import mistakes
+from fivespot.core.agent.config.mistakes import may_be_list, mistakes, prefix_order_note
 from fivespot.core.agent.config.patterns import EXACT, NOCASE, Pattern, covers, read_entry
+from fivespot.core.agent.config.titles import file_title
 from fivespot.core.agent.matching.match import Matcher
 from fivespot.core.agent.matching.process import ProcessFacts
 from fivespot.core.texts.phrases import escape_controls
 
 _FILES_WITH_CAPITALS: Final = ("MATLAB", "Rscript")
+_PATH_OR_FILE: Final = re.compile(r"^(?:\.{0,2}/|[a-z]\S*/)|\w\.[A-Za-z]{1,3}$")
+"""Begins like a path, as `bin/tool run` does, or ends like a file, as `python train.py` does."""
 _R_IN_ITS_HOME: Final = "/bin/exec/R"
 _R_OF_DEBIAN: Final = f"/usr/lib/R{_R_IN_ITS_HOME}".encode()
 _R_SESSION: Final = ProcessFacts(pid=2, ppid=1, comm=b"R", exe=_R_OF_DEBIAN, argv=(_R_OF_DEBIAN,), cgroup=b"")
@@ -30,25 +34,46 @@ _RSCRIPT_NOTE: Final = (
 def program_name_notes(lists: Iterable[Iterable[str] | None]) -> list[str]:
     """Return each note once for the lists of a fleet. A note may have several lines."""
     distinct = dict.fromkeys(tuple(entries or ()) for entries in lists)
+    all_entries = dict.fromkeys(entry.strip() for entries in distinct for entry in entries)
     words = dict.fromkeys(word for entries in distinct for word in _words_in_doubtful_case(entries))
-    notes = [_case_note([*map(escape_controls, words)])] if words else []
+    products = [*filter(_may_be_product_name, all_entries)]
+    notes = [_never_match_note([*words], products)] if words or products else []
+    notes += filter(None, map(prefix_order_note, all_entries))
     if any(map(_has_rscript_without_r, distinct)):
         notes.append(_RSCRIPT_NOTE)
-    return notes
+    return [*map(escape_controls, notes)]
 
 
-def _case_note(words: list[str]) -> str:
+def _never_match_note(words: list[str], products: list[str]) -> str:
     # With `exact:`, the entry would miss a file such as `firefox-esr`.
     remedies = [f"{NOCASE}{word}" for word in words]
-    options = " ".join(f"--program {shlex.quote(remedy)}" for remedy in remedies)
-    return (
-        f"{', '.join(words)} may never match: the names of programs are case-sensitive. "
-        f"Write {', '.join(remedies)} instead.\n"
-        "  That also matches folders and services of such a name, so try it twice on a host:\n"
-        f"    5spot-agent match {options}\n"
-        "  While a program runs, its entry must fire. Once all are closed, nothing may fire; "
-        "else see docs/agent.md."
-    )
+    options = " ".join(f"--program {shlex.quote(entry)}" for entry in (*remedies, *products))
+    lines = []
+    if words:
+        lines.append(
+            f"{', '.join(words)} may never match: the names of programs are case-sensitive. "
+            f"Write {', '.join(remedies)} instead.\n  That also matches folders and services of such a name."
+        )
+    if products:
+        lines.append(
+            f"{', '.join(map(repr, products))} may never match: an entry with a space is searched in the "
+            "command line, which seldom has a product's name."
+        )
+    lines += [
+        "Run this on a host while the programs run. If an entry misses, it shows what to write:",
+        f"  5spot-agent match {options}",
+        "An entry that fires is right. Once all are closed, nothing may fire; else see docs/agent.md.",
+    ]
+    return "\n  ".join(lines)
+
+
+def _may_be_product_name(entry: str) -> bool:
+    pattern = read_entry(entry)
+    text = pattern.text
+    if pattern.is_exception or mistakes((entry,)) or not may_be_list(entry):
+        return False
+    names_file = _PATH_OR_FILE.search(text) or file_title(text) or _is_of_windows(text)
+    return len(text.split()) > 1 and not names_file
 
 
 def _words_in_doubtful_case(entries: tuple[str, ...]) -> Iterator[str]:
@@ -60,9 +85,14 @@ def _words_in_doubtful_case(entries: tuple[str, ...]) -> Iterator[str]:
 
 def _may_have_wrong_case(entry: str) -> bool:
     is_plain_word = read_entry(entry) == Pattern(entry) and not mistakes((entry,))
-    is_of_windows = entry.lower().endswith((".exe", ".bat", ".cmd")) or "\\" in entry
-    is_probably_right = len(entry) == 1 or entry in _FILES_WITH_CAPITALS
-    return is_plain_word and any(map(str.isupper, entry)) and not (is_of_windows or is_probably_right)
+    is_probably_right = len(entry) == 1 or entry in _FILES_WITH_CAPITALS or _is_of_windows(entry)
+    # Capitals after a dot are usual in a class or a script: `ij.ImageJ`, `model.R`.
+    has_capital = any(map(str.isupper, entry.partition(".")[0]))
+    return is_plain_word and has_capital and not is_probably_right
+
+
+def _is_of_windows(text: str) -> bool:
+    return text.lower().endswith((".exe", ".bat", ".cmd")) or "\\" in text
 
 
 def _has_rscript_without_r(entries: Iterable[str]) -> bool:

@@ -93,6 +93,8 @@ def fake_process(
     exiting: bool = False,
     group: int = 0,
     session: int = 0,
+    uid: int = 1000,
+    mebibytes: int = 1,
 ) -> None:
     """Write the files of one process, as the kernel does."""
     folder = root / str(pid)
@@ -103,6 +105,7 @@ def fake_process(
     numbers[2], numbers[3] = b"%d" % group, b"%d" % session
     (folder / "stat").write_bytes(b"%d (%s) %s\n" % (pid, comm, b" ".join(numbers)))
     (folder / "cmdline").write_bytes(b"".join(argument + b"\0" for argument in argv))
+    (folder / "status").write_text(f"Uid:\t{uid}\t0\t0\t0\nVmRSS:\t{mebibytes * 1024:8} kB\n")
     if cgroup is not None:
         (folder / "cgroup").write_bytes(cgroup)
     if exe is not None:

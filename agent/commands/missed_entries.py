@@ -1,0 +1,60 @@
+"""The notes of `match` on entries that match no running program, and on the programs that run instead."""
+
+import functools
+import os
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from fivespot.adapters.node.proc_files import ProcessFiles
+from fivespot.adapters.node.procfs import Procfs
+from fivespot.agent.commands.survey import Survey, aligned, printable, results_of_jobs
+from fivespot.core.agent.config.file import AgentConfig
+from fivespot.core.agent.config.mistakes import prefix_order_note
+from fivespot.core.agent.matching.match import Matcher
+from fivespot.core.agent.matching.process import ProcessFacts
+from fivespot.core.agent.matching.suggestion import Suggestion, largest_unlisted, suggestion_for
+
+_MEBIBYTE: Final = 2**20
+
+
+def missed_entry_notes(config: AgentConfig, surveyed: Survey, procfs: Procfs) -> Iterator[str]:
+    """Yield no note if each entry fires. A note may have several lines."""
+    firing = {pattern for process in surveyed.found for pattern in process.firing_entries}
+    missed = [pattern.entry for pattern in config.wanted_entries if pattern not in firing]
+    if not missed:
+        return
+    yield from (printable(note) for note in map(prefix_order_note, missed) if note)
+    lines = [
+        f"no running program matches {', '.join(map(repr, missed))}.",
+        "That is normal while a program is closed. A launcher such as Rscript never shows; keep its entry.",
+    ]
+    if suggestions := _suggestions(config, surveyed, procfs):
+        lines.append("If the program runs, find it among the largest programs, and write that entry instead:")
+        lines += [f"  {line}" for line in _table(suggestions)]
+    if surveyed.unreadable and os.geteuid() != 0:
+        lines.append("To see the programs of other users, too, run this command as root.")
+    yield "\n  ".join(lines)
+
+
+def _suggestions(config: AgentConfig, surveyed: Survey, procfs: Procfs) -> list[Suggestion]:
+    matcher = Matcher(config)
+
+    def suggest(facts: ProcessFacts) -> Suggestion | None:
+        files = ProcessFiles(procfs.root, facts.pid)
+        return suggestion_for(facts, files.usage(), matcher, surveyed.itself, procfs.lookups(files, matcher))
+
+    suggestions = results_of_jobs(functools.partial(suggest, facts) for facts in surveyed.examined)
+    return largest_unlisted(suggestions, config.patterns)
+
+
+def _table(suggestions: Sequence[Suggestion]) -> Iterator[str]:
+    rows = [("ENTRY", "MEMORY", "EXECUTABLE", "")]
+    for each in suggestions:
+        remarks = []
+        if each.is_too_wide:
+            remarks.append("too wide: fires for each script of this interpreter")
+        if each.is_of_system_account:
+            remarks.append("system account")
+        memory = f"{each.usage.resident_bytes // _MEBIBYTE} MiB"
+        rows.append((each.entry, memory, printable(each.executable), "; ".join(remarks)))
+    return aligned(rows)

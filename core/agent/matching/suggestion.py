@@ -1,0 +1,98 @@
+"""The entry to write for a running program, which `match` shows when a listed entry matches nothing.
+
+No manifest shows a host's files, so only the host can tell that `Visual Studio Code` runs as `code`. The
+entry comes from the process alone. A guess from the words of the missed entry would mislead: `GNOME Builder`
+shares one with `gnome-shell`.
+"""
+
+import re
+from collections.abc import Iterable, Iterator
+from typing import Final
+
+import attrs
+
+from fivespot.core.agent.config.mistakes import entry_for_name
+from fivespot.core.agent.config.patterns import Pattern, covers, read_entry
+from fivespot.core.agent.matching.certain_script import certain_script
+from fivespot.core.agent.matching.match import Matcher
+from fivespot.core.agent.matching.normal_form import PathLookups
+from fivespot.core.agent.matching.ownership import belongs_to_pod
+from fivespot.core.agent.matching.proc_stat import Usage
+from fivespot.core.agent.matching.process import AgentIdentity, ProcessFacts
+from fivespot.core.agent.matching.programs import basename, is_runtime, undeleted
+from fivespot.core.agent.matching.variants import is_interpreter
+from fivespot.core.kubernetes.distributions import KUBERNETES_EXECUTABLES
+
+MAX_SUGGESTIONS: Final = 10
+_BEFORE_VERSION: Final = re.compile(rb"(.{3,}?)(?:[-_]v?\d+\.\d.*|-\d+)")
+_FIRST_LOGIN_UID: Final = 1000
+_RESERVED_UIDS: Final = range(61184, 65536)
+"""The dynamic users of systemd's services, and `nobody`."""
+
+
+@attrs.frozen
+class Suggestion:
+    """An entry that fires for a process, and that `init` accepts.
+
+    `is_too_wide` says that the entry names an interpreter, and so fires for each script that this runs.
+    """
+
+    entry: str
+    is_too_wide: bool
+    executable: bytes
+    usage: Usage
+
+    @property
+    def is_of_system_account(self) -> bool:
+        """Whether no person runs the process. False if its user is unknown."""
+        uid = self.usage.uid
+        return uid is not None and (uid < _FIRST_LOGIN_UID or uid in _RESERVED_UIDS)
+
+
+def suggestion_for(
+    facts: ProcessFacts,
+    usage: Usage,
+    matcher: Matcher,
+    itself: AgentIdentity,
+    lookups: PathLookups | None = None,
+) -> Suggestion | None:
+    """Return the entry for a process, under the exceptions of `matcher`.
+
+    Return None for a process that never counts, for Kubernetes, and if no entry can name the program. Also if
+    the executable is unknown: the process may have put any text into its other names.
+    """
+    exe = undeleted(facts.exe or b"")
+    if not exe or belongs_to_pod(facts) or _is_of_cluster(exe):
+        return None
+    script = certain_script(facts, exe, lookups)
+    for name in (*_names_of(script), *_names_of(exe)):
+        entry = entry_for_name(name.decode(errors="surrogateescape"))
+        if entry and matcher.fires_alone(read_entry(entry), facts, itself, lookups):
+            return Suggestion(entry, is_interpreter(name), exe, usage)
+    return None
+
+
+def largest_unlisted(suggestions: Iterable[Suggestion], listed: Iterable[Pattern]) -> list[Suggestion]:
+    """Return the entries that a list lacks, each once: by their largest process, and system accounts last."""
+    by_entry: dict[str, Suggestion] = {}
+    for each in sorted(suggestions, key=lambda it: (it.is_of_system_account, -it.usage.resident_bytes)):
+        by_entry.setdefault(each.entry, each)
+    patterns = tuple(listed)
+    unlisted = [
+        each
+        for each in by_entry.values()
+        if not any(covers(pattern, read_entry(each.entry)) for pattern in patterns)
+    ]
+    return unlisted[:MAX_SUGGESTIONS]
+
+
+def _names_of(path: bytes) -> Iterator[bytes]:
+    """The name without its version comes first, because it still matches after an upgrade."""
+    name = basename(path)
+    if versioned := _BEFORE_VERSION.fullmatch(name):
+        yield versioned[1]
+    yield name
+
+
+def _is_of_cluster(exe: bytes) -> bool:
+    return any(map(is_runtime, _names_of(exe))) or re.search(KUBERNETES_EXECUTABLES, exe) is not None
