@@ -156,7 +156,7 @@ def test_machine_that_is_not_lent_gets_no_warning(floors, subtests):
         with subtests.test(**switch):
             machine["spec"] |= switch
             said = one_line(beside(floors, "node\nd1\n#d2\n").err, RETIRE)
-            assert said.startswith("d2 is commented out, but stays in the cluster, switched off;")
+            assert said.startswith("d2 is commented out, but stays stored, although switched off;")
     machine["metadata"]["deletionTimestamp"] = "2026-03-02T06:30:00Z"
     assert retired(beside(floors, "node\nd1\n#d2\n")) == []
 

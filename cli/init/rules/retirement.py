@@ -48,7 +48,7 @@ def retirement_notes(machines: Iterable[Manifest], kubectl_flags: Sequence[str])
     for (namespace, is_switched_off), members in groups.items():
         names = sorted(machine["metadata"]["name"] for machine in members)
         verb, stay, them = ("are", "stay", "them") if len(names) > 1 else ("is", "stays", "it")
-        state = "in the cluster, switched off" if is_switched_off else "lent"
+        state = "stored, although switched off" if is_switched_off else "lent"
         command = shlex.join(["kubectl", "delete", "sm", *names, "-n", namespace, *kubectl_flags])
         text = (
             f"{join_first_names(names, MAX_NAMES_PER_NOTE)} {verb} commented out, but {stay} {state}; "
