@@ -11,13 +11,7 @@ from fivespot.cli.shared.health.rules.outages import Outages, WaitingOwner, node
 from fivespot.cli.shared.options.cluster import ClusterAccess, cluster_and_user_options, local_child_option
 from fivespot.cli.shared.options.election import lease_options
 from fivespot.cli.shared.options.selection import machines_argument, selection_options
-from fivespot.cli.shared.printing.output import (
-    aligned_lines,
-    echo_json,
-    echo_remarks,
-    instant_or_null,
-    output_option,
-)
+from fivespot.cli.shared.printing.output import echo_json, echo_remarks, instant_or_null, output_option
 from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
@@ -28,6 +22,7 @@ from fivespot.core.library.fleet import Fleet
 from fivespot.core.library.selection import Selection
 from fivespot.core.names import LEADER_LEASE
 from fivespot.core.texts.phrases import join_first_names, one_line
+from fivespot.core.texts.tables import aligned_lines
 from fivespot.core.times.instant import format_instant
 
 

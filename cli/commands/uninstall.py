@@ -11,7 +11,7 @@ from fivespot.cli.shared.health.rules.admission import GRACE_POLICY
 from fivespot.cli.shared.options.cluster import ClusterAccess, cluster_and_user_options, local_child_option
 from fivespot.cli.shared.options.instants import SPAN
 from fivespot.cli.shared.options.selection import require_one_scope, selection_options
-from fivespot.cli.shared.printing.output import aligned_lines, echo_json, echo_remarks, output_option
+from fivespot.cli.shared.printing.output import echo_json, echo_remarks, output_option
 from fivespot.cli.shared.printing.terminal import progress
 from fivespot.cli.uninstall.rules.machine_deletion import (
     closed_node_notes,
@@ -29,6 +29,7 @@ from fivespot.core.decision.reading.child_cluster import read_node
 from fivespot.core.kubernetes.bodies import name_of
 from fivespot.core.library.selection import Selection
 from fivespot.core.texts.phrases import count_with_noun, join_first_names, one_line
+from fivespot.core.texts.tables import aligned_lines
 
 if TYPE_CHECKING:
     from fivespot.adapters.kube.client.gateway import Gateway

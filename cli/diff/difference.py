@@ -8,7 +8,6 @@ from rich.text import Text
 
 from fivespot.cli.diff.edited_fields import Quote, field_lines, loss_lines
 from fivespot.cli.diff.rules.difference import ChangedDay, Difference
-from fivespot.cli.shared.printing.output import aligned_lines
 from fivespot.cli.shared.printing.words import (
     day_name,
     format_day_and_time,
@@ -19,6 +18,7 @@ from fivespot.cli.shared.printing.words import (
 from fivespot.core.library.intervals import Interval
 from fivespot.core.library.remarks import grouped
 from fivespot.core.texts.phrases import count_with_noun, one_line
+from fivespot.core.texts.tables import aligned_lines
 from fivespot.core.times.instant import format_instant
 from fivespot.core.times.zones import zone
 

@@ -12,7 +12,6 @@ from datetime import datetime
 from typing import Any, Final
 
 from fivespot.cli.history.rules import HistoryReport
-from fivespot.cli.shared.printing.output import aligned_lines
 from fivespot.cli.shared.printing.spreadsheet import csv_line
 from fivespot.cli.shared.printing.words import format_day_and_time
 from fivespot.cli.shared.views.rules.windows import (
@@ -33,6 +32,7 @@ from fivespot.core.library.history import (
     worst_first,
 )
 from fivespot.core.texts.phrases import count_with_noun
+from fivespot.core.texts.tables import aligned_lines
 from fivespot.core.times.instant import format_instant
 
 LENT_IS_NOT_USED_TEXT: Final = "Lent means that a Node could take pods, and not that any ran."

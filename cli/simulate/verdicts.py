@@ -6,13 +6,14 @@ from typing import Any, Final
 
 import click
 
-from fivespot.cli.shared.printing.output import aligned_lines, format_local_time, instant_or_null
+from fivespot.cli.shared.printing.output import format_local_time, instant_or_null
 from fivespot.cli.shared.printing.words import verdict_text
 from fivespot.cli.simulate.streaming import echo_with_machines, entry_text
 from fivespot.core.api.kinds import CAPITAL_MARKETS, TIME_BASED
 from fivespot.core.api.machine_status import Decider
 from fivespot.core.library.explanation import DECIDED_BY_STORED_STATUS, Answer, Explanation
 from fivespot.core.library.remarks import grouped
+from fivespot.core.texts.tables import aligned_lines
 from fivespot.core.times.instant import format_instant
 from fivespot.core.times.zones import zone
 

@@ -11,7 +11,7 @@ from rich.text import Text
 
 from fivespot.cli.shared.health.findings import finding_as_json, level_label_and_style
 from fivespot.cli.shared.health.rules.checks import CheckResult, note
-from fivespot.cli.shared.printing.output import aligned_lines, format_duration
+from fivespot.cli.shared.printing.output import format_duration
 from fivespot.cli.shared.printing.words import (
     format_day_and_time,
     format_hours_number,
@@ -23,6 +23,7 @@ from fivespot.cli.shared.views.rules.overview import FORECAST, Overview
 from fivespot.cli.shared.views.rules.timelines import machine_hours, main_zone
 from fivespot.cli.shared.views.symbols import legend
 from fivespot.core.texts.phrases import count_with_noun, one_line
+from fivespot.core.texts.tables import aligned_lines
 from fivespot.core.times.instant import format_instant
 
 _MAX_CHANGES_SHOWN: Final = 5

@@ -1,1 +1,1 @@
-"""Texts for people: decode them, clean them, and wrap them."""
+"""Texts for people: decode them, clean them, wrap them, and align them."""

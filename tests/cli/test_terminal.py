@@ -11,8 +11,9 @@ import pytest
 import yaml
 from rich.table import Table
 
-from fivespot.cli.shared.printing.output import aligned_lines, echo_json, echo_yaml
+from fivespot.cli.shared.printing.output import echo_json, echo_yaml
 from fivespot.cli.shared.printing.terminal import console, escaped_output, progress
+from fivespot.core.texts.tables import aligned_lines
 from tests.cli.running import run, written
 from tests.support import builders
 

@@ -4,7 +4,7 @@ import functools
 import json
 import re
 import sys
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable
 from datetime import datetime, timedelta, tzinfo
 from typing import Any, Final
 
@@ -12,7 +12,7 @@ import click
 
 from fivespot.adapters.options import F
 from fivespot.cli.shared.printing.terminal import echo_warning, fold_lines
-from fivespot.core.texts.phrases import WarningText, one_line, warning
+from fivespot.core.texts.phrases import WarningText, warning
 from fivespot.core.times.instant import format_instant
 
 _DAYS: Final = ("Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun")
@@ -121,16 +121,6 @@ def _yaml_writer(*, bulk: bool) -> Callable[[Any], str]:
 def instant_or_null(at: datetime | None) -> str | None:
     """Return an instant as RFC 3339 text for JSON and YAML, or None for None."""
     return format_instant(at) if at is not None else None
-
-
-def aligned_lines(rows: Iterable[Sequence[str]], *, indent: str = "") -> Iterable[str]:
-    """Yield the rows as lines with aligned columns. The last column is not padded."""
-    # A line end in a cell would look like another row.
-    table = [[cell if cell.isprintable() else one_line(cell) for cell in row] for row in rows]
-    widths = [max(map(len, column)) for column in zip(*table, strict=True)]
-    for row in table:
-        cells = [cell.ljust(width) for cell, width in zip(row[:-1], widths, strict=False)]
-        yield f"{indent}{'  '.join([*cells, row[-1]])}".rstrip()
 
 
 def format_local_time(at: datetime, zone: tzinfo) -> str:
