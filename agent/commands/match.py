@@ -13,15 +13,7 @@ from fivespot.adapters.node.procfs import Procfs
 from fivespot.adapters.options import is_given, setting
 from fivespot.agent.commands.missed_entries import missed_entry_notes
 from fivespot.agent.commands.program_option import config_of_programs
-from fivespot.agent.commands.survey import (
-    Found,
-    Survey,
-    aligned,
-    guess_warnings,
-    near_miss_advice,
-    printable,
-    survey,
-)
+from fivespot.agent.commands.survey import Found, Survey, guess_warnings, near_miss_advice, printable, survey
 from fivespot.agent.config.file import load
 from fivespot.agent.config.node_list import service_follows_node
 from fivespot.core.agent.config.errors import NothingToMatch
@@ -31,6 +23,7 @@ from fivespot.core.agent.config.node_list import COPY_PATH, NO_LIST
 from fivespot.core.agent.matching.match import Hit, Undecided
 from fivespot.core.agent.matching.near import NearMiss, Nearness
 from fivespot.core.texts.phrases import count_with_noun
+from fivespot.core.texts.tables import aligned_lines
 from fivespot.core.times.instant import format_instant
 
 
@@ -108,7 +101,7 @@ def _table(surveyed: Survey) -> Iterator[str]:
         rows.append(
             (str(facts.pid), printable(facts.comm), *_answer_cells(process.answer), exe, *user_and_start)
         )
-    yield from aligned(rows)
+    yield from aligned_lines(rows)
     yield ""
 
 

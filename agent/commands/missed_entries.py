@@ -2,17 +2,18 @@
 
 import functools
 import os
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
 from fivespot.adapters.node.proc_files import ProcessFiles
 from fivespot.adapters.node.procfs import Procfs
-from fivespot.agent.commands.survey import Survey, aligned, printable, results_of_jobs
+from fivespot.agent.commands.survey import Survey, printable, results_of_jobs
 from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.config.mistakes import prefix_order_note
 from fivespot.core.agent.matching.match import Matcher
 from fivespot.core.agent.matching.process import ProcessFacts
-from fivespot.core.agent.matching.suggestion import Suggestion, largest_unlisted, suggestion_for
+from fivespot.core.agent.matching.suggestion import Suggestion, largest, names_program, suggestion_for
+from fivespot.core.texts.tables import aligned_lines
 
 _MEBIBYTE: Final = 2**20
 
@@ -29,8 +30,10 @@ def missed_entry_notes(config: AgentConfig, surveyed: Survey, procfs: Procfs) ->
         "That is normal while a program is closed. A launcher such as Rscript never shows; keep its entry.",
     ]
     if suggestions := _suggestions(config, surveyed, procfs):
-        lines.append("If the program runs, find it among the largest programs, and write that entry instead:")
-        lines += [f"  {line}" for line in _table(suggestions)]
+        lines.append(
+            "If the program runs, find it among the largest other programs, and write that entry instead:"
+        )
+        lines += _table(suggestions)
     if surveyed.unreadable and os.geteuid() != 0:
         lines.append("To see the programs of other users, too, run this command as root.")
     yield "\n  ".join(lines)
@@ -43,18 +46,19 @@ def _suggestions(config: AgentConfig, surveyed: Survey, procfs: Procfs) -> list[
         files = ProcessFiles(procfs.root, facts.pid)
         return suggestion_for(facts, files.usage(), matcher, surveyed.itself, procfs.lookups(files, matcher))
 
-    suggestions = results_of_jobs(functools.partial(suggest, facts) for facts in surveyed.examined)
-    return largest_unlisted(suggestions, config.patterns)
+    listed = {each.facts.pid for each in surveyed.found if names_program(each.firing_entries)}
+    unlisted = (facts for facts in surveyed.examined if facts.pid not in listed)
+    return largest(results_of_jobs(functools.partial(suggest, facts) for facts in unlisted))
 
 
-def _table(suggestions: Sequence[Suggestion]) -> Iterator[str]:
-    rows = [("ENTRY", "MEMORY", "EXECUTABLE", "")]
+def _table(suggestions: Sequence[Suggestion]) -> Iterable[str]:
+    rows = [("ENTRY", "MEMORY", "EXECUTABLE", "REMARK")]
     for each in suggestions:
         remarks = []
         if each.is_too_wide:
-            remarks.append("too wide: fires for each script of this interpreter")
+            remarks.append("too wide: an interpreter, so write your script's name")
         if each.is_of_system_account:
             remarks.append("system account")
         memory = f"{each.usage.resident_bytes // _MEBIBYTE} MiB"
         rows.append((each.entry, memory, printable(each.executable), "; ".join(remarks)))
-    return aligned(rows)
+    return aligned_lines(rows, indent="  ")

@@ -201,10 +201,3 @@ def printable(name: bytes | str) -> str:
     text = name.decode("utf-8", "backslashreplace") if isinstance(name, bytes) else name
     # `ascii` gives the escape sequence in quotes, which the slice removes.
     return "".join(character if character.isprintable() else ascii(character)[1:-1] for character in text)
-
-
-def aligned(rows: Sequence[Sequence[str]]) -> Iterator[str]:
-    """Yield the lines of a table."""
-    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-    for row in rows:
-        yield "  ".join(map(str.ljust, row, widths)).rstrip()

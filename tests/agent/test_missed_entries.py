@@ -32,10 +32,10 @@ def test_missed_entry_is_named_beside_the_programs(proc):
     assert first == "Note: no running program matches 'stata', 'Image J'."
     assert "Rscript" in calming
     assert [" ".join(row.split()) for row in table] == [
-        "ENTRY MEMORY EXECUTABLE",
+        "ENTRY MEMORY EXECUTABLE REMARK",
         "xstata-mp 300 MiB /opt/\\x1b/xstata-mp",
         "ij.ImageJ 60 MiB /bin/java",
-        "perl 1 MiB /bin/perl too wide: fires for each script of this interpreter",
+        "perl 1 MiB /bin/perl too wide: an interpreter, so write your script's name",
         "init 900 MiB /sbin/init system account",
     ]
     assert "stata" not in done.stdout
@@ -43,6 +43,10 @@ def test_missed_entry_is_named_beside_the_programs(proc):
 
 def test_entries_that_fire_for_one_process_get_no_note(proc):
     assert match(proc, "java", "ij.ImageJ", "exact:java", "except:GradleDaemon").stderr == ""
+
+
+def test_program_that_an_entry_names_is_not_shown(proc):
+    assert "ImageJ" not in match(proc, "nocase:imagej", "GNU Octave").stderr
 
 
 def test_entry_is_tried_alone_with_the_exceptions(proc):

@@ -22,6 +22,7 @@ ORDINARY = (
     *("Active Directory OU", "Calendar", "Blender version", "Last active", "Shared folder", "Network share"),
     *("Pool", "DHCP pool", "Optical drive", "OptiPlex", "Part number", "Participants", "Lent to Kim on"),
     *("Includes monitor", "Available memory", "BitLocker enabled", "Owner", "In use", "Notes", "Lender"),
+    *("Shared with", "Lent to"),
 )
 
 
@@ -67,14 +68,14 @@ def test_cells_of_yes_and_no_get_a_note(tmp_path, subtests):
     }.items():
         with subtests.test(cells):
             err = with_column(tmp_path, "Nights", cells).err
-            note = f"the column nights is ignored; {EVERY_ROW}"
+            note = f"regardless of nights, {EVERY_ROW}"
             assert lines(err, EVERY_ROW) == ([note] if has_note else [])
-            assert one_line(err, "ignored", "nights")
+            assert one_line(err, "ignored", "nights", "--label")
 
 
 def test_columns_of_yes_and_no_share_one_note(tmp_path):
     err = with_column(tmp_path, "GPU,SSD,On unlock,Lend?", "y,n,y,y n,y,n,n", "--column=lend=Lend?").err
-    assert one_line(err, EVERY_ROW).startswith("the columns gpu, ssd are ignored")
+    assert one_line(err, EVERY_ROW).startswith("regardless of gpu, ssd, ")
     assert one_line(err, "Warning: ", "--on-unlock sets this")
 
 
@@ -92,6 +93,7 @@ def test_commented_node_is_named_in_each_form(floors, subtests):
         *(f"node{mark}room\nd1{mark}a\n#d2{mark}a\n" for mark in ";\t|"),
         *(f"owner,node\nKim,d1\n{row}\n" for row in ("#Lee,d2", "Lee,#d2", '#"Lee, Ada",d2', "#,Lee,d2")),
         'owner;node\nKim;d1\n;"#d2"\n',
+        *(f"node\nd1\n{row}\n" for row in ("#d2 (opted out)", "# d2 is Ada's", "# D2: no")),
         "out,node\n,d1\n#,d2\n",
         "node\troom\nd1\ta\n#\td2\ta\n",
         "node,priority\nd1,1\n#d2,TBD\n#d2,high\n",
@@ -113,7 +115,7 @@ def test_warning_has_a_command_for_the_same_cluster(floors):
 
 def test_prose_live_rows_and_new_hosts_are_spared(floors, subtests):
     store(floors, beside(floors, "node\nd1\nd2\n"))
-    for row in ("# d2 is upstairs", "# see,d2", "#", "####", '#"', "#d1,old", "#D1", "#d3,a", "#desk-1", ""):
+    for row in ("# upstairs is d2", "# see,d2", "#", "####", '#"', "#d1,old", "#D1", "#d3,a", "#desk-1", ""):
         with subtests.test(row):
             assert retired(beside(floors, f"node,room\nd1,a\n{row}\n")) == []
     assert retired(beside(floors, 'node,room\nd1,a\n#"' + "word," * 30_000)) == []

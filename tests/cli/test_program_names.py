@@ -79,10 +79,10 @@ def test_capitals_of_a_class_or_ending_get_no_note():
 
 def test_name_of_a_product_gets_the_command_as_it_is(subtests):
     products = ["Visual Studio Code", "Blender 3.4", "Blender (LTS)", "python notebooks", "Half-Life 2"]
-    for entry in (*products, "nocase:VS Code", "Tom's Editor", "Visual Basic .NET"):
+    for entry in (*products, "nocase:VS Code", "Tom's Editor", "Visual Basic .NET", "Stata/MP"):
         with subtests.test(entry):
             (note,) = program_name_notes([[entry], [f" {entry}"]])
-            assert note.startswith(f"{entry!r} may never match: an entry with a space is searched in the")
+            assert note.startswith(f"{entry!r} may never match: an entry with a space or slash is searched")
             assert shlex.split(one_line(note, "5spot-agent match"))[2:] == ["--program", entry]
             assert "nocase" not in note.replace(entry, "")
             assert "An entry that fires is right" in note

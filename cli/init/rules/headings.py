@@ -51,23 +51,23 @@ def column_notes(sheet: Sheet, labels: Sequence[str], unusable: Mapping[str, str
     """
     notes = [_renaming_note(column, heading) for column, heading in sheet.heading_by_column.items()]
     used = {*sheet.kind.columns, *labels, *sheet.heading_by_column.values()}
-    ignored_with_yes_or_no = []
     ignored_without_remedy = []
     for name in sorted(filled_columns(sheet.rows) - used):
         if remedy := _remedy(name, sheet, unusable):
             notes.append(warning(f"the column {name} is ignored; {remedy}"))
-        elif are_yes_or_no(row.cells[name] for row in sheet.rows if name in row.cells):
-            ignored_with_yes_or_no.append(name)
         else:
             ignored_without_remedy.append(name)
-    if ignored_with_yes_or_no:  # no warning: such a column may as well say which hosts have a GPU
-        names = ", ".join(ignored_with_yes_or_no)
-        subject = f"the columns {names} are" if len(ignored_with_yes_or_no) > 1 else f"the column {names} is"
-        notes.append(f"{subject} ignored; {_EVERY_ROW_IS_LENT}")
     if ignored_without_remedy:
         all_names = join_first_names(ignored_without_remedy, len(ignored_without_remedy))
         notes.append(f"ignored columns: {all_names}; --label COLUMN makes one a label")
+    # No warning: such a column may as well say which hosts have a GPU.
+    if with_yes_or_no := [name for name in ignored_without_remedy if are_yes_or_no(_cells(sheet, name))]:
+        notes.append(f"regardless of {', '.join(with_yes_or_no)}, {_EVERY_ROW_IS_LENT}")
     return notes
+
+
+def _cells(sheet: Sheet, column: str) -> list[str]:
+    return [row.cells[column] for row in sheet.rows if column in row.cells]
 
 
 def _renaming_note(column: str, heading: str) -> str:

@@ -1,7 +1,7 @@
 """Make a machine of each row of a sheet, and find the rows that a cluster or `lint` would object to."""
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from typing import Any
+from typing import Any, Final
 
 from fivespot.cli.init.rules.choice import similar_node
 from fivespot.cli.init.rules.columns import COLUMNS, HOST_SPEC_PATH, SheetKind
@@ -17,6 +17,8 @@ from fivespot.core.decision.plain_node.consent import why_never_lent
 from fivespot.core.errors import short_repr_for_message
 from fivespot.core.library.fleet import Document, Fleet, Origin, Problem
 from fivespot.core.library.linting.findings import Finding, Level, lint
+
+_MAX_WORDS_OF_NAME: Final = 8
 
 
 def manifests_of(
@@ -66,13 +68,16 @@ def manifests_of(
 
 
 def commented_machines(sheet: Sheet, pattern: FleetPattern) -> Iterator[Mapping[str, Any]]:
-    """Yield the machine that each commented-out line would give as a row, without its refused cells."""
+    """Yield the machines that each commented-out line may give as a row, without its refused cells."""
     for row in sheet.commented:
         values, _ = _parse_row(row, sheet.kind)
         if "address" in sheet.kind.required:
             values.setdefault("address", "")  # the pattern's address is that of another host
-        if "name" in values:
-            yield _machine_of_row(pattern, values)
+        # A reason may follow the name, as in `#Desk 2 (opted out)`.
+        words = row.cells.get("name", "").split()
+        for count in range(1, min(len(words), _MAX_WORDS_OF_NAME) + 1):
+            if name := as_name(" ".join(words[:count])):
+                yield _machine_of_row(pattern, values | {"name": name})
 
 
 def _parse_row(row: SheetRow, kind: SheetKind) -> tuple[dict[str, Any], list[tuple[str, str]]]:

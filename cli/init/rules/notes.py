@@ -208,8 +208,8 @@ def _program_cases(rows: Sequence[SheetRow]) -> Iterator[tuple[str, str]]:
             elif may_be_list(entry):
                 yield (
                     warning(
-                        "each read as one program; try it with `5spot-agent match` on a host, "
-                        "or if it is a list, put commas in it"
+                        "each of these is read as one program. Try it on a host with `5spot-agent match`; "
+                        "if it is a list, put commas in it"
                     ),
                     short_repr_for_message(entry),
                 )

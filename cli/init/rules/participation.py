@@ -34,6 +34,8 @@ def may_say_who_takes_part(heading: str, *, has_other_meaning: bool) -> bool:
     # Drop a remark in brackets. Drop the separators too, because `DoNotLend` has none.
     letters = re.sub(r"\([^()]*\)|\[[^][]*\]|[\W_]", "", heading)
     fillers = f"({_FILLER}){{0,4}}"
+    if letters.endswith(("with", "to")):  # `Shared with` has people's names
+        return False
     return re.fullmatch(f"{fillers}({_LENDING}|{_SWITCH}){fillers}", letters) is not None
 
 

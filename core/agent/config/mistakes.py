@@ -34,6 +34,8 @@ _CURLY_QUOTE: Final = re.compile(r"(?<!\w)[\u2018-\u201f`]|[\u2018-\u201f`](?!\w
 _VARIABLE: Final = re.compile(r"(?:^|(?<=\s))(?:~\w*(?=/)|\$\w+|\$\{\w+\})")
 _QUOTE: Final = re.compile(r"""(?<!\w)["']|["'](?!\w)|\\(?=[ .])""")
 _DOUBLE_QUOTE: Final = re.compile(r"""(?<!\w)"|"(?!\w)|\\(?=[ .])""")
+_MIN_PART_LENGTH: Final = 8
+"""A shorter part of a name, such as `b.py`, is also found in other command lines."""
 _TITLE_PLACEHOLDER: Final = "plainfilename"
 _IF_ONE_NAME: Final = f"If that is exactly the program's name or path, put {ARGV_PREFIX} directly before it"
 
@@ -144,15 +146,16 @@ def may_be_list(entry: str) -> bool:
 def entry_for_name(name: str) -> str:
     """Return an entry that names this file, and that a sheet can hold without a warning; empty without one.
 
-    A name that looks like a list or a pattern needs `argv:`. Of a name with separators, only the longest part
-    is left.
+    A name that looks like a list or a pattern needs `argv:`. A sheet would split a name with a comma, so only
+    its longest part is left.
     """
     if not name.isprintable():
         return ""
     if read_entry(name) == Pattern(name) and not (mistakes((name,)) or may_be_list(name)):
         return name
-    entry = ARGV_PREFIX + max(_PUNCTUATION.split(name), key=len).strip()
-    return "" if mistakes((entry,)) else entry
+    part = max(_PUNCTUATION.split(name), key=len).strip()
+    is_too_short = part != name and len(part) < _MIN_PART_LENGTH
+    return "" if is_too_short or mistakes((ARGV_PREFIX + part,)) else ARGV_PREFIX + part
 
 
 def _split_into_programs(text: str) -> list[str]:

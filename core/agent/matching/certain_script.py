@@ -43,10 +43,8 @@ def _is_certain(script: Operand, facts: ProcessFacts, exe: bytes, lookups: PathL
 def _may_be_other_argument(script: Operand, argv: tuple[bytes, ...]) -> bool:
     before = argv[1 : -len(script.arguments) - 1]
     last = before[-1] if before else b""
-    if last == b"-jar":
-        return False
     if any(argument.startswith(b"@") for argument in before):
         return True  # Java's argument file may name the class
-    if not last.startswith((b"-", b"+")) or b"=" in last or last in (b"--", b"--module"):
-        return False
-    return last.startswith(b"--") or script.interpreter not in _WITH_KNOWN_SHORT_OPTIONS
+    if last.startswith(b"--"):
+        return b"=" not in last and last not in (b"--", b"--module")
+    return last.startswith((b"-", b"+")) and script.interpreter not in _WITH_KNOWN_SHORT_OPTIONS

@@ -12,7 +12,7 @@ from typing import Final
 import attrs
 
 from fivespot.core.agent.config.mistakes import entry_for_name
-from fivespot.core.agent.config.patterns import Pattern, covers, read_entry
+from fivespot.core.agent.config.patterns import Pattern, read_entry
 from fivespot.core.agent.matching.certain_script import certain_script
 from fivespot.core.agent.matching.match import Matcher
 from fivespot.core.agent.matching.normal_form import PathLookups
@@ -23,7 +23,7 @@ from fivespot.core.agent.matching.programs import basename, is_runtime, undelete
 from fivespot.core.agent.matching.variants import is_interpreter
 from fivespot.core.kubernetes.distributions import KUBERNETES_EXECUTABLES
 
-MAX_SUGGESTIONS: Final = 10
+_MAX_SUGGESTIONS: Final = 10
 _BEFORE_VERSION: Final = re.compile(rb"(.{3,}?)(?:[-_]v?\d+\.\d.*|-\d+)")
 _FIRST_LOGIN_UID: Final = 1000
 _RESERVED_UIDS: Final = range(61184, 65536)
@@ -72,18 +72,17 @@ def suggestion_for(
     return None
 
 
-def largest_unlisted(suggestions: Iterable[Suggestion], listed: Iterable[Pattern]) -> list[Suggestion]:
-    """Return the entries that a list lacks, each once: by their largest process, and system accounts last."""
+def names_program(firing_entries: Iterable[Pattern]) -> bool:
+    """Whether a process needs no suggestion. An entry such as `java` fires, too, but does not name it."""
+    return not all(is_interpreter(basename(pattern.text.encode())) for pattern in firing_entries)
+
+
+def largest(suggestions: Iterable[Suggestion]) -> list[Suggestion]:
+    """Return the first entries, each once: by their largest process, and system accounts last."""
     by_entry: dict[str, Suggestion] = {}
     for each in sorted(suggestions, key=lambda it: (it.is_of_system_account, -it.usage.resident_bytes)):
         by_entry.setdefault(each.entry, each)
-    patterns = tuple(listed)
-    unlisted = [
-        each
-        for each in by_entry.values()
-        if not any(covers(pattern, read_entry(each.entry)) for pattern in patterns)
-    ]
-    return unlisted[:MAX_SUGGESTIONS]
+    return [*by_entry.values()][:_MAX_SUGGESTIONS]
 
 
 def _names_of(path: bytes) -> Iterator[bytes]:

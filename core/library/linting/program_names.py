@@ -56,8 +56,8 @@ def _never_match_note(words: list[str], products: list[str]) -> str:
         )
     if products:
         lines.append(
-            f"{', '.join(map(repr, products))} may never match: an entry with a space is searched in the "
-            "command line, which seldom has a product's name."
+            f"{', '.join(map(repr, products))} may never match: an entry with a space or slash is searched "
+            "in the command line, which seldom has a product's name."
         )
     lines += [
         "Run this on a host while the programs run. If an entry misses, it shows what to write:",
@@ -73,7 +73,7 @@ def _may_be_product_name(entry: str) -> bool:
     if pattern.is_exception or mistakes((entry,)) or not may_be_list(entry):
         return False
     names_file = _PATH_OR_FILE.search(text) or file_title(text) or _is_of_windows(text)
-    return len(text.split()) > 1 and not names_file
+    return pattern.in_command_line and not names_file
 
 
 def _words_in_doubtful_case(entries: tuple[str, ...]) -> Iterator[str]:

@@ -7,10 +7,9 @@ from fivespot.cli.init.rules.columns import program_entries
 from fivespot.core.agent.config.commands import config_from, entry_patterns
 from fivespot.core.agent.config.file import AgentConfig, Scope
 from fivespot.core.agent.config.mistakes import may_be_list, mistakes
-from fivespot.core.agent.config.patterns import read_entry
 from fivespot.core.agent.matching.match import NO_AGENT_PROCESS, Hit, Matcher
 from fivespot.core.agent.matching.proc_stat import Usage
-from fivespot.core.agent.matching.suggestion import Suggestion, largest_unlisted, suggestion_for
+from fivespot.core.agent.matching.suggestion import Suggestion, largest, suggestion_for
 from tests.core.agent.corpus import CORPUS, JVM, SYSTEMD_POD, facts, julia, rscript
 
 EXECUTABLES = {"java": f"{JVM}/bin/java", "python3": "/usr/bin/python3.11"}
@@ -70,6 +69,9 @@ def test_doubtful_script_leaves_only_the_interpreter(subtests):
         started("php -d secret.py index.php"),
         started("fish -C secret.sh"),
         started("java @options.txt secret"),
+        started("java @options.txt -jar secret.jar"),
+        started("tclsh -pw=x secret.sh"),
+        started("python3 a,b.py"),
         facts("secret", "/usr/bin/node", "node --name secret"),
         facts("secret", "/usr/bin/python3.11", ["secret: worker", "secret.py"]),
         facts("secret", "/usr/bin/busybox", ["secret"]),
@@ -127,9 +129,9 @@ def test_entry_for_any_name_fires_and_fits_a_sheet(name):
     assert_fires_and_fits_a_sheet(started(["python3", f"/opt/{name}.py"]))
 
 
-def ranked(*programs, listed=()):
+def ranked(*programs):
     suggestions = [Suggestion(name, False, b"", Usage(uid, size)) for name, uid, size in programs]
-    return [each.entry for each in largest_unlisted(suggestions, map(read_entry, listed))]
+    return [each.entry for each in largest(suggestions)]
 
 
 def test_largest_come_first_and_system_accounts_last():
@@ -138,6 +140,6 @@ def test_largest_come_first_and_system_accounts_last():
     assert ranked(*system, *people) == ["gimp", "R", "code", "sh", "Xorg", "ftp", "cache"]
 
 
-def test_listed_entries_make_room_for_smaller_programs():
+def test_only_the_ten_largest_are_shown():
     programs = [(f"p{size}", 1000, size) for size in range(13)]
-    assert ranked(*programs, listed=["nocase:P12", "exact:p11"]) == [f"p{size}" for size in range(11, 1, -1)]
+    assert ranked(*programs) == [f"p{size}" for size in range(12, 2, -1)]
