@@ -30,6 +30,7 @@ from fivespot.core.errors import FivespotError
 from fivespot.core.protocol.heartbeat import Heartbeat
 
 _ARCSTATS: Final = "spl/kstat/zfs/arcstats"
+_MAX_MEASUREMENTS: Final = 3
 _HOST: Final = ""
 """The value that means the whole host, in place of the path of a control group."""
 
@@ -199,18 +200,26 @@ class MemoryLimits:
         A Room is the size and usage of memory that the pods share with other programs. The host is one Room,
         and each parent cgroup with a lower limit is another. All Rooms are stored for `is_outdated`.
         """
-        usage_before = self._groups.usage(group)
+        for _ in range(_MAX_MEASUREMENTS):
+            before = self._groups.usage(group)
+            rooms = self._rooms_around(group)
+            after = self._groups.usage(group)
+            if memory.is_steady(before, after):
+                break
+        self._rooms |= rooms
+        # Pods may grow or end while the Rooms are read. Take the larger of the usages before and after, so
+        # that none of the pods' memory counts as the owner's.
+        pods_usage = max(before, after, key=lambda usage: usage.unreclaimable_bytes)
+        tightest_room = min(rooms.values(), key=lambda room: room.bytes_pods_may_grow(pods_usage))
+        return tightest_room, pods_usage
+
+    def _rooms_around(self, group: str) -> dict[str, Room]:
         rooms = {_HOST: self._room(_HOST)}
         for parent in _parent_groups(group):
             size = parse_weight(self._groups.read(parent, self._groups.limit_file))
             if size is not None and size < rooms[_HOST].size:
                 rooms[parent] = self._room(parent, size)
-        self._rooms |= rooms
-        # Pods may grow or end while the Rooms are read. Take the larger of the usages before and after, so
-        # that none of the pods' memory counts as the owner's.
-        pods_usage = max(usage_before, self._groups.usage(group), key=lambda usage: usage.unreclaimable_bytes)
-        tightest_room = min(rooms.values(), key=lambda room: room.bytes_pods_may_grow(pods_usage))
-        return tightest_room, pods_usage
+        return rooms
 
     def _room(self, group: str, size: int = 0) -> Room:
         """Return the size and usage of a cgroup with the memory limit `size`, or of the host for `_HOST`."""

@@ -76,9 +76,19 @@ class Room:
         return self.reserve // 4
 
     @property
+    def headroom(self) -> int:
+        """The bytes between the use of all pods and their limit."""
+        return max(self.min_borrower_bytes, _FOR_KUBELET)
+
+    @property
+    def free(self) -> int:
+        """The bytes that no program holds. The owner's pages in swap are not subtracted."""
+        return self.size - self.usage.unreclaimable_bytes
+
+    @property
     def available(self) -> int:
         """The bytes that programs can get at once, without swap."""
-        return self.size - self.usage.unreclaimable_bytes - self.slow_cache
+        return self.free - self.slow_cache
 
     def bytes_pods_may_grow(self, pods: MemoryUsage) -> int:
         """Return the bytes by which the pods may still grow; negative if they have to shrink.
@@ -86,7 +96,7 @@ class Room:
         That is the memory that is free or reclaimable, less the reserve, and less the bytes that processes
         outside the pods need to get their pages back from swap.
         """
-        return self.size - self.usage.unreclaimable_bytes - self._to_swap_in(pods) - self.reserve
+        return self.free - self._to_swap_in(pods) - self.reserve
 
     def _to_swap_in(self, pods: MemoryUsage) -> int:
         """Return the bytes that processes outside the pods would need to get their pages back from swap.
@@ -131,15 +141,17 @@ def pods_limit(room: Room, pods: MemoryUsage, current: int | None, peak: int = 0
     This limit is a last resort, for pods that grow too fast for the agent to react between two readings.
     `peak` is that of `RecentUse`. `current` is the limit that is set now; None for no limit.
     """
-    lowest = _lowest_pods_limit(room, pods, peak)
     allowed_use = pods.unreclaimable_bytes + room.bytes_pods_may_grow(pods)
-    wanted = max(allowed_use + room.margin, lowest)  # the margin gives the agent time to react first
-    if current is not None and _is_marked(current):
-        is_high_enough = current >= lowest - _GRID  # `limit_below` has rounded it down by up to `_GRID`
-        is_close_enough = abs(current - wanted) <= room.reserve // 8  # a small change is not worth a write
-        if is_high_enough and is_close_enough:
-            return current
-    return limit_below(wanted)
+    usual = allowed_use + room.margin  # the margin gives the agent time to react first
+    lowest = _lowest_pods_limit(room, pods, peak)
+    if current is None or not _is_marked(current):
+        return limit_below(max(usual, lowest))
+    # Otherwise, each late reading of growing pods would raise their limit by another headroom.
+    lowest = min(lowest, max(current, _highest_raised_limit(room, pods, usual)))
+    wanted = max(usual, lowest)
+    is_high_enough = current >= lowest - _GRID  # `limit_below` has rounded it down by up to `_GRID`
+    is_close_enough = abs(current - wanted) <= room.reserve // 8  # a small change is not worth a write
+    return current if is_high_enough and is_close_enough else limit_below(wanted)
 
 
 def _lowest_pods_limit(room: Room, pods: MemoryUsage, peak: int) -> int:
@@ -149,8 +161,17 @@ def _lowest_pods_limit(room: Room, pods: MemoryUsage, peak: int) -> int:
     limit, the kubelet evicts pods.
     """
     use_as_kubelet_counts = pods.unreclaimable_bytes + pods.active
-    headroom = max(room.min_borrower_bytes, _FOR_KUBELET)
-    return max(use_as_kubelet_counts, peak) + headroom
+    return max(use_as_kubelet_counts, peak) + room.headroom
+
+
+def _highest_raised_limit(room: Room, pods: MemoryUsage, usual: int) -> int:
+    """Return how far the pods' own growth may raise their limit.
+
+    Their data gets headroom up to the `usual` limit, or up to the reserve, which the Node's own pods may
+    keep. But the owner's programs come before any headroom: an eighth of the reserve stays free.
+    """
+    with_headroom = max(usual, room.reserve) + pods.active + room.headroom
+    return min(with_headroom, pods.unreclaimable_bytes + room.free - room.reserve // 8)
 
 
 def seconds_to_next_reading(room: Room, pods: MemoryUsage) -> float:
@@ -181,6 +202,14 @@ def bans_swap(room: Room, pods: MemoryUsage) -> bool:
 def _can_give_up_memory(room: Room, pods: MemoryUsage) -> bool:
     """Whether the pods hold, or may grow to, more than the `min_borrower_bytes` that they may always keep."""
     return seconds_to_next_reading(room, pods) < float("inf")
+
+
+def is_steady(before: MemoryUsage, after: MemoryUsage) -> bool:
+    """Whether a `Room` can be trusted that was read between these two usages of the pods.
+
+    If the reader was held up, the difference would count as free, and raise the limit of all pods.
+    """
+    return abs(after.unreclaimable_bytes - before.unreclaimable_bytes) <= _GRID
 
 
 def has_moved(before: Room, now: Room) -> bool:

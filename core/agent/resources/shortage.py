@@ -84,8 +84,7 @@ def _choose_own_pods_to_shrink(
 ) -> dict[str, int]:
     """Choose among the Node's own pods, if the borrowers' pods free too little for the owner's reserve."""
     # Own pods may stay while the host has free memory, so the owner's pages in swap are not subtracted.
-    free = room.size - room.usage.unreclaimable_bytes
-    still_missing = room.reserve - free - freed_by_borrowers
+    still_missing = room.reserve - room.free - freed_by_borrowers
     return _choose_pods_to_shrink(sizes, missing=still_missing, min_total=room.reserve, chosen_before=())
 
 

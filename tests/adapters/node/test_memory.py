@@ -1,6 +1,7 @@
 """The memory limits in imitations of cgroup v1 and v2. `tests/live/test_memory_limit.py` uses real groups."""
 
 import shutil
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -10,6 +11,7 @@ from fivespot.adapters.node.weights import SHORTAGE_REPORT_FILE, Weights, is_own
 from fivespot.core.agent.resources.own_pods import OwnPods
 from fivespot.core.errors import FivespotError
 from tests.adapters.node.cgroup_weights import GROUPS, V1, V2, mounted
+from tests.adapters.node.hanging import hang
 
 GIB = 2**30
 JOB, PLUGIN = "kubepods/podjob", "kubepods/burstable/podplugin"
@@ -76,6 +78,23 @@ def test_borrower_is_limited_until_the_next_process_restores(tmp_path: Path) -> 
     assert (limits.is_outdated(), limits.enforce()) == (True, {}), "it is written again, but logged once"
     host(tmp_path, 1.5).restore()
     assert (changed(mount, BUSY_V2), (tmp_path / SHORTAGE_REPORT_FILE).exists()) == ([], False)
+
+
+def test_growth_during_a_reading_raises_no_limit(tmp_path: Path) -> None:
+    pods, meminfo = mounted(tmp_path, BUSY_V2) / "kubepods", tmp_path / "meminfo"
+    limits = host(tmp_path, 10)
+    limits.enforce()
+    before, stale = (pods / "memory.max").read_text(), meminfo.read_text()
+    hang(meminfo)
+    with ThreadPoolExecutor() as pool:
+        enforced = pool.submit(limits.enforce)
+        with meminfo.open("w") as late:
+            meminfo.unlink()
+            leave(tmp_path, 7)
+            (pods / "memory.current").write_text(str(8 * GIB))
+            late.write(stale)
+        enforced.result()
+    assert (pods / "memory.max").read_text() == before
 
 
 def test_pod_that_has_gone_is_forgotten(tmp_path: Path) -> None:

@@ -39,6 +39,13 @@ start() {
 }
 pod() { start kubepods/pod $OF_POD "$HOG" "$1" "$WORK/pod"; pod=$!; await settled pod $pod; }
 owner() { start owner $OF_OWNER "$HOG" "$1" "$WORK/$1"; owners="$owners $!"; await settled "$1" $!; }
+busy_owner() {
+  loops=
+  for _ in 1 2; do start owner $OF_OWNER sh -c 'while :; do :; done'; loops="$loops $!"; done
+  owner "$1"
+  kill $loops
+  wait $loops 2>/dev/null
+}
 # A pod of the Node's own, such as its network plugin.
 plugin() { rm -f "$WORK/plugin"; start kubepods/burstable/podplugin $OF_PLUGIN "$HOG" 40 "$WORK/plugin"; plugin=$!; await settled plugin $plugin; }
 # The unit has read the memory since this call: it takes a new limit for the kubelet's, and lowers it.
@@ -52,13 +59,13 @@ enters_reserve() { owner 300; pod 440; ! protected || await ended $pod; }
 # A pod holds its memory and rests. The owner's program grows as fast as it can.
 grows() { pod 520; owner 600; }
 # The same while the owner keeps two cores busy. A pod that ends needs a core, too.
-crowded() {
-  pod 520
-  loops=
-  for _ in 1 2; do start owner $OF_OWNER sh -c 'while :; do :; done'; loops="$loops $!"; done
-  owner 600
-  kill $loops
-  wait $loops 2>/dev/null
+crowded() { pod 520; busy_owner 600; }
+# The same with a pod of thirty processes. Only cgroup v2 can end them at once.
+many() {
+  processes=
+  for _ in $(seq 30); do pod 17; rm "$WORK/pod"; processes="$processes $pod"; done
+  pod=$processes
+  busy_owner 600
 }
 # The owner's program grows in two steps. The first fits into the reserve, so the result does not depend on speed.
 steps() { ! protected || await limit_above 600; pod 560; owner 220; ! protected || { await ended $pod; wait $pod; }; owner 360; }
@@ -117,7 +124,8 @@ experiment() {
   if [ $LIMIT = memory.max ]; then
     for group in . kubepods kubepods/burstable; do echo +memory +cpu >"$MEMORY/$group/cgroup.subtree_control"; done
     echo 10000 >"$CPU/unit/cpu.weight"
-    # The kubelet's default: pods do not swap.
+    # The kubelet's defaults: the kernel ends all processes of a container together, and pods do not swap.
+    echo 1 >"$MEMORY/kubepods/pod/memory.oom.group"
     for group in pod burstable; do echo 0 >"$MEMORY/kubepods/$group/memory.swap.max"; done
   else
     echo 102400 >"$CPU/unit/cpu.shares"

@@ -24,7 +24,7 @@ sysctls_are() { [ "$(sysctl -n kernel.panic kernel.panic_on_oops vm.overcommit_m
   # A disk keeps its page cache only while it is open.
   exec 9<$DATA
   echo "host without swap"
-  experiment "$RUNS" open grows mapped
+  experiment "$RUNS" open grows mapped $([ "$CGROUP" = v1 ] || echo many)
   mkswap /dev/nvme0n1 >/dev/null && swapon /dev/nvme0n1 || echo "failed: no swap"
   echo "host with swap"
   experiment "$RUNS" open grows crowded cache

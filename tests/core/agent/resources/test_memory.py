@@ -1,6 +1,8 @@
 """What a host leaves to its pods, the limit of all pods, the ban on swap, and the restoring of both."""
 
 import math
+import random
+from collections.abc import Iterator
 
 from fivespot.core.agent.resources.memory import (
     MIB,
@@ -45,9 +47,63 @@ def test_limit_never_makes_the_kubelet_report_pressure() -> None:
     for size in (1024, 2979, 16_000):
         limit = None
         for owner in range(0, size - 120, 7):
-            pods = MemoryUsage(120 * MIB, active=owner % 90 * MIB)
-            limit = pods_limit(Room(size * MIB, MemoryUsage((owner + 120) * MIB)), pods, limit)
+            room = Room(size * MIB, MemoryUsage((owner + 120) * MIB))
+            # The cache stops growing where the headroom above it would use up the reserve.
+            may_grow = room.available > room.reserve // 8 + (90 + 160) * MIB
+            pods = MemoryUsage(120 * MIB, active=owner % 90 * MIB if may_grow else 0)
+            limit = pods_limit(room, pods, limit)
             assert limit - pods.unreclaimable_bytes - pods.active > 100 * MIB
+
+
+def late_readings(seed: int, *, with_cache: bool) -> Iterator[tuple[Room, MemoryUsage, int, int]]:
+    """Yield the host, its pods, and their limit before and after each reading.
+
+    Between two readings, the pods may grow up to their limit, or end. The owner's program mostly rests.
+    """
+    rng = random.Random(seed)
+    size = rng.choice([768, 1024, 2979, 8000, 16_000, 64_000, 512_000]) * MIB
+    owner, recent, now = rng.randrange(size), RecentUse(), 0.0
+    limit = pods_limit(Room(size, MemoryUsage(owner)), MemoryUsage(0), None)
+    for _ in range(40):
+        if rng.random() < 0.1:
+            owner = rng.randrange(size)
+        most = min(limit, size - owner)
+        used = rng.choice([most, most, rng.randint(0, most)])
+        active = rng.choice([0, used, rng.randint(0, used)]) if with_cache else 0
+        pods = MemoryUsage(used - active, active=active)
+        room = Room(size, MemoryUsage(owner + pods.unreclaimable_bytes))
+        now += rng.choice([0.02, 0.4, 2, 11])
+        recent = recent.after(pods, now)
+        before, limit = limit, pods_limit(room, pods, limit, recent.peak)
+        yield room, pods, before, limit
+
+
+def test_pods_never_lift_their_limit_through_the_reserve() -> None:
+    for seed in range(100):
+        for room, pods, before, limit in late_readings(seed, with_cache=True):
+            left_by_owner = room.available + pods.unreclaimable_bytes
+            assert limit <= max(before, left_by_owner - room.reserve // 8), seed
+
+
+def test_borrowers_data_lifts_the_limit_by_one_headroom() -> None:
+    for seed in range(100):
+        for room, pods, before, limit in late_readings(seed, with_cache=False):
+            usual = room.available + pods.unreclaimable_bytes - room.reserve + room.margin
+            assert limit <= max(before, max(usual, room.reserve) + max(room.reserve // 4, 160 * MIB)), seed
+
+
+def test_limit_is_never_lowered_close_to_the_use() -> None:
+    """The kernel would end a DaemonSet's pod first. A borrower's pod gets a limit of its own instead."""
+    for seed in range(100):
+        for _, pods, before, limit in late_readings(seed, with_cache=True):
+            assert limit >= min(before, pods.unreclaimable_bytes + pods.active + 144 * MIB), seed
+
+
+def test_own_pods_grow_into_free_memory_beside_swap() -> None:
+    room, limit = Room(16_000 * MIB, MemoryUsage(8000 * MIB, swapped=9000 * MIB)), None
+    for used in range(0, 1600, 300):
+        limit = pods_limit(room, MemoryUsage(used * MIB), limit)
+        assert limit > (used + 300) * MIB
 
 
 def test_limit_stays_above_the_use_of_an_ended_pod() -> None:
