@@ -8,7 +8,6 @@ import pytest
 
 from fivespot.core.agent.config.commands import config_from, entry_patterns
 from fivespot.core.agent.matching.match import Hit, Matcher
-from fivespot.core.agent.matching.programs import INTERPRETERS, interpreter
 from fivespot.core.library.linting.program_names import program_name_notes
 from tests.cli.floors import Floors, on_floors
 from tests.cli.init_runs import add_node
@@ -57,11 +56,9 @@ def test_advised_entry_matches_the_real_file():
     assert [word for word, path in FILES.items() if not fires(running(path), advised(word))] == []
 
 
-def test_advised_entry_matches_all_that_the_word_does(subtests):
+def test_advice_loses_only_an_interpreters_folder(subtests):
     shapes = ["/opt/{}", "/opt/{}-5.13/bin/real", "/bin/{}-esr", "/bin/{}.bin", "/bin/x-{}", "/{}/{}.sh"]
     for word in (*FILES, "Éditeur", "Straße", "İzleyici", "VeryLongProgramName", "Notepad++"):
-        if interpreter(word.lower().encode()) in INTERPRETERS:  # `nocase:` seeks them only in file names
-            continue
         with subtests.test(word):
             paths = [shape.format(word, word) for shape in shapes]
             processes = [
@@ -70,7 +67,10 @@ def test_advised_entry_matches_all_that_the_word_does(subtests):
                 *(running("/bin/sh", it) for it in paths),
             ]
             assert all(fires(process, word) for process in processes)
-            assert [each.argv for each in processes if not fires(each, advised(word))] == []
+            lost = [each for each in processes if not fires(each, advised(word))]
+            # The name of an interpreter is sought only in file names.
+            in_folder = [each for each in processes if b"/Java-5.13/" in b" ".join(each.argv)]
+            assert lost == in_folder
 
 
 def test_capitals_of_a_class_or_ending_get_no_note():

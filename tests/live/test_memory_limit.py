@@ -43,22 +43,22 @@ def test_limit_spares_the_pods_that_fit(runs: list[Run]) -> None:
 @pytest.mark.filterwarnings("ignore:.*use of fork:DeprecationWarning")
 def test_growing_pod_does_not_outrun_its_own_limit(tmp_path: Path) -> None:
     """If it does, the limit of all pods follows it up, and the kernel may end the owner's program."""
-    groups, name = MemoryGroups(desks.V1.parent), f"5spot-growing-{os.getpid()}"
-    script = f"echo 0 >{desks.V1 / name}/cgroup.procs && exec {build_hog(tmp_path)} 900 {tmp_path}/full"
-    is_limited = []
-    with cgroup(name):
-        for _ in range(100):
-            with subprocess.Popen(["sh", "-c", script]) as pod:
-                try:
-                    wait_until(
-                        partial(groups.exceeds, name, 32 * MIB), seconds=60, what="the pod grows", every=0.001
-                    )
-                    groups.set_limit(name, 16 * MIB)
-                finally:
-                    pod.kill()
-            is_limited.append(groups.has_limit(name))
-            groups.set_limit(name, 2**63 - 1)  # no limit, as cgroup v1 spells it
-    assert is_limited.count(False) == 0
+    name, lag = f"5spot-growing-{os.getpid()}", 6 * MIB
+    real, seen = desks.V1 / name, tmp_path / "memory" / name
+    script = f"echo 0 >{real}/cgroup.procs && exec {build_hog(tmp_path)} 48 {tmp_path}/full"
+    with cgroup(name), subprocess.Popen(["sh", "-c", script]) as pod:
+        try:
+            wait_until((tmp_path / "full").exists, seconds=60, what="the pod has its memory")
+            # The group is real, but its usage reads as if the pod had grown by `lag` since.
+            seen.mkdir(parents=True)
+            for file in ("memory.limit_in_bytes", "memory.stat", "cgroup.procs", "tasks"):
+                (seen / file).symlink_to(real / file)
+            usage = int((real / "memory.usage_in_bytes").read_text())
+            (seen / "memory.usage_in_bytes").write_text(str(usage - lag))
+            MemoryGroups(tmp_path).set_limit(name, 16 * MIB)
+            assert int((real / "memory.limit_in_bytes").read_text()) < usage + 16 * MIB
+        finally:
+            pod.kill()
 
 
 @pytest.mark.ci(0)

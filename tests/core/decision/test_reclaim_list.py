@@ -44,6 +44,5 @@ def test_reclaim_without_a_state_is_not_listed():
     assert _listed({}, state=None) is None
 
 
-def test_hold_without_a_time_gets_no_release_annotation():
-    entry = _listed({}, observedAt=None)
-    assert entry is None or not entry.release
+def test_hold_without_a_time_is_not_listed():
+    assert _listed({}, observedAt=None) is None
