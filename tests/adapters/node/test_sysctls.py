@@ -28,6 +28,7 @@ class Host:
         return tuple(int((self.root / "proc/sys" / name).read_text()) for name in FILES)
 
     def join(self, program: str = "kubelet") -> None:
+        self.write("proc/1/stat", "1 (systemd) S 0" + " 0" * 48)
         self.write("proc/70/stat", f"70 ({program}) S 1" + " 0" * 48)
         self.set(*KUBELETS)
 
