@@ -55,6 +55,12 @@ def test_entry_is_tried_alone_with_the_exceptions(proc):
     assert "java" not in "".join(rest)
 
 
+def test_argument_that_names_no_file_is_not_shown(proc):
+    fake_process(proc, 8, comm=b"python3", argv=[b"python3", b"/no/secret"], exe="/bin/python3")
+    shown = match(proc, "stata").stderr
+    assert ("  python3  " in shown, "secret" in shown) == (True, False)
+
+
 def test_entries_of_a_file_are_named_as_written(proc, tmp_path):
     (tmp_path / "list").write_text('match_commands = ["JAVA", "GIMP"]\nignore_case = true\n')
     done = in_process("match", "--proc-root", proc, "--config", tmp_path / "list", "-o", "json")
