@@ -10,7 +10,7 @@ import pytest
 import yaml
 
 from fivespot.core import FivespotError
-from fivespot.core.names import CLOSED_TAINT, FINALIZER
+from fivespot.core.names import APPLIED_TAINTS, CLOSED_TAINT, CORDONED_BY, FINALIZER, UNREACHABLE_TAINT
 from tests.cli.running import EXAMPLES, ROOT, manifests, run
 from tests.docs import pages
 from tests.docs.sections import blocks, commands, section
@@ -215,6 +215,52 @@ def test_own_loop_refuses_an_invalid_edit() -> None:
         _loop("killSwitch=True", "kill_switch=True")
 
 
-def test_own_loop_fails_on_an_unknown_action() -> None:
-    with pytest.raises(NotImplementedError, match="AddFinalizer"):
-        _loop(f'"{FINALIZER}"', "")
+def _desk_after(*statements: str) -> dict[str, Any]:
+    """Return desk-2, on which the loop has run one statement each minute from 19:10, during its loan."""
+    added = "".join(
+        f"    if second == {900 + 60 * minute}:\n        desk = hosts['desk-2']\n        {statement}\n"
+        for minute, statement in enumerate(statements)
+    )
+    before = "    if second == 3000:"
+    return _loop(before, added + before, kill_switch=False)["hosts"]["desk-2"]
+
+
+@pytest.mark.parametrize("taint", [{"key": "gpu"}, {"key": "gpu", "value": "true"}], ids=["bare", "value"])
+def test_own_loop_sets_and_removes_node_taints(taint) -> None:
+    add = f"edit_spec(desk, nodeTaints=[{taint | {'effect': 'NoSchedule'}}])"
+    (found,) = _desk_after(add)["node"].taints
+    assert (found.key, found.value) == ("gpu", taint.get("value"))
+    node = _desk_after(add, "edit_spec(desk, nodeTaints=[])")["node"]
+    assert node.taints == ()
+    assert APPLIED_TAINTS not in node.annotations
+
+
+def test_own_loop_lifts_our_cordon_during_a_loan() -> None:
+    marked = f"patched(desk['node'], 'annotations', {{'{CORDONED_BY}': 'default/desk-2'}})"
+    node = _desk_after(f"desk['node'] = evolve({marked}, unschedulable=True)")["node"]
+    assert not node.unschedulable
+    assert CORDONED_BY not in node.annotations
+
+
+def test_own_loop_gives_up_the_pod_of_a_silent_host() -> None:
+    taint = f"FoundTaint(key='{UNREACHABLE_TAINT}', effect='NoExecute', time_added='2027-03-01T19:10:00Z')"
+    pod = "namespace='batch', name='sums', uid='2', deleting=True, forced=True, may_be_given_up=True"
+    desk = _desk_after(
+        "from fivespot.core.decision.observation import FoundTaint",
+        f"desk['node'] = evolve(desk['node'], ready=False, reachable=False, taints=({taint},))",
+        f"desk['pods'] = (PodView({pod}, unreachable_seconds=300),)",
+    )
+    assert [pod.given_up for pod in desk["pods"]] == [True]
+
+
+def test_own_loop_keeps_the_finalizer_until_a_deletion() -> None:
+    assert _desk_after()["machine"].metadata.finalizers == (FINALIZER,)
+    deleted = "evolve(desk['machine'].metadata, deleting_since=now)"
+    desk = _desk_after(f"desk['machine'] = evolve(desk['machine'], metadata={deleted})")
+    assert desk["machine"].metadata.finalizers == ()
+    assert [taint.key for taint in desk["node"].taints] == [CLOSED_TAINT]
+
+
+def test_own_loop_fails_on_an_action_for_the_agent() -> None:
+    with pytest.raises(NotImplementedError, match="WriteAgentConfig"):
+        _desk_after("edit_spec(desk, killIfCommands=['java'])")
