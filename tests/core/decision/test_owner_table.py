@@ -1,4 +1,7 @@
-"""The table of `plain_node/owner.py`: in each state of a plain Node, when its owner has the host."""
+"""The table of `plain_node/owner.py`: in each state of a plain Node, when its owner has the host.
+
+The last sections have the annotations for its agent: the ask, and the times at which to wake the host.
+"""
 
 from datetime import datetime, timedelta
 from typing import Any
@@ -8,7 +11,7 @@ import pytest
 
 from fivespot.core import names
 from fivespot.core.agent.config.digest import expected_heartbeat
-from fivespot.core.api.machine_status import Manner, ScheduledMachineStatus, Shutdown
+from fivespot.core.api.machine_status import Manner, Reclaim, ReclaimState, ScheduledMachineStatus, Shutdown
 from fivespot.core.decision.decide import decide
 from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.node.agent_setup import agent_file
@@ -18,10 +21,11 @@ from fivespot.core.decision.plain_node.owner import owner_facts
 from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.protocol.features import AWAY_FOR
 from fivespot.core.protocol.heartbeat import OwnerReport, heartbeat_for_feature
+from fivespot.core.protocol.request import KEEP_REASON
 from fivespot.core.times.instant import format_instant
 from tests.model import model
 from tests.model.model import NOW
-from tests.model.observations import actions, condition
+from tests.model.observations import actions, condition, pod, with_meta, with_status
 from tests.model.plain_node import states
 
 SECOND, MINUTE, HOUR, WEEK = (timedelta(**{unit: 1}) for unit in ("seconds", "minutes", "hours", "weeks"))
@@ -39,6 +43,7 @@ def desk(
     since: datetime | None = None,
     tainted: bool = True,
     ready: bool = True,
+    cordoned: bool = False,
     removal: Shutdown | None = None,
     paused: bool = False,
     **parts: Any,
@@ -53,7 +58,9 @@ def desk(
         **(marks or {}),
     }
     texts = {key: it if isinstance(it, str) else format_instant(it) for key, it in wanted.items() if it}
-    node = attrs.evolve(states.registered(closed=tainted), annotations=texts, ready=ready)
+    node = attrs.evolve(
+        states.registered(closed=tainted), annotations=texts, ready=ready, unschedulable=cordoned
+    )
     meta = attrs.evolve(MACHINE.metadata, annotations={names.CAPI_PAUSED_ANNOTATION: ""} if paused else {})
     status = ScheduledMachineStatus(lent_since=since, shutdown=removal)
     machine = attrs.evolve(MACHINE, metadata=meta, status=status)
@@ -263,3 +270,94 @@ def test_clock_that_is_set_back_lowers_no_end():
     decision = decide(attrs.evolve(obs, machine=stored), NOW - 2 * WEEK)
     assert decision.status.kept_until == NOW + HOUR
     assert not any(names.KEPT_UNTIL_ANNOTATION in getattr(it, "annotations", ()) for it in actions(decision))
+
+
+# The ask
+
+INACTIVE = model.said(active=False)
+FOREIGN = {"apiVersion": "spotschedules.5spot.finos.org/v1alpha1", "kind": "PriceSpotSchedule", "name": "a"}
+
+
+def changed(obs: Observation, provider: Present | None = None, **fields: Any) -> Observation:
+    """Return the observation with another answer of the provider, or other fields of the spec."""
+    spec = {"node": {"name": states.NODE}, "reclaim": {"awayFor": "10m"}, **fields}
+    machine = model.machine(obs.machine.status, **spec)
+    return attrs.evolve(obs, machine=machine, provider=provider or obs.provider)
+
+
+def until(end: datetime, *, active: bool = True) -> Present:
+    return model.said(active=active, nextTransitionTime=format_instant(end))
+
+
+def annotation_after(obs: Observation, key: str) -> str | None:
+    annotations = dict(obs.node.value.annotations)
+    for action in actions(decide(obs, NOW)):
+        annotations |= getattr(action, "annotations", {})
+    return annotations.get(key)
+
+
+def test_ask_ends_five_minutes_after_the_window():
+    obs = changed(desk(THERE, UNASKED), until(NOW + 5 * HOUR))
+    assert annotation_after(obs, names.WANTED_UNTIL_ANNOTATION) == format_instant(NOW + 5 * HOUR + 5 * MINUTE)
+
+
+def test_foreign_provider_past_its_end_awaits_the_owner():
+    """Its end is only an estimate, so nothing else keeps the Node closed."""
+    obs = changed(desk(THERE, UNASKED), until(NOW - HOUR), schedule=FOREIGN)
+    assert not begins_loan(obs)
+    assert annotation_after(obs, names.WANTED_UNTIL_ANNOTATION) == format_instant(NOW + 2 * HOUR)
+
+
+def test_only_an_outdated_heartbeat_is_removed(subtests):
+    unasked_drain = {"marks": {**OUR_CORDON, **UNASKED}, "since": NOW - HOUR, "removal": removal(MINUTE)}
+    busy = Present((pod(),))
+    rows = {
+        "awayFor is edited": (desk(AWAY, {names.AWAY_FOR_ANNOTATION: "1m"}), False),
+        "the ask ends without a reply": (changed(desk(_LISTED.words), INACTIVE), False),
+        "no ask, and no reply": (changed(desk(_LISTED.words, UNASKED), INACTIVE), True),
+        "a loan ends without awayFor": (changed(drained(cordoned=True), INACTIVE, reclaim={}), False),
+        "drain, new ask, away": (attrs.evolve(desk(AWAY, **unasked_drain), pods=busy), False),
+        "drain, new ask, there": (attrs.evolve(desk(THERE, **unasked_drain), pods=busy), True),
+        "drain, same ask": (attrs.evolve(drained(renewed=False), pods=busy), True),
+        "drain, not wanted": (attrs.evolve(drained(), pods=busy, provider=INACTIVE), True),
+    }
+    for name, (obs, stays) in rows.items():
+        with subtests.test(name):
+            assert (annotation_after(obs, names.AGENT_HEARTBEAT) is not None) is stays
+
+
+def test_keep_is_removed_at_its_end():
+    obs = desk(THERE, {names.KEPT_UNTIL_ANNOTATION: NOW})
+    assert annotation_after(obs, names.KEPT_UNTIL_ANNOTATION) is None
+
+
+# `wakeUp`
+
+WAKES = {"awayFor": "10m", "keepAwake": True, "wakeUp": True}
+
+
+def test_host_wakes_for_the_earliest_loan(subtests):
+    def waking(marks: dict[str, Any], provider: Present | None = None, *, ready: bool = True) -> Observation:
+        return changed(desk(THERE, marks, ready=ready), provider, reclaim=WAKES)
+
+    wake_at = names.WAKE_AT_ANNOTATION
+    before_window = waking({}, until(NOW + HOUR, active=False))
+    hold = Reclaim(state=ReclaimState.HELD, reason=KEEP_REASON, observed_at=NOW)
+    kept = with_status(waking({names.KEPT_UNTIL_ANNOTATION: NOW + HOUR}), reclaim=hold)
+    rows = {
+        "the window has begun early": (waking({wake_at: NOW + HOUR}), NOW),
+        "override on": (with_meta(before_window, annotations={names.OVERRIDE: "on"}), NOW),
+        "held for a keep": (kept, NOW + HOUR),
+        "renewed while the owner works": (waking({wake_at: NOW - HOUR}), NOW),
+        "not renewed while the host sleeps": (waking({wake_at: NOW - HOUR}, ready=False), NOW - HOUR),
+    }
+    for name, (obs, time) in rows.items():
+        with subtests.test(name):
+            assert annotation_after(obs, wake_at) == format_instant(time)
+
+
+def test_host_rechecks_only_at_an_end_that_lies_ahead(subtests):
+    for end, time in [(NOW + SECOND, format_instant(NOW + SECOND)), (NOW, None)]:
+        with subtests.test(end=str(end)):
+            obs = changed(desk(THERE), until(end), reclaim=WAKES)
+            assert annotation_after(obs, names.RECHECK_AT_ANNOTATION) == time
