@@ -78,6 +78,8 @@ class MemoryLimits:
             group: Shortage() for group, party in groups.items() if party is Party.PODS
         }
         self._recent_use_by_group = dict.fromkeys(self._shortage_by_group, RecentUse())
+        self._last_limits: Values = {}
+        """The last planned limits. The kubelet or systemd may have overwritten them since."""
         self._owner_groups = {group: party for group, party in groups.items() if party is Party.OWNER}
         self._swap_bans = SwapBans(self._groups, state)
         self._rooms: dict[str, Room] = {}
@@ -110,6 +112,7 @@ class MemoryLimits:
         self.poll_seconds = float("inf")
         self._zram_stat_paths = self._find_zram_stat_paths()
         wanted_limits, banned_from_swap = self._plan_limits_and_bans(own_pods, current_limits)
+        self._last_limits = wanted_limits
         # Report before a limit ends a pod: the controller has to mark that pod before its Job counts it as
         # failed.
         self._report_shortage()
@@ -157,7 +160,7 @@ class MemoryLimits:
             if setting not in current_limits or not self._needs_limit(group, own_pods):
                 self._shortage_by_group[group] = Shortage()  # a group without a limit has no shortage
                 continue
-            plan = self._plan_group(group, own_pods, current_limits[setting])
+            plan = self._plan_group(group, own_pods, self._last_limits.get(setting, current_limits[setting]))
             for pod_group, limit in plan.limit_by_pod_group.items():
                 limits[self._limit_setting(pod_group)] = limit
             limits[setting] = plan.group_limit

@@ -139,7 +139,7 @@ def pods_limit(room: Room, pods: MemoryUsage, current: int | None, peak: int = 0
     """Return the memory limit for the control group of all pods; `current` if it would change only a little.
 
     This limit is a last resort, for pods that grow too fast for the agent to react between two readings.
-    `peak` is that of `RecentUse`. `current` is the limit that is set now; None for no limit.
+    `peak` is that of `RecentUse`. `current` is the last result, or else the limit that is set now, if any.
     """
     allowed_use = pods.unreclaimable_bytes + room.bytes_pods_may_grow(pods)
     usual = allowed_use + room.margin  # the margin gives the agent time to react first
@@ -147,7 +147,7 @@ def pods_limit(room: Room, pods: MemoryUsage, current: int | None, peak: int = 0
     if current is None or not _is_marked(current):
         return limit_below(max(usual, lowest))
     # Otherwise, each late reading of growing pods would raise their limit by another headroom.
-    lowest = min(lowest, max(current, _highest_raised_limit(room, pods, usual)))
+    lowest = min(lowest, max(current, _highest_raised_limit(room, pods)))
     wanted = max(usual, lowest)
     is_high_enough = current >= lowest - _GRID  # `limit_below` has rounded it down by up to `_GRID`
     is_close_enough = abs(current - wanted) <= room.reserve // 8  # a small change is not worth a write
@@ -164,14 +164,16 @@ def _lowest_pods_limit(room: Room, pods: MemoryUsage, peak: int) -> int:
     return max(use_as_kubelet_counts, peak) + room.headroom
 
 
-def _highest_raised_limit(room: Room, pods: MemoryUsage, usual: int) -> int:
+def _highest_raised_limit(room: Room, pods: MemoryUsage) -> int:
     """Return how far the pods' own growth may raise their limit.
 
-    Their data gets headroom up to the `usual` limit, or up to the reserve, which the Node's own pods may
-    keep. But the owner's programs come before any headroom: an eighth of the reserve stays free.
+    Their data gets headroom up to a margin inside the reserve, or up to the size of the reserve, which the
+    Node's own pods may keep. But the owner's programs come first: an eighth of the reserve stays free.
     """
-    with_headroom = max(usual, room.reserve) + pods.active + room.headroom
-    return min(with_headroom, pods.unreclaimable_bytes + room.free - room.reserve // 8)
+    # The owner's swap is not subtracted: the Node's own pods may stay while the host has free memory.
+    left_by_owner = pods.unreclaimable_bytes + room.free
+    most_data = max(left_by_owner - room.reserve + room.margin, room.reserve)
+    return min(most_data + pods.active + room.headroom, left_by_owner - room.reserve // 8)
 
 
 def seconds_to_next_reading(room: Room, pods: MemoryUsage) -> float:

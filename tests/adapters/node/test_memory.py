@@ -80,6 +80,19 @@ def test_borrower_is_limited_until_the_next_process_restores(tmp_path: Path) -> 
     assert (changed(mount, BUSY_V2), (tmp_path / SHORTAGE_REPORT_FILE).exists()) == ([], False)
 
 
+def test_reload_of_systemd_raises_no_limit(tmp_path: Path) -> None:
+    pods = mounted(tmp_path, BUSY_V2) / "kubepods"
+    limits = host(tmp_path, 4)
+    for available in (4, 1, 0.5):
+        leave(tmp_path, available)
+        (pods / "memory.current").write_text(str(int((9 - available) * GIB)))
+        limits.enforce()
+    capped = (pods / "memory.max").read_text()
+    (pods / "memory.max").write_text("max")
+    limits.enforce()
+    assert (pods / "memory.max").read_text() == capped
+
+
 def test_growth_during_a_reading_raises_no_limit(tmp_path: Path) -> None:
     pods, meminfo = mounted(tmp_path, BUSY_V2) / "kubepods", tmp_path / "meminfo"
     limits = host(tmp_path, 10)

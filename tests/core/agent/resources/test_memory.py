@@ -1,5 +1,6 @@
 """What a host leaves to its pods, the limit of all pods, the ban on swap, and the restoring of both."""
 
+import itertools
 import math
 import random
 from collections.abc import Iterator
@@ -42,15 +43,15 @@ def test_all_pods_stop_a_margin_inside_the_reserve(subtests) -> None:
             assert left - 16 <= pods_limit(*host, None) / MIB <= left + 1
 
 
-def test_limit_never_makes_the_kubelet_report_pressure() -> None:
+def test_growing_owner_causes_no_pressure_in_the_kubelet() -> None:
     """With less than 100 MiB between the limit and what it counts as used, it evicts DaemonSets, too."""
     for size in (1024, 2979, 16_000):
         limit = None
         for owner in range(0, size - 120, 7):
             room = Room(size * MIB, MemoryUsage((owner + 120) * MIB))
-            # The cache stops growing where the headroom above it would use up the reserve.
-            may_grow = room.available > room.reserve // 8 + (90 + 160) * MIB
-            pods = MemoryUsage(120 * MIB, active=owner % 90 * MIB if may_grow else 0)
+            # The cache stops growing where the kubelet's 100 MiB above it would use up the reserve.
+            most_cache = max(room.free - room.reserve // 8 - (100 + 32) * MIB, 0)
+            pods = MemoryUsage(120 * MIB, active=min(owner % 90 * MIB, most_cache))
             limit = pods_limit(room, pods, limit)
             assert limit - pods.unreclaimable_bytes - pods.active > 100 * MIB
 
@@ -71,7 +72,8 @@ def late_readings(seed: int, *, with_cache: bool) -> Iterator[tuple[Room, Memory
         used = rng.choice([most, most, rng.randint(0, most)])
         active = rng.choice([0, used, rng.randint(0, used)]) if with_cache else 0
         pods = MemoryUsage(used - active, active=active)
-        room = Room(size, MemoryUsage(owner + pods.unreclaimable_bytes))
+        usage = MemoryUsage(owner + pods.unreclaimable_bytes, swapped=rng.choice([0, rng.randrange(size)]))
+        room = Room(size, usage)
         now += rng.choice([0.02, 0.4, 2, 11])
         recent = recent.after(pods, now)
         before, limit = limit, pods_limit(room, pods, limit, recent.peak)
@@ -81,14 +83,14 @@ def late_readings(seed: int, *, with_cache: bool) -> Iterator[tuple[Room, Memory
 def test_pods_never_lift_their_limit_through_the_reserve() -> None:
     for seed in range(100):
         for room, pods, before, limit in late_readings(seed, with_cache=True):
-            left_by_owner = room.available + pods.unreclaimable_bytes
+            left_by_owner = room.free + pods.unreclaimable_bytes
             assert limit <= max(before, left_by_owner - room.reserve // 8), seed
 
 
 def test_borrowers_data_lifts_the_limit_by_one_headroom() -> None:
     for seed in range(100):
         for room, pods, before, limit in late_readings(seed, with_cache=False):
-            usual = room.available + pods.unreclaimable_bytes - room.reserve + room.margin
+            usual = room.free + pods.unreclaimable_bytes - room.reserve + room.margin
             assert limit <= max(before, max(usual, room.reserve) + max(room.reserve // 4, 160 * MIB)), seed
 
 
@@ -99,11 +101,19 @@ def test_limit_is_never_lowered_close_to_the_use() -> None:
             assert limit >= min(before, pods.unreclaimable_bytes + pods.active + 144 * MIB), seed
 
 
-def test_own_pods_grow_into_free_memory_beside_swap() -> None:
-    room, limit = Room(16_000 * MIB, MemoryUsage(8000 * MIB, swapped=9000 * MIB)), None
-    for used in range(0, 1600, 300):
-        limit = pods_limit(room, MemoryUsage(used * MIB), limit)
-        assert limit > (used + 300) * MIB
+def test_headroom_stays_while_memory_is_free(subtests) -> None:
+    """On a host of 16,000 MiB, the headroom is 400 MiB, and the last eighth of the reserve is 200 MiB."""
+    for case, owner, swapped, data, cache in [
+        ("data beside the owner's swap", 8000, 7000, range(0, 7000, 100), [0]),
+        ("the Node's own pods beside a large owner", 14_000, 0, range(0, 1400, 100), [0]),
+        ("active cache", 8000, 0, [1000], range(0, 6400, 100)),
+    ]:
+        with subtests.test(case):
+            limit = None
+            for used, active in itertools.product(data, cache):
+                room = Room(16_000 * MIB, MemoryUsage((owner + used) * MIB, swapped=swapped * MIB))
+                limit = pods_limit(room, MemoryUsage(used * MIB, active=active * MIB), limit)
+                assert limit > (used + active + 380) * MIB
 
 
 def test_limit_stays_above_the_use_of_an_ended_pod() -> None:
