@@ -125,10 +125,10 @@ def test_reset_that_needs_no_flag_gets_no_note(tmp_path, subtests):
         ("--data-dir='/d", []),
         ("--kubelet-root-dir=/kubelet", []),
         ("--kubelet-root-dir='/var/lib/k0s/kubelet'", []),
-        ("--kubelet-root-dir=/scratch", ["/opt/clean-up-k0s"]),
+        ("--kubelet-root-dir=/scratch", [STOP, "/opt/clean-up-k0s"]),
         ('--kubelet-extra-args="-v=1 --data-dir=/d"', []),
-        ("--data-dir=/d", ["/opt/clean-up-k0s"]),
-        ("--data-dir=/d/k0s", ["k0s reset --data-dir /d/k0s"]),
+        ("--data-dir=/d", [STOP, "/opt/clean-up-k0s"]),
+        ("--data-dir=/d/k0s", [STOP, "k0s reset --data-dir /d/k0s"]),
     ]:
         with subtests.test(f"{arg} {commands}"):
             changes = ROOT | {f"{K0S}.args": [arg], f"{HOST}.{OLD}": commands or None}
@@ -201,7 +201,10 @@ def test_commands_without_k0s_get_its_stop_and_reset(tmp_path, subtests):
     controller = ["/usr/local/bin/k0s etcd leave", "systemctl stop k0scontroller", RESET]
     for changes, commands, added in [
         ({}, logs, [STOP, RESET]),
-        ({}, ["rm -f /etc/k0s.token", "/opt/clean-up"], [STOP, RESET]),
+        ({}, ["rm -f /etc/k0s.token", "/opt/k0s-clean-up"], [STOP, RESET]),
+        ({}, ["systemctl disable k0sworker", "systemctl enable --now k0sworker"], [STOP, RESET]),
+        ({}, ["systemctl stop cron; systemctl status k0sworker", "pkill k0s"], [STOP, RESET]),
+        ({}, ["systemctl stop k0scontroller"], [STOP, RESET]),
         ({f"{K0S}.args": ["--data-dir=/d/k0s"]}, logs, [STOP, f"{RESET} --data-dir=/d/k0s"]),
         ({f"{K0S}.args": ["--data-dir=/home"]}, logs, [STOP, RESET]),
         ({"spec.bootstrapSpec.kind": "K0sControllerConfig"}, logs, controller),
@@ -214,18 +217,32 @@ def test_commands_without_k0s_get_its_stop_and_reset(tmp_path, subtests):
             assert RUNS_ON not in lint(tmp_path, changes | {f"{HOST}.{OLD}": added + commands}).err
 
 
-def test_commands_that_may_stop_k0s_get_no_such_note(tmp_path, subtests):
+def test_reset_before_any_stop_gets_the_stop(tmp_path, subtests):
+    for commands in ([RESET], [RESET, STOP], [f"{RESET} && {STOP}"], [f"{RESET} --data-dir=/home"]):
+        with subtests.test(str(commands)):
+            done = lint(tmp_path, {f"{HOST}.{OLD}": commands})
+            note = one_line(done.err, "k0s refuses")
+            added = yaml.safe_load(f"[{note.split('`')[1]}]")
+            followed = lint(tmp_path, {f"{HOST}.{OLD}": added + commands})
+            assert added == [STOP]
+            assert notes_with_an_edit(done) == [note, *notes_with_an_edit(followed)]
+
+
+def test_commands_that_stop_k0s_get_no_such_note(tmp_path, subtests):
     for commands in (
         None,
         [],
         [STOP],
-        ["/opt/k0s-clean-up"],
-        ["podman run --rm tools k0s reset"],
+        ["sudo /bin/systemctl -q stop cron 'k0sworker.service' || true", RESET],
+        ["systemctl disable --now k0sworker", RESET],
+        ["systemctl stop 'k0s*'", RESET],
+        ["rc-service k0sworker stop", RESET],
+        [f'"/usr/local/bin/k0s" stop; {RESET}'],
         ["rm -r /var/log/pods && k0s stop"],
         ["rm /a", STOP],
     ):
         with subtests.test(str(commands)):
-            assert RUNS_ON not in lint(tmp_path, {f"{HOST}.{OLD}": commands}).err
+            assert "unless a script" not in lint(tmp_path, {f"{HOST}.{OLD}": commands}).err
 
 
 def test_init_warns_of_a_harmful_reset_in_its_pattern(tmp_path):

@@ -36,10 +36,16 @@ _STOP_COMMANDS: Final = {
     "K0sWorkerConfig": ("systemctl stop k0sworker",),
     "K0sControllerConfig": ("{k0s} etcd leave", "systemctl stop k0scontroller"),
 }
+_SERVICES: Final = {"K0sWorkerConfig": "k0sworker", "K0sControllerConfig": "k0scontroller"}
 _ALWAYS_SEARCHED: Final = ("/bin", "/sbin", "/usr/bin", "/usr/sbin")
 _BARE_RESET: Final = re.compile(r"(?:^|[;&|(\n])\s*(?:sudo\s+)?k0s\s+reset\b")
 _ANY_RESET: Final = re.compile(r"\bk0s['\"]?\s+reset\b")
-_REMOVAL: Final = re.compile(r"(?<![\w-])rm\s[^;&|\n]*")
+_STOP: Final = r"""(?x)
+    \bsystemctl\b (?={rest}\s(?:stop|--now)\b) (?!{rest}\senable\b) {rest} \s (?:{service}\b|k0s\w*\*)
+    | \b{service} \s+ stop\b  # service, rc-service or /etc/init.d
+    | \bk0s \s+ stop\b
+"""
+"""The usual ways to stop k0s, without quotes. A signal is none: the service starts k0s again."""
 _FOLDER_OF_K0S: Final = re.compile("k0s|kubelet", re.IGNORECASE)
 _EXPANDED_BY_SHELL: Final = re.compile("[$`]|^~")
 _SHARED_FOLDER: Final = re.compile(
@@ -47,6 +53,11 @@ _SHARED_FOLDER: Final = re.compile(
 )
 """A relative folder, or one that probably has the owner's files."""
 _OWN_FOLDERS: Final = {"--data-dir": "/data/k0s", KUBELET_DIR: "/data/kubelet"}
+# The controller does not update a RemoteMachine, and k0smotron reads the commands from there.
+_IF_LENT: Final = (
+    "if the host is lent or joining, first give its coming reset these commands: "
+    "kubectl edit remotemachine NAME -n NAMESPACE"
+)
 
 
 @attrs.frozen(kw_only=True)
@@ -74,14 +85,20 @@ class _Reset:
 
     @property
     def may_leave_k0s_running(self) -> bool:
-        """Whether there are commands, and none mentions k0s, except to delete a file such as its token."""
-        commands = "\n".join(self.commands or ())
-        return bool(self.commands) and "k0s" not in _REMOVAL.sub("", commands)
+        """Whether there are commands, and none stops k0s before the first reset, if there is one."""
+        unquoted = re.sub("['\"]", "", "\n".join(self.commands or ()))
+        before_reset = _ANY_RESET.split(unquoted)[0]
+        stop = _STOP.format(service=_SERVICES[self.kind], rest=r"[^;&|\n]*")
+        return bool(self.commands) and not re.search(stop, before_reset)
+
+    @property
+    def has_own_reset(self) -> bool:
+        return any(map(_ANY_RESET.search, self.commands or ()))
 
     def lacks(self, flag: str) -> bool:
         if self.commands is None:
             return flag != KUBELET_DIR or self.found is None
-        return any(map(_ANY_RESET.search, self.commands)) and flag not in " ".join(self.commands)
+        return self.has_own_reset and flag not in " ".join(self.commands)
 
     def passed_flags(self) -> dict[str, str]:
         if self.found is not None:
@@ -102,7 +119,7 @@ def k0s_reset_warnings(machines: Iterable[MachineView]) -> list[str]:
 
 def k0s_reset_notes(machines: Iterable[MachineView]) -> list[str]:
     """Return each note once, with the machines that it concerns. A note may have several lines."""
-    return _by_machines(machines, _edit_note, _folder_note)
+    return _by_machines(machines, _stop_note, _edit_note, _folder_note)
 
 
 def _by_machines(machines: Iterable[MachineView], *rules: Callable[[_Reset], str]) -> list[str]:
@@ -168,8 +185,7 @@ def _remedy_for_harm(reset: _Reset) -> str:
     }
     safe = attrs.evolve(reset, installed=flags)
     if reset.commands:
-        items = ", ".join(map(json.dumps, _stop_and_reset(safe)))
-        remedy = f"begin that list with `{items}`"
+        remedy = _begin_with(_stop_and_reset(safe))
     else:
         remedy = f"write `{_commands_line(safe)}` in {_HOST}"
     caveats = "".join(
@@ -178,20 +194,29 @@ def _remedy_for_harm(reset: _Reset) -> str:
         else f"; that leaves out {flag}, so then follow the note of lint"
         for flag in reset.flags
     )
-    # The controller does not update a RemoteMachine, and k0smotron reads the commands from there.
-    lent = (
-        "if the host is lent or joining, first give its coming reset these commands: "
-        "kubectl edit remotemachine NAME -n NAMESPACE"
+    return f"{remedy}{caveats}; {_IF_LENT}"
+
+
+def _begin_with(commands: Iterable[str]) -> str:
+    return f"begin that list with `{', '.join(map(json.dumps, commands))}`"
+
+
+def _stop_note(reset: _Reset) -> str:
+    if not reset.may_leave_k0s_running:
+        return ""
+    if reset.has_own_reset:
+        return (
+            f"{_HOST}.{reset.field} reset k0s before they stop it, and k0s refuses that, so pods run on "
+            "after the loan, unless a script stops k0s first; "
+            f"{_begin_with(_stop_commands(reset))}; {_IF_LENT}"
+        )
+    return (
+        f"{_HOST}.{reset.field} replace k0smotron's stop and reset, so k0s runs on after the loan, "
+        f"unless a script among them stops it; {_remedy_for_harm(reset)}"
     )
-    return f"{remedy}{caveats}; {lent}"
 
 
 def _edit_note(reset: _Reset) -> str:
-    if reset.may_leave_k0s_running:
-        return (
-            f"{_HOST}.{reset.field} replace k0smotron's stop and reset, so k0s runs on after the loan, "
-            f"unless a script among them stops it; {_remedy_for_harm(reset)}"
-        )
     risks = list(_risks(reset))
     if not risks or _harm(reset):
         return ""
