@@ -14,7 +14,7 @@ RUN_DOCTOR: Final = "To find the cause: 5spot doctor"
 PRINT_ROLES: Final = "5spot doctor --print-roles | kubectl apply -f -"
 """The command that grants the Secrets with kubeconfigs."""
 GRANT_NODE_RIGHTS_REMEDY: Final = (
-    "kubectl apply -k deploy/own-cluster, or install with the chart's lendNodes=true or "
+    "kubectl apply -k deploy/own-cluster; or install with the chart's lendNodes=true or "
     "`5spot manifests --lend-nodes --image IMAGE`; in a terminal, run the controller as an administrator"
 )
 """How to grant the rights in the controller's own cluster."""

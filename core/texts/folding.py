@@ -4,15 +4,10 @@ import re
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
+from fivespot.core.texts.commands import COMMAND
+
 _WORD: Final = re.compile(r"\S+")
 _SHELL_WORD: Final = re.compile(r"""(?:'[^']*'|"[^"]*"|\S)+""")
-_COMMAND: Final = re.compile(
-    r"(?:^ *|(?<=`)|(?<=[:;] )|(?<=  )|(?<=\brun ))"
-    r"(?P<command>(?:sudo|kubectl|5spot|5spot-agent|systemctl|clusterctl|helm|cat|pipx|uv"
-    r"|(?:'[^']*'|\S+) -m pip) "
-    r"""(?:'[^']*'|"[^"]*"|(?!\. | \(|, )[^`;])+)"""
-)
-"""A command that the user may copy. It ends with its line, its clause or its backticks."""
 _COLUMN: Final = re.compile(r"\S  +(?=\S)")
 _CONTINUED: Final = " \\"
 _EXTRA_INDENT: Final = 4
@@ -102,7 +97,7 @@ def _unbreakable_parts(line: str, room: int) -> Iterator[_Part]:
     A longer command is split into its shell words, so that a quoted argument stays whole.
     """
     position = 0  # the line has been yielded up to here
-    for command in _COMMAND.finditer(line):
+    for command in COMMAND.finditer(line):
         # Extend the command to the nearest blanks, so that backticks and punctuation stay with it.
         blank_before = line.rfind(" ", 0, command.start("command"))
         blank_after = line.find(" ", command.end("command"))

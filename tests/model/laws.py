@@ -4,9 +4,10 @@ The model checker, the crash tests and the random lives use them.
 """
 
 import itertools
+import re
 from collections.abc import Callable, Iterator, Mapping
 from datetime import datetime
-from functools import cached_property
+from functools import cached_property, lru_cache
 from typing import Final, TypeAlias
 
 import attrs
@@ -599,6 +600,19 @@ def every_word_is_listed(seen: Seen) -> str | None:
     return str(sorted(unknown)) if unknown else None
 
 
+def commands_can_be_copied(seen: Seen) -> str | None:
+    """No full stop or comma follows a command: a shell would take it as part of the last argument."""
+    texts = [each.message for each in (seen.status, *seen.status.conditions, *seen.decision.events)]
+    return next(filter(None, map(punctuated_command, texts)), None)
+
+
+@lru_cache(maxsize=1024)
+def punctuated_command(text: str | None) -> str | None:
+    """Return the first command outside backticks that a full stop or a comma follows."""
+    found = re.search(r"(^|: |run )(sudo|kubectl|5spot|5spot-agent|systemctl) [^`;(]*?[.,]( |$)", text or "")
+    return found[0] if found else None
+
+
 def what_was_begun_is_held(seen: Seen) -> str | None:
     """A create writes no status first. So its objects prove an active answer of an unreadable provider."""
     stored = seen.stored
@@ -760,6 +774,7 @@ LAWS: Final[tuple[Law, ...]] = (
     every_action_is_preconditioned,
     nothing_that_exists_is_created,
     every_word_is_listed,
+    commands_can_be_copied,
     what_was_begun_is_held,
     only_the_provider_changes_what_is_held,
     what_vanished_is_created_again_only_when_seen_live,

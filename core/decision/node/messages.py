@@ -90,7 +90,7 @@ def host_stops(node: str) -> str:
 def agent_not_seen(node: str, spec: ScheduledMachineSpec, *, lent: bool) -> str:
     return (
         f"no node agent has reported from Node {node}, so {_effect_of_missing_agent(spec, lent=lent)}; "
-        f"on the host, run: sudo {AGENT_PROGRAM} check, or install or upgrade the agent as in docs/agent.md"
+        f"on the host, run: sudo {AGENT_PROGRAM} check; or install or upgrade the agent as in docs/agent.md"
     )
 
 

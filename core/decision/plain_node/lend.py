@@ -24,6 +24,7 @@ from fivespot.core.decision.reclaim.request import held
 from fivespot.core.decision.returned import drop_finalizer, hold_after_reclaim, why_not_lent
 from fivespot.core.decision.status_fields import reclaim_record
 from fivespot.core.names import CLAIMED_BY_ANNOTATION
+from fivespot.core.texts.commands import with_ending
 from fivespot.core.times.instant import add_clamped
 
 _NEVER_HAD_ACCESS: Final = CHILD_OUT_OF_REACH - {reasons.CHILD_CLUSTER_UNREACHABLE}
@@ -227,7 +228,7 @@ def _with_deletion_timeout(context: PlainContext, plan: Plan) -> Plan:
     if is_about_to_finish:
         return plan
     kubectl_command = shared.remove_finalizers("sm", meta.namespace, meta.name)
-    remedy = plan.remedy + shared.stuck_deletion_remedy(kubectl_command)
+    remedy = with_ending(plan.remedy, shared.stuck_deletion_remedy(kubectl_command))
     return attrs.evolve(plan, reason=reasons.FINALIZER_CLEANUP_TIMED_OUT, remedy=remedy, remedy_if_stalled="")
 
 

@@ -6,6 +6,7 @@ from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.plan import ConditionState, Plan
+from fivespot.core.texts.commands import with_ending
 from fivespot.core.times.instant import add_clamped
 
 
@@ -30,4 +31,4 @@ def progress_condition(context: ReconcileContext, plan: Plan) -> ConditionState 
         return None
     if context.now < deadline:
         return ConditionState("True", plan.reason, plan.message)
-    return ConditionState("False", reasons.STALLED, f"{plan.message}. {plan.remedy_if_stalled}")
+    return ConditionState("False", reasons.STALLED, with_ending(plan.message, f". {plan.remedy_if_stalled}"))

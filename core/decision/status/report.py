@@ -27,6 +27,7 @@ from fivespot.core.decision.status.progress import stalls_at
 from fivespot.core.decision.status.return_deadline import return_deadline_of
 from fivespot.core.decision.want import verdict as verdicts
 from fivespot.core.decision.want.target import offer_of
+from fivespot.core.texts.commands import with_ending
 from fivespot.core.times.instant import add_clamped
 
 _PERMANENT_FAILURES: Final = frozenset({"Forbidden", "Invalid", reasons.REFERENCES_INVALID})
@@ -153,7 +154,7 @@ def _status_message(context: ReconcileContext, plan: Plan, findings: Findings) -
     # If an override keeps the host lent, say so instead of the remedy. An override that takes the host out
     # needs no such ending, because the plan's message names it.
     ending = f"; {context.target.why}" if context.target.is_override_on else plan.remedy
-    message = f"{plan.message}{ending}"
+    message = with_ending(plan.message, ending)
     if plan.nothing_exists and findings.host_reset is not None:
         return f"{findings.host_reset.message}; {message}"
     return message

@@ -23,6 +23,7 @@ from fivespot.core.decision.plan import Plan, best_effort, read_live_first, requ
 from fivespot.core.decision.reclaim.messages import running_until_reset
 from fivespot.core.decision.returned import drop_finalizer
 from fivespot.core.names import EXCLUDE_NODE_DRAINING, EXCLUDE_VOLUME_DETACH, FIELD_MANAGER
+from fivespot.core.texts.commands import with_ending
 from fivespot.core.times.instant import add_clamped
 
 
@@ -208,4 +209,4 @@ def _with_blocking_finalizer_handled(
         return attrs.evolve(plan, groups=(finalizer_removal, *plan.groups))
     meta = context.machine.metadata
     command = shared.remove_finalizers("sm", meta.namespace, meta.name)
-    return attrs.evolve(plan, remedy=shared.stuck_deletion_remedy(command) + plan.remedy)
+    return attrs.evolve(plan, remedy=with_ending(shared.stuck_deletion_remedy(command), plan.remedy))
