@@ -34,7 +34,8 @@ _TIME: Final = re.compile(
     (?: (?P<date>\d{{4}}-\d\d-\d\d) (?:T(?=\d)|[ ]|(?!\d)) )?
     (?: (?P<hour>\d\d?) : (?P<minute>[0-5]\d)
         (?: : (?P<second>[0-5]\d|60) (?:\.(?P<fraction>\d{{1,9}}))? )? )?
-    [ ]? (?P<zone> Z | UTC | [+-](?:[01]\d|2[0-3])(?::?[0-5]\d)? | (?<=[ ])[a-z]+/[\w/+-]+ )?""",
+    [ ]? (?P<zone> Z | UTC | [+-](?:[01]\d|2[0-3])(?::?[0-5]\d)?
+        | (?<=[ ]) (?:[a-z]+/[\w/+-]+ | [CEMP]ST\d[CEMP]DT) )?""",
     re.ASCII | re.IGNORECASE | re.VERBOSE,
 )
 _TWELVE_HOURS: Final = re.compile(r"(?<![^ ])(0?[1-9]|1[0-2])(:[0-9:]+)? ?([ap])m\b", re.IGNORECASE)
@@ -108,12 +109,12 @@ class TypedTime:
         except OverflowError:
             raise InvalidSpec("", self.text, "it is outside the years 1 to 9999") from None
         if len(instants) > 1:
-            # A typed zone needs a slash, which an old name such as CET lacks.
-            example = min((name for name in map(canonical, zones) if "/" in name), default=DEFAULT_ZONE)
+            # An old name such as CET cannot be typed.
+            choices = " or ".join(f"'{self.text} {name}'" for name in sorted(set(map(canonical, zones))))
             remedy = (
                 "it is ambiguous, "
                 f"because the schedules have several time zones ({join_first_names(zones)}); "
-                f"add one, such as '{self.text} {example}'"
+                f"write {choices}"
             )
             raise InvalidSpec("", self.text, remedy)
         return instants.pop()
@@ -249,7 +250,6 @@ def _matched_zone(match: re.Match[str]) -> tzinfo:
         offset = timedelta(hours=int(digits[:2]), minutes=int(digits[2:] or 0))
         return timezone(-offset if name[0] == "-" else offset)
     try:
-        is_iana_name = "/" in name
-        return zone(name) if is_iana_name else UTC
+        return UTC if name.upper() in ("Z", "UTC") else zone(name)
     except InvalidSpec as error:
         raise InvalidSpec("", match.string, error.remedy) from None

@@ -172,8 +172,8 @@ def test_advised_zone_of_an_ambiguous_time_is_read(tmp_path: Path, zones: tuple[
     ]
     machines = [scheduled_machine(name, schedule=builders.reference(name)) for name in names]
     path = written(tmp_path, *schedules, *machines)
-    (time,) = re.findall("such as '(.+)'", run("lint", path, "--at", "08:00").err)
-    assert run("lint", path, "--at", time).status == 0
+    times = re.findall("'(08:00 .+?)'", run("lint", path, "--at", "08:00").err)
+    assert [run("lint", path, "--at", time).status for time in times] == [0, 0]
 
 
 @pytest.mark.quick(0)

@@ -92,8 +92,15 @@ def test_unclear_text_is_refused_with_a_remedy(subtests: pytest.Subtests) -> Non
 
 def test_zones_are_ambiguous_only_if_they_disagree() -> None:
     assert parse_time("19:00").resolve(NOW, [*PARIS, "Europe/Berlin"]).hour == 18
-    with pytest.raises(InvalidSpec, match="such as '19:00 Europe/London'"):
+    with pytest.raises(InvalidSpec, match="write '19:00 Europe/London' or '19:00 Europe/Paris'"):
         parse_time("19:00").resolve(NOW, [*PARIS, "Europe/London"])
+
+
+def test_ambiguous_time_offers_the_time_of_each_zone() -> None:
+    with pytest.raises(InvalidSpec) as refusal:
+        parse_time("19:00").resolve(NOW, names())
+    offered = {parse_time(text).resolve(NOW) for text in refusal.value.remedy.split("'")[1::2]}
+    assert offered == {parse_time("19:00").resolve(NOW, [name]) for name in names()}
 
 
 def test_end_counts_from_the_start_but_now_is_now() -> None:
