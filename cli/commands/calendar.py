@@ -30,9 +30,10 @@ from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.errors import FivespotError, InvalidSpec
 
 _OVERRIDES_NOTE: Final = (
-    "Note: a window that crosses midnight belongs to the day on which it starts, so check yours with `5spot "
-    "lint`. For a result that is exact to the minute, add --name, and combine both schedules in a "
-    "CompositeSpotSchedule."
+    "Note: a window that crosses midnight belongs to the day on which it starts, so an override also "
+    "changes the next morning. Add the overrides to your schedule, and check their dates with "
+    "`5spot simulate FILE --from DATE --for 2d`. For a result that is exact to the minute, add --name, and "
+    "combine both schedules in a CompositeSpotSchedule."
 )
 
 

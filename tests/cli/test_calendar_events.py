@@ -11,6 +11,7 @@ from fivespot.core.api.admission import problems_of_document
 from tests.cli import running
 from tests.cli.calendar_runs import FREEZE, ZONE, defined, other_remarks
 from tests.cli.running import Ended
+from tests.support import builders
 
 LUNCH = """\
 BEGIN:VEVENT
@@ -241,6 +242,15 @@ def test_chosen_zone_wins_over_that_of_the_file(freeze: Path, zone: str, warns: 
 def test_file_of_instants_stays_in_utc_without_a_warning(freeze: Path) -> None:
     done = of_file(freeze, f"X-WR-TIMEZONE:{PACIFIC}", "DTSTART:20260317T100000Z\nDURATION:PT1H")
     assert (yaml.safe_load(done.out)["spec"]["timezone"], other_remarks(done)) == ("UTC", [])
+
+
+def test_advised_check_shows_the_morning_after_an_override(freeze: Path) -> None:
+    done = run("--ics", freeze, "--years", "2026", *ZONE, "--during", "open")
+    nights = {"timezone": ZONE[1], "windows": [{"days": ["mon-sun"], "start": "18:30", "end": "07:30"}]}
+    path = running.written(freeze.parent, builders.time_based() | {"spec": nights | yaml.safe_load(done.out)})
+    (command,) = re.findall("crosses midnight.+?`5spot (.+?)`", done.err)
+    checked = running.run(*({"FILE": path, "DATE": "2026-12-31"}.get(word, word) for word in command.split()))
+    assert re.search(r"2027-01-01 00:00:00 \S+ +Inactive +18h30m", checked.out)
 
 
 def test_overrides_in_utc_come_with_a_warning(freeze: Path) -> None:
