@@ -4,7 +4,7 @@ To read another property, in this package or through the iCalendar libraries, fi
 """
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, Final
 
 import attrs
@@ -60,7 +60,7 @@ def only_read_lines(text: str) -> str:
     Raises:
         ValueError: a line outside the events cannot be read, and may be needed.
     """
-    lines = list(_split(text))
+    lines = list(_without_repeated_header(_split(text)))
     used_names = {line.tzid for line in lines if line.name in WITH_ZONES and line.component == "VEVENT"}
     definitions: dict[int, list[_Line]] = {}
     for line in lines:
@@ -99,6 +99,19 @@ def _split(text: str) -> Iterator[_Line]:
         )
         if name == "END" and outer:
             component, zone = outer.pop()
+
+
+def _without_repeated_header(lines: Iterable[_Line]) -> Iterator[_Line]:
+    """A script that merges calendars into one may keep the header of each."""
+    seen: set[tuple[str, str]] = set()
+    for line in lines:
+        if line.depth == 1 and line.name == "BEGIN":
+            seen.clear()
+        elif line.depth == 1 and line.name in _OF_CALENDAR:
+            if (line.name, line.value) in seen:
+                continue
+            seen.add((line.name, line.value))
+        yield line
 
 
 def _zone_name(definition: Sequence[_Line]) -> str:

@@ -1,6 +1,7 @@
 """A fault refuses a file only if it is in a part that is read."""
 
 import re
+from datetime import UTC
 
 import attrs
 import pytest
@@ -85,6 +86,13 @@ def test_fault_in_a_read_part_is_named(tmp_path, subtests):
     ):
         with subtests.test(words), pytest.raises(InvalidSpec, match=re.escape(words)):
             outcome(tmp_path, body)
+
+
+def test_repeated_header_line_counts_once_in_its_calendar(tmp_path):
+    header = "VERSION:2.0\nCALSCALE:GREGORIAN\nX-WR-TIMEZONE:Asia/Tokyo\n"
+    merged = header + event(NOON.removesuffix("Z")) + header.replace("ZONE:", "ZONE;VALUE=TEXT:")
+    found = outcome(tmp_path, f"{merged}END:VCALENDAR\nBEGIN:VCALENDAR\n{merged.replace('T12', 'T13')}")
+    assert [each.start.astimezone(UTC).hour for each in found.events] == [3, 4]
 
 
 def test_unusual_file_keeps_its_times(tmp_path, subtests):
