@@ -68,6 +68,9 @@ T = TypeVar("T")
 _SANDBOX: Final = ok("controllers", "this is a sandbox: it runs them itself, without Deployments and Leases")
 _NO_CLUSTER_API: Final = ok("Cluster API", "not needed: every machine has spec.node")
 
+_NODE_RIGHTS_REMEDY = GRANT_NODE_RIGHTS_REMEDY.replace(";", ",", 1)
+"""The piped output of `doctor` stays as released (ADR/0040)."""
+
 
 @attrs.frozen(kw_only=True)
 class Section:
@@ -315,7 +318,7 @@ class Examination:
         self, machines: list[MachineView], account: tuple[str, str] | None, running: Running
     ) -> list[CheckResult]:
         findings = await check_permissions(
-            self.gateway, node_cluster_rights(machines), "permissions", account, GRANT_NODE_RIGHTS_REMEDY
+            self.gateway, node_cluster_rights(machines), "permissions", account, _NODE_RIGHTS_REMEDY
         )
         if any(machine.intent.reclaim_enabled for machine in machines):
             findings += await admission_policies(
@@ -329,7 +332,7 @@ class Examination:
             )
         findings += await check_users_of_nodes(self.gateway, machines)
         findings += await check_pods(self.gateway, machines)
-        findings += await check_pool(self.gateway, account=account, remedy=GRANT_NODE_RIGHTS_REMEDY)
+        findings += await check_pool(self.gateway, account=account, remedy=_NODE_RIGHTS_REMEDY)
         if not running.outside:  # 5-Spot may have Deployments, and so pods, in the cluster
             findings += await check_own_pods(
                 self.gateway, self.installation.namespace, movable=running.movable
