@@ -2,13 +2,18 @@
 
 from datetime import timedelta
 
+import attrs
 import pytest
 
 from fivespot.core.decision.actions import EvictPod
-from fivespot.core.decision.node.drain import Drain, DrainHistory, drain_of
+from fivespot.core.decision.knowledge import Present
+from fivespot.core.decision.node.drain import Drain, DrainHistory, drain_of, forced_deletion
 from fivespot.core.decision.observation import BlockedEviction, NodeView, PodView
 from fivespot.core.decision.reading import read_pod
-from tests.model.observations import NOW, node, pod
+from fivespot.core.names import AGENT_HEARTBEAT
+from tests.model.observations import NOW, condition, look, node, pod
+from tests.model.plain_node.worlds import STARTS
+from tests.model.worlds import life_after
 
 _NODE = node().value
 
@@ -36,8 +41,15 @@ def test_other_pods_are_evicted_by_uid() -> None:
 
 def test_pod_that_may_complete_is_awaited_not_evicted() -> None:
     """A budget that has refused its eviction before it got the label blocks nothing now."""
-    drain = _drain(pod("a", may_complete=True), known_blocked=["default/a: web"])
+    drain = _drain(pod("a", may_complete=True), known_blocked=["apps/a: web"])
     assert (drain.due, drain.evictions, drain.blocked_by, drain.done) == ({"uid-a"}, (), (), False)
+
+
+def test_deleted_pod_is_not_reported_as_completing() -> None:
+    life = life_after(*STARTS["closed"])
+    ending = Present((pod(may_complete=True, deleting=True, forced=True),))
+    made = look(attrs.evolve(life.fake.observe(life.provider), pods=ending))
+    assert condition(made.status, "NodeUndisturbed").reason == "PodsEnding"
 
 
 def test_terminating_pod_is_awaited_and_not_evicted_again() -> None:
@@ -93,6 +105,24 @@ def test_grace_period_is_capped_at_the_deadline(left: timedelta | None, own: int
     assert _drain(pod(grace_seconds=own), left=left).evictions == (
         EvictPod(namespace="apps", name="web-1", uid="uid-web-1", grace_seconds=asked),
     )
+
+
+def test_unstarted_pod_on_a_stopping_host_gets_one_second(subtests) -> None:
+    """It has to stay listed, or each of its replacements would be ended, too."""
+    stopping = node(annotations={AGENT_HEARTBEAT: "2026-03-02T12:00:00Z host-stops"}).value
+    for name, (on, it, evicted, deleted) in {
+        "unstarted, and the host stops": (stopping, pod(unacknowledged=True), 1, 1),
+        "started": (stopping, pod(), None, 0),
+        "the host runs on": (_NODE, pod(unacknowledged=True), None, 0),
+    }.items():
+        with subtests.test(name):
+            (eviction,) = _drain(it, on=on).evictions
+            assert (eviction.grace_seconds, forced_deletion(it, on).grace_seconds) == (evicted, deleted)
+
+
+def test_pod_of_an_old_kubelet_outlasts_its_deletion() -> None:
+    """So it can still get the condition DisruptionTarget."""
+    assert forced_deletion(pod(), node(kubelet_version="v1.30.3").value).stays_listed
 
 
 _REFUSED = (BlockedEviction(uid="uid-b", by="pdb/b"), BlockedEviction(uid="uid-a", by="pdb/a"))

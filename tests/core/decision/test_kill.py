@@ -106,6 +106,11 @@ def test_unreadable_machine_without_record_is_not_killed() -> None:
     assert look(with_status(leaving_now(capi_machine=UNREADABLE), machine_ref=None)).groups == ()
 
 
+def test_kill_switch_without_a_machine_reports_a_failed_read() -> None:
+    made = look(with_spec(up(**_NOTHING | {"infrastructure": UNREADABLE}), killSwitch=True))
+    assert (reason(made), made.status.shutdown) == ("PermissionDenied", None)
+
+
 def test_killed_machine_without_objects_is_terminated() -> None:
     obs, made = follow(leaving_now(**_NOTHING))
     assert (made.status.phase, made.status.shutdown, reason(made)) == (

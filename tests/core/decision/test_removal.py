@@ -15,6 +15,7 @@ from fivespot.core.names import (
     CLUSTER_LABEL,
     EXCLUDE_NODE_DRAINING,
     EXCLUDE_VOLUME_DETACH,
+    FIELD_MANAGER,
     FINALIZER,
     MACHINE_LABEL,
     NODE_MACHINE_ANNOTATION,
@@ -202,6 +203,17 @@ def test_hold_keeps_the_machine_after_the_drain_timeout() -> None:
     )
 
 
+def test_emptied_node_is_drained_unless_its_pods_were_cut_off(subtests) -> None:
+    for name, (obs, last_seen, result) in {
+        "deleted at the timeout": (leaving(pod()), _LATE, "NodeDrainTimedOut"),
+        "ended before the next reconcile": (leaving(pod()), NOW, "NodeDrained"),
+        "awaited under Hold": (leaving(pod(), view=_HOLD), _LATE, "NodeDrained"),
+    }.items():
+        with subtests.test(name):
+            emptied = attrs.evolve(follow(obs, last_seen)[0], pods=Present(()))
+            assert reason(look(emptied, _LATE + SECOND)) == result
+
+
 def test_drain_timeout_of_zero_skips_the_drain() -> None:
     obs, made = follow(
         up(machine(nodeDrainTimeout="0s"), provider=provider(active=False), pods=Present((pod(),)))
@@ -351,6 +363,14 @@ def test_drain_by_cluster_api_ends_at_our_deadline() -> None:
     assert kinds(look(leaving(pod(), view=_HOLD, capi_machine=capi(deleting=True)), NOW + HOUR)) == []
 
 
+def test_machine_that_we_deleted_gets_no_second_timeout() -> None:
+    marks = dict.fromkeys((SKIP_REMEDIATION, EXCLUDE_NODE_DRAINING, EXCLUDE_VOLUME_DETACH), FIELD_MANAGER)
+    obs = leaving(pod(), capi_machine=capi(deleting=True, annotations=marks), node=node())
+    made = look(obs, _LATE)
+    assert (kinds(made), made.stops_pods) == (["DeletePod"], False)
+    assert kinds(look(with_status(obs, shutdown=shutdown(drained_at=NOW)), _LATE)) == []
+
+
 def test_orphaned_dependents_are_deleted_after_live_reads() -> None:
     obs = leaving(**{**_NOTHING, "infrastructure": infrastructure(), "bootstrap": bootstrap()})
     assert [part.value for part in look(attrs.evolve(obs, capi_machine=CACHED)).confirm] == ["capi_machine"]
@@ -408,6 +428,10 @@ def test_volumes_are_read_live_after_the_pods_are_gone(parts: dict[str, Any]) ->
     assert "Delete machine" in kinds(look(attrs.evolve(obs, volumes=Present(()))))
 
 
+def test_cordon_does_not_wait_for_a_read_of_the_volumes() -> None:
+    assert kinds(look(leaving(node=node(), had_volumes=True))) == ["Cordon"]
+
+
 def test_finished_drain_ends_cluster_apis_wait_for_volumes_before_the_deletion() -> None:
     """Once Cluster API has seen a volume, it ignores the Machine for 20 seconds."""
     marks, deletion = actions(look(attrs.evolve(leaving(node=_ATTACHED), volumes=Present(()))))
@@ -450,9 +474,16 @@ def test_finalizer_is_forced_off_only_if_safe_and_allowed() -> None:
     assert forced(_STUCK)
     assert forced(with_spec(_STUCK, onDrainTimeout="Hold"))
     assert forced(attrs.evolve(_STUCK, capi_machine=_UNSERVED))
+    without_uid = attrs.evolve(_STUCK.machine.status.machine_ref, uid="")
+    assert forced(with_status(leaving_now(capi_machine=_UNSERVED, node=GONE), machine_ref=without_uid))
     assert not forced(attrs.evolve(_STUCK, cluster=cluster(paused=True)))
     assert not forced(attrs.evolve(_STUCK, capi_machine=UNREADABLE))
     assert "RemoveFinalizer" not in kinds(look(_STUCK, _OVERDUE, force_finalizer_on_timeout=True))
+
+
+def test_brief_read_error_advises_no_removal_of_the_finalizer() -> None:
+    made = look(deleted(attrs.evolve(_STUCK, capi_machine=UNREADABLE)))
+    assert "--type merge" not in (made.status.message or "")
 
 
 def test_overdue_deletion_names_the_command_that_ends_it() -> None:
@@ -525,6 +556,11 @@ def test_finalizer_is_removed_after_live_reads() -> None:
     assert (kinds(made), made.events) == (["RemoveFinalizer"], ())
     assert look(attrs.evolve(obs, bootstrap=CACHED)).confirm
     assert look(attrs.evolve(obs, infrastructure=UNREADABLE)).groups == ()
+
+
+def test_machine_kept_by_another_finalizer_reports_its_end() -> None:
+    obs = with_meta(deleted(leaving(**_NOTHING)), finalizers=(FINALIZER, "example.com/backup"))
+    assert reason(look(obs)) == "MachineDeleted"
 
 
 def test_machine_that_never_existed_is_deleted_after_live_reads() -> None:

@@ -29,6 +29,7 @@ from tests.model.observations import (
     pod,
     provider,
     reporting,
+    shutdown,
     standing,
     up,
     with_status,
@@ -57,6 +58,13 @@ def test_replacement_evicts_until_the_drain_times_out(replaced):
     assert kinds(look(obs, NOW + FIVE)) == ["DeletePod"]
     assert kinds(look(obs, NOW + FIVE + KUBELET_WAIT))[-2:] == ["Delete machine", "DeletePod"]
     assert "Delete machine" not in kinds(look(replaced(onDrainTimeout="Hold"), NOW + HOUR))
+
+
+def test_replacement_stores_its_own_deadline_before_it_evicts(subtests):
+    for name, earlier in {"no removal": None, "an overdue removal": shutdown(NOW - HOUR)}.items():
+        with subtests.test(name):
+            made = look(with_status(_unhealthy_with_work(), shutdown=earlier))
+            assert (kinds(made), made.status.shutdown.drain_deadline) == ([], NOW + FIVE)
 
 
 def _joining():
