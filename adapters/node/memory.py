@@ -190,7 +190,9 @@ class MemoryLimits:
         )
         recent_use = self._recent_use_by_group[group].after(usage, now)
         self._recent_use_by_group[group] = recent_use
-        self.poll_seconds = min(self.poll_seconds, memory.seconds_to_next_reading(room, usage))
+        self.poll_seconds = min(
+            self.poll_seconds, memory.seconds_to_next_reading(room, usage, recent_use.peak)
+        )
         return _GroupPlan(
             limit_by_pod_group={group_by_uid[uid]: limit for uid, limit in limit_by_uid.items()},
             group_limit=memory.pods_limit(room, usage, current_limit, recent_use.peak),

@@ -176,14 +176,15 @@ def _highest_raised_limit(room: Room, pods: MemoryUsage) -> int:
     return min(most_data + pods.active + room.headroom, left_by_owner - room.reserve // 8)
 
 
-def seconds_to_next_reading(room: Room, pods: MemoryUsage) -> float:
+def seconds_to_next_reading(room: Room, pods: MemoryUsage, peak: int = 0) -> float:
     """Return the seconds until the memory must be read again: the shortest time in which it can run out.
 
     The result is at least `SHORTEST_PAUSE`. It is infinite if the pods cannot grow beyond the minimum that
-    they may always keep: a reading could not help the owner then.
+    they may always keep: a reading could not help the owner then. But their limit still has room for their
+    recent `peak`, so they can grow into it.
     """
     spare = max(room.bytes_pods_may_grow(pods), 0)
-    if pods.unreclaimable_bytes + spare <= room.min_borrower_bytes:
+    if max(pods.unreclaimable_bytes + spare, peak - pods.active) <= room.min_borrower_bytes:
         return float("inf")
     # The memory runs out when programs can get none without swap (`available`), or when the pods have taken
     # their spare bytes and also the `reserve`, which is kept free for the owner.

@@ -241,6 +241,13 @@ def test_pause_shrinks_with_the_free_memory() -> None:
     assert seconds_to_next_reading(*desk(15_800, 100)) == math.inf, "the pods have nothing to give"
 
 
+def test_readings_stay_frequent_while_the_peak_lasts() -> None:
+    """The limit of all pods has room for that peak, which the owner has taken since."""
+    room, pods = desk(15_000, 100, active=500)
+    assert seconds_to_next_reading(room, pods, peak=6000 * MIB) < 0.2
+    assert seconds_to_next_reading(room, pods, peak=600 * MIB) == math.inf
+
+
 def test_kubelets_limit_outlasts_our_changes() -> None:
     kept = {LIMIT: KUBELETS}
     assert limit_changes(kept, {}, {LIMIT: OURS}) == Changes({LIMIT: OURS}, kept)
