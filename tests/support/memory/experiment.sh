@@ -69,11 +69,12 @@ many() {
 }
 # The owner's program grows in two steps. The first fits into the reserve, so the result does not depend on speed.
 steps() { ! protected || await limit_above 600; pod 560; owner 220; ! protected || { await ended $pod; wait $pod; }; owner 360; }
-# The owner's program rests, and the files of the owner's day fill the page cache. Then a pod takes what fits.
+# The owner's program rests, and the files of the owner's day fill the page cache. Then a pod takes what fits,
+# even while the kernel boosts its watermarks, which takes up to 100 MiB from MemAvailable.
 cache() {
   owner 300
   for _ in 1 2; do start owner $OF_OWNER dd if="$DATA" of=/dev/null bs=1M 2>/dev/null; wait $!; done
-  pod 220
+  pod 150
   spared=$pod
 }
 # The owner maps a clean file, which takes nothing from a pod.
