@@ -3,7 +3,6 @@
 import functools
 import os
 from collections.abc import Iterable, Iterator, Sequence
-from typing import Final
 
 from fivespot.adapters.node.proc_files import ProcessFiles
 from fivespot.adapters.node.procfs import Procfs
@@ -13,9 +12,8 @@ from fivespot.core.agent.config.mistakes import prefix_order_note
 from fivespot.core.agent.matching.match import Matcher
 from fivespot.core.agent.matching.process import ProcessFacts
 from fivespot.core.agent.matching.suggestion import Suggestion, largest, names_program, suggestion_for
+from fivespot.core.agent.resources.memory import MIB
 from fivespot.core.texts.tables import aligned_lines
-
-_MEBIBYTE: Final = 2**20
 
 
 def missed_entry_notes(config: AgentConfig, surveyed: Survey, procfs: Procfs) -> Iterator[str]:
@@ -59,6 +57,6 @@ def _table(suggestions: Sequence[Suggestion]) -> Iterable[str]:
             remarks.append("too wide: an interpreter, so write your script's name")
         if each.is_of_system_account:
             remarks.append("system account")
-        memory = f"{each.usage.resident_bytes // _MEBIBYTE} MiB"
+        memory = f"{each.usage.resident_bytes // MIB} MiB"
         rows.append((each.entry, memory, printable(each.executable), "; ".join(remarks)))
     return aligned_lines(rows, indent="  ")

@@ -68,8 +68,8 @@ T = TypeVar("T")
 _SANDBOX: Final = ok("controllers", "this is a sandbox: it runs them itself, without Deployments and Leases")
 _NO_CLUSTER_API: Final = ok("Cluster API", "not needed: every machine has spec.node")
 
-_NODE_RIGHTS_REMEDY = GRANT_NODE_RIGHTS_REMEDY.replace(";", ",", 1)
-"""The piped output of `doctor` stays as released (ADR/0040)."""
+_NODE_RIGHTS_REMEDY: Final = GRANT_NODE_RIGHTS_REMEDY.replace(";", ",", 1)
+"""With a comma after the first command, because the piped output of `doctor` stays as released (ADR/0040)."""
 
 
 @attrs.frozen(kw_only=True)

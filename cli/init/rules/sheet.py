@@ -247,7 +247,7 @@ def _is_comment(cell: str) -> bool:
 def _uncommented(
     record: _Record, delimiter: str, indexes: Mapping[str, int], header: Sequence[str]
 ) -> _Record:
-    """Return the record as it was before it was commented out."""
+    """Return the record without its comment mark."""
     cells = list(record.cells)
     if before_quote := re.match(r'[#/;-]+ *(?=")', cells[0]):
         # In `#"Lee, Ada",desk-2`, the mark has hidden the quote from the parser.

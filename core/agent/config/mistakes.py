@@ -100,7 +100,7 @@ def title_note(entry: str) -> str:
 def prefix_order_note(entry: str) -> str:
     """Return a note with the right order if a prefix follows `argv:`; else empty.
 
-    That is no mistake of `mistakes`, because a command line may contain such a text.
+    `mistakes` does not report this, because `init` would then refuse an entry that may be right.
     """
     pattern = read_entry(entry)
     qualifiers = pattern.qualifiers
