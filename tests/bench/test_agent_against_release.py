@@ -1,4 +1,4 @@
-"""The agent beside that of 0.8.3: both archives run at the same time, each with a Node of its own."""
+"""The agent beside that of 0.8.4: both archives run at the same time, each with a Node of its own."""
 
 import functools
 import io
@@ -39,7 +39,7 @@ from tests.support.logind_replay import replayed_logind
 
 pytestmark = pytest.mark.skipif(os.getuid() != 0, reason="the process connector needs root")
 
-RELEASE = Path(__file__).parents[1] / "releases/agents/a9c3100.zip"
+RELEASE = Path(__file__).parents[1] / "releases/agents/3ca60a1.zip"
 PATHS = f'programs = ["{unique()} -b", "/usr/games/", "/opt/{unique()}/bin/solver", "/lib/{unique()}/"]'
 BUILD = "for _ in $(seq 500); do sleep 0.005; env true; sleep 0.005; sh step.sh; done"
 """2,500 execs, of which a fifth are scripts with a relative path."""
@@ -102,7 +102,7 @@ class Host:
 
 
 def show(what: str, released: float, today: float) -> None:
-    print(f"{what:52} 0.8.3 {released:7.3f}  now {today:7.3f}  ratio {today / released:.2f}")
+    print(f"{what:52} 0.8.4 {released:7.3f}  now {today:7.3f}  ratio {today / released:.2f}")
 
 
 def compare_rest(what: str, hosts: Sequence[Host]) -> None:

@@ -50,6 +50,7 @@ HEADINGS = {
     "6a6d669": ("../CHANGELOG.md", "Back to 0.8.1"),
     "7a81d44": ("../CHANGELOG.md", "Back to 0.8.2"),
     "a9c3100": ("../CHANGELOG.md", "Back to 0.8.3"),
+    "3ca60a1": ("../CHANGELOG.md", "Back to 0.8.4"),
 }
 """Page and heading of the steps that lead from the successor of a release back to it."""
 

@@ -30,6 +30,7 @@ ORDER = (
     "6a6d669",
     "7a81d44",
     "a9c3100",
+    "3ca60a1",
 )
 """The releases, oldest first."""
 ENVIRONMENT = {"KUBECONFIG": os.devnull, "RECLAIM_PROC_ROOT": "proc"}
