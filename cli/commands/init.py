@@ -11,6 +11,7 @@ from fivespot.cli.init.nodes import print_machines
 from fivespot.cli.init.pattern import InitOptions, built_in_pattern, file_pattern, with_programs
 from fivespot.cli.init.rules.pattern import FleetPattern, for_cluster, with_value
 from fivespot.cli.init.rules.reclaim import with_reclaim
+from fivespot.cli.init.rules.report import note
 from fivespot.cli.init.rules.reservation import DISK, MEMORY, with_reservation
 from fivespot.cli.init.rules.stock_schedule import StockSchedule
 from fivespot.cli.init.rules.taint import TAINT, taint_notes, with_taint
@@ -274,7 +275,7 @@ def command(
     notes += taint_notes(pattern.machine)
     secret = pattern.machine["spec"].get("kubeconfigSecretRef")
     if pattern.is_plain and secret:
-        notes.append(f"the Nodes must be those of the cluster in Secret {secret['name']}")
+        notes.append(note(f"the Nodes must be those of the cluster in Secret {secret['name']}"))
     built_in_schedule = StockSchedule(has_name=schedule is not None, has_zone=timezone is not None)
     init_options = InitOptions(
         pattern=pattern,
@@ -309,5 +310,6 @@ def _moved_to_cluster(pattern: FleetPattern, cluster_name: str) -> tuple[FleetPa
     moved = for_cluster(pattern, cluster_name)
     dropped_fields = old_spec.keys() - moved.machine["spec"].keys()
     return moved, [
-        warning(f"not copied, because --cluster names another cluster: spec.{key}") for key in dropped_fields
+        warning(f"spec.{key} is not copied, because --cluster names another cluster")
+        for key in dropped_fields
     ]

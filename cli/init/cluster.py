@@ -12,6 +12,7 @@ from click.core import ParameterSource
 from fivespot.cli.init.pattern import InitOptions
 from fivespot.cli.init.rules.existing import Existing, Manifest, host_of
 from fivespot.cli.init.rules.node_notes import system_notes
+from fivespot.cli.init.rules.report import note
 from fivespot.cli.init.rules.stock_schedule import unsearched_warning
 from fivespot.cli.shared.options.cluster import ClusterAccess
 from fivespot.cli.shared.printing.terminal import progress
@@ -127,13 +128,15 @@ def read_cluster(
                 if options.pattern.is_plain and "kubeconfigSecretRef" not in options.pattern.machine["spec"]:
                     await _read_nodes(gateway, reading, machines)
             if reading.existing:
-                reading.notes.append(f"compared with {gateway.label}")
+                reading.notes.append(f"It is compared with {gateway.label}.")
 
     try:
         asyncio.run(connect_and_read())
     except (FivespotError, TimeoutError) as error:
         if isinstance(error, NoKubeconfig) and not is_named:
-            reading.notes.append(f"there is no kubeconfig, so no cluster was read: {_APPLY_REPLACES_TEXT}")
+            reading.notes.append(
+                note(f"there is no kubeconfig, so no cluster was read: {_APPLY_REPLACES_TEXT}")
+            )
         elif is_required:
             raise FivespotError(f"{error}\n{NOTHING_PRINTED_TEXT}") from error
         else:

@@ -16,11 +16,12 @@ from fivespot.cli.init.rules.labels import without_host_metadata
 from fivespot.cli.init.rules.node_notes import consent_notes, drain_notes, foreign_taint_notes
 from fivespot.cli.init.rules.nodes import lendable, node_manifests, with_node_labels
 from fivespot.cli.init.rules.notes import program_notes
-from fivespot.cli.init.rules.reclaim import plain_node_notes, waits_for_owner
+from fivespot.cli.init.rules.reclaim import agent_notes
+from fivespot.cli.init.rules.report import report
 from fivespot.cli.init.rules.stock_schedule import with_stored_schedule
 from fivespot.cli.init.rules.update import output_with_apply_notes
 from fivespot.cli.shared.options.cluster import ClusterAccess
-from fivespot.cli.shared.printing.output import echo_manifests, echo_remarks
+from fivespot.cli.shared.printing.output import echo_in_order, echo_manifests
 from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.errors import FivespotError
@@ -43,12 +44,12 @@ def print_machines(options: InitOptions, cluster: ClusterAccess, node_arguments:
     no_agent_warning = warning(
         "these hosts stay lent while their owners work; add --program NAME or --on-unlock"
     )
-    agent_notes = plain_node_notes(pattern.machine, has_programs=False)  # empty if the hosts get no agent
-    pattern_notes = [*options.notes, *label_notes, *(agent_notes or [no_agent_warning])]
+    notes_on_agent = agent_notes(pattern.machine, has_programs=False) or [no_agent_warning]
+    pattern_notes = [*label_notes, *notes_on_agent, *options.notes]
     options = attrs.evolve(options, pattern=pattern, notes=pattern_notes)
     output, notes = asyncio.run(_manifests_and_notes(options, cluster, node_arguments))
     echo_manifests([*output.providers, *output.machines], options.output)
-    echo_remarks(notes)
+    echo_in_order(report(notes, source="the Nodes were"))
 
 
 async def _manifests_and_notes(
@@ -74,24 +75,27 @@ async def _manifests_and_notes(
             # Only a Node without a stored machine has its first drain ahead, so only its pods are read.
             new_nodes = [node for node in printed_nodes if node.name not in hosts_with_stored_machine]
             pods = await read_pods(gateway, new_nodes)
-    heading = f"{count_with_noun(len(printed_nodes), 'machine')} in namespace {namespace}"
+    heading = f"The output has {count_with_noun(len(printed_nodes), 'machine')} in namespace {namespace}"
     selection_notes = [*choice_notes, *refusal_notes, *label_notes, *access_notes, *output.notes]
     if not printed_nodes:
-        return output, [heading, *selection_notes]
+        return output, [f"{heading}.", *selection_notes]
     uses_pattern_schedule = not output.follows_stored
     if uses_pattern_schedule:
         heading = f"{heading} {options.pattern.summary}"
-    drains_at_once = waits_for_owner(options.pattern.machine)
     return output, [
-        heading,
+        f"{heading}.",
         *program_notes(output.machines),
-        *drain_notes(new_nodes, pods, at_once=drains_at_once),
+        *drain_notes(new_nodes, pods),
         *options.notes,
         *selection_notes,
         *node_list.system_notes(node.name for node in printed_nodes),
         *foreign_taint_notes(printed_nodes, options.pattern.machine),
         *consent_notes(
-            printed_nodes, namespace, cluster.kubectl_flags, with_machine=hosts_with_stored_machine
+            printed_nodes,
+            namespace,
+            cluster.kubectl_flags,
+            machine=options.pattern.machine,
+            with_machine=hosts_with_stored_machine,
         ),
     ]
 

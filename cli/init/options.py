@@ -11,7 +11,7 @@ from click.core import ParameterSource
 from fivespot.adapters.node.files import is_missing
 from fivespot.cli.init.rules.choice import names_in
 from fivespot.cli.init.rules.pattern import FleetPattern
-from fivespot.cli.init.rules.reclaim import agent_note, duration_text, rejoin_field, waits_for_owner
+from fivespot.cli.init.rules.reclaim import duration_text, needs_agent, rejoin_field, waits_for_owner
 from fivespot.cli.init.rules.reservation import SIZE
 from fivespot.cli.init.rules.sheet import column_name
 from fivespot.cli.init.schedule import ScheduleFile
@@ -177,7 +177,7 @@ def require_agent(pattern: FleetPattern, *, has_programs: bool, programs_hint: s
         raise click.UsageError("--on-load needs --away-for: for how long the load has to be low, such as 10m")
     for option in ("--away-for", "--keep-awake", "--wake-up", "--owner-first"):
         parameter = option.removeprefix("--").replace("-", "_")
-        if given[parameter] and not agent_note(pattern.machine, has_programs=has_programs):
+        if given[parameter] and not needs_agent(pattern.machine, has_programs=has_programs):
             trigger_flags = " or ".join(trigger.option for trigger in FLAG_TRIGGERS)
             raise click.UsageError(
                 f"{option} needs the node agent, which watches for the owner: "

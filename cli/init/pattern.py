@@ -17,6 +17,7 @@ from fivespot.cli.init.rules.pattern import (
     with_value,
     without_state,
 )
+from fivespot.cli.init.rules.report import Step
 from fivespot.cli.init.rules.stock_schedule import StockSchedule
 from fivespot.cli.shared.fleets.from_files import load_documents, require_valid_fleet
 from fivespot.core.agent.config.mistakes import title_note
@@ -62,7 +63,7 @@ def built_in_pattern(
     """
     known_zone = timezone or _local_zone()
     timezone = zones.canonical(known_zone or zones.DEFAULT_ZONE).replace("Etc/UTC", "UTC")
-    summary = f"for nights and weekends in {timezone}; see their week with `5spot simulate FILE`"
+    summary = f"for nights and weekends in {timezone}; `5spot simulate FILE` shows their week"
     pattern = attrs.evolve(default_pattern(cluster, timezone), summary=summary)
     notes: list[str] = []
     if not known_zone:
@@ -72,7 +73,7 @@ def built_in_pattern(
     if cluster is None:
         return pattern, notes
     if version is None:
-        notes.append("each join installs the newest k0s; set --k0s-version to that of the cluster")
+        notes.append(Step("Set --k0s-version to that of the cluster, or each join installs the newest k0s."))
         return pattern, notes
     if not _K0S_VERSION.fullmatch(version):
         raise click.BadParameter(
@@ -117,13 +118,13 @@ def _copy_warnings(pattern: FleetPattern, fleet: Fleet, path: str, dropped_state
     name = pattern.machine["metadata"]["name"]
     notes: list[str] = []
     if dropped_state:
-        notes.append(warning(f"not copied, also not to {name} itself: {', '.join(dropped_state)}"))
+        notes.append(warning(f"these are not copied, also not to {name} itself: {', '.join(dropped_state)}"))
     other_objects = (*pattern.others, *(provider.body for provider in fleet.providers))
     if dropped := {key for body in other_objects for key in dropped_annotations(body)}:
         notes.append(
             warning(
-                f"not copied from the other objects of {path}: "
-                f"the annotations {join_first_names(dropped, limit=20)}"
+                f"the annotations {join_first_names(dropped, limit=20)} are not copied "
+                f"from the other objects of {path}"
             )
         )
     if differing_fields := pattern.differing_spec_fields:

@@ -40,14 +40,15 @@ from fivespot.cli.init.rules.notes import (
     unprotected_notes,
 )
 from fivespot.cli.init.rules.pattern import FleetPattern, with_value
-from fivespot.cli.init.rules.reclaim import agent_note, owner_first_notes, plain_node_notes, waits_for_owner
+from fivespot.cli.init.rules.reclaim import agent_notes, has_owner_first
+from fivespot.cli.init.rules.report import Step, note, report
 from fivespot.cli.init.rules.retirement import machines_left_behind, retirement_notes
 from fivespot.cli.init.rules.sheet import MAX_BYTES, Sheet, column_name, filled_columns, read_sheet
 from fivespot.cli.init.rules.spelling import label_key
 from fivespot.cli.init.rules.update import output_with_apply_notes
 from fivespot.cli.shared.fleets.from_files import require_no_problems
 from fivespot.cli.shared.options.cluster import ClusterAccess
-from fivespot.cli.shared.printing.output import echo_manifests, echo_remarks
+from fivespot.cli.shared.printing.output import echo_in_order, echo_manifests, echo_remarks
 from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.library.linting.k0s_reset import k0s_reset_notes, k0s_reset_warnings
@@ -84,19 +85,18 @@ def print_rows(
     notes += retirement_notes(left_behind, cluster.kubectl_flags)
     if options.pattern.is_plain:
         output = _in_namespaces(output, reading.namespace)
-        notes += _node_notes(output.machines, reading, options.pattern, cluster)
+        last_notes = _node_notes(output.machines, reading, options.pattern, cluster)
     else:
         machines = [*map(read_machine, output.machines)]
-        notes += [*map(warning, k0s_reset_warnings(machines)), *k0s_reset_notes(machines)]
+        last_notes = [*map(warning, k0s_reset_warnings(machines)), *map(note, k0s_reset_notes(machines))]
     heading = count_with_noun(len(output.machines), "machine")
     with progress(f"writing {heading}"):
         echo_manifests([*output.providers, *output.machines], options.output)
     # The summary describes the pattern's schedule, so omit it if the machines follow one from the cluster.
     if not output.follows_stored:
         heading += f" {options.pattern.summary}"
-    echo_remarks(
-        [heading, *program_notes(output.machines), *output.notes, *reading.notes, *options.notes, *notes]
-    )
+    remarks = [f"The output has {heading}.", *reading.notes, *program_notes(output.machines), *output.notes]
+    echo_in_order(report([*remarks, *notes, *options.notes, *last_notes], source="the sheet was"))
 
 
 def _read_sheet_and_labels(
@@ -182,8 +182,7 @@ def _manifests_and_notes(
     """Return the manifests of all rows, and notes. End the command if a row is wrong."""
     has_like = click.get_current_context().params["like"] is not None
     rows = sheet.rows
-    prepare = _pattern_for_plain_nodes if options.pattern.is_plain else _pattern_for_cluster_api
-    pattern, notes = prepare(options, sheet, labels, has_like=has_like)
+    pattern, notes = _pattern_for_sheet(options, sheet, labels, has_like=has_like)
     with progress(f"checking {count_with_noun(len(rows), 'row')}"):
         manifests, problems = manifests_of(
             sheet,
@@ -214,7 +213,7 @@ def _option_by_column(options: InitOptions, kind: SheetKind) -> dict[str, str]:
     return option_by_column
 
 
-def _pattern_for_plain_nodes(
+def _pattern_for_sheet(
     options: InitOptions, sheet: Sheet, labels: Sequence[str], *, has_like: bool
 ) -> tuple[FleetPattern, list[str]]:
     pattern = options.pattern
@@ -222,22 +221,10 @@ def _pattern_for_plain_nodes(
     if has_like:
         pattern, notes = without_host_metadata(pattern, sheet.rows, labels, options.labels)
     notes += column_notes(sheet, labels, unusable_options(pattern))
-    notes += plain_node_notes(pattern.machine, has_programs=_has_programs(sheet))
-    return pattern, notes
-
-
-def _pattern_for_cluster_api(
-    options: InitOptions, sheet: Sheet, labels: Sequence[str], *, has_like: bool
-) -> tuple[FleetPattern, list[str]]:
-    pattern = options.pattern
-    notes = owner_first_notes(pattern.machine) or _memory_notes(pattern)
-    heading_notes = column_notes(sheet, labels, unusable_options(pattern))
-    if has_like:
-        pattern, label_notes = without_host_metadata(pattern, sheet.rows, labels, options.labels)
-        return pattern, notes + label_notes + _copy_notes(pattern, sheet) + heading_notes
-    notes += heading_notes
-    if note := agent_note(pattern.machine, has_programs=_has_programs(sheet)):
-        notes.append(f"{note}; see docs/agent.md")
+    notes += agent_notes(pattern.machine, has_programs=_has_programs(sheet))
+    if not pattern.is_plain:
+        notes += _memory_notes(pattern)
+        notes += _copy_notes(pattern, sheet) if has_like else []
     return pattern, notes
 
 
@@ -274,11 +261,11 @@ def _node_notes(
     hosts_by_namespace = {namespace: [*map(host_of, members)] for namespace, members in by_namespace.items()}
     nodes = reading.nodes
     if nodes is None:  # the Nodes could not be read
-        return unchecked_notes(hosts_by_namespace, kubectl_flags)
+        return unchecked_notes(hosts_by_namespace, kubectl_flags, pattern.machine)
     hosts = [*map(host_of, machines)]
     hosts_with_machine = reading.hosts_with_machine
     new_nodes = [nodes[name] for name in hosts if name not in hosts_with_machine]
-    notes = drain_notes(new_nodes, reading.pods, at_once=waits_for_owner(pattern.machine))
+    notes = drain_notes(new_nodes, reading.pods)
     if unregistered := [name for name in hosts if name not in nodes]:
         notes.append(
             warning(
@@ -288,7 +275,9 @@ def _node_notes(
     notes += foreign_taint_notes((nodes[name] for name in hosts if name in nodes), pattern.machine)
     for namespace, names in hosts_by_namespace.items():
         registered = [nodes[name] for name in names if name in nodes]
-        notes += consent_notes(registered, namespace, kubectl_flags, with_machine=hosts_with_machine)
+        notes += consent_notes(
+            registered, namespace, kubectl_flags, machine=pattern.machine, with_machine=hosts_with_machine
+        )
     return notes
 
 
@@ -305,9 +294,10 @@ def _copy_notes(pattern: FleetPattern, sheet: Sheet) -> list[str]:
 
 
 def _memory_notes(pattern: FleetPattern) -> list[str]:
-    if reserves_memory(pattern.machine["spec"]["bootstrapSpec"]):
+    if has_owner_first(pattern.machine) or reserves_memory(pattern.machine["spec"]["bootstrapSpec"]):
         return []
-    return ["pods may take all memory of a host; --reserve-memory keeps some for its owner"]
+    page = "docs/owner-first.md#reserve-memory-and-disk"
+    return [Step(f"Add --reserve-memory, or pods may take all memory of a host; see {page}.")]
 
 
 def _require_labels(sheet: Sheet, labels: Sequence[str], mapped: Mapping[str, str]) -> None:

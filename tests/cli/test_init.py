@@ -51,7 +51,7 @@ def test_optional_columns_set_their_fields(tmp_path):
     )
     done = init(tmp_path, sheet, "-n", "west", "--label", "floor", "--timezone", "US/Eastern")
     assert_passes_lint(tmp_path, done)
-    assert "ignored columns: owner;" in done.err
+    assert "The column owner is ignored" in done.err
     east, west, first, _ = yaml.safe_load_all(done.out)
     assert (east["spec"]["timezone"], west["metadata"]["namespace"]) == ("America/New_York", "west")
     assert first["metadata"] == {"name": "a", "namespace": "east", "labels": {"floor": "2", "team": "rates"}}
@@ -143,8 +143,8 @@ def test_taint_is_the_only_change_of_its_option(tmp_path):
     taints = {"spec.nodeTaints": [LENT], "spec.bootstrapSpec.spec.args": [f"--taints={TAINT}"]}
     expected = [schedule, *(builders.changed(machine, taints) for machine in machines)]
     assert list(yaml.safe_load_all(tainted.out)) == expected
-    assert ("add --taint" in plain.err, "CoreDNS" in plain.err) == (True, False)
-    assert ("add --taint" in tainted.err, "CoreDNS" in tainted.err) == (False, True)
+    assert ("Add --taint" in plain.err, "CoreDNS" in plain.err) == (True, False)
+    assert ("Add --taint" in tainted.err, "CoreDNS" in tainted.err) == (False, True)
 
 
 def tainted_like(folder, kind, spec, taints=(GPU,)):

@@ -49,7 +49,7 @@ def test_exports_give_the_same_machine(tmp_path, subtests):
 
 def test_column_option_wins_over_a_heading(tmp_path):
     sheet = "Name,Tag,Where\nKim,a-7,192.0.2.1\n"
-    assert "found Name, Tag, Where; name the right one with --column address=" in init(tmp_path, sheet).err
+    assert "found Name, Tag, Where; name the right one with --column" in init(tmp_path, sheet).err
     [machine] = machines(init(tmp_path, sheet, "--column", "name=Tag", "--column", "address=Where"))
     assert machine["metadata"] == {"name": "a-7"}
     assert init(tmp_path, sheet, "--column", "name").status == 2
@@ -59,15 +59,15 @@ def test_misspelt_column_is_reported_as_a_label(tmp_path):
     sheet = "name,address,Login,Ssh\na,192.0.2.1,kim,22\n"
     done = init(tmp_path, sheet, "--column", "ssh_usr=Login", "--column", "port=Ssh")
     assert labels(done) == [{"ssh-usr": "kim"}]
-    assert "\nthe label ssh_usr is read from the column login" in done.err
-    assert "\nport is read from the column ssh" in done.err
+    assert "The column login is read as the label ssh_usr." in done.err
+    assert "The column ssh is read as port." in done.err
 
 
 def test_doubtful_cells_are_reported(tmp_path):
     sheet = "name,address,floor\na,a,\nb,b,#N/A\nc,c,TBD\nd,d,East\ne,wifi,east\n"
     done = init(tmp_path, sheet, "--label", "floor")
     assert labels(done) == [None, None, {"floor": "TBD"}, {"floor": "East"}, {"floor": "east"}]
-    for words in ("empty cells: line 2", "'#N/A' in line 3", "'TBD' in line 4", "East and east", "'wifi' in"):
+    for words in ("machines: line 2", "'#N/A' in line 3", "'TBD' in line 4", "East and east", "'wifi' in"):
         assert words in done.err
 
 

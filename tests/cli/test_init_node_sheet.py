@@ -104,10 +104,10 @@ def test_sheet_has_all_options_of_nodes(floors: Floors) -> None:
     of_sheet = beside(floors, "name\ndesk-1\ndesk-2\n", *options.split())
     assert printed(of_sheet) == printed(of_nodes)
     assert printed(of_sheet)[2]["metadata"]["labels"] == {"room": "b202"}
-    assert set(of_sheet.err.splitlines()) >= set(of_nodes.err.splitlines()[1:])
+    assert set(of_sheet.err.splitlines()) >= set(of_nodes.err.splitlines()[2:])
     like = written(floors.kubeconfig.parent, *printed(of_sheet))
     copies = beside(floors, "name\ndesk-1\ndesk-2\n", "--like", str(like), "--label=room")
-    assert (printed(copies), "not copied" in copies.err) == (printed(of_sheet), False)
+    assert (printed(copies), "do not get" in copies.err) == (printed(of_sheet), False)
 
 
 @on_floors
@@ -130,4 +130,4 @@ def test_update_speaks_only_of_what_is_new(floors: Floors) -> None:
     assert len(printed(ended)) == 4
     assert [line.rpartition(": ")[2] for line in lines(ended.err, "Warning: ")] == ["desk-2", "desk-3"]
     assert one_line(ended.err, "are not registered: desk-2")
-    assert one_line(ended.err, "no pod is to be evicted").endswith("from desk-3")
+    assert one_line(ended.err, "No pod is to be evicted").endswith("from desk-3.")

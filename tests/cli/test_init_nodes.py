@@ -41,7 +41,7 @@ def test_each_lendable_node_gets_a_machine(floors: Floors) -> None:
         floors.add(body["metadata"]["namespace"], body)
     consent = f"kubectl label node {LONG} desk-7 --overwrite {CONSENT_LABEL}=default"
     assert ended.err.endswith(f"\n{consent} --kubeconfig {floors.kubeconfig}\n")
-    assert [line.split()[4] for line in lines(ended.err, "left out")] == ["joined", "master"]
+    assert [line.split()[7] for line in lines(ended.err, "left out")] == ["joined", "master"]
     assert CLOSED_TAINT in one_line(ended.err, "--register-with-taints")
     assert not [word for word in ("k0s", "SSH", "--reserve") if word in ended.err]
 
@@ -88,7 +88,7 @@ def test_words_are_names_unless_a_node_has_the_label(floors: Floors) -> None:
         (["gpu"], ["desk-7"], "write node/gpu"),
         (["row,role"], ["desk-7", "desk-8"], ""),
         (["row,!gpu"], ["desk-8"], ""),
-        (["row=a", "row in (b)"], ["desk-8"], "ignored: --nodes row=a"),
+        (["row=a", "row in (b)"], ["desk-8"], "--nodes row=a is ignored"),
     ):
         ended = floors.run("init", *(f"--nodes={text}" for text in texts))
         assert [one["spec"]["node"]["name"] for one in printed(ended)[1:]] == names, texts
@@ -132,9 +132,9 @@ def test_owner_options_add_to_the_pattern(floors: Floors) -> None:
     ended = floors.run(f"{DESKS} --program steam --away-for 1h30m")
     schedule, machine = printed(ended)
     assert machine["spec"]["reclaim"] == {"awayFor": "90m"}
-    assert "reclaimed by hand" in one_line(ended.err, "5spot reclaim release")
+    assert "reclaim by hand" in one_line(ended.err, "5spot reclaim release")
     assert "even at the desk" in one_line(ended.err, "--on-unlock")
-    assert one_line(ended.err, "drains it as soon as the Node consents")
+    assert one_line(ended.err, "drains them at once")
     floors.add("default", {**machine, "metadata": {"name": "accepted"}})
     machine["spec"]["reclaim"]["rejoin"] = "NextWindow"
     like = written(floors.kubeconfig.parent, schedule, machine)
@@ -150,8 +150,8 @@ def test_owner_options_add_to_the_pattern(floors: Floors) -> None:
     ended = floors.run(f"{DESKS} --overwrite --on-unlock --wake-up")
     assert "ownerFirst" not in ended.out + ended.err
     assert printed(ended)[1]["spec"]["reclaim"] == {**added, "wakeUp": True}
-    assert "a login gives a host back only if" in ended.err
-    assert "\na reclaimed machine stays out" in ended.err
+    assert "Install the node agent on each host" in ended.err
+    assert "else the machine stays out" in ended.err
     sheet = like.with_name("hosts.csv")
     sheet.write_text("name,address\ndesk-1,192.0.2.1\n")
     ended = run("init", sheet, "--cluster", "night", "--on-unlock", "--keep-awake", "--rejoin", "1h30m")
@@ -192,11 +192,11 @@ def test_first_drain_names_the_pods_that_it_evicts(floors: Floors) -> None:
         spec = {"nodeName": node, "containers": [{"name": "c", "image": "i"}]}
         floors.server.create("v1", "pods", {"metadata": metadata, "spec": spec}, "default")
     said = floors.run(DESKS).err
-    assert said.startswith(
+    assert one_line(said, "will evict") == (
         "Warning: 5-Spot will evict these pods from desk-7: default/bare, default/shop; "
-        "no controller replaces default/bare\n"
+        "no controller replaces default/bare"
     )
-    assert "\nno pod is to be evicted now from desk-8\n" in said
+    assert " No pod is to be evicted now from desk-8.\n" in said
     assert "may drain them at once: desk-7\n" in said
     floors.server.authorizer = lambda _, asked: asked.resource != "pods"
     assert "desk-8, which could not be read" in floors.run(DESKS).err
@@ -227,7 +227,7 @@ def test_like_drops_the_defaults_of_an_export(floors: Floors) -> None:
         "init --nodes desk-7 --like", str(written(floors.kubeconfig.parent, schedule, exported))
     )
     assert printed(ended)[1]["spec"] == machine["spec"]
-    assert "not copied" not in ended.err
+    assert "do not get" not in ended.err
 
 
 @on_floors

@@ -58,25 +58,12 @@ def test_only_a_heading_on_taking_part_gets_a_warning(tmp_path, subtests):
         with subtests.test(heading):
             ended = with_column(tmp_path, heading, "yes NO")
             assert len(printed(ended)) == 3
-            assert one_line(ended.err, EVERY_ROW).startswith("Warning: ") == (heading in TAKING_PART)
+            assert len(lines(ended.err, "Warning: the column", EVERY_ROW)) == (heading in TAKING_PART)
 
 
-def test_cells_of_yes_and_no_get_a_note(tmp_path, subtests):
-    for cells, has_note in {
-        **dict.fromkeys(("Y N", "TRUE FALSE", "x , ,", "WAHR FALSCH", "\u2713 - -", "yes no later"), True),
-        **dict.fromkeys(("0 1", "Kim Lee", "N S E W", "- TBD", "x86 x64"), False),
-    }.items():
-        with subtests.test(cells):
-            err = with_column(tmp_path, "Nights", cells).err
-            note = f"regardless of nights, {EVERY_ROW}"
-            assert lines(err, EVERY_ROW) == ([note] if has_note else [])
-            assert one_line(err, "ignored", "nights", "--label")
-
-
-def test_columns_of_yes_and_no_share_one_note(tmp_path):
-    err = with_column(tmp_path, "GPU,SSD,On unlock,Lend?", "y,n,y,y n,y,n,n", "--column=lend=Lend?").err
-    assert one_line(err, EVERY_ROW).startswith("regardless of gpu, ssd, ")
-    assert one_line(err, "Warning: ", "--on-unlock sets this")
+def test_ignored_columns_share_one_note(tmp_path):
+    err = with_column(tmp_path, "GPU,Emprestar?,Lend?", "y,sim,y n,não,n", "--column=lend=Lend?").err
+    assert one_line(err, "every row is lent").startswith("  The columns emprestar?, gpu are ignored")
 
 
 def test_heading_on_lending_keeps_the_better_advice(tmp_path):
@@ -158,7 +145,7 @@ def test_machine_that_is_not_lent_gets_no_warning(floors, subtests):
         with subtests.test(**switch):
             machine["spec"] |= switch
             said = one_line(beside(floors, "node\nd1\n#d2\n").err, RETIRE)
-            assert said.startswith("d2 is commented out, but stays stored, although switched off;")
+            assert said.startswith("Note: d2 is commented out, but stays stored, although switched off;")
     machine["metadata"]["deletionTimestamp"] = "2026-03-02T06:30:00Z"
     assert retired(beside(floors, "node\nd1\n#d2\n")) == []
 

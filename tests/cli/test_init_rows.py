@@ -110,7 +110,7 @@ def test_init_accounts_for_each_row(tmp_path, subtests):
             machines = {it["metadata"]["name"] for it in json.loads(done.out)["items"][1:]}
             explained = {
                 line
-                for found in re.findall(r"no machine from lines? ([\d, -]+): \w", done.err)
+                for found in re.findall(r"[Ll]ines? ([\d, -]+) (?:is|are) \w", done.err)
                 for first, last in re.findall(r"(\d+)(?:-(\d+))?", found)
                 for line in range(int(first), int(last or first) + 1)
             }

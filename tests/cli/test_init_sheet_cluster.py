@@ -149,5 +149,5 @@ def test_dead_cluster_keeps_the_output(
             (nodes := tmp_path / "desks.csv").write_text("node\ndesk-7\n")
             assert [run("init", nodes, *flags).status for flags in ([], ["--overwrite"])] == [1, 0]
     assert (ended.status, ended.out) == (0, offline.out)
-    assert ended.err.startswith("Warning: the cluster could not be read")
+    assert "\nWarning: the cluster could not be read" in ended.err
     assert ("no answer within" if listens else "127.0.0.1") in ended.err

@@ -36,7 +36,7 @@ def test_program_is_read_unless_it_has_another_use(tmp_path):
     assert "two columns" in with_columns(tmp_path, "program,Program", "a,b").err
 
 
-def test_lost_value_gets_a_warning_before_advice(tmp_path, subtests):
+def test_lost_value_gets_a_warning_before_notes(tmp_path, subtests):
     for headings, cells, flags, said in (
         ("Applications", "java", "", "add --column programs=applications"),
         ("priorty", "7", "", "add --column priority=priorty"),
@@ -48,13 +48,13 @@ def test_lost_value_gets_a_warning_before_advice(tmp_path, subtests):
         ("Enabled", "False", "", "every row is lent"),
         ("programs", "yes", "", "'yes' in line 2"),
         ("programs", "java\ndesk-2,192.0.2.2", "", "no program in line 3,"),
-        ("programs", "java\n#desk-2,192.0.2.2", "", "no machine from line 3"),
+        ("programs", "java\n#desk-2,192.0.2.2", "", "line 3 is commented out"),
         ("namespace", "east", "-n west", "replaces 'west' of --namespace in line 2"),
     ):
         with subtests.test(said):
             err = with_columns(tmp_path, headings, cells, *flags.split()).err
             assert one_line(err, "Warning: ", said)
-            assert err.startswith("\n".join(lines(err, "Warning: ")))
+            assert "\n".join(["What needs attention:", *lines(err, "Warning: ")]) in err
     assert "Warning" not in with_columns(tmp_path, "namespace", "West", "-n", "west", "--on-unlock").err
 
 

@@ -75,7 +75,7 @@ def test_init_has_one_note_and_strict_lint_passes(tmp_path):
     sheet = tmp_path / "hosts.csv"
     sheet.write_text("name,address,ssh_user\na,10.0.0.1,ops\nb,10.0.0.2,root\nc,10.0.0.3,ops\n")
     done = run("init", sheet, "--cluster", "night")
-    assert "\na, c: with useSudo" in done.err
+    assert "\nNote: a, c: with useSudo" in done.err
     assert advised(done) == {"cleanUpCommands": [STOP, RESET]}
     assert RESET not in done.out
     linted = run("lint", "--strict", written(tmp_path, *yaml.safe_load_all(done.out)))

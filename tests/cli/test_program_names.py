@@ -167,12 +167,10 @@ def test_init_and_lint_note_products_and_refuse_nothing(tmp_path: Path) -> None:
 
 
 @on_floors
-def test_init_sets_the_note_apart_before_its_others(floors: Floors) -> None:
+def test_init_puts_the_note_under_attention(floors: Floors) -> None:
     add_node(floors, "lab-1")
     sheet = floors.kubeconfig.with_name("lab.csv")
     sheet.write_text("node\nlab-1\n")
     for source in ("--nodes=lab-1", sheet):
         ended = run("init", source, "--program=Blender", "--kubeconfig", floors.kubeconfig)
-        before, note, _ = ended.err.split("\n\n")
-        assert before.splitlines()[-1].startswith("1 machine")
-        assert note.startswith(f"Note: Blender {CASE}")
+        assert f"What needs attention:\nNote: Blender {CASE}" in ended.err

@@ -89,7 +89,7 @@ def _unused_provider_warnings(
     if not unused:
         return []
     names = ", ".join(f"{kind} {name}" for kind, name in sorted(unused))
-    return [warning(f"not printed, because no printed object names them: {names}")]
+    return [warning(f"these are not printed, because no printed object names them: {names}")]
 
 
 def _unchanged_machine_notes(printed: Sequence[Manifest], stored: Mapping[Key, Manifest]) -> list[str]:
@@ -97,7 +97,7 @@ def _unchanged_machine_notes(printed: Sequence[Manifest], stored: Mapping[Key, M
     if not unchanged:
         return []
     names = join_first_names(unchanged, MAX_NAMES_PER_NOTE)
-    return [f"the cluster has these machines exactly so already: {names}"]
+    return [f"The cluster has these machines exactly so already: {names}."]
 
 
 def _unlisted_namespace_warnings(nodes: Sequence[NodeView], existing: Existing) -> list[str]:
@@ -110,9 +110,9 @@ def _unlisted_namespace_warnings(nodes: Sequence[NodeView], existing: Existing) 
 
 def _left_out_warnings(provider_reasons: Mapping[Key, str], machine_reasons: Mapping[str, str]) -> list[str]:
     reasons = [*provider_reasons.values(), *list(machine_reasons.values())[:MAX_NAMES_PER_NOTE]]
-    notes: list[str] = [warning(f"left out: {why}") for why in reasons]
+    notes: list[str] = [warning(f"an object is left out: {why}") for why in reasons]
     if more := list(machine_reasons)[MAX_NAMES_PER_NOTE:]:
-        notes.append(warning(f"left out for such reasons, too: {', '.join(more)}"))
+        notes.append(warning(f"these are left out for such reasons, too: {', '.join(more)}"))
     return notes
 
 

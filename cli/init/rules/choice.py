@@ -8,6 +8,7 @@ import re
 from collections.abc import Collection, Mapping, Sequence
 from typing import Final
 
+from fivespot.cli.init.rules.report import note
 from fivespot.core.errors import FivespotError, InvalidSpec
 from fivespot.core.kubernetes.label_selectors import parse_selector
 from fivespot.core.texts.phrases import join_first_names, warning
@@ -51,10 +52,14 @@ def select_node_names(
     if not (matching := _nodes_matching(last, labels)):
         raise FivespotError(f"no Node has the labels {last}; see `kubectl get nodes --show-labels`")
     notes = [
-        warning(f"ignored: --nodes {text}; only the last selector counts") for text in earlier if text != last
+        warning(f"--nodes {text} is ignored; only the last selector counts")
+        for text in earlier
+        if text != last
     ]
     notes += [
-        f"{name} is read as a label, because a Node has it; for the Node of that name, write node/{name}"
+        note(
+            f"{name} is read as a label, because a Node has it; for the Node of that name, write node/{name}"
+        )
         for name in names_in(last)
         if name in labels and matching != {name}
     ]

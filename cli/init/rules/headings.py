@@ -7,9 +7,9 @@ from collections.abc import Mapping, Sequence
 from typing import Final
 
 from fivespot.cli.init.rules.columns import COLUMNS, REQUIRED
-from fivespot.cli.init.rules.participation import are_yes_or_no, may_say_who_takes_part
+from fivespot.cli.init.rules.participation import may_say_who_takes_part
 from fivespot.cli.init.rules.sheet import Sheet, filled_columns
-from fivespot.core.texts.phrases import join_first_names, warning
+from fivespot.core.texts.phrases import warning
 
 _SIMILAR: Final = {
     "programs": r"prog(ram[a-z]*|s)?|app(lication)?s?|software|process(es)?|commands?|executables?|kill\w*",
@@ -38,8 +38,8 @@ _FOR_ALL_ROWS: Final = {
     "--reserve-disk": "reserved?_disk",
 }
 """Headings of settings that only an option makes."""
-# A mark in the first column may be read as a part of its value, as in `#1042`.
 _EVERY_ROW_IS_LENT: Final = "every row is lent. To leave a row out, write # before its name"
+_LABEL_ADVICE: Final = "--label COLUMN makes a label"
 
 
 def column_notes(sheet: Sheet, labels: Sequence[str], unusable: Mapping[str, str]) -> list[str]:
@@ -49,31 +49,28 @@ def column_notes(sheet: Sheet, labels: Sequence[str], unusable: Mapping[str, str
     the columns that become labels, and so are not ignored. `unusable` has other advice for each option that
     does not fit the given ones.
     """
-    notes = [_renaming_note(column, heading) for column, heading in sheet.heading_by_column.items()]
+    notes = _renaming_notes(sheet)
     used = {*sheet.kind.columns, *labels, *sheet.heading_by_column.values()}
-    ignored_without_remedy = []
-    for name in sorted(filled_columns(sheet.rows) - used):
+    ignored = sorted(filled_columns(sheet.rows) - used)
+    for name in ignored:
         if remedy := _remedy(name, sheet, unusable):
             notes.append(warning(f"the column {name} is ignored; {remedy}"))
-        else:
-            ignored_without_remedy.append(name)
-    if ignored_without_remedy:
-        all_names = join_first_names(ignored_without_remedy, len(ignored_without_remedy))
-        notes.append(f"ignored columns: {all_names}; --label COLUMN makes one a label")
-    # No warning: such a column may as well say which hosts have a GPU.
-    if with_yes_or_no := [name for name in ignored_without_remedy if are_yes_or_no(_cells(sheet, name))]:
-        notes.append(f"regardless of {', '.join(with_yes_or_no)}, {_EVERY_ROW_IS_LENT}")
+    if ignored:
+        notes.append(f"{_subject(ignored)} ignored, so every row is lent; {_LABEL_ADVICE}.")
     return notes
 
 
-def _cells(sheet: Sheet, column: str) -> list[str]:
-    return [row.cells[column] for row in sheet.rows if column in row.cells]
+def _subject(headings: Sequence[str]) -> str:
+    names = ", ".join(headings)
+    return f"The columns {names} are" if len(headings) > 1 else f"The column {names} is"
 
 
-def _renaming_note(column: str, heading: str) -> str:
+def _renaming_notes(sheet: Sheet) -> list[str]:
     # An unknown column becomes a label. The words "the label" let the user notice a misspelt name.
-    subject = column if column in COLUMNS else f"the label {column}"
-    return f"{subject} is read from the column {heading}"
+    return [
+        f"The column {heading} is read as {column if column in COLUMNS else f'the label {column}'}."
+        for column, heading in sheet.heading_by_column.items()
+    ]
 
 
 def _remedy(heading: str, sheet: Sheet, unusable: Mapping[str, str]) -> str:

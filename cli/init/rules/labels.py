@@ -96,10 +96,12 @@ def without_host_metadata(
             elif key not in replaced_keys:  # a label that gets each host's own value needs no note
                 pairs_to_report.add(f"{key}={value}")
     remedy = "; set labels with --label or the column labels" if rows else ""
-    notes = [f"not copied: {join_first_names(pairs_to_report, 20)}{remedy}"] if pairs_to_report else []
+    notes = (
+        [f"The copies do not get {join_first_names(pairs_to_report, 20)}{remedy}."] if pairs_to_report else []
+    )
     notes += _warnings_about_pairs_in_spec(str(machine["spec"]), removed_pairs)
     if kept := [f"{key}={value}" for key, value in machine["metadata"].get("labels", {}).items()]:
-        notes.append(f"every machine gets the pattern's labels {join_first_names(kept, 20)}")
+        notes.append(f"Every machine gets the pattern's labels {join_first_names(kept, 20)}.")
     return attrs.evolve(pattern, machine=machine), notes
 
 

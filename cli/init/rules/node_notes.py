@@ -7,6 +7,8 @@ from typing import Any, Final
 import attrs
 
 from fivespot.cli.init.rules.nodes import machine_name
+from fivespot.cli.init.rules.reclaim import waits_for_owner
+from fivespot.cli.init.rules.report import Command, Step, note
 from fivespot.cli.shared.health.rules.checks import CheckLevel
 from fivespot.cli.shared.health.rules.tainted_nodes import as_sentence, taint_remarks
 from fivespot.core.api.codec import decode
@@ -24,7 +26,10 @@ from fivespot.core.texts.phrases import count_with_noun, join_first_names, warni
 
 _MAX_PODS_NAMED: Final = 10
 _LIST_PODS: Final = "kubectl get pods -A --field-selector spec.nodeName="
-_CONSENT_COMMAND_HEADING: Final = "5-Spot touches a Node only after this consent:"
+_KUBELET_STEP: Final = Step(
+    f"Start each kubelet with --register-with-taints={CLOSED_TAINT}:NoSchedule; "
+    "see docs/plain-nodes.md#prepare-the-cluster."
+)
 
 
 def system_notes(nodes: Iterable[Mapping[str, Any]]) -> list[str]:
@@ -59,20 +64,14 @@ def foreign_taint_notes(nodes: Iterable[NodeView], machine: Mapping[str, Any]) -
     """Name the foreign taints that keep a borrower's pod off. `machine` is the pattern's, and valid."""
     in_spec = [decode(each, NodeTaint) for each in machine["spec"].get("nodeTaints") or ()]
     results = taint_remarks((node, taint) for node in nodes for taint in foreign_taints(node, in_spec))
-    return [as_sentence(it) if it.level is CheckLevel.OK else warning(as_sentence(it)) for it in results]
+    return [(note if it.level is CheckLevel.OK else warning)(as_sentence(it)) for it in results]
 
 
-def drain_notes(
-    nodes: Sequence[NodeView], pods: Mapping[str, Sequence[PodView] | None], *, at_once: bool
-) -> list[str]:
+def drain_notes(nodes: Sequence[NodeView], pods: Mapping[str, Sequence[PodView] | None]) -> list[str]:
     """Return notes on the pods that the first drain will evict from the open Nodes.
 
     `pods` has the pods by Node name, but only for some of the open Nodes; None where the list has failed.
-    `at_once` says that the first drain comes even within the schedule's hours. That is so if the machines
-    are lent only while the owner is away, because no agent has reported an absence yet.
     """
-    if not nodes:
-        return []
     notes = []
     empty_nodes = []
 
@@ -82,7 +81,7 @@ def drain_notes(
         else:
             empty_nodes.append(node)
     if empty_nodes:
-        notes.append(f"no pod is to be evicted now from {join_first_names(empty_nodes, 20)}")
+        notes.append(f"No pod is to be evicted now from {join_first_names(empty_nodes, 20)}.")
     open_count = sum(not is_closed(node) for node in nodes)
     if unread_count := open_count - len(pods):
         notes.append(
@@ -91,8 +90,7 @@ def drain_notes(
                 f"see `{_LIST_PODS}NAME`"
             )
         )
-    when = "as soon as the Node consents, and later outside its hours" if at_once else "outside its hours"
-    return [f"5-Spot closes a Node and drains it {when}; static pods and those of DaemonSets stay", *notes]
+    return notes
 
 
 def _eviction_text(node: str, pods: Sequence[PodView] | None) -> str:
@@ -115,30 +113,31 @@ def consent_notes(
     namespace: str,
     kubectl_flags: Sequence[str],
     *,
-    with_machine: Collection[str] = (),
+    machine: Mapping[str, Any],
+    with_machine: Collection[str],
 ) -> list[str]:
     """Return notes on what the Nodes need before they can be lent from `namespace`.
 
     A Node consents by a label whose value is the namespace. `with_machine` names the Nodes that have a
     machine already; such a Node gets no note if it has consented. `kubectl_flags` name the Nodes' cluster.
+    `machine` is the pattern's.
     """
     nodes = [
         node for node in nodes if node.name not in with_machine or node.labels.get(CONSENT_LABEL) != namespace
     ]
     if not nodes:
         return []
-    flag = f"--register-with-taints={CLOSED_TAINT}:NoSchedule"
-    notes = [f"start each kubelet with {flag}, or a Node that registers anew is open"]
+    notes: list[str] = [_KUBELET_STEP]
     for node in nodes:
         # Warn if the controller would refuse the Node even after its consent.
         consenting = attrs.evolve(node, labels={**node.labels, CONSENT_LABEL: namespace})
         if refused := refusal(Metadata(name=machine_name(node.name), namespace=namespace), consenting):
             notes.append(warning(refused.message))
-    return notes + _consent_label_notes(nodes, namespace, kubectl_flags)
+    return notes + _consent_label_notes(nodes, namespace, kubectl_flags, machine)
 
 
 def _consent_label_notes(
-    nodes: Sequence[NodeView], namespace: str, kubectl_flags: Sequence[str]
+    nodes: Sequence[NodeView], namespace: str, kubectl_flags: Sequence[str], machine: Mapping[str, Any]
 ) -> list[str]:
     notes = []
     consents = {node.name: node.labels.get(CONSENT_LABEL) for node in nodes}
@@ -156,19 +155,28 @@ def _consent_label_notes(
             )
         )
     if missing := [name for name, consent in consents.items() if consent != namespace]:
-        notes.append(_CONSENT_COMMAND_HEADING)
+        notes.append(_consent_step(machine))
         notes.append(_consent_command(missing, namespace, kubectl_flags))
     return notes
 
 
+def _consent_step(machine: Mapping[str, Any]) -> str:
+    # With `awayFor`, a Node closes even within its hours, because no agent has reported an absence yet.
+    when = "at once, and later outside their hours" if waits_for_owner(machine) else "outside their hours"
+    return Step(f"Apply the output, and opt the Nodes in. 5-Spot then drains them {when}:")
+
+
 def _consent_command(nodes: Sequence[str], namespace: str, kubectl_flags: Sequence[str]) -> str:
-    return " ".join([messages.consent_command(nodes, namespace), *map(shlex.quote, kubectl_flags)])
+    return Command(" ".join([messages.consent_command(nodes, namespace), *map(shlex.quote, kubectl_flags)]))
 
 
-def unchecked_notes(names: Mapping[str, Sequence[str]], kubectl_flags: Sequence[str]) -> list[str]:
+def unchecked_notes(
+    names: Mapping[str, Sequence[str]], kubectl_flags: Sequence[str], machine: Mapping[str, Any]
+) -> list[str]:
     """Return the notes for Nodes that could not be read. `names` has the Node names of each namespace."""
     return [
         warning("the names of the Nodes are not checked, and 5-Spot will evict the pods that run there"),
-        _CONSENT_COMMAND_HEADING,
+        _KUBELET_STEP,
+        _consent_step(machine),
         *(_consent_command(nodes, namespace, kubectl_flags) for namespace, nodes in names.items()),
     ]

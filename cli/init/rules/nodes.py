@@ -37,7 +37,7 @@ def lendable(nodes: Sequence[NodeView]) -> tuple[list[NodeView], list[str]]:
     if len(refused) == len(nodes):
         raise FivespotError(f"no Node of --nodes can be lent: {refused[0]}")
     accepted = [node for node in ordered if not why_never_lent(node)]
-    return accepted, [warning(f"left out: {why}") for why in refused]
+    return accepted, [warning(f"a Node is left out: {why}") for why in refused]
 
 
 def for_node(machine: Manifest, node: str) -> Manifest:

@@ -1,7 +1,7 @@
 """What `5spot init` changed in the cells of a sheet, and the cells that may not mean what they say.
 
-`pattern` is the pattern's machine. A note on cells has a topic, such as "name renamed", and its first cases.
-Each generator `_*_cases` yields pairs of a topic and one case.
+`pattern` is the pattern's machine. A note on cells has a topic, such as "Hosts are renamed", and its first
+cases. Each generator `_*_cases` yields pairs of a topic and one case.
 """
 
 import re
@@ -12,7 +12,8 @@ from typing import Any, Final
 
 from fivespot.cli.init.rules.columns import COLUMNS, REQUIRED, program_entries
 from fivespot.cli.init.rules.labels import is_label, label_cells
-from fivespot.cli.init.rules.reclaim import agent_note
+from fivespot.cli.init.rules.reclaim import needs_agent
+from fivespot.cli.init.rules.report import NoteText, note
 from fivespot.cli.init.rules.sheet import LeftOut, Sheet, SheetRow
 from fivespot.cli.init.rules.spelling import as_label, as_name, is_placeholder, label_key
 from fivespot.core.agent.config.mistakes import may_be_list
@@ -22,6 +23,8 @@ from fivespot.core.library.linting.program_names import program_name_notes
 from fivespot.core.texts.phrases import WarningText, count_with_noun, warning
 
 _MAX_EXAMPLES: Final = 10
+_NAMING_COLUMNS: Final = {"name": "Hosts", "namespace": "Namespaces", "ssh_secret": "Secrets"}
+_LOWERED: Final = {column: f"{noun} are put in lower case" for column, noun in _NAMING_COLUMNS.items()}
 _DOUBTFUL_HOST: Final = re.compile("[a-z]+|[0-9a-f]{12}|[0-9a-f]{6}-[0-9a-f]{6}", re.IGNORECASE)
 """A word, since no list of placeholders is complete; or what may be a MAC address."""
 _ANSWERS: Final = ("yes", "no", "true", "false", "all", "any", "same", "ditto", "default", "etc", "etc.")
@@ -30,30 +33,33 @@ _USUAL_USER: Final = re.compile(r"[a-z_][a-z0-9_.@-]*(?<!\.)")
 
 def line_notes(sheet: Sheet) -> list[str]:
     """Return notes that list the lines of the sheet which gave no machine, one note for each reason."""
-    notes = {
-        why: f"no machine from {_line_ranges(lines)}: {why.value}" for why, lines in sheet.left_out.items()
-    }
-    # A repeated header cannot be a lost host, so it gets a plain note instead of a warning.
-    return [note if why is LeftOut.HEADER else warning(note) for why, note in notes.items()]
+    notes = []
+    for why, lines in sheet.left_out.items():
+        text = f"{_line_ranges(lines)} {'is' if len(lines) == 1 else 'are'} {why.value}"
+        if why is LeftOut.HEADER:  # a repeated header cannot be a lost host
+            notes.append(f"{text.capitalize()}.")
+        else:
+            notes.append(warning(f"{text}, and so {'gives' if len(lines) == 1 else 'give'} no machine"))
+    return notes
 
 
 def unprotected_notes(rows: Sequence[SheetRow], pattern: Mapping[str, Any]) -> list[str]:
     """Return a warning for the valid rows whose machines have no program or trigger to give the host back."""
     lines = [row.line for row in rows if not program_entries(row.cells.get("programs", ""))]
-    if not lines:
+    if not lines or needs_agent(pattern):
         return []
-    pattern_has_program_or_trigger = bool(agent_note(pattern))
-    if pattern_has_program_or_trigger:
-        return []
-    which = "no machine has a program" if len(lines) == len(rows) else f"no program in {_line_ranges(lines)}"
+    which = (
+        "no machine has a program"
+        if len(lines) == len(rows)
+        else f"there is no program in {_line_ranges(lines)}"
+    )
     remedy = "fill in the column programs, or add --on-unlock"
     return [warning(f"{which}, so these hosts stay lent while their owners work; {remedy}")]
 
 
 def program_notes(machines: Iterable[Mapping[str, Any]]) -> list[str]:
-    """Return the notes on programs that may never match, between empty lines, so that they stand out."""
-    notes = program_name_notes(machine["spec"].get("killIfCommands") for machine in machines)
-    return ["", *(f"Note: {note}" for note in notes), ""] if notes else []
+    """Return the notes on programs that may never match."""
+    return [*map(note, program_name_notes(machine["spec"].get("killIfCommands") for machine in machines))]
 
 
 def replacement_notes(
@@ -110,14 +116,15 @@ def cell_notes(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> list[s
 
 
 def _with_cases(topic: str, cases: Sequence[str]) -> str:
-    note = f"{topic}: {', '.join(cases[:_MAX_EXAMPLES])}"
-    if len(cases) > _MAX_EXAMPLES:
-        note += f" and {count_with_noun(len(cases) - _MAX_EXAMPLES, 'other')}"
-    return WarningText(note) if isinstance(topic, WarningText) else note
+    limit = 1 if topic in _LOWERED.values() else _MAX_EXAMPLES  # one example shows a change of case
+    text = f"{topic}: {', '.join(cases[:limit])}"
+    if len(cases) > limit:
+        text += f" and {count_with_noun(len(cases) - limit, 'other')}"
+    return type(topic)(text) if isinstance(topic, WarningText | NoteText) else f"{text}."
 
 
 def _renamed_cases(rows: Sequence[SheetRow]) -> Iterator[tuple[str, str]]:
-    for column in ("name", "namespace", "ssh_secret"):
+    for column, noun in _NAMING_COLUMNS.items():
         for row in rows:
             cell = row.cells.get(column)
             if not cell:
@@ -125,20 +132,20 @@ def _renamed_cases(rows: Sequence[SheetRow]) -> Iterator[tuple[str, str]]:
             name = as_name(cell)
             if name != cell:
                 # Changes of case are many, and must not hide the others.
-                topic = "in lower case" if name == cell.lower() else "renamed"
-                yield f"{column} {topic}", f"{short_repr_for_message(cell)} to {name}"
+                topic = _LOWERED[column] if name == cell.lower() else f"{noun} are renamed"
+                yield topic, f"{short_repr_for_message(cell)} to {name}"
 
 
 def _label_cases(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iterator[tuple[str, str]]:
     for name in label_columns:
         if label_key(name) != name:
-            yield "label keys renamed", f"{short_repr_for_message(name)} to {label_key(name)}"
+            yield "Label keys are renamed", f"{short_repr_for_message(name)} to {label_key(name)}"
     first_spellings: dict[tuple[str, str], str] = {}
     for row in rows:
         pairs = label_cells(row, label_columns)
         for key in map(label_key, label_columns):
             if key not in dict(pairs):
-                yield f"no label {key}, so -l misses these machines; empty cells", f"line {row.line}"
+                yield note(f"these rows have no label {key}, so -l misses their machines"), f"line {row.line}"
         # A key occurs twice if both its own column and the column `labels` set it. The last text wins.
         final_texts = {key: text for key, text in pairs if is_label(text)}
         for key, text in pairs:
@@ -150,11 +157,11 @@ def _label_cases(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iter
 
 def _doubt_about_label(key: str, text: str, *, final_text: str | None) -> str | None:
     if not is_label(text):  # a placeholder such as `#N/A`
-        return f"placeholders that set no label {key}"
+        return note(f"these placeholders set no label {key}")
     if final_text != text:
         return warning(f"the column labels replaces {key}")
     if is_placeholder(text):  # a placeholder of letters only, such as `TBD`, does set the label
-        return f"label {key} looks like a placeholder"
+        return note(f"the label {key} looks like a placeholder")
     return None
 
 
@@ -168,10 +175,10 @@ def _spelling_cases(
     """
     value = as_label(text)
     if value != text:
-        yield f"label {key} renamed", f"{short_repr_for_message(text)} to {value}"
+        yield f"Values of {key} are renamed", f"{short_repr_for_message(text)} to {value}"
     first_spelling = first_spellings.setdefault((key, value.lower()), value)
     if first_spelling != value:
-        yield f"values of {key} that -l tells apart", f"{first_spelling} and {value}"
+        yield note(f"-l tells these values of {key} apart"), f"{first_spelling} and {value}"
 
 
 def _doubtful_cases(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iterator[tuple[str, str]]:
@@ -179,19 +186,19 @@ def _doubtful_cases(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> I
         for key, text in label_cells(row, label_columns):
             # A spreadsheet may export 8 as `8.0`. The label selector `-l key=8` does not match that.
             if re.fullmatch("[0-9]+[.,]0+", text):
-                topic = f"label {key} keeps its decimal places, so -l with a whole number misses it"
+                topic = note(f"the label {key} keeps its decimal places, so -l with a whole number misses it")
                 yield topic, f"{short_repr_for_message(text)} in line {row.line}"
         cell = row.cells.get("ssh_user", "root")
         if not _USUAL_USER.fullmatch(cell):
             yield (
-                warning("user names that are unusual on Linux; check them"),
+                warning("these user names are unusual on Linux; check them"),
                 f"{short_repr_for_message(cell)} in line {row.line}",
             )
         cell = row.cells.get("address", "")
         # A single word or a MAC address is probably no host name, unless it is the machine's own name.
         if _DOUBTFUL_HOST.fullmatch(cell) and cell.lower() != row.cells["name"].lower():
             yield (
-                warning("addresses read as host names; check them"),
+                warning("these addresses are read as host names; check them"),
                 f"{short_repr_for_message(cell)} in line {row.line}",
             )
 
@@ -202,7 +209,7 @@ def _program_cases(rows: Sequence[SheetRow]) -> Iterator[tuple[str, str]]:
         for entry in program_entries(row.cells.get("programs", "")):
             if is_placeholder(entry) or entry.lower() in _ANSWERS:
                 yield (
-                    warning("read as names of programs; check them"),
+                    warning("these are read as names of programs; check them"),
                     f"{short_repr_for_message(entry)} in line {row.line}",
                 )
             elif may_be_list(entry):

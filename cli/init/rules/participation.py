@@ -1,10 +1,7 @@
 """Recognise a column by which the author of a sheet may say which hosts take part. No column decides that."""
 
 import re
-from collections.abc import Iterable
 from typing import Final
-
-from fivespot.cli.init.rules.spelling import is_placeholder
 
 _LENDING: Final = "lend(able|ing)?|opt(ed|s)?_?(in|out)|participat(es?|ing|ion)|tak(es?|ing)_?part"
 """Words that have no other meaning in an inventory, and so count anywhere in a heading."""
@@ -17,11 +14,6 @@ _FILLER: Final = (
     "do|not?|dont|never|is|can|may|be|ok(ay)?|to|in|from|for|with|the|this|it"
     "|host|node|machine|desk|computer|pc|owner|pool|cluster|fleet|5spot|yn|yes|true|false"
 )
-_YES_OR_NO: Final = re.compile(
-    "y|n|yes|no|true|false|x|[\u2713\u2714\u2717\u2718\u2705\u274c]|j|ja|nein|wahr|falsch|oui|non|vrai|faux",
-    re.IGNORECASE,
-)
-"""Also ticks and crosses, German and French. Not 0 and 1: they may be a count or a floor."""
 
 
 def may_say_who_takes_part(heading: str, *, has_other_meaning: bool) -> bool:
@@ -37,15 +29,3 @@ def may_say_who_takes_part(heading: str, *, has_other_meaning: bool) -> bool:
     if letters.endswith(("with", "to")):  # `Shared with` has people's names
         return False
     return re.fullmatch(f"{fillers}({_LENDING}|{_SWITCH}){fillers}", letters) is not None
-
-
-def are_yes_or_no(cells: Iterable[str]) -> bool:
-    """Return whether most filled cells of a column say yes or no. Placeholders such as `-` do not count."""
-    answers = 0
-    others = 0
-    for cell in cells:
-        if _YES_OR_NO.fullmatch(cell):
-            answers += 1
-        elif not is_placeholder(cell):
-            others += 1
-    return answers > others

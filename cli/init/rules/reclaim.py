@@ -5,10 +5,11 @@ from datetime import timedelta
 from typing import Any, Final
 
 from fivespot.cli.init.rules.pattern import with_value
+from fivespot.cli.init.rules.report import Step, note
 from fivespot.core.api.duration import LIMIT_SECONDS, Duration
 from fivespot.core.api.machine_spec import Rejoin
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.protocol.features import AWAY_FOR, TRIGGERS, UNLOCK, events_of
+from fivespot.core.protocol.features import AWAY_FOR, TRIGGERS, UNLOCK
 from fivespot.core.times.typed_time import parse_span
 
 _NEXT_WINDOW: Final = "next-window"
@@ -62,50 +63,45 @@ def waits_for_owner(machine: Mapping[str, Any]) -> bool:
     return AWAY_FOR.field in _reclaim_spec(machine)
 
 
-def agent_note(machine: Mapping[str, Any], *, has_programs: bool = False) -> str:
-    """Return a note that the machine's programs or triggers need the node agent; empty if it has none.
-
-    `has_programs` says that the sheet adds programs to the machine.
-    """
-    events = events_of(trigger for trigger in TRIGGERS if _reclaim_spec(machine).get(trigger.field))
-    if has_programs or machine["spec"].get("killIfCommands"):
-        return f"{' and '.join(('programs', *events))} give a host back only if it runs the node agent"
-    return f"{' or '.join(events)} gives a host back only if it runs the node agent" if events else ""
+def needs_agent(machine: Mapping[str, Any], *, has_programs: bool = False) -> bool:
+    """Whether the machine has a program or a trigger. `has_programs` says that the sheet adds programs."""
+    return bool(has_programs or machine["spec"].get("killIfCommands") or _has_trigger(machine))
 
 
-def plain_node_notes(machine: Mapping[str, Any], *, has_programs: bool) -> list[str]:
-    """Return notes on the node agent of a plain Node, and on how its holds end; none without an agent."""
-    if not (note := agent_note(machine, has_programs=has_programs)):
+def agent_notes(machine: Mapping[str, Any], *, has_programs: bool) -> list[str]:
+    """Return notes on the node agent, and on how a reclaim ends; none if the machine needs no agent."""
+    if not needs_agent(machine, has_programs=has_programs):
         return []
-    agent = f"{note}, which gets its settings from the machine; see docs/agent.md"
-    return [agent, *owner_first_notes(machine), *_hold_notes(machine)]
+    otherwise = "its Node stays closed" if waits_for_owner(machine) else "it stays lent while its owner works"
+    install = f"Install the node agent on each host, or {otherwise}; see docs/agent.md."
+    if has_owner_first(machine):
+        install += " By hand, use `5spot-agent install --owner-first`."
+    return [Step(install), *_hold_notes(machine)]
 
 
-def owner_first_notes(machine: Mapping[str, Any]) -> list[str]:
-    """Return a note on how to install the agent for `ownerFirst`; none if that field is not set."""
-    if not _reclaim_spec(machine).get("ownerFirst"):
-        return []
-    return ["for ownerFirst, an agent that you install by hand needs: 5spot-agent install --owner-first"]
+def has_owner_first(machine: Mapping[str, Any]) -> bool:
+    """Whether the manifest has `spec.reclaim.ownerFirst`."""
+    return bool(_reclaim_spec(machine).get("ownerFirst"))
 
 
 def _hold_notes(machine: Mapping[str, Any]) -> list[str]:
     reclaim = _reclaim_spec(machine)
     has_rejoin_rule = any(reclaim.get(key) for key in _REJOIN_FIELDS)
-    stays_out = f"stays out until `5spot reclaim release`, unless you add --rejoin {_NEXT_WINDOW}"
+    release = "run `5spot reclaim release`"
     if not waits_for_owner(machine):
-        return [] if has_rejoin_rule else [f"a reclaimed machine {stays_out}"]
-    opens = (
-        "a Node opens, also after a reclaim, when its agent reports that the owner has been away for "
-        f"{reclaim[AWAY_FOR.field]}; without an agent, it stays closed"
-    )
-    notes = [opens]
-    if not any(reclaim.get(trigger.field) for trigger in TRIGGERS):
-        notes.append(
-            f"the owner is away while no listed program runs, even at the desk; {UNLOCK.option} changes that"
-        )
-    by_hand = "follows the rule to rejoin instead" if has_rejoin_rule else stays_out
-    notes.append(f"a machine that is reclaimed by hand {by_hand}")
+        step = f"After a reclaim, {release}, or add --rejoin {_NEXT_WINDOW}; else the machine stays out."
+        return [] if has_rejoin_rule else [Step(step)]
+    by_hand = "the rule to rejoin applies" if has_rejoin_rule else release
+    opens = f"A Node opens once its owner has been away for {reclaim[AWAY_FOR.field]}"
+    notes: list[str] = [Step(f"{opens}; after a reclaim by hand, {by_hand}.")]
+    if not _has_trigger(machine):
+        away = "the owner is away while no listed program runs, even at the desk"
+        notes.append(note(f"{away}; {UNLOCK.option} changes that"))
     return notes
+
+
+def _has_trigger(machine: Mapping[str, Any]) -> bool:
+    return any(_reclaim_spec(machine).get(trigger.field) for trigger in TRIGGERS)
 
 
 def _reclaim_spec(machine: Mapping[str, Any]) -> Mapping[str, Any]:

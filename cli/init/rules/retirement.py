@@ -4,6 +4,7 @@ import shlex
 from collections.abc import Iterable, Sequence
 
 from fivespot.cli.init.rules.existing import MAX_NAMES_PER_NOTE, Manifest, host_of
+from fivespot.cli.init.rules.report import note
 from fivespot.core.kubernetes.bodies import value_at
 from fivespot.core.library.remarks import grouped
 from fivespot.core.library.switches import SWITCHES
@@ -54,7 +55,7 @@ def retirement_notes(machines: Iterable[Manifest], kubectl_flags: Sequence[str])
             f"{join_first_names(names, MAX_NAMES_PER_NOTE)} {verb} commented out, but {stay} {state}; "
             f"to retire {them}, run: {command}"
         )
-        notes.append(text if is_switched_off else warning(text))
+        notes.append(note(text) if is_switched_off else warning(text))
     return notes
 
 

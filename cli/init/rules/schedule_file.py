@@ -47,7 +47,7 @@ def with_schedule_of_file(
             warnings.append(f"{schedule.label} is copied to the machines' namespace {wanted}")
     if dropped := {key for each in providers for key in dropped_annotations(each.body)}:
         names = join_first_names(dropped, MAX_NAMES_PER_NOTE)
-        warnings.append(f"not copied from {file}: the annotations {names}")
+        warnings.append(f"the annotations {names} are not copied from {file}")
     copies = schedule_with_members(schedules, schedule.namespace, (schedule.kind, schedule.name))
     summary = f"for {schedule.kind} {schedule.name} of {file}"
     followed = attrs.evolve(pattern, machine=machine, providers=tuple(copies), summary=summary)

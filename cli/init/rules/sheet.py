@@ -16,6 +16,7 @@ import csv
 import enum
 import io
 import re
+import shlex
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from itertools import islice, zip_longest
 from typing import Final, NamedTuple, Protocol
@@ -383,8 +384,7 @@ def _find_header(lines: list[str], file: str, mapped: Mapping[str, str], kind: S
             header = max(complete, key=lambda candidate: len(candidate.record.cells))
             return header.record.line - 1, header.delimiter
         incomplete += candidates
-    missing, cells = _closest_to_header(incomplete, kind)
-    raise BadSheet(located(file, 0, _no_header_message(missing, cells, mapped, kind)))
+    raise BadSheet(located(file, 0, _no_header_message(_closest_to_header(incomplete), file, mapped, kind)))
 
 
 def _header_candidates(
@@ -400,28 +400,29 @@ def _header_candidates(
         yield _HeaderCandidate(record, delimiter, _missing_columns(_headings(record), mapped, kind))
 
 
-def _closest_to_header(
-    candidates: Sequence[_HeaderCandidate], kind: SheetKind
-) -> tuple[list[str], list[str]]:
-    """Return the missing columns and the filled cells of the line that is most like a header."""
-    if not candidates:
-        return [*kind.required], []
-
-    def filled_cells(candidate: _HeaderCandidate) -> list[str]:
-        return [cell for cell in candidate.record.cells if cell]
-
-    closest = min(candidates, key=lambda candidate: (len(candidate.missing), -len(filled_cells(candidate))))
-    return closest.missing, filled_cells(closest)
+def _closest_to_header(candidates: Sequence[_HeaderCandidate]) -> list[str]:
+    """Return the filled cells of the line that is most like a header."""
+    ranked = [(len(each.missing), [*filter(None, each.record.cells)]) for each in candidates]
+    return min(ranked, key=lambda pair: (pair[0], -len(pair[1])), default=(0, []))[1]
 
 
-def _no_header_message(
-    missing: Sequence[str], cells: Sequence[str], mapped: Mapping[str, str], kind: SheetKind
-) -> str:
+def _no_header_message(cells: Sequence[str], file: str, mapped: Mapping[str, str], kind: SheetKind) -> str:
+    headings = [*map(column_name, cells)]
+    missing = _missing_columns(headings, mapped, kind)
     wanted = " and ".join(mapped.get(column, column) for column in dict.fromkeys([*kind.required, *missing]))
     found = f"; found {join_first_names([one_line(cell, 40) for cell in cells], 40)}" if cells else ""
+    if all(column in mapped for column in missing):
+        return f"no row has the headings {wanted}{found}; correct the HEADING of --column"
+    # The options do not show which way of lending is meant: `--cluster` may be forgotten, or needless.
+    command = f"5spot init {'-' if file == '<stdin>' else shlex.quote(file)}"
+    for_cluster_api = "".join(
+        f" --column {column}=HEADING" for column in _missing_columns(headings, {}, CLUSTER_API_SHEET)
+    )
     return (
-        f"no row has the headings {wanted}{found}; name the right one with --column {missing[0]}=HEADING, "
-        f"or begin the sheet with the line {','.join(kind.required)}"
+        f"no row has the headings {wanted}{found}; name the right one with --column, "
+        f"or begin the sheet with the line {','.join(kind.required)}\n"
+        f"For Nodes of your cluster, run: {command} --column node=HEADING\n"
+        f"For hosts that join through Cluster API, run: {command} --cluster NAME{for_cluster_api}"
     )
 
 

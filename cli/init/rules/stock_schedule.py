@@ -63,7 +63,7 @@ def with_stored_schedule(
         _reference_to_other_kind(name, namesakes, [*updated, *stored]) if stock.has_name else None
     )
     if other_kind_reference:
-        note = f"the machines follow the cluster's {other_kind_reference['kind']} {name}"
+        note = f"The machines follow the cluster's {other_kind_reference['kind']} {name}."
         return Output(
             providers=[],
             machines=_machines_following(wanted, other_kind_reference),
@@ -89,11 +89,13 @@ def _following_stored(
     wanted: Output, namesake: Manifest, *, ignores_timezone: bool, is_chosen_by_user: bool
 ) -> Output:
     hours = provider_spec_text(namesake)
-    note = f"the machines follow the cluster's {label_of(namesake)}, which is not changed: {hours}"
+    follow = f"machines follow the cluster's {label_of(namesake)}, which is not changed: {hours}"
     if ignores_timezone:
-        note = warning(f"--timezone is ignored: {note}; to change it: {edit_command(namesake)}")
+        note = warning(f"--timezone is ignored: the {follow}; to change it: {edit_command(namesake)}")
     elif not is_chosen_by_user:
-        note = warning(f"{note}; for other hours, name a new schedule with --schedule NAME")
+        note = warning(f"the {follow}; for other hours, name a new schedule with --schedule NAME")
+    else:
+        note = f"The {follow}."
     # Copy the stored schedule into the output. If this output replaces an earlier file that had the schedule,
     # Flux would otherwise delete the schedule from the cluster.
     return attrs.evolve(wanted, providers=[_unchanging_manifest(namesake)], follows_stored=True, notes=[note])
@@ -117,7 +119,9 @@ def _with_zone_in_name(
     )
     # `has_name` prevents a second renaming if the cluster has a schedule of the new name, too.
     checked = with_stored_schedule(renamed, attrs.evolve(stock, has_name=True), stored)
-    note = f"the schedule is called {name}, because the cluster's {usual_name} has the time zone {other_zone}"
+    note = (
+        f"The schedule is called {name}, because the cluster's {usual_name} has the time zone {other_zone}."
+    )
     return attrs.evolve(checked, has_stock_stand_in=False, notes=[note, *checked.notes])
 
 

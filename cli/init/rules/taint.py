@@ -5,6 +5,7 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from fivespot.cli.init.rules.pattern import list_at, with_value
+from fivespot.cli.init.rules.report import Step
 from fivespot.core.errors import FivespotError
 from fivespot.core.kubernetes.bodies import value_at
 from fivespot.core.library.linting.startup_taint import KUBELET_TAINTS, has_taint
@@ -13,6 +14,7 @@ from fivespot.core.texts.phrases import warning
 
 TAINT: Final = f"{LENT_LABEL_AND_TAINT}={LENT_VALUE}:NoSchedule"
 _TAINT_OBJECT: Final = {"key": LENT_LABEL_AND_TAINT, "value": LENT_VALUE, "effect": "NoSchedule"}
+_PAGE: Final = "docs/fleet.md#taints-and-tolerations"
 _BOOTSTRAP: Final = "spec.bootstrapSpec.spec"
 _KUBELET_FLAG: Final = "register-with-taints"
 
@@ -65,11 +67,9 @@ def with_taint(machine: Mapping[str, Any]) -> Mapping[str, Any]:
 def taint_notes(machine: Mapping[str, Any]) -> list[str]:
     """Return the notes of `5spot init` on which pods may run on the hosts, with or without `--taint`."""
     if not is_tainted(machine) and not registers_with_lent_taint(machine):
-        return ["any pod may run on these hosts; add --taint to admit only pods that ask for lent hosts"]
-    notes = [
-        f"pods must tolerate {TAINT}; see docs/borrowers.md, or add this to their spec:",
-        f"  tolerations: [{{key: {LENT_LABEL_AND_TAINT}, operator: Exists}}]",
-        "CoreDNS does not tolerate the taint, so keep one worker without taints in the cluster",
+        return [Step(f"Add --taint, or any pod may run on these hosts; see {_PAGE}.")]
+    notes: list[str] = [
+        Step(f"Let pods tolerate {TAINT}, and keep one untainted worker for CoreDNS; see {_PAGE}.")
     ]
     # Under Cluster API, a pod may be scheduled on a new Node before the controller taints it. A plain Node
     # (`spec.node`) needs no such warning, because it gets its taints before it opens.

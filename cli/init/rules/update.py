@@ -21,13 +21,14 @@ from fivespot.cli.init.rules.existing import (
     stored_machines,
 )
 from fivespot.cli.init.rules.pattern import with_value, without
+from fivespot.cli.init.rules.report import Step
 from fivespot.cli.init.rules.stock_schedule import StockSchedule, namesake_warnings, with_stored_schedule
 from fivespot.core.kubernetes.bodies import name_of
 from fivespot.core.library.remarks import grouped
 from fivespot.core.names import MACHINE_KIND
 from fivespot.core.texts.phrases import join_first_names, warning
 
-_PREVIEW_HINT: Final = "to preview an apply, write the output to a file, and run `5spot diff FILE`"
+_PREVIEW_HINT: Final = Step("To preview an apply, write the output to a file, and run `5spot diff FILE`.")
 _UNREAD: Final = Existing(why_unsearched="the cluster was not read")
 
 

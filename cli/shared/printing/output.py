@@ -55,11 +55,15 @@ def echo_remarks(remarks: Iterable[str] = (), *, warnings: Iterable[str] = ()) -
     An entry of `remarks` is a note, unless `phrases.warning` has made it. It may have several lines.
     """
     texts = [*map(warning, warnings), *remarks]
-    for text in texts:
+    echo_in_order(sorted(texts, key=lambda text: not isinstance(text, WarningText)))
+
+
+def echo_in_order(remarks: Iterable[str]) -> None:
+    """Print warnings and notes on standard error, in the given order."""
+    for text in remarks:
         if isinstance(text, WarningText):
             echo_warning(text)
-    for text in texts:
-        if not isinstance(text, WarningText):
+        else:
             click.echo(text, err=True)
 
 
