@@ -1,6 +1,6 @@
 """`5spot init`: the manifests of a fleet, from a spreadsheet or from the Nodes of a cluster."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any, BinaryIO
 
 import attrs
@@ -15,7 +15,13 @@ from fivespot.cli.init.rules.report import note
 from fivespot.cli.init.rules.reservation import DISK, MEMORY, with_reservation
 from fivespot.cli.init.rules.stock_schedule import StockSchedule
 from fivespot.cli.init.rules.taint import TAINT, taint_notes, with_taint
-from fivespot.cli.init.schedule import NameOrFile, ScheduleFile, require_fitting_options, with_schedule
+from fivespot.cli.init.schedule import (
+    NameOrFile,
+    ScheduleFile,
+    require_fitting_options,
+    schedule_column,
+    with_schedule,
+)
 from fivespot.cli.init.sheet import print_rows
 from fivespot.cli.shared.fleets.from_files import PATH, kustomize_option
 from fivespot.cli.shared.options.cluster import ClusterAccess, cluster_and_user_options
@@ -127,8 +133,23 @@ from fivespot.core.times.zones import DEFAULT_ZONE
     metavar="NAME|FILE",
     help="The schedule that the machines follow. NAME is one of any kind in the cluster; if there is none, "
     "the stock hours get this name, or the schedule of --like. FILE, such as xnys.yaml, ./freeze or -, has a "
-    "schedule with its members, and the output gets a copy.  "
+    "schedule with its members, or several for --schedule-by, and the output gets a copy.  "
     "[default: that of --like; else out-of-hours]",
+)
+@click.option(
+    "--schedule-by",
+    metavar="COLUMN",
+    help="Each row's cell in this column names its schedule: Lab C6 is lab-c6. Needs --schedule with a file "
+    "or a folder of the schedules.  [default: one schedule for all rows]",
+)
+@click.option(
+    "--only",
+    multiple=True,
+    metavar="COLUMN=VALUE",
+    callback=options.conditions,
+    help="Lend only the rows with this value, such as 'Lend?=yes', in upper or lower case; without VALUE, "
+    "those with an empty cell. Repeated, it means any value of one column, and all of several columns.  "
+    "[default: all rows]",
 )
 @click.option(
     "--k0s-version",
@@ -189,6 +210,8 @@ def command(
     like: str | None,
     timezone: str | None,
     schedule: str | ScheduleFile | None,
+    schedule_by: str | None,
+    only: Sequence[str],
     k0s_version: str | None,
     label_columns: tuple[str, ...],
     mapped: Mapping[str, str],
@@ -200,7 +223,7 @@ def command(
     cluster: ClusterAccess,
     **triggers: bool | str | None,
 ) -> None:
-    """Print a schedule, and a machine for each row of a sheet, or for each Node of --nodes.
+    """Print schedules, and a machine for each row of a sheet, or for each Node of --nodes.
 
     SHEET is a CSV file, or - for standard input. It lists Nodes of your cluster in the column
     node, or name. With --cluster, it lists hosts that join through Cluster API, and needs the
@@ -217,12 +240,14 @@ def command(
       ssh_user    with --cluster: root, or a user with sudo without a password
       ssh_secret  with --cluster: the Secret with the private key; CLUSTER-ssh
 
-    The command prints every row, and only reads the cluster. Warnings name what an apply
-    would replace or duplicate there. If the cluster has a schedule of that name, the machines
-    follow it, and an apply keeps it. Only a schedule from a file replaces one. To keep a fleet:
+    The command prints the rows that --only chooses, or else all, even if they have machines
+    already. It only reads the cluster. Warnings name what an apply would replace or duplicate
+    there. If the cluster has a schedule of that name, the machines follow it, and an apply keeps
+    it. Only a schedule from a file replaces one. To keep a fleet:
 
     \b
-      5spot init desks.csv --on-unlock --away-for 5m > fleet.yaml
+      5spot init desks.csv --on-unlock --away-for 5m \\
+        --only 'Lend?=yes' --schedule hours.yaml --schedule-by Hours > fleet.yaml
       5spot diff fleet.yaml
       kubectl apply -f fleet.yaml
 
@@ -255,8 +280,9 @@ def command(
         notes += cluster_notes
     if namespace is not None:
         pattern = attrs.evolve(pattern, machine=with_value(pattern.machine, "metadata.namespace", namespace))
+    schedules = None if schedule_by is None else schedule_column(schedule_by, schedule)
     if schedule is not None:
-        pattern, schedule_notes = with_schedule(pattern, schedule)
+        pattern, schedule_notes = with_schedule(pattern, schedules or schedule)
         notes += schedule_notes
     if taint:
         pattern = attrs.evolve(pattern, machine=with_taint(pattern.machine))
@@ -286,11 +312,14 @@ def command(
         overwrite=overwrite,
         allowed=allowed,
         output=output,
+        mapped=mapped,
+        only=only,
+        schedules=schedules,
     )
     if sheet is None:
         print_machines(with_programs(init_options), cluster, nodes)
     else:
-        print_rows(with_programs(init_options), cluster, sheet, mapped)
+        print_rows(with_programs(init_options), cluster, sheet)
 
 
 def _needs_plain_nodes(*, has_nodes_option: bool, cluster_name: str | None) -> bool | None:

@@ -6,11 +6,11 @@ has the *notes*.
 
 The command only reads the cluster, to learn what an apply of the output would change there (ADR/0073):
 
-* A sheet gives a machine for every row. Warnings name what an apply replaces or duplicates.
+* A sheet gives a machine for every chosen row. Warnings name what an apply replaces or duplicates.
 * `--nodes` only adds objects, unless `--overwrite` is given.
 * The user has not written the built-in (*stock*) schedule, so it never replaces a stored one that is found.
 
-`rules` is pure. Of the modules beside it, `options`, `pattern` and `schedule` read the command line and its
-files, and `cluster` and `existing` read the cluster. The click command, `cli/commands/init.py`, builds the
-pattern. Start there, and go on at `sheet.print_rows` or `nodes.print_machines`.
+`rules` is pure. Of the modules beside it, `options`, `pattern`, `schedule` and `rows` read the command line
+and its files, and `cluster` and `existing` read the cluster. The click command, `cli/commands/init.py`,
+builds the pattern. Start there, and go on at `sheet.print_rows` or `nodes.print_machines`.
 """

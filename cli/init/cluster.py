@@ -46,6 +46,7 @@ class ClusterReading:
     Attributes:
         existing: the stored machines and schedules, by the namespace that a manifest names; None is the key
             for manifests without one.
+        is_complete: whether `existing` has all of these namespaces, and the user may list each.
         namespace: the default namespace of the kubeconfig's context.
         nodes: all Nodes by name; None if they were not read.
         node_labels: all labels of each Node.
@@ -53,6 +54,7 @@ class ClusterReading:
     """
 
     existing: dict[str | None, Existing] = attrs.field(factory=dict)
+    is_complete: bool = False
     namespace: str = DEFAULT_NAMESPACE
     nodes: Mapping[str, NodeView] | None = None
     node_labels: Mapping[str, Mapping[str, str]] = attrs.field(factory=dict)
@@ -97,9 +99,9 @@ def _unread_note(what: str, why: str) -> str:
 
 
 def read_cluster(
-    cluster: ClusterAccess, options: InitOptions, machines: Sequence[Manifest]
+    cluster: ClusterAccess, options: InitOptions, machines: Sequence[Manifest], providers: Sequence[Manifest]
 ) -> ClusterReading:
-    """Return the objects of the cluster that applying `machines` could affect.
+    """Return the objects of the cluster that applying `machines` and `providers` could affect.
 
     If the cluster cannot be read, raise FivespotError. In these cases, only add a note to the result:
 
@@ -123,7 +125,9 @@ def read_cluster(
             reading.namespace = gateway.namespace
             with progress("reading the cluster"):
                 await asyncio.wait_for(require_response(gateway), timeout_seconds)
-                await _read_namespaces(gateway, reading, options, machines, is_required=is_required)
+                await _read_namespaces(
+                    gateway, reading, options, machines, providers, is_required=is_required
+                )
                 # With `kubeconfigSecretRef`, the machines' Nodes are in another cluster than this one.
                 if options.pattern.is_plain and "kubeconfigSecretRef" not in options.pattern.machine["spec"]:
                     await _read_nodes(gateway, reading, machines)
@@ -159,6 +163,7 @@ async def _read_namespaces(
     reading: ClusterReading,
     options: InitOptions,
     machines: Sequence[Manifest],
+    providers: Sequence[Manifest],
     *,
     is_required: bool,
 ) -> None:
@@ -166,19 +171,22 @@ async def _read_namespaces(
     from fivespot.cli.init import existing  # noqa: PLC0415 - not for --help
 
     all_machines = await existing.read_all_machines(gateway)
+    may_list_each = True
     for manifest_namespace in dict.fromkeys(manifest["metadata"].get("namespace") for manifest in machines):
         namespace = manifest_namespace or gateway.namespace
         try:
-            stored = await existing.read_namespace(gateway, namespace, options.pattern.providers)
+            stored = await existing.read_namespace(gateway, namespace, providers)
         except errors.Forbidden as error:
             if is_required:
                 raise
             namesakes = await read_forbidden_namespace(gateway, namespace, options, error, reading.notes)
             stored = Existing(here=namesakes)
+            may_list_each = False
         elsewhere = None
         if all_machines is not None:
             elsewhere = [machine for machine in all_machines if machine["metadata"]["namespace"] != namespace]
         reading.existing[manifest_namespace] = attrs.evolve(stored, elsewhere=elsewhere)
+    reading.is_complete = may_list_each
 
 
 async def read_forbidden_namespace(

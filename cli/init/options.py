@@ -10,6 +10,8 @@ from click.core import ParameterSource
 
 from fivespot.adapters.node.files import is_missing
 from fivespot.cli.init.rules.choice import names_in
+from fivespot.cli.init.rules.existing import SEVERAL_SCHEDULES_REMEDY
+from fivespot.cli.init.rules.headings import ONE_RUN_EACH
 from fivespot.cli.init.rules.pattern import FleetPattern
 from fivespot.cli.init.rules.reclaim import duration_text, needs_agent, rejoin_field, waits_for_owner
 from fivespot.cli.init.rules.reservation import SIZE
@@ -24,6 +26,8 @@ from fivespot.core.protocol.features import FLAG_TRIGGERS, LOAD
 _ONLY_WITH_SHEET: Final = {
     "cluster_name": "--context chooses the cluster of the Nodes",
     "mapped": "Nodes have no columns",
+    "only": "Nodes have no columns; a selector such as role=desk chooses them",
+    "schedule_by": "Nodes have no columns; make one run for each schedule, or use a sheet",
 }
 _ONLY_WITH_CLUSTER_API: Final = dict.fromkeys(
     ("k0s_version", "reserve_memory", "reserve_disk"), "5-Spot does not install the kubelet of such a Node"
@@ -108,6 +112,19 @@ def mapping(_context: click.Context, _option: click.Parameter, texts: Sequence[s
     return mapped
 
 
+def conditions(_context: click.Context, _option: click.Parameter, texts: Sequence[str]) -> Sequence[str]:
+    """Click callback: return the values of `--only` if each has the form `COLUMN=VALUE`."""
+    for text in texts:
+        heading, equals, _ = text.partition("=")
+        if not equals or not heading.strip():
+            raise click.BadParameter(f"{text!r}: write COLUMN=VALUE, with the value of the rows to lend")
+        if heading.endswith("!"):
+            raise click.BadParameter(
+                f"{text!r}: there is no !=; write COLUMN=VALUE, and repeat the option for each value to lend"
+            )
+    return texts
+
+
 def require_one_source(sheet: BinaryIO | None, nodes: Sequence[str]) -> None:
     """Fail with a usage error unless exactly one of SHEET and --nodes is given.
 
@@ -133,13 +150,16 @@ def unusable_options(pattern: FleetPattern) -> dict[str, str]:
     """Return, by flag, the advice that replaces an option which does not fit the given ones."""
     given = click.get_current_context().params
     advice = {option.opts[0]: text for option, text in _refusals_of_other_way(pattern).items()}
-    in_file = "the file of {} sets this for all rows, so make one sheet and one file for each value"
+    in_file = "the file of {} sets this for all rows; {}"
     if given["like"] is not None:
-        advice = dict.fromkeys(("--timezone", "--k0s-version"), in_file.format("--like")) | advice
-    if isinstance(given["schedule"], ScheduleFile):
-        advice |= dict.fromkeys(("--timezone", "--like"), in_file.format("--schedule"))
+        advice.setdefault("--k0s-version", in_file.format("--like", ONE_RUN_EACH))
+        advice["--timezone"] = in_file.format("--like", SEVERAL_SCHEDULES_REMEDY)
+    if given["schedule_by"] is not None:
+        advice["--timezone"] = "each schedule of --schedule has its own time zone"
+    elif isinstance(given["schedule"], ScheduleFile):
+        advice["--timezone"] = in_file.format("--schedule", SEVERAL_SCHEDULES_REMEDY)
     if pattern.is_plain:
-        advice["--cluster"] = f"{_ONLY_WITH_SHEET['cluster_name']}, so make one sheet for each cluster"
+        advice["--cluster"] = f"{_ONLY_WITH_SHEET['cluster_name']}; {ONE_RUN_EACH}"
     return advice
 
 

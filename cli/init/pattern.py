@@ -2,12 +2,13 @@
 
 import os
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Final
 
 import attrs
 import click
 
+from fivespot.cli.init.rules.existing import SEVERAL_SCHEDULES_REMEDY
 from fivespot.cli.init.rules.nodes import program_mistake
 from fivespot.cli.init.rules.pattern import (
     FleetPattern,
@@ -18,6 +19,7 @@ from fivespot.cli.init.rules.pattern import (
     without_state,
 )
 from fivespot.cli.init.rules.report import Step
+from fivespot.cli.init.rules.schedule_column import ScheduleColumn
 from fivespot.cli.init.rules.stock_schedule import StockSchedule
 from fivespot.cli.shared.fleets.from_files import load_documents, require_valid_fleet
 from fivespot.core.agent.config.mistakes import title_note
@@ -33,7 +35,7 @@ _K0S_VERSION: Final = re.compile(r"v[0-9]+\.[0-9]+\.[0-9]+(-[a-z]+\.[0-9]+)?\+k0
 
 @attrs.frozen(kw_only=True)
 class InitOptions:
-    """The options of `5spot init` that apply both to a sheet and to `--nodes`.
+    """The options of `5spot init`.
 
     Attributes:
         notes: what the user must know about the pattern.
@@ -41,6 +43,9 @@ class InitOptions:
             the file of `--like` or of `--schedule`.
         programs: the values of `--program`.
         labels: the columns or keys of `--label`.
+        mapped: for a sheet, the heading that `--column` gives to each column.
+        only: for a sheet, the values of `--only`.
+        schedules: for a sheet, what `--schedule-by` chooses from.
     """
 
     pattern: FleetPattern
@@ -51,6 +56,9 @@ class InitOptions:
     overwrite: bool
     allowed: AllowedGroups
     output: str
+    mapped: Mapping[str, str]
+    only: Sequence[str]
+    schedules: ScheduleColumn | None
 
 
 def built_in_pattern(
@@ -106,6 +114,7 @@ def file_pattern(
     first_machine = next(body for body in bodies if body["kind"] == MACHINE_KIND)
     dropped_state += [f"the annotation {key}" for key in sorted(dropped_annotations(first_machine))]
     notes = _copy_warnings(pattern, fleet, path, dropped_state)
+    notes += _difference_warnings(pattern, path, has_schedule_file=has_schedule_file)
     if not pattern.providers and not has_schedule_file:
         schedule = pattern.machine["spec"]["schedule"]
         notes.insert(
@@ -127,14 +136,18 @@ def _copy_warnings(pattern: FleetPattern, fleet: Fleet, path: str, dropped_state
                 f"from the other objects of {path}"
             )
         )
-    if differing_fields := pattern.differing_spec_fields:
-        notes.append(
-            warning(
-                f"the machines of {path} differ in {join_first_names(differing_fields, limit=20)}; "
-                f"the copies follow {name}"
-            )
-        )
     return notes
+
+
+def _difference_warnings(pattern: FleetPattern, path: str, *, has_schedule_file: bool) -> list[str]:
+    fields = [it for it in pattern.differing_spec_fields if it != "spec.schedule" or not has_schedule_file]
+    if not fields:
+        return []
+    name = pattern.machine["metadata"]["name"]
+    text = f"the machines of {path} differ in {join_first_names(fields, limit=20)}; the copies follow {name}"
+    if "spec.schedule" in fields:
+        text += f"; {SEVERAL_SCHEDULES_REMEDY}"
+    return [warning(text)]
 
 
 def with_programs(options: InitOptions) -> InitOptions:

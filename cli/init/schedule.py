@@ -15,9 +15,11 @@ from click.shell_completion import CompletionItem
 
 from fivespot.adapters.files.unread import ENDINGS
 from fivespot.cli.init.rules.pattern import FleetPattern, with_schedule_name
-from fivespot.cli.init.rules.schedule_file import with_schedule_of_file
+from fivespot.cli.init.rules.schedule_column import ScheduleColumn, without_schedule
+from fivespot.cli.init.rules.schedule_file import schedules_in, with_schedule_of_file
 from fivespot.cli.shared.fleets.from_files import PATH, load_fleet, require_no_fleet_problems
 from fivespot.cli.shared.options.objects import OBJECT
+from fivespot.core.library.fleet import Provider
 from fivespot.core.texts.phrases import warning
 
 
@@ -26,6 +28,11 @@ class ScheduleFile:
     """A value of `--schedule` that is a path, or `-`."""
 
     path: str
+
+    @property
+    def label(self) -> str:
+        """The file's name for messages."""
+        return "standard input" if self.path == "-" else self.path
 
 
 class NameOrFile(click.ParamType[str | ScheduleFile]):
@@ -66,26 +73,44 @@ def require_fitting_options(
         raise click.UsageError("only one of SHEET, --like and --schedule can be -; save the others as files")
 
 
-def with_schedule(pattern: FleetPattern, schedule: str | ScheduleFile) -> tuple[FleetPattern, list[str]]:
-    """Return the pattern with the schedule of `--schedule`, and warnings."""
-    if isinstance(schedule, str):
-        return with_schedule_name(pattern, schedule), _warnings_about_name(schedule)
-    fleet = load_fleet([schedule.path], click.get_current_context().params.get("allowed"))
+def with_schedule(
+    pattern: FleetPattern, schedule: str | ScheduleFile | ScheduleColumn
+) -> tuple[FleetPattern, list[str]]:
+    """Return the pattern with the schedule of `--schedule`, or with none for a column; and warnings."""
+    if isinstance(schedule, ScheduleColumn):
+        return without_schedule(pattern, schedule), []
+    if isinstance(schedule, ScheduleFile):
+        return with_schedule_of_file(pattern, _read(schedule), schedule.label, datetime.now(UTC))
+    hint = _hint_on_name(schedule)
+    warnings = [warning(f"--schedule {schedule} is read as a name; {hint}")] if hint else []
+    return with_schedule_name(pattern, schedule), warnings
+
+
+def schedule_column(heading: str, schedule: str | ScheduleFile | None) -> ScheduleColumn:
+    """Read the schedules for `--schedule-by`. Fail with a usage error unless `--schedule` is a file."""
+    if isinstance(schedule, ScheduleFile):
+        return ScheduleColumn(heading=heading, file=schedule.label, providers=_read(schedule))
+    message = "--schedule-by needs --schedule with a file or a folder of the schedules"
+    if schedule is not None:
+        message += f", but {schedule} is read as a name"
+        message += f"; {hint}" if (hint := _hint_on_name(schedule)) else ""
+    raise click.UsageError(message)
+
+
+def _read(file: ScheduleFile) -> list[Provider]:
+    fleet = load_fleet([file.path], click.get_current_context().params.get("allowed"))
     require_no_fleet_problems(fleet, done="printed")
-    file = "standard input" if schedule.path == "-" else schedule.path
-    return with_schedule_of_file(pattern, fleet, file, datetime.now(UTC))
+    return schedules_in(fleet, file.label)
 
 
-def _warnings_about_name(name: str) -> list[str]:
+def _hint_on_name(name: str) -> str:
+    if os.path.isdir(name):
+        return f"for the folder, write ./{name}"
     if name.endswith(ENDINGS):
-        why = "that file is missing or empty"
-    elif name.endswith(".ics"):
-        why = f"make a schedule of such a file with `5spot calendar --ics {name} --name NAME`"
-    elif _has_content(name):
-        why = f"for the file, write ./{name}"
-    else:
-        return []
-    return [warning(f"--schedule {name} is read as a name; {why}")]
+        return "that file is missing or empty"
+    if name.endswith(".ics"):
+        return f"make a schedule of such a file with `5spot calendar --ics {name} --name NAME`"
+    return f"for the file, write ./{name}" if _has_content(name) else ""
 
 
 def _has_content(path: str) -> bool:

@@ -1,11 +1,12 @@
 """`5spot init SHEET`: the machines for the rows of a spreadsheet.
 
-`mapped` has the headings that `--column` gives to columns. `labels` are the columns that become labels.
+`sheet` has all rows of the file, and `selection` those that are lent. `labels` are the columns that become
+labels.
 """
 
-import shlex
-from collections.abc import Mapping, Sequence
-from typing import BinaryIO, Final
+from collections.abc import Sequence
+from datetime import UTC, datetime
+from typing import BinaryIO, NoReturn
 
 import attrs
 import click
@@ -13,18 +14,19 @@ import click
 from fivespot.cli.init.cluster import ClusterReading, read_cluster
 from fivespot.cli.init.options import require_agent, unusable_options
 from fivespot.cli.init.pattern import InitOptions
-from fivespot.cli.init.rules.columns import (
-    ADDRESS_HEADINGS,
-    CLUSTER_API_SHEET,
-    COLUMNS,
-    NODE_HEADINGS,
-    PLAIN_NODE_SHEET,
-    SheetKind,
-)
-from fivespot.cli.init.rules.existing import Manifest, Output, host_of
+from fivespot.cli.init.rows import label_columns, read_rows
+from fivespot.cli.init.rules.columns import COLUMNS, SheetKind
+from fivespot.cli.init.rules.existing import UNLISTED_NAMESPACES_TEXT, Manifest, Output, host_of
+from fivespot.cli.init.rules.header import column_of
 from fivespot.cli.init.rules.headings import column_notes
-from fivespot.cli.init.rules.labels import inherited_columns, without_host_metadata
-from fivespot.cli.init.rules.manifests import commented_machines, manifests_of, node_problems
+from fivespot.cli.init.rules.labels import without_host_metadata
+from fivespot.cli.init.rules.manifests import (
+    commented_machines,
+    in_namespace,
+    machines_of,
+    node_problems,
+    unchosen_machine,
+)
 from fivespot.cli.init.rules.node_notes import (
     consent_notes,
     drain_notes,
@@ -42,162 +44,153 @@ from fivespot.cli.init.rules.notes import (
 from fivespot.cli.init.rules.pattern import FleetPattern, with_value
 from fivespot.cli.init.rules.reclaim import agent_notes, has_owner_first
 from fivespot.cli.init.rules.report import Step, note, report
-from fivespot.cli.init.rules.retirement import machines_left_behind, retirement_notes
-from fivespot.cli.init.rules.sheet import MAX_BYTES, Sheet, column_name, filled_columns, read_sheet
-from fivespot.cli.init.rules.spelling import label_key
+from fivespot.cli.init.rules.retirement import (
+    LeftOutMachine,
+    dropped_schedule_warnings,
+    machines_left_behind,
+    retirement_notes,
+)
+from fivespot.cli.init.rules.row_selection import Selection, select_rows, selection_notes
+from fivespot.cli.init.rules.schedule_column import Assignment, assign_schedules
+from fivespot.cli.init.rules.sheet import BadSheet, Sheet, SheetRow, column_name
 from fivespot.cli.init.rules.update import output_with_apply_notes
 from fivespot.cli.shared.fleets.from_files import require_no_problems
 from fivespot.cli.shared.options.cluster import ClusterAccess
 from fivespot.cli.shared.printing.output import echo_in_order, echo_manifests, echo_remarks
 from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.decision.reading import read_machine
+from fivespot.core.kubernetes.bodies import name_of
 from fivespot.core.library.linting.k0s_reset import k0s_reset_notes, k0s_reset_warnings
 from fivespot.core.library.linting.reservation import reserves_memory
 from fivespot.core.library.remarks import grouped
-from fivespot.core.names import MACHINE_KIND
 from fivespot.core.texts.phrases import count_with_noun, join_first_names, warning
 
-_ROOM: Final = "room"
-"""In a sheet of plain Nodes, this column is a label without `--label`."""
 
-
-def print_rows(
-    options: InitOptions, cluster: ClusterAccess, file: BinaryIO, mapped: Mapping[str, str]
-) -> None:
-    """Print the manifests for all rows of a CSV file, and on standard error what an apply of them does."""
-    sheet, labels = _read_sheet_and_labels(options, file, mapped)
-    manifests, notes = _manifests_and_notes(options, sheet, labels, file.name)
-    reading = read_cluster(
-        cluster, options, [manifest for manifest in manifests if manifest["kind"] == MACHINE_KIND]
+def print_rows(options: InitOptions, cluster: ClusterAccess, file: BinaryIO) -> None:
+    """Print the manifests for the chosen rows of a CSV file, and on standard error what an apply does."""
+    sheet = read_rows(options, file)
+    selection = select_rows(sheet, options.only, file.name)
+    if selection.why_empty:
+        _refuse_empty_sheet(options, cluster, sheet, selection)
+    require_agent(
+        options.pattern, has_programs=_has_programs(selection.chosen), programs_hint="the column programs"
     )
+    labels = label_columns(options, sheet)
+    wanted = _manifests_of_rows(options, sheet, selection, labels, file.name)
+    reading = read_cluster(cluster, options, wanted.machines, wanted.providers)
     if reading.nodes is not None:
-        require_no_problems(
-            [*node_problems(sheet.rows, reading.nodes, reading.hosts_with_machine, file.name)], done="printed"
-        )
+        problems = node_problems(selection.chosen, reading.nodes, reading.hosts_with_machine, file.name)
+        require_no_problems([*problems], done="printed")
+    machines, notes = wanted.machines, [*wanted.notes]
     if options.pattern.is_plain:
         node_label_keys = [key for key in options.labels if column_name(key) not in labels]
-        manifests, node_label_notes = _with_node_labels(manifests, node_label_keys, reading)
+        machines, node_label_notes = _with_node_labels(machines, node_label_keys, reading)
         notes += node_label_notes
-    output = output_with_apply_notes(manifests, reading.existing, reading.namespace, options.stock)
-    left_behind = machines_left_behind(
-        reading.machines, commented_machines(sheet, options.pattern), output.machines, reading.namespace
+    output = output_with_apply_notes(
+        [*wanted.providers, *machines],
+        reading.existing,
+        reading.namespace,
+        options.stock,
+        has_schedule_column=options.schedules is not None,
     )
-    notes += retirement_notes(left_behind, cluster.kubectl_flags)
+    unprinted_notes = _notes_on_unprinted(options, cluster, reading, sheet, selection, output)
     if options.pattern.is_plain:
         output = _in_namespaces(output, reading.namespace)
         last_notes = _node_notes(output.machines, reading, options.pattern, cluster)
     else:
-        machines = [*map(read_machine, output.machines)]
-        last_notes = [*map(warning, k0s_reset_warnings(machines)), *map(note, k0s_reset_notes(machines))]
+        views = [*map(read_machine, output.machines)]
+        last_notes = [*map(warning, k0s_reset_warnings(views)), *map(note, k0s_reset_notes(views))]
     heading = count_with_noun(len(output.machines), "machine")
     with progress(f"writing {heading}"):
         echo_manifests([*output.providers, *output.machines], options.output)
     # The summary describes the pattern's schedule, so omit it if the machines follow one from the cluster.
     if not output.follows_stored:
         heading += f" {options.pattern.summary}"
-    remarks = [f"The output has {heading}.", *reading.notes, *program_notes(output.machines), *output.notes]
-    echo_in_order(report([*remarks, *notes, *options.notes, *last_notes], source="the sheet was"))
+    remarks = [f"The output has {heading}.", *unprinted_notes, *reading.notes]
+    remarks += [*program_notes(output.machines), *output.notes, *notes, *options.notes, *last_notes]
+    echo_in_order(report(remarks, source="the sheet was"))
 
 
-def _read_sheet_and_labels(
-    options: InitOptions, file: BinaryIO, mapped: Mapping[str, str]
-) -> tuple[Sheet, list[str]]:
-    if options.pattern.is_plain:
-        return _read_plain_sheet(options, file, mapped)
-    sheet, labels = _parse_sheet(options, file, mapped, CLUSTER_API_SHEET)
-    return sheet, _checked_labels(options.pattern, sheet, labels, mapped)
+def _refuse_empty_sheet(
+    options: InitOptions, cluster: ClusterAccess, sheet: Sheet, selection: Selection
+) -> NoReturn:
+    """Fail. First say how to retire the hosts of the rows that are left out: they may be the last ones."""
+    if sheet.commented or selection.unchosen:
+        # With `overwrite`, a cluster that cannot be read does not hide the sheet's error.
+        reading = read_cluster(cluster, attrs.evolve(options, overwrite=True), [options.pattern.machine], ())
+        nothing = Output(providers=(), machines=())
+        notes = _notes_on_unprinted(options, cluster, reading, sheet, selection, nothing)
+        if any(existing.elsewhere is None for existing in reading.existing.values()):
+            notes.append(warning(UNLISTED_NAMESPACES_TEXT))
+        echo_in_order(notes)
+    raise BadSheet(selection.why_empty)
 
 
-def _read_plain_sheet(
-    options: InitOptions, file: BinaryIO, mapped: Mapping[str, str]
-) -> tuple[Sheet, list[str]]:
-    has_like = click.get_current_context().params["like"] is not None
-    has_mapped_node_column = bool(mapped.keys() & NODE_HEADINGS)
-    # The parser expects the Node in the column `name`, so `--column node=X` becomes `--column name=X`.
-    mapped = {"name" if column in NODE_HEADINGS else column: heading for column, heading in mapped.items()}
-    sheet, wanted_labels = _parse_sheet(options, file, mapped, PLAIN_NODE_SHEET, optional_labels=[_ROOM])
-    may_have_forgotten_cluster = not has_like and not has_mapped_node_column
-    if may_have_forgotten_cluster:
-        _refuse_sheet_for_cluster_api(sheet)
-    labels = _plain_label_columns(sheet, wanted_labels, mapped)
-    return sheet, _checked_labels(options.pattern, sheet, labels, mapped)
-
-
-def _plain_label_columns(sheet: Sheet, wanted_labels: Sequence[str], mapped: Mapping[str, str]) -> list[str]:
-    """Return the names among `wanted_labels` and `room` that are columns of a sheet of plain Nodes.
-
-    Any other `--label` is the key of a Node's label, which `_with_node_labels` copies later.
-    """
-    filled = filled_columns(sheet.rows)
-    return [name for name in (*wanted_labels, _ROOM) if name in filled or name in mapped]
-
-
-def _parse_sheet(
+def _notes_on_unprinted(
     options: InitOptions,
-    file: BinaryIO,
-    mapped: Mapping[str, str],
-    kind: SheetKind,
-    optional_labels: Sequence[str] = (),
-) -> tuple[Sheet, list[str]]:
-    """Parse the CSV file; return the sheet, and the columns that `--label` and `--column` ask for as labels.
-
-    The columns `optional_labels` are read too, but are not among the returned labels.
-    """
-    labels = [*map(column_name, options.labels), *(name for name in mapped if name not in kind.columns)]
-    pattern_labels = map(column_name, options.pattern.machine["metadata"].get("labels", {}))
-    used_columns = [*kind.columns, *labels, *pattern_labels, *optional_labels]
-    return read_sheet(file.read(MAX_BYTES + 1), file.name, mapped, used_columns, kind), labels
-
-
-def _refuse_sheet_for_cluster_api(sheet: Sheet) -> None:
-    """Fail if the sheet has addresses or SSH logins, and no column for the Node: `--cluster` is forgotten."""
-    name_heading = sheet.heading_by_column.get("name", "name")
-    filled = filled_columns(sheet.rows)
-    has_logins = any(name in ADDRESS_HEADINGS or name.startswith("ssh") for name in filled)
-    if has_logins and name_heading not in NODE_HEADINGS:
-        column = shlex.quote(f"node={name_heading}")
-        raise click.UsageError(
-            "--cluster is missing: 5spot init hosts.csv --cluster NAME\n"
-            f"If the hosts are Nodes of your cluster already, add --column {column} instead."
-        )
-
-
-def _checked_labels(
-    pattern: FleetPattern, sheet: Sheet, labels: Sequence[str], mapped: Mapping[str, str]
+    cluster: ClusterAccess,
+    reading: ClusterReading,
+    sheet: Sheet,
+    selection: Selection,
+    output: Output,
 ) -> list[str]:
-    """Return `labels` and the inherited columns. Fail if a column is empty, or an option lacks its agent."""
-    labels = [*dict.fromkeys([*labels, *inherited_columns(pattern, sheet.rows)])]
-    require_agent(pattern, has_programs=_has_programs(sheet), programs_hint="the column programs")
-    _require_labels(sheet, labels, mapped)
-    return labels
+    """Return notes on the stored machines and schedules that `output` no longer has."""
+    pattern = options.pattern
+    left_out = [LeftOutMachine(machine, {}) for machine in commented_machines(sheet, pattern)]
+    left_out += [
+        LeftOutMachine(unchosen_machine(it.row, sheet, pattern), it.cells) for it in selection.unchosen
+    ]
+    left_behind = machines_left_behind(reading.machines, left_out, output.machines, reading.namespace)
+    notes = retirement_notes(left_behind, cluster.kubectl_flags)
+    if not reading.is_complete and (selection.unchosen or not output.machines):
+        unknown = "it is unknown whether a host that is left out is still lent"
+        notes.append(note(f"the cluster's machines were not read, so {unknown}; see `5spot status`"))
+    retired = {name_of(each.machine) for each in left_behind}
+    offered = {(each.kind, each.name) for each in options.schedules.providers} if options.schedules else ()
+    by_namespace = grouped([*output.providers, *output.machines], lambda it: it["metadata"].get("namespace"))
+    for namespace, printed in by_namespace.items():
+        if existing := reading.existing.get(namespace):
+            notes += dropped_schedule_warnings(printed, existing.here, offered, retired)
+    return notes
 
 
-def _has_programs(sheet: Sheet) -> bool:
-    return "programs" in filled_columns(sheet.rows)
+def _has_programs(rows: Sequence[SheetRow]) -> bool:
+    return any("programs" in row.cells for row in rows)
 
 
-def _manifests_and_notes(
-    options: InitOptions, sheet: Sheet, labels: Sequence[str], file: str
-) -> tuple[list[Manifest], list[str]]:
-    """Return the manifests of all rows, and notes. End the command if a row is wrong."""
-    has_like = click.get_current_context().params["like"] is not None
-    rows = sheet.rows
-    pattern, notes = _pattern_for_sheet(options, sheet, labels, has_like=has_like)
+def _manifests_of_rows(
+    options: InitOptions, sheet: Sheet, selection: Selection, labels: Sequence[str], file: str
+) -> Output:
+    """Return the manifests of the chosen rows, with notes. End the command if a row is wrong."""
+    rows = selection.chosen
+    schedules = options.schedules
+    column = column_of(schedules.heading, sheet, file=file, option="--schedule-by") if schedules else None
+    pattern, pattern_notes = _pattern_for_sheet(options, sheet, rows, labels)
     with progress(f"checking {count_with_noun(len(rows), 'row')}"):
-        manifests, problems = manifests_of(
+        row_machines, problems = machines_of(
             sheet,
+            selection,
             pattern,
             file=file,
             label_columns=labels,
             programs=options.programs,
             allowed=options.allowed,
         )
-    require_no_problems(problems, done="printed")
-    option_by_column = _option_by_column(options, sheet.kind)
-    notes += unprotected_notes(rows, pattern.machine) + replacement_notes(
-        rows, pattern.machine, option_by_column
+        if schedules and column:
+            assigned = assign_schedules(row_machines, column, schedules, file, datetime.now(UTC))
+        else:
+            namespaces = dict.fromkeys(each.namespace for each in row_machines)
+            providers = [copy for name in namespaces for copy in in_namespace(pattern.providers, name)]
+            assigned = Assignment(machines=[each.machine for each in row_machines], providers=providers)
+    require_no_problems(sorted([*problems, *assigned.problems], key=lambda it: it.line), done="printed")
+    notes = [*assigned.notes, *selection_notes(selection)]
+    notes += column_notes(
+        sheet, labels, unusable_options(pattern), only_columns=selection.columns, schedule_column=column
     )
-    return manifests, notes + line_notes(sheet) + cell_notes(rows, labels)
+    notes += pattern_notes + unprotected_notes(rows, pattern.machine)
+    notes += replacement_notes(rows, pattern.machine, _option_by_column(options, sheet.kind))
+    notes += line_notes(sheet) + cell_notes(rows, labels)
+    return Output(providers=assigned.providers, machines=assigned.machines, notes=notes)
 
 
 def _option_by_column(options: InitOptions, kind: SheetKind) -> dict[str, str]:
@@ -214,31 +207,28 @@ def _option_by_column(options: InitOptions, kind: SheetKind) -> dict[str, str]:
 
 
 def _pattern_for_sheet(
-    options: InitOptions, sheet: Sheet, labels: Sequence[str], *, has_like: bool
+    options: InitOptions, sheet: Sheet, chosen: Sequence[SheetRow], labels: Sequence[str]
 ) -> tuple[FleetPattern, list[str]]:
+    has_like = click.get_current_context().params["like"] is not None
     pattern = options.pattern
     notes: list[str] = []
     if has_like:
         pattern, notes = without_host_metadata(pattern, sheet.rows, labels, options.labels)
-    notes += column_notes(sheet, labels, unusable_options(pattern))
-    notes += agent_notes(pattern.machine, has_programs=_has_programs(sheet))
+    notes += agent_notes(pattern.machine, has_programs=_has_programs(chosen))
     if not pattern.is_plain:
         notes += _memory_notes(pattern)
-        notes += _copy_notes(pattern, sheet) if has_like else []
+        notes += _copy_notes(pattern, chosen) if has_like else []
     return pattern, notes
 
 
 def _with_node_labels(
-    manifests: Sequence[Manifest], keys: Sequence[str], reading: ClusterReading
-) -> tuple[list[Manifest], Sequence[str]]:
+    machines: Sequence[Manifest], keys: Sequence[str], reading: ClusterReading
+) -> tuple[Sequence[Manifest], Sequence[str]]:
     if keys and reading.nodes is None:
         echo_remarks(reading.notes)
         message = f"{keys[0]!r}: no such column has a value, and the Nodes could not be read"
         raise click.BadParameter(message, param_hint="'--label'")
-    machines, notes = with_node_labels(
-        [manifest for manifest in manifests if manifest["kind"] == MACHINE_KIND], keys, reading.node_labels
-    )
-    return [*(manifest for manifest in manifests if manifest["kind"] != MACHINE_KIND), *machines], notes
+    return with_node_labels(machines, keys, reading.node_labels)
 
 
 def _in_namespaces(output: Output, default: str) -> Output:
@@ -281,8 +271,8 @@ def _node_notes(
     return notes
 
 
-def _copy_notes(pattern: FleetPattern, sheet: Sheet) -> list[str]:
-    if all("ssh_secret" in row.cells for row in sheet.rows):  # no copy keeps the pattern's Secret
+def _copy_notes(pattern: FleetPattern, rows: Sequence[SheetRow]) -> list[str]:
+    if all("ssh_secret" in row.cells for row in rows):  # no copy keeps the pattern's Secret
         pattern = attrs.evolve(pattern, machine=with_value(pattern.machine, COLUMNS["ssh_secret"].field, ""))
     return [
         warning(
@@ -298,23 +288,3 @@ def _memory_notes(pattern: FleetPattern) -> list[str]:
         return []
     page = "docs/owner-first.md#reserve-memory-and-disk"
     return [Step(f"Add --reserve-memory, or pods may take all memory of a host; see {page}.")]
-
-
-def _require_labels(sheet: Sheet, labels: Sequence[str], mapped: Mapping[str, str]) -> None:
-    filled = filled_columns(sheet.rows)
-    column_by_key: dict[str, str] = {}
-    for name in labels:
-        option = "'--column'" if name in mapped else "'--label'"
-        if name not in filled:
-            message = (
-                f"{mapped.get(name, name)!r}: no such column has a value; "
-                f"there are {join_first_names(filled, limit=20)}"
-            )
-            raise click.BadParameter(message, param_hint=option)
-        first = column_by_key.setdefault(label_key(name), name)
-        if first != name:
-            message = (
-                f"{first!r} and {name!r} become one label; "
-                "rename one with --column KEY=HEADING instead of its --label"
-            )
-            raise click.BadParameter(message, param_hint=option)

@@ -1,7 +1,7 @@
 """Clean texts from outside for messages, headers and URLs, and write counts and lists in words."""
 
 import re
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from typing import Final
 
 WARNING: Final = "Warning: "
@@ -63,8 +63,13 @@ def count_with_noun(count: int, one: str, many: str | None = None) -> str:
 
 def join_first_names(names: Collection[str], limit: int = 3) -> str:
     """Return a few names, sorted: `a, b, c and 4 more`."""
+    return join_in_order(sorted(names), limit)
+
+
+def join_in_order(names: Sequence[str], limit: int) -> str:
+    """As `join_first_names`, but in the given order."""
     more = len(names) - limit
-    return ", ".join(sorted(names)[:limit]) + (f" and {more} more" if more > 0 else "")
+    return ", ".join(names[:limit]) + (f" and {more} more" if more > 0 else "")
 
 
 def is_one_word(text: str) -> bool:

@@ -6,7 +6,7 @@ import yaml
 
 from fivespot.cli.shared.fleets.rules.apply_patch import with_last_applied
 from tests.cli.floors import Floors
-from tests.cli.running import Ended, run
+from tests.cli.running import Ended, lines, run
 
 PLAIN = "name,address\ndesk-1,10.0.0.1\ndesk-2,desk-2.example.com\n"
 
@@ -20,6 +20,16 @@ MACHINES = "scheduledmachines.5spot.finos.org"
 def init(folder, text, *flags, encoding="utf-8"):
     (folder / "hosts.csv").write_bytes(text.encode(encoding))
     return run("init", folder / "hosts.csv", "--cluster", "night", *flags)
+
+
+def of_sheet(folder, text: str, *flags) -> Ended:
+    (folder / "desks.csv").write_text(text, encoding="utf-8")
+    return run("init", folder / "desks.csv", *flags)
+
+
+def retired(ended: Ended) -> list[str]:
+    """Return the machines and the namespace of each printed command, such as `d2 -n default`."""
+    return [line.split("delete sm ")[1].split(" --kubeconfig")[0] for line in lines(ended.err, "to retire")]
 
 
 def add_node(floors: Floors, name: str, *labels: tuple[str, str], **metadata: Any) -> None:

@@ -5,11 +5,11 @@ import shlex
 import pytest
 
 from tests.cli.floors import Floors
-from tests.cli.init_runs import add_node, live, printed, store
-from tests.cli.running import Ended, lines, one_line, run, written
+from tests.cli.init_runs import add_node, live, printed, retired, store
+from tests.cli.running import Ended, one_line, run, written
 from tests.support.command_server import command_server
 
-EVERY_ROW = "every row is lent. To leave a row out, write # before its name"
+EVERY_ROW = "every row is lent"
 RETIRE = "to retire"
 CAPI = "--cluster=night"
 TAKING_PART = (
@@ -48,22 +48,19 @@ def beside(floors: Floors, sheet: str, *flags: str) -> Ended:
     return ended
 
 
-def retired(ended: Ended) -> list[str]:
-    """Return the machines and the namespace of each printed command, such as `d2 -n default`."""
-    return [line.split("delete sm ")[1].split(" --kubeconfig")[0] for line in lines(ended.err, RETIRE)]
-
-
 def test_only_a_heading_on_taking_part_gets_a_warning(tmp_path, subtests):
     for heading in (*TAKING_PART, *ORDINARY):
         with subtests.test(heading):
             ended = with_column(tmp_path, heading, "yes NO")
             assert len(printed(ended)) == 3
-            assert len(lines(ended.err, "Warning: the column", EVERY_ROW)) == (heading in TAKING_PART)
+            assert one_line(ended.err, EVERY_ROW, "--only").startswith("Warning: ") == (
+                heading in TAKING_PART
+            )
 
 
 def test_ignored_columns_share_one_note(tmp_path):
     err = with_column(tmp_path, "GPU,Emprestar?,Lend?", "y,sim,y n,não,n", "--column=lend=Lend?").err
-    assert one_line(err, "every row is lent").startswith("  The columns emprestar?, gpu are ignored")
+    assert one_line(err, EVERY_ROW).startswith("  The columns emprestar?, gpu are ignored")
 
 
 def test_heading_on_lending_keeps_the_better_advice(tmp_path):

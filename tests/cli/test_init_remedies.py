@@ -9,15 +9,10 @@ import pytest
 
 from fivespot.core.names import CONSENT_LABEL, PROVIDER_GROUP
 from tests.cli.floors import Floors, on_floors, provider, reference
-from tests.cli.init_runs import add_node, init, live, names, printed, store
-from tests.cli.running import Ended, lines, one_line, run, written
+from tests.cli.init_runs import add_node, init, live, names, of_sheet, printed, store
+from tests.cli.running import lines, one_line, run, written
 from tests.support import builders
 from tests.support.desks import nights, plain_desk
-
-
-def of_sheet(folder: Path, text: str, *flags: str | Path) -> Ended:
-    (folder / "desks.csv").write_text(text, encoding="utf-8")
-    return run("init", folder / "desks.csv", *flags)
 
 
 def shell_words(text: str) -> list[str]:
@@ -42,15 +37,11 @@ def test_advised_form_of_nodes_selects_both_words(floors: Floors) -> None:
         assert names(floors.run("init", *shell_words(advised)))[1:] == meant, typed
 
 
-def test_advised_mark_leaves_the_row_out(tmp_path: Path) -> None:
-    """In the first column of these sheets, `#` is read as a part of the value."""
-    for first, second in (("#1042", "#1043"), ("101", "")):
-        sheet = f"tag,node,enabled\n{first},a,no\n{second},b,yes\n"
-        advice = one_line(of_sheet(tmp_path, sheet).err, "To leave a row out")
-        marked = (
-            sheet.replace(",a", ",#a") if "# before its name" in advice else sheet.replace("\n", "\n#", 1)
-        )
-        assert names(of_sheet(tmp_path, marked))[1:] == ["b"]
+def test_advised_only_survives_the_shell(tmp_path: Path) -> None:
+    sheet = 'node,"Don\'t lend\n(1=no)"\na,1\nb,0\n'
+    advised = one_line(of_sheet(tmp_path, sheet).err, "to choose rows by it").partition(", add ")[2]
+    assert of_sheet(tmp_path, sheet, *shell_words(advised)).status == 1
+    assert names(of_sheet(tmp_path, sheet, *shell_words(advised.replace("VALUE", "0"))))[1:] == ["b"]
 
 
 def test_advised_calendar_prints_a_schedule(tmp_path: Path) -> None:
@@ -69,7 +60,7 @@ def test_advice_to_keep_a_schedule_keeps_its_hours(floors: Floors) -> None:
     store(floors, floors.run("init --nodes desk-7 --schedule timetable --timezone Asia/Tokyo"))
     like = written(folder, nights(), plain_desk("a"), name="like.yaml")
     command = f"init --nodes desk-7 --overwrite --like {like}"
-    (value,) = re.findall(r"to keep it, add --schedule (\S+)", (first := floors.run(command)).err)
+    (value,) = re.findall(r"to keep the old one, add --schedule (\S+)", (first := floors.run(command)).err)
     if value == "FILE":
         ((kind, name),) = re.findall(r"kubectl get (\S+) (\S+) -n default -o yaml", first.err)
         value = str(written(folder, live(floors, name, f"{kind}s.{PROVIDER_GROUP}")))

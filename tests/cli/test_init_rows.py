@@ -56,7 +56,6 @@ def test_sheet_that_would_lose_a_host_is_refused(subtests):
         'address,note,name\n192.0.2.1,",a\npc,27",b,\n': ":2: a quote",
         'name,address,room,seat,programs\na,a,",",java\n': ":2: two quotes",
         "name,address\na,a\naddress,name\nb,b\n": ":3: this header differs",
-        "name,address\n#a,a\n": "not commented out",
     }.items():
         with subtests.test(text), pytest.raises(BadSheet, match=words):
             read(text)

@@ -83,7 +83,7 @@ def test_only_a_new_fleet_gets_a_schedule_for_its_zone(floors: Floors) -> None:
 @on_floors
 def test_forgotten_schedule_is_named(floors: Floors) -> None:
     store(floors, beside(floors, SHEET, "--schedule=timetable"))
-    assert one_line(beside(floors, SHEET).err, "Warning: ", "no longer follow", "add --schedule timetable")
+    assert one_line(beside(floors, SHEET).err, "Warning: ", "an apply moves", "add --schedule timetable")
 
 
 @on_floors

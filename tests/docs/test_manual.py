@@ -15,6 +15,7 @@ from tests.cli.running import EXAMPLES, ROOT, run
 from tests.docs.command_lines import parse
 from tests.docs.command_reference import command_reference
 from tests.docs.pages import PAGES, anchor_of, blocks, commands, prose
+from tests.support.desks import nights
 
 INDEX = ROOT / "docs" / "README.md"
 PROGRAMS = {"5spot": cli, "5spot-agent": agent}
@@ -163,8 +164,9 @@ def test_commands_run_or_at_least_parse(page, tmp_path, monkeypatch):
     Path("fleet").mkdir()
     Path("fleet/fleet.yaml").symlink_to(tmp_path / "fleet.yaml")
     sheets = blocks((ROOT / "docs" / "fleet.md").read_text(), "csv")
-    for name, sheet in zip(("nodes.csv", "hosts.csv"), sheets, strict=True):
+    for name, sheet in zip(("nodes.csv", "desks.csv", "hosts.csv"), sheets, strict=True):
         Path(name).write_text(sheet)
+    Path("hours.yaml").write_text(yaml.safe_dump_all(nights(name=name) for name in ("london", "new-york")))
     targets = re.findall(r"^([\w-]+):", (ROOT / "Makefile").read_text(), re.MULTILINE)
     for (program, *words), output in simple_commands(page):
         if program == "make":

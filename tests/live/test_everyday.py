@@ -32,6 +32,7 @@ ROOM = DESKS[::2]
 TODAY = datetime.now(UTC).date()
 MONDAY = TODAY + timedelta(days=14 - TODAY.weekday())
 """Of the exam week."""
+RENEWED = ("overrides", names.CALENDAR_DAYS, names.CALENDAR_SOURCE)
 
 
 @attrs.frozen
@@ -129,6 +130,24 @@ def first_day(lab: Lab) -> None:
     lab.trial.type("5spot kill-switch desk-05")
 
 
+def several_timetables(lab: Lab) -> None:
+    """Give the room b202 its own timetable, and renew it."""
+    folder = lab.trial.folder
+    header, *rows = (folder / "lab.csv").read_text().splitlines()
+    rows = [f"{row},{'b202' if ',b202,' in row else 'lab'}" for row in rows]
+    (folder / "lab.csv").write_text("\n".join([f"{header},hours", *rows]))
+    lab.trial.type("mkdir schedules", "mv exams.yaml schedules")
+    lab.edit("fleet.sh", "--schedule lab", "--schedule ./schedules --schedule-by hours")
+    (folder / "b202.ics").write_text(timetable(weeks=10))
+    with lab.changes(*(f"{name}: schedule" for name in (*DESKS[1::2], "desk-31")), new=("b202",)):
+        lab.type("Several timetables")
+    (folder / "b202.ics").write_text(timetable(weeks=11))
+    with lab.changes(*(f"b202: {it}" for it in RENEWED)):
+        lab.type("Several timetables")
+    with lab.changes():
+        lab.trial.type("sh fleet.sh | kubectl apply -f -")
+
+
 def test_each_task_changes_only_what_it_is_for(trial: Trial, server: SystemdHost, tools: Path) -> None:
     lab = Lab(trial, tools.parents[1] / "ansible/bin")
     first_day(lab)
@@ -161,10 +180,10 @@ def test_each_task_changes_only_what_it_is_for(trial: Trial, server: SystemdHost
     assert offered == [True, False, False, True]
 
     (trial.folder / "room.ics").write_text(timetable(weeks=14))
-    with lab.changes(
-        *(f"timetable: {it}" for it in ("overrides", names.CALENDAR_DAYS, names.CALENDAR_SOURCE))
-    ):
+    with lab.changes(*(f"timetable: {it}" for it in RENEWED)):
         lab.type("Follow a timetable")
+
+    several_timetables(lab)
 
     wait_until(
         lambda: "desk-31" in trial.type("5spot history"),

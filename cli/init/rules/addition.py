@@ -21,10 +21,10 @@ from fivespot.cli.init.rules.existing import (
     host_of,
     key_of,
     label_of,
-    provider_spec_text,
     references_of,
     renaming_remedy,
 )
+from fivespot.cli.init.rules.hours_text import hours_text
 from fivespot.cli.init.rules.stock_schedule import namesake_warnings
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.errors import FivespotError
@@ -141,7 +141,7 @@ def _machines_to_add(
 def _follows_stored_warning(provider: Manifest, *, is_stock: bool) -> str:
     return warning(
         f"the printed machines follow the cluster's {label_of(provider)} instead: "
-        f"{provider_spec_text(provider)}; "
+        f"{hours_text(provider)}; "
         f"for other hours, {renaming_remedy(is_stock=is_stock)}"
     )
 

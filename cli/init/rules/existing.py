@@ -1,6 +1,5 @@
 """The objects that a cluster has already, and how the manifests of `5spot init` differ from them."""
 
-import json
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final, TypeAlias
 
@@ -19,13 +18,15 @@ from fivespot.core.library.provider_copies import SAME_EDIT
 from fivespot.core.library.switches import SWITCHES
 from fivespot.core.names import MACHINE_KIND
 from fivespot.core.provider.composite import read_composite
-from fivespot.core.texts.phrases import one_line
 
 Manifest: TypeAlias = Mapping[str, Any]
 Key: TypeAlias = tuple[str, str]
 """Kind and name."""
 MAX_NAMES_PER_NOTE: Final = 20
 """The number of objects that one note names."""
+SEVERAL_SCHEDULES_REMEDY: Final = (
+    "for several schedules, name them in a column of a sheet, and use --schedule FILE --schedule-by COLUMN"
+)
 UNLISTED_NAMESPACES_TEXT: Final = (
     "it is unknown whether another namespace lends these hosts: you may not list its machines"
 )
@@ -99,16 +100,6 @@ def replaced_fields(manifest: Manifest, stored: Manifest) -> list[str]:
     }
     spec_after_apply = merged(stored, apply_patch(last, manifest)).get("spec")
     return differing_fields({**manifest, "spec": spec_after_apply}, stored)
-
-
-def provider_spec_text(provider: Manifest) -> str:
-    """Return a provider's spec on one line, without `overrides` and `enabled`.
-
-    For a schedule by the clock, this leaves its time zone and its usual hours.
-    """
-    spec = provider.get("spec") or {}
-    usual = {key: value for key, value in spec.items() if key not in ("overrides", "enabled")}
-    return one_line(json.dumps(usual, ensure_ascii=False, sort_keys=True).replace('"', ""), 300)
 
 
 def host_of(machine: Manifest) -> str:

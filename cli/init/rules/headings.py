@@ -3,10 +3,11 @@
 import difflib
 import re
 import shlex
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import Final
 
 from fivespot.cli.init.rules.columns import COLUMNS, REQUIRED
+from fivespot.cli.init.rules.existing import SEVERAL_SCHEDULES_REMEDY
 from fivespot.cli.init.rules.participation import may_say_who_takes_part
 from fivespot.cli.init.rules.sheet import Sheet, filled_columns
 from fivespot.core.texts.phrases import warning
@@ -23,7 +24,6 @@ _SIMILAR: Final = {
 """Words in a heading whose author may have meant an optional column."""
 _FOR_ALL_ROWS: Final = {
     "--timezone": "time_?zone|tz",
-    "--like": "schedule|hours|windows?",
     "--cluster": "cluster(_?name)?",
     "--taint": "taints?",
     "--k0s-version": "k0s(_?version)?",
@@ -38,25 +38,48 @@ _FOR_ALL_ROWS: Final = {
     "--reserve-disk": "reserved?_disk",
 }
 """Headings of settings that only an option makes."""
-_EVERY_ROW_IS_LENT: Final = "every row is lent. To leave a row out, write # before its name"
-_LABEL_ADVICE: Final = "--label COLUMN makes a label"
+ONE_RUN_EACH: Final = "for several values, make one run for each, with --only"
+_SCHEDULE: Final = "schedules?|hours|windows?|timetable"
 
 
-def column_notes(sheet: Sheet, labels: Sequence[str], unusable: Mapping[str, str]) -> list[str]:
+def column_notes(
+    sheet: Sheet,
+    labels: Sequence[str],
+    unusable: Mapping[str, str],
+    *,
+    only_columns: Collection[str],
+    schedule_column: str | None,
+) -> list[str]:
     """Return notes that name each renamed and each ignored column of the sheet.
 
-    An ignored column gets a warning if its heading suggests that it was meant to have an effect. `labels` are
-    the columns that become labels, and so are not ignored. `unusable` has other advice for each option that
-    does not fit the given ones.
+    An ignored column gets a warning if its heading suggests that it was meant to have an effect.
+
+    Args:
+        sheet: with all rows, chosen or not.
+        labels: the columns that become labels.
+        unusable: other advice for each option that does not fit the given ones.
+        only_columns: the columns of `--only`.
+        schedule_column: that of `--schedule-by`.
     """
     notes = _renaming_notes(sheet)
-    used = {*sheet.kind.columns, *labels, *sheet.heading_by_column.values()}
-    ignored = sorted(filled_columns(sheet.rows) - used)
-    for name in ignored:
-        if remedy := _remedy(name, sheet, unusable):
+    used = {*sheet.kind.columns, *labels, *sheet.heading_by_column.values(), *only_columns, schedule_column}
+    every_row = "every row is lent that --only chooses" if only_columns else "every row is lent"
+    listed = []
+    for name in sorted(filled_columns(sheet.rows) - used):
+        # `Lending priority` means a column, but `Kill switch` only resembles one.
+        if may_say_who_takes_part(name, has_other_meaning=_similar_column(name, sheet) is not None):
+            remedy = f"to choose rows by it, add --only {shlex.quote(f'{sheet.heading(name)}=VALUE')}"
+            notes.append(warning(f"the column {name} is ignored, so {every_row}; {remedy}"))
+            continue
+        listed.append(name)
+        if remedy := _remedy(name, sheet, unusable, has_schedule_column=schedule_column is not None):
             notes.append(warning(f"the column {name} is ignored; {remedy}"))
-    if ignored:
-        notes.append(f"{_subject(ignored)} ignored, so every row is lent; {_LABEL_ADVICE}.")
+    if listed and only_columns:
+        leave = "leave" if len(listed) > 1 else "leaves"
+        notes.append(f"{_subject(listed)} ignored, and {leave} no row out: {every_row}.")
+    elif listed:
+        advice = "--only COLUMN=VALUE chooses rows, and --label COLUMN makes a label"
+        notes.append(f"{_subject(listed)} ignored, so {every_row}; {advice}.")
     return notes
 
 
@@ -73,7 +96,7 @@ def _renaming_notes(sheet: Sheet) -> list[str]:
     ]
 
 
-def _remedy(heading: str, sheet: Sheet, unusable: Mapping[str, str]) -> str:
+def _remedy(heading: str, sheet: Sheet, unusable: Mapping[str, str], *, has_schedule_column: bool) -> str:
     """Return advice for an ignored column whose heading suggests that it should have an effect; else "".
 
     For example, `timezone` needs an option of `5spot init`, and `software` may mean the column `programs`.
@@ -81,13 +104,14 @@ def _remedy(heading: str, sheet: Sheet, unusable: Mapping[str, str]) -> str:
     has_generated_heading = re.fullmatch("column_[0-9]+", heading)
     if has_generated_heading:
         return "it has values, but no heading. If they belong to a list, put the whole list into one cell"
-    column = _similar_column(heading, sheet)
-    # `Lending priority` means a column, but `Kill switch` only resembles one.
-    if may_say_who_takes_part(heading, has_other_meaning=column is not None):
-        return _EVERY_ROW_IS_LENT
+    if re.fullmatch(_SCHEDULE, heading) and not has_schedule_column:
+        options = f"--schedule FILE --schedule-by {shlex.quote(sheet.heading(heading))}"
+        return f"if its cells are the names of schedules, use {options}"
     for option, words in _FOR_ALL_ROWS.items():
         if re.fullmatch(words, heading):
-            return unusable.get(option, f"{option} sets this for all rows, so make one sheet for each value")
+            several = SEVERAL_SCHEDULES_REMEDY if option == "--timezone" else ONE_RUN_EACH
+            return unusable.get(option, f"{option} sets this for all rows; {several}")
+    column = _similar_column(heading, sheet)
     if column is None:
         return ""
     # If two columns have the same heading, one of the two gets a name like "programs (column 7)".

@@ -1,14 +1,15 @@
 """Make a machine of each row of a sheet, and find the rows that a cluster or `lint` would object to."""
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
-from typing import Any, Final
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from typing import Any, Final, NamedTuple
 
 from fivespot.cli.init.rules.choice import similar_node
 from fivespot.cli.init.rules.columns import COLUMNS, HOST_SPEC_PATH, SheetKind
-from fivespot.cli.init.rules.existing import host_of
+from fivespot.cli.init.rules.existing import Manifest, host_of
 from fivespot.cli.init.rules.labels import is_label, label_cells, labels_of
 from fivespot.cli.init.rules.nodes import for_node
 from fivespot.cli.init.rules.pattern import FleetPattern, with_value
+from fivespot.cli.init.rules.row_selection import Selection
 from fivespot.cli.init.rules.sheet import Sheet, SheetRow
 from fivespot.cli.init.rules.spelling import as_label, as_name, has_other_alphabet, is_placeholder, label_key
 from fivespot.core.api.allowed import AllowedGroups
@@ -21,21 +22,33 @@ from fivespot.core.library.linting.findings import Finding, Level, lint
 _MAX_WORDS_OF_NAME: Final = 8
 
 
-def manifests_of(
+class RowMachine(NamedTuple):
+    """A row, and the manifest of its machine."""
+
+    row: SheetRow
+    machine: Manifest
+
+    @property
+    def namespace(self) -> str | None:
+        """The namespace that the manifest names, if any."""
+        return self.machine["metadata"].get("namespace") or None
+
+
+def machines_of(
     sheet: Sheet,
+    selection: Selection,
     pattern: FleetPattern,
     *,
     file: str,
     label_columns: Sequence[str],
     programs: Sequence[str],
     allowed: AllowedGroups,
-) -> tuple[list[Mapping[str, Any]], list[Problem]]:
-    """Return the manifests for a sheet, and the problems of its rows, sorted by line.
+) -> tuple[list[RowMachine], list[Problem]]:
+    """Return the machines of the chosen rows, and the problems of these rows.
 
-    The manifests are the providers of each namespace, followed by the machines. Each machine gets `programs`,
-    followed by the programs of its row. `file` names the sheet in problems.
+    Each machine gets `programs`, followed by the programs of its row. `file` names the sheet in problems.
     """
-    rows = sheet.rows
+    rows = selection.chosen
     row_machines = []
     problems = []
     has_default_namespace = "namespace" in pattern.machine["metadata"]
@@ -48,36 +61,48 @@ def manifests_of(
         values["labels"] = {**pattern.machine["metadata"].get("labels", {}), **labels_of(row, label_columns)}
         problems += [_problem(file, row, column, remedy) for column, remedy in refused]
         if not refused:
-            row_machines.append((row, _machine_of_row(pattern, values)))
-    problems += _duplicate_problems(row_machines, file)
-    problems += _collision_problems(rows, label_columns, file)
+            row_machines.append(RowMachine(row, _machine_of_row(pattern, values)))
+    unchosen = [
+        RowMachine(each.row, unchosen_machine(each.row, sheet, pattern)) for each in selection.unchosen
+    ]
+    problems += _duplicate_problems(row_machines, unchosen, file)
+    labels = [(row, *pair) for row in rows for pair in label_cells(row, label_columns) if is_label(pair[1])]
+    problems += collision_problems(labels, as_label, file)
+    namespaces = [
+        (row, "metadata.namespace", row.cells["namespace"]) for row in rows if "namespace" in row.cells
+    ]
+    problems += collision_problems(namespaces, as_name, file, folded=str.lower)
     refused_lines = {problem.line for problem in problems}
     problems += _lint_problems(
-        [(row, body) for row, body in row_machines if row.line not in refused_lines],
-        label_columns,
-        file,
-        allowed,
+        [each for each in row_machines if each.row.line not in refused_lines], label_columns, file, allowed
     )
-    providers = [
-        with_value(provider, "metadata.namespace", namespace) if namespace else provider
-        for namespace in dict.fromkeys(body["metadata"].get("namespace") for _, body in row_machines)
-        for provider in pattern.providers
-    ]
-    machines = [body for _, body in row_machines]
-    return [*providers, *machines], sorted(problems, key=lambda problem: problem.line)
+    return row_machines, problems
 
 
-def commented_machines(sheet: Sheet, pattern: FleetPattern) -> Iterator[Mapping[str, Any]]:
+def in_namespace(providers: Iterable[Manifest], namespace: str | None) -> list[Manifest]:
+    """Return the providers for the machines of a namespace; None is that of the kubeconfig's context."""
+    return [with_value(each, "metadata.namespace", namespace) if namespace else each for each in providers]
+
+
+def commented_machines(sheet: Sheet, pattern: FleetPattern) -> Iterator[Manifest]:
     """Yield the machines that each commented-out line may give as a row, without its refused cells."""
     for row in sheet.commented:
-        values, _ = _parse_row(row, sheet.kind)
-        if "address" in sheet.kind.required:
-            values.setdefault("address", "")  # the pattern's address is that of another host
         # A reason may follow the name, as in `#Desk 2 (opted out)`.
         words = row.cells.get("name", "").split()
         for count in range(1, min(len(words), _MAX_WORDS_OF_NAME) + 1):
-            if name := as_name(" ".join(words[:count])):
-                yield _machine_of_row(pattern, values | {"name": name})
+            yield _machine_of_valid_cells(row, " ".join(words[:count]), sheet.kind, pattern)
+
+
+def unchosen_machine(row: SheetRow, sheet: Sheet, pattern: FleetPattern) -> Manifest:
+    """Return the machine that a row would give if `--only` chose it, without its refused cells."""
+    return _machine_of_valid_cells(row, row.cells.get("name", ""), sheet.kind, pattern)
+
+
+def _machine_of_valid_cells(row: SheetRow, name: str, kind: SheetKind, pattern: FleetPattern) -> Manifest:
+    values, _ = _parse_row(row, kind)
+    if "address" in kind.required:
+        values.setdefault("address", "")  # the pattern's address is that of another host
+    return _machine_of_row(pattern, values | {"name": as_name(name)})
 
 
 def _parse_row(row: SheetRow, kind: SheetKind) -> tuple[dict[str, Any], list[tuple[str, str]]]:
@@ -118,49 +143,54 @@ def _machine_of_row(pattern: FleetPattern, values: Mapping[str, Any]) -> Mapping
 
 
 def _duplicate_problems(
-    row_machines: Sequence[tuple[SheetRow, Mapping[str, Any]]], file: str
+    chosen: Iterable[RowMachine], unchosen: Iterable[RowMachine], file: str
 ) -> Iterator[Problem]:
-    seen: dict[tuple[object, ...], int] = {}
-    for row, body in row_machines:
-        metadata = body["metadata"]
-        if "node" in body["spec"]:  # a plain Node: the column `name` is the Node, and there is no address
-            keys = [("name", host_of(body))]
-        else:
-            keys = [("name", f"{metadata.get('namespace')}/{metadata['name']}"), ("address", host_of(body))]
-        for column, value in keys:
-            first_line = seen.setdefault((column, value), row.line)
-            if first_line != row.line:
-                remedy = f"line {first_line} has the same {column}; correct or delete one of the rows"
-                yield _problem(file, row, column, remedy)
+    """Yield a problem for each further row of a chosen host. Duplicates among the other rows do no harm."""
+    remedy = "correct or delete one of the rows"
+    seen: dict[tuple[str, str], int] = {}
+    for row, body in chosen:
+        for column, value in _unique_values(body):
+            if (line := seen.setdefault((column, value), row.line)) != row.line:
+                yield _problem(file, row, column, f"line {line} has the same {column}; {remedy}")
+    for row, body in unchosen:
+        for column, value in _unique_values(body):
+            if line := seen.get((column, value), 0):
+                fault = f"--only leaves this row out, but chooses line {line}, which has the same {column}"
+                yield _problem(file, row, column, f"{fault}; {remedy}")
 
 
-def _collision_problems(
-    rows: Sequence[SheetRow], label_columns: Sequence[str], file: str
+def _unique_values(machine: Manifest) -> list[tuple[str, str]]:
+    if "node" in machine["spec"]:  # a plain Node: the column `name` is the Node, and there is no address
+        return [("name", host_of(machine))]
+    metadata = machine["metadata"]
+    return [("name", f"{metadata.get('namespace')}/{metadata['name']}"), ("address", host_of(machine))]
+
+
+def collision_problems(
+    cells: Iterable[tuple[SheetRow, str, str]],
+    value_of: Callable[[str], str],
+    file: str,
+    folded: Callable[[str], str] = str,
 ) -> Iterator[Problem]:
-    """Yield a problem for each cell that differs from an earlier one, but gives the same label or namespace.
+    """Yield a problem for each cell that differs from an earlier one, but gives the same value.
 
-    For example, `Büro 2` and `Buro-2` would silently become one value.
+    For example, `Büro 2` and `Buro-2` would silently become one label. `cells` has the row, the field and the
+    text of each. Two texts do not differ if `folded` makes them equal.
     """
     first_cells: dict[tuple[str, str], tuple[str, int]] = {}
-    for row in rows:
-        cells = [
-            (key, text, as_label(text)) for key, text in label_cells(row, label_columns) if is_label(text)
-        ]
-        if namespace := row.cells.get("namespace"):
-            cells.append(("metadata.namespace", namespace.lower(), as_name(namespace)))
-        # `text` is what the user wrote, and `value` is what the manifest gets.
-        for key, text, value in cells:
-            first, line = first_cells.setdefault((key, value), (text, row.line))
-            if first != text:
-                remedy = (
-                    f"it becomes {value}, like {short_repr_for_message(first)} in line {line}; "
-                    "write both alike, or rename one"
-                )
-                yield Problem(file=file, line=row.line, object="", field=key, value=text, remedy=remedy)
+    for row, field, text in cells:
+        value = value_of(text)
+        first, line = first_cells.setdefault((field, value), (text, row.line))
+        if first != text and folded(first) != folded(text):
+            remedy = (
+                f"it becomes {value}, like {short_repr_for_message(first)} in line {line}; "
+                "write both alike, or rename one"
+            )
+            yield Problem(file=file, line=row.line, object="", field=field, value=text, remedy=remedy)
 
 
 def _lint_problems(
-    row_machines: Sequence[tuple[SheetRow, Mapping[str, Any]]],
+    row_machines: Sequence[RowMachine],
     label_columns: Sequence[str],
     file: str,
     allowed: AllowedGroups,

@@ -35,7 +35,7 @@ def line_notes(sheet: Sheet) -> list[str]:
     """Return notes that list the lines of the sheet which gave no machine, one note for each reason."""
     notes = []
     for why, lines in sheet.left_out.items():
-        text = f"{_line_ranges(lines)} {'is' if len(lines) == 1 else 'are'} {why.value}"
+        text = f"{line_ranges(lines)} {'is' if len(lines) == 1 else 'are'} {why.value}"
         if why is LeftOut.HEADER:  # a repeated header cannot be a lost host
             notes.append(f"{text.capitalize()}.")
         else:
@@ -51,7 +51,7 @@ def unprotected_notes(rows: Sequence[SheetRow], pattern: Mapping[str, Any]) -> l
     which = (
         "no machine has a program"
         if len(lines) == len(rows)
-        else f"there is no program in {_line_ranges(lines)}"
+        else f"there is no program in {line_ranges(lines)}"
     )
     remedy = "fill in the column programs, or add --on-unlock"
     return [warning(f"{which}, so these hosts stay lent while their owners work; {remedy}")]
@@ -82,7 +82,7 @@ def replacement_notes(
         shown = "; ".join(pattern_value) if isinstance(pattern_value, list) else pattern_value
         if lines:
             replaced = f"{short_repr_for_message(shown)} of {option}"
-            notes.append(warning(f"the column {name} replaces {replaced} in {_line_ranges(lines)}"))
+            notes.append(warning(f"the column {name} replaces {replaced} in {line_ranges(lines)}"))
     return notes
 
 
@@ -92,7 +92,7 @@ def _replaces(cell_value: Any, pattern_value: object) -> bool:
     return bool(cell_value != pattern_value)
 
 
-def _line_ranges(numbers: Sequence[int]) -> str:
+def line_ranges(numbers: Sequence[int]) -> str:
     """Format sorted line numbers with ranges: `lines 2, 5-7` for 2, 5, 6 and 7."""
     known = set(numbers)
     firsts = (number for number in numbers if number - 1 not in known)

@@ -1,20 +1,19 @@
 """The machine and the schedules from which `5spot init` makes a fleet."""
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Final
 
 import attrs
 
 from fivespot.cli.init.rules.columns import COLUMNS, HOST_SPEC_PATH
-from fivespot.cli.init.rules.existing import Key, full_spec
-from fivespot.core.api.kinds import COMPOSITE, SCHEDULED_MACHINE, TIME_BASED
+from fivespot.cli.init.rules.existing import Key, full_spec, references_of
+from fivespot.core.api.kinds import SCHEDULED_MACHINE, TIME_BASED
 from fivespot.core.errors import FivespotError
 from fivespot.core.kubernetes.bodies import value_at
-from fivespot.core.library.fleet import DEFAULT_NAMESPACE, Fleet
+from fivespot.core.library.fleet import DEFAULT_NAMESPACE, Fleet, Provider
 from fivespot.core.library.switches import SWITCHES
 from fivespot.core.names import CALENDAR_ANNOTATION, LAST_APPLIED, OVERRIDE_OF
-from fivespot.core.provider.composite import read_composite
 
 _SCHEDULE: Final = "out-of-hours"
 _HOST_STATE_DEFAULTS: Final = {f"spec.{key}": usual for key, usual in SWITCHES.items()} | {
@@ -177,29 +176,29 @@ def pattern_in(
         )
     schedule = machine["spec"]["schedule"]
     namespace = machine["metadata"].get("namespace") or DEFAULT_NAMESPACE
-    providers = schedule_with_members(fleet, namespace, (schedule["kind"], schedule["name"]))
+    found = schedules_with_members(fleet.providers, namespace, [(schedule["kind"], schedule["name"])])
+    providers = [portable_manifest(provider.body) for provider in found]
     # A provider with the label OVERRIDE_OF overrides the schedule of one machine, and must not be copied.
     if any(OVERRIDE_OF in one["metadata"].get("labels", {}) for one in providers):
         raise FivespotError(
             f"{file}: {machine['metadata']['name']}: spec.schedule names its own override; "
             "name the usual schedule there, or put another machine first"
         )
-    return FleetPattern(_portable_manifest(machine), tuple(providers), tuple(others))
+    return FleetPattern(portable_manifest(machine), tuple(providers), tuple(others))
 
 
-def schedule_with_members(fleet: Fleet, namespace: str, schedule: Key) -> list[dict[str, Any]]:
-    """Return the manifests of a schedule and then of all its members, as far as `fleet` has them."""
-    unvisited = {(one.kind, one.name): one for one in fleet.providers if one.namespace == namespace}
-    to_visit = [schedule]
-    providers = []
+def schedules_with_members(
+    providers: Iterable[Provider], namespace: str, schedules: Sequence[Key]
+) -> list[Provider]:
+    """Return each of the `schedules` and then its members, once, as far as `providers` has them."""
+    unvisited = {(one.kind, one.name): one for one in providers if one.namespace == namespace}
+    to_visit = [*reversed(schedules)]
+    found = []
     while to_visit:
-        provider = unvisited.pop(to_visit.pop(), None)
-        if provider is None:
-            continue
-        providers.append(_portable_manifest(provider.body))
-        if provider.kind == COMPOSITE.name:
-            to_visit += [(one.kind, one.name) for one in read_composite(provider.body["spec"]).references]
-    return providers
+        if provider := unvisited.pop(to_visit.pop(), None):
+            found.append(provider)
+            to_visit += references_of(provider.body)
+    return found
 
 
 def without_state(pattern: FleetPattern) -> tuple[FleetPattern, list[str]]:
@@ -237,11 +236,11 @@ def dropped_annotations(body: Mapping[str, Any]) -> set[str]:
 
     kubectl's last-applied annotation is not worth a note, and is left out.
     """
-    copied = _portable_manifest(body)["metadata"].get("annotations", ())
+    copied = portable_manifest(body)["metadata"].get("annotations", ())
     return set(body["metadata"].get("annotations") or ()) - {LAST_APPLIED, *copied}
 
 
-def _portable_manifest(body: Mapping[str, Any]) -> dict[str, Any]:
+def portable_manifest(body: Mapping[str, Any]) -> dict[str, Any]:
     """Return an object without its state in a cluster, such as a status, an override or a hold."""
     metadata = {
         key: body["metadata"][key] for key in ("name", "namespace", "labels") if body["metadata"].get(key)

@@ -1,29 +1,45 @@
-"""Name the stored machines of commented-out rows. An apply deletes nothing, so their hosts stay lent."""
+"""Name the stored objects that the output of a sheet no longer has.
+
+A plain apply deletes nothing, so the host of a row that is left out stays lent. An apply that prunes deletes
+them, also a schedule that another machine still follows.
+"""
 
 import shlex
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from typing import Final, NamedTuple
 
-from fivespot.cli.init.rules.existing import MAX_NAMES_PER_NOTE, Manifest, host_of
+from fivespot.cli.init.rules.existing import MAX_NAMES_PER_NOTE, Key, Manifest, host_of, key_of, references_of
 from fivespot.cli.init.rules.report import note
-from fivespot.core.kubernetes.bodies import value_at
+from fivespot.cli.init.rules.row_selection import quoted_cells
+from fivespot.core.kubernetes.bodies import name_of, value_at
 from fivespot.core.library.remarks import grouped
 from fivespot.core.library.switches import SWITCHES
-from fivespot.core.texts.phrases import join_first_names, warning
+from fivespot.core.names import MACHINE_KIND
+from fivespot.core.texts.phrases import join_first_names, join_in_order, warning
+
+_MAX_REASONS: Final = 10
+
+
+class LeftOutMachine(NamedTuple):
+    """The machine of a row that is left out. `cells` are those of an `UnchosenRow`; a comment has none."""
+
+    machine: Manifest
+    cells: Mapping[str, str]
 
 
 def machines_left_behind(
-    stored: Iterable[Manifest], commented: Iterable[Manifest], printed: Iterable[Manifest], default: str
-) -> list[Manifest]:
-    """Return the `stored` machines that belong to a `commented` row and to no `printed` one.
+    stored: Iterable[Manifest], left_out: Iterable[LeftOutMachine], printed: Iterable[Manifest], default: str
+) -> list[LeftOutMachine]:
+    """Return the `stored` machines that belong to a row that is `left_out`, and to no `printed` one.
 
     Machines that are being deleted are omitted. `default` is the namespace of manifests without one.
     """
-    of_comments = {key for machine in commented for key in _identities(machine, default)}
+    cells_by_key = {key: cells for machine, cells in left_out for key in _identities(machine, default)}
     of_rows = {key for machine in printed for key in _identities(machine, default)}
     return [
-        machine
+        LeftOutMachine(machine, cells_by_key[min(keys & cells_by_key.keys())])
         for machine in stored
-        if (keys := _identities(machine, default)) & of_comments
+        if (keys := _identities(machine, default)) & cells_by_key.keys()
         and not keys & of_rows
         and not machine["metadata"].get("deletionTimestamp")
     ]
@@ -39,25 +55,89 @@ def _identities(machine: Manifest, default: str) -> set[tuple[str, ...]]:
     return {name, ("address", host)} if host else {name}
 
 
-def retirement_notes(machines: Iterable[Manifest], kubectl_flags: Sequence[str]) -> list[str]:
+def retirement_notes(left_behind: Iterable[LeftOutMachine], kubectl_flags: Sequence[str]) -> list[str]:
     """Return how to delete these stored machines; as a warning, unless they are switched off.
 
-    `kubectl_flags` name the cluster of the machines.
+    `kubectl_flags` name the cluster of the machines. Each set of deciding columns gets its own command,
+    because the user may print the rows of another site in another run.
     """
     notes = []
-    groups = grouped(machines, lambda machine: (machine["metadata"]["namespace"], _is_switched_off(machine)))
-    for (namespace, is_switched_off), members in groups.items():
-        names = sorted(machine["metadata"]["name"] for machine in members)
+    groups = grouped(
+        left_behind, lambda it: (it.machine["metadata"]["namespace"], _is_switched_off(it.machine), *it.cells)
+    )
+    for (namespace, is_switched_off, *headings), members in groups.items():
+        names = _names(members)
         verb, stay, them = ("are", "stay", "them") if len(names) > 1 else ("is", "stays", "it")
-        state = "stored, although switched off" if is_switched_off else "lent"
+        state = f"{stay} stored, although switched off" if is_switched_off else f"{stay} lent"
+        if headings:
+            text = (
+                f"{_names_with_cells(members)} {verb} left out, but {state}, unless an apply that prunes "
+                f"deletes {them}; to retire {them}, unless another run prints {them}"
+            )
+        else:
+            text = f"{join_first_names(names, MAX_NAMES_PER_NOTE)} {verb} commented out, but {state}"
+            text += f"; to retire {them}"
         command = shlex.join(["kubectl", "delete", "sm", *names, "-n", namespace, *kubectl_flags])
-        text = (
-            f"{join_first_names(names, MAX_NAMES_PER_NOTE)} {verb} commented out, but {stay} {state}; "
-            f"to retire {them}, run: {command}"
-        )
-        notes.append(note(text) if is_switched_off else warning(text))
+        notes.append((note if is_switched_off else warning)(f"{text}, run: {command}"))
     return notes
+
+
+def _names(machines: Iterable[LeftOutMachine]) -> list[str]:
+    return sorted(each.machine["metadata"]["name"] for each in machines)
+
+
+def _names_with_cells(machines: Iterable[LeftOutMachine]) -> str:
+    # The rarest cells come first: they may be slips, such as `y` for `yes`.
+    by_cells = sorted(grouped(machines, lambda it: quoted_cells(it.cells)).items(), key=lambda it: len(it[1]))
+    texts = [f"{join_first_names(_names(same), MAX_NAMES_PER_NOTE)} ({cells})" for cells, same in by_cells]
+    return join_in_order(texts, _MAX_REASONS)
 
 
 def _is_switched_off(machine: Manifest) -> bool:
     return any(value_at(machine, "spec", field) not in (None, usual) for field, usual in SWITCHES.items())
+
+
+def dropped_schedule_warnings(
+    printed: Iterable[Manifest],
+    stored: Iterable[Manifest],
+    offered: Collection[Key],
+    retired: Collection[str],
+) -> list[str]:
+    """Warn of each schedule that an earlier output may have had, if a machine outside the output follows it.
+
+    Args:
+        printed: the manifests of one namespace.
+        stored: the objects of that namespace.
+        offered: the schedules of `--schedule-by`, followed or not.
+        retired: namespace and name of the machines left behind. An apply that prunes deletes them, too.
+    """
+    before = {key_of(body): body for body in stored}
+    new = {key_of(body): body for body in printed}
+    after = before | new
+    still_needed = _needed_by(new, after)
+    dropped = {*offered, *_needed_by(new, before)} - still_needed - new.keys()
+    followers: dict[Key, list[str]] = {}
+    for key, body in before.items():
+        if dropped and body["kind"] == MACHINE_KIND and key not in new and name_of(body) not in retired:
+            for schedule in _needed_by([key], after) & dropped:
+                followers.setdefault(schedule, []).append(name_of(body))
+    return [
+        warning(
+            f"the output lacks {kind} {name}, which still decides for "
+            f"{join_first_names(machines, MAX_NAMES_PER_NOTE)}; if an earlier output had it, an apply that "
+            "prunes deletes it, so keep a copy in another file"
+        )
+        for (kind, name), machines in sorted(followers.items())
+    ]
+
+
+def _needed_by(keys: Iterable[Key], objects: Mapping[Key, Manifest]) -> set[Key]:
+    """Return the schedules that the objects of `keys` follow, also through composites."""
+    needed: set[Key] = set()
+    unvisited = [*keys]
+    while unvisited:
+        if body := objects.get(unvisited.pop()):
+            found = set(references_of(body)) - needed
+            needed |= found
+            unvisited += found
+    return needed

@@ -1,19 +1,29 @@
-"""`5spot init --schedule FILE`: the machines follow the file's one schedule that is no other's member."""
+"""`5spot init --schedule FILE`: the output gets a copy of each schedule that the machines follow.
 
-from collections.abc import Mapping
+They follow the file's one schedule that is no other's member, unless a `schedule_column` chooses.
+"""
+
+from collections.abc import Mapping, Sequence
 from datetime import datetime
 
 import attrs
 
-from fivespot.cli.init.rules.existing import MAX_NAMES_PER_NOTE, references_of
+from fivespot.cli.init.rules.existing import (
+    MAX_NAMES_PER_NOTE,
+    SEVERAL_SCHEDULES_REMEDY,
+    Manifest,
+    references_of,
+)
 from fivespot.cli.init.rules.pattern import (
     FleetPattern,
     default_pattern,
     dropped_annotations,
-    schedule_with_members,
+    portable_manifest,
+    schedules_with_members,
     with_value,
 )
 from fivespot.core.errors import FivespotError, InvalidSpec
+from fivespot.core.kubernetes.bodies import labels_of
 from fivespot.core.library.fleet import Fleet, Provider
 from fivespot.core.library.linting.findings import Level, lint
 from fivespot.core.names import OVERRIDE_OF
@@ -21,44 +31,78 @@ from fivespot.core.texts.phrases import join_first_names, warning
 from fivespot.core.times.zones import DEFAULT_ZONE
 
 
-def with_schedule_of_file(
-    pattern: FleetPattern, fleet: Fleet, file: str, now: datetime
-) -> tuple[FleetPattern, list[str]]:
-    """Return the pattern with the schedule of `fleet`, which was read from `file`, and warnings about it.
-
-    A machine without a namespace gets that of the schedule.
-
-    Raises:
-        FivespotError: the file has no such schedule, or several.
-    """
+def schedules_in(fleet: Fleet, file: str) -> list[Provider]:
+    """Return the schedules of `fleet`, which was read from `file`. Raise FivespotError if it has none."""
     # An export of a cluster also has the schedules that `5spot override` has made for single machines.
-    providers = [each for each in fleet.providers if OVERRIDE_OF not in _metadata(each, "labels")]
-    for provider in providers:
-        _require_mapping_as_spec(provider, file)
-    schedule = _top_schedule(providers, file)
-    reference = {"apiVersion": schedule.api_version, "kind": schedule.kind, "name": schedule.name}
-    machine = with_value(pattern.machine, "spec.schedule", reference)
-    schedules = Fleet(providers=tuple(providers))
-    warnings = _lint_warnings(schedules, reference, schedule.namespace, now)
-    if namespace := schedule.body["metadata"].get("namespace"):
-        wanted = machine["metadata"].get("namespace") or namespace
-        machine = with_value(machine, "metadata.namespace", wanted)
-        if wanted != namespace:
-            warnings.append(f"{schedule.label} is copied to the machines' namespace {wanted}")
-    if dropped := {key for each in providers for key in dropped_annotations(each.body)}:
-        names = join_first_names(dropped, MAX_NAMES_PER_NOTE)
-        warnings.append(f"the annotations {names} are not copied from {file}")
-    copies = schedule_with_members(schedules, schedule.namespace, (schedule.kind, schedule.name))
-    summary = f"for {schedule.kind} {schedule.name} of {file}"
-    followed = attrs.evolve(pattern, machine=machine, providers=tuple(copies), summary=summary)
-    return followed, [*map(warning, warnings)]
-
-
-def _top_schedule(providers: list[Provider], file: str) -> Provider:
+    providers = [each for each in fleet.providers if OVERRIDE_OF not in labels_of(each.body)]
     if not providers:
         raise FivespotError(
             f"--schedule: {file} has no schedule; `5spot calendar --ics FILE --name NAME` prints one"
         )
+    for provider in providers:
+        _require_mapping_as_spec(provider, file)
+    return providers
+
+
+def with_schedule_of_file(
+    pattern: FleetPattern, providers: Sequence[Provider], file: str, now: datetime
+) -> tuple[FleetPattern, list[str]]:
+    """Return the pattern with the one schedule of `file`, which has these `providers`, and warnings.
+
+    Raises:
+        FivespotError: the file has no schedule that is no other's member, or several.
+    """
+    schedule = _top_schedule(providers, file)
+    placed = in_namespace_of_file(pattern.machine, own_namespace(schedule))
+    machine = with_value(placed, "spec.schedule", reference_to(schedule))
+    copies, warnings = copies_of([schedule], providers, file, now)
+    warnings += copy_warnings([schedule], machine["metadata"].get("namespace"))
+    summary = f"for {schedule.kind} {schedule.name} of {file}"
+    return attrs.evolve(pattern, machine=machine, providers=tuple(copies), summary=summary), warnings
+
+
+def reference_to(schedule: Provider) -> dict[str, str]:
+    """Return the `spec.schedule` of a machine that follows this schedule."""
+    return {"apiVersion": schedule.api_version, "kind": schedule.kind, "name": schedule.name}
+
+
+def own_namespace(schedule: Provider) -> str | None:
+    """Return the namespace that the manifest of a schedule names, if any."""
+    return schedule.body["metadata"].get("namespace") or None
+
+
+def in_namespace_of_file(machine: Manifest, namespace: str | None) -> Manifest:
+    """Return the machine with the namespace of its schedule's file, unless it has one already."""
+    if namespace is None or machine["metadata"].get("namespace"):
+        return machine
+    return with_value(machine, "metadata.namespace", namespace)
+
+
+def copy_warnings(schedules: Sequence[Provider], namespace: str | None) -> list[str]:
+    """Return a warning if a schedule's manifest names another namespace than that of its machines."""
+    labels = [each.label for each in schedules if own_namespace(each) not in (None, namespace)]
+    if not labels:
+        return []
+    subject = f"{join_first_names(labels)} {'are' if len(labels) > 1 else 'is'}"
+    return [warning(f"{subject} copied to the machines' namespace {namespace}")]
+
+
+def copies_of(
+    followed: Sequence[Provider], providers: Sequence[Provider], file: str, now: datetime
+) -> tuple[list[Manifest], list[str]]:
+    """Return the manifests of the `followed` schedules and of their members, and warnings about only these.
+
+    The followed schedules are in one namespace, and among the `providers` of `file`.
+    """
+    copied = schedules_with_members(providers, followed[0].namespace, [(it.kind, it.name) for it in followed])
+    warnings = _lint_warnings(copied, followed, now)
+    if dropped := {key for each in copied for key in dropped_annotations(each.body)}:
+        names = join_first_names(dropped, MAX_NAMES_PER_NOTE)
+        warnings.append(f"the annotations {names} are not copied from {file}")
+    return [portable_manifest(each.body) for each in copied], [*map(warning, warnings)]
+
+
+def _top_schedule(providers: Sequence[Provider], file: str) -> Provider:
     members = {(kind, each.namespace, name) for each in providers for kind, name in references_of(each.body)}
     tops = [each for each in providers if each.key not in members]
     if not tops:
@@ -67,20 +111,24 @@ def _top_schedule(providers: list[Provider], file: str) -> Provider:
         names = join_first_names([each.label for each in tops], MAX_NAMES_PER_NOTE)
         raise FivespotError(
             f"--schedule: {file} has several schedules: {names}; "
-            "keep one with its members, or add a CompositeSpotSchedule that combines them"
+            "keep one with its members, or add a CompositeSpotSchedule that combines them; "
+            f"{SEVERAL_SCHEDULES_REMEDY}"
         )
     return tops[0]
 
 
-def _lint_warnings(
-    schedules: Fleet, reference: Mapping[str, str], namespace: str, now: datetime
-) -> list[str]:
-    # Without a machine, lint would call the schedule unused. The user's pattern may be incomplete yet.
-    follower = with_value(default_pattern(None, DEFAULT_ZONE).machine, "spec.schedule", reference)
-    machines = Fleet.from_documents(with_value(follower, "metadata.namespace", namespace)).machines
-    labels = {provider.label for provider in schedules.providers}
-    findings = lint(attrs.evolve(schedules, machines=machines), at=now)
-    findings = tuple(each for each in findings if each.object in labels and each.level is not Level.NOTE)
+def _lint_warnings(providers: Sequence[Provider], followed: Sequence[Provider], now: datetime) -> list[str]:
+    # Without a machine, lint would call a schedule unused. The user's pattern may be incomplete yet.
+    stock = with_value(
+        default_pattern(None, DEFAULT_ZONE).machine, "metadata.namespace", followed[0].namespace
+    )
+    followers = [
+        with_value(with_value(stock, "metadata.name", f"desk-{number}"), "spec.schedule", reference_to(each))
+        for number, each in enumerate(followed)
+    ]
+    fleet = Fleet(providers=tuple(providers), machines=Fleet.from_documents(followers).machines)
+    labels = {provider.label for provider in providers}
+    findings = [it for it in lint(fleet, at=now) if it.object in labels and it.level is not Level.NOTE]
     return [f"{each.object}: {each.field}: {each.text}" for each in findings]
 
 
@@ -89,7 +137,3 @@ def _require_mapping_as_spec(provider: Provider, file: str) -> None:
     spec = provider.body.get("spec")
     if not isinstance(spec, Mapping | None):
         raise InvalidSpec(f"{file}: {provider.label}: spec", spec, "write a mapping")
-
-
-def _metadata(provider: Provider, field: str) -> Mapping[str, str]:
-    return provider.body["metadata"].get(field) or {}

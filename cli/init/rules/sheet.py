@@ -84,6 +84,8 @@ class Sheet:
     """A sheet. Each line with text is the header, begins a row, or is left out.
 
     Attributes:
+        header: the headings as they are typed.
+        indexes: the index of each column in the header.
         heading_by_column: the heading of each column that was found under another name.
         left_out: the numbers of the lines that are left out, in order, by the reason.
         commented: the lines that are commented out, read as rows without their marks. Some may be prose.
@@ -94,6 +96,13 @@ class Sheet:
     left_out: Mapping[LeftOut, Sequence[int]]
     kind: SheetKind
     commented: Sequence[SheetRow]
+    header: Sequence[str]
+    header_line: int
+    indexes: Mapping[str, int]
+
+    def heading(self, column: str) -> str:
+        """Return the heading of a column as it is typed, on one line; for an empty one, the column's name."""
+        return one_line(self.header[self.indexes[column]]) or column
 
 
 @attrs.frozen
@@ -143,8 +152,8 @@ def read_sheet(
     `file` is its name for error messages. `used` are the columns that the caller will read.
 
     Raises:
-        BadSheet: there is no header or a different second one, it has a `used` column twice, a quote joins
-            rows or cells, or there is no row.
+        BadSheet: there is no header or a different second one, it has a `used` column twice, or a quote
+            joins rows or cells.
     """
     lines = _text_lines(data, file)
     skipped, delimiter = _find_header(lines, file, mapped, kind)
@@ -185,13 +194,11 @@ def read_sheet(
         elif record is not header_record:
             _refuse_different_header(record, header_record, file)
             left_out[LeftOut.HEADER].append(record.line)
-    if not rows:
-        qualifier = " that is not commented out" if left_out[LeftOut.COMMENT] else ""
-        message = f"there is no row below the header{qualifier}; add one for each host"
-        raise BadSheet(located(file, header_record.line, message))
     renamed = {column: heading for column, heading in sources.items() if column != heading}
     lines_by_reason = {reason: numbers for reason, numbers in left_out.items() if numbers}
-    return Sheet(rows, renamed, lines_by_reason, kind, commented)
+    return Sheet(
+        rows, renamed, lines_by_reason, kind, commented, header_record.cells, header_record.line, indexes
+    )
 
 
 def _text_lines(data: bytes, file: str) -> list[str]:

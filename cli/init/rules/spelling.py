@@ -49,6 +49,11 @@ def as_name(text: str) -> str:
     return as_label(text, ".-").lower()
 
 
+def with_plain_separators(text: str) -> str:
+    """Return a text in lower case, without accents, and with `-` between its words. Other marks stay."""
+    return re.sub(r"(?<=[^\W_])[\s_\u2010-\u2015-]+(?=[^\W_])", "-", _without_accents(text).lower())
+
+
 def label_key(column: str) -> str:
     """Return the key of the label that a column becomes. A prefix such as `example.com/` stays."""
     return "/".join(map(as_label, column.replace("_", "-").split("/")))

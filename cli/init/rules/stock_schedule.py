@@ -16,9 +16,9 @@ from fivespot.cli.init.rules.existing import (
     export_remedy,
     key_of,
     label_of,
-    provider_spec_text,
     references_of,
 )
+from fivespot.cli.init.rules.hours_text import hours_text
 from fivespot.cli.init.rules.pattern import with_value
 from fivespot.cli.init.rules.spelling import as_name
 from fivespot.core.api.kinds import TIME_BASED
@@ -88,7 +88,7 @@ def with_stored_schedule(
 def _following_stored(
     wanted: Output, namesake: Manifest, *, ignores_timezone: bool, is_chosen_by_user: bool
 ) -> Output:
-    hours = provider_spec_text(namesake)
+    hours = hours_text(namesake)
     follow = f"machines follow the cluster's {label_of(namesake)}, which is not changed: {hours}"
     if ignores_timezone:
         note = warning(f"--timezone is ignored: the {follow}; to change it: {edit_command(namesake)}")

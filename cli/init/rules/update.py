@@ -7,6 +7,7 @@ import attrs
 
 from fivespot.cli.init.rules.existing import (
     MAX_NAMES_PER_NOTE,
+    SEVERAL_SCHEDULES_REMEDY,
     UNLISTED_NAMESPACES_TEXT,
     Existing,
     Key,
@@ -37,6 +38,8 @@ def output_with_apply_notes(
     existing: Mapping[str | None, Existing],
     default: str,
     stock: StockSchedule | None,
+    *,
+    has_schedule_column: bool = False,
 ) -> Output:
     """Return all manifests to print, with notes on what their apply changes in the cluster.
 
@@ -49,6 +52,7 @@ def output_with_apply_notes(
         default: the namespace for manifests without `metadata.namespace`. It is not added to the output.
         stock: the options for the built-in schedule; None if the user has supplied the providers. Only the
             user's providers replace those of the cluster.
+        has_schedule_column: whether each row has named its schedule.
     """
     providers: list[Manifest] = []
     machines: list[Manifest] = []
@@ -57,7 +61,9 @@ def output_with_apply_notes(
         manifests, lambda manifest: manifest["metadata"].get("namespace")
     ).items():
         placed = [with_value(manifest, "metadata.namespace", namespace or default) for manifest in bodies]
-        part = _output_of_namespace(placed, existing.get(namespace, _UNREAD), stock)
+        part = _output_of_namespace(
+            placed, existing.get(namespace, _UNREAD), stock, is_by_row=has_schedule_column
+        )
         parts.append(part)
         providers += _as_printed(part.providers, namespace)
         machines += _as_printed(part.machines, namespace)
@@ -78,7 +84,7 @@ def _as_printed(bodies: Sequence[Manifest], namespace: str | None) -> Sequence[M
 
 
 def _output_of_namespace(
-    manifests: Sequence[Manifest], existing: Existing, stock: StockSchedule | None
+    manifests: Sequence[Manifest], existing: Existing, stock: StockSchedule | None, *, is_by_row: bool
 ) -> Output:
     wanted = Output(
         providers=[manifest for manifest in manifests if manifest["kind"] != MACHINE_KIND],
@@ -87,36 +93,51 @@ def _output_of_namespace(
     if stock is not None:
         updated_machines = stored_machines(manifests, existing)
         wanted = with_stored_schedule(wanted, stock, stored=existing.here, updated=updated_machines)
-    warnings = [*map(warning, _apply_warnings(wanted, existing, is_stock=stock is not None))]
-    notes = [*wanted.notes, *namesake_warnings(wanted, existing), *warnings]
+    warnings = [
+        *map(warning, _apply_warnings(wanted, existing, is_stock=stock is not None, is_by_row=is_by_row))
+    ]
+    notes = [*wanted.notes, *([] if is_by_row else namesake_warnings(wanted, existing)), *warnings]
     if warnings:
         notes.append(_PREVIEW_HINT)
     return attrs.evolve(wanted, notes=notes)
 
 
-def _apply_warnings(wanted: Output, existing: Existing, *, is_stock: bool) -> Iterator[str]:
+def _apply_warnings(wanted: Output, existing: Existing, *, is_stock: bool, is_by_row: bool) -> Iterator[str]:
     printed = {key_of(manifest): manifest for manifest in (*wanted.providers, *wanted.machines)}
     stored = {key_of(manifest): manifest for manifest in existing.here}
     overwritten = [key for key in printed if key in stored]
-    # For each object, a text that names the first five fields that change; empty if no field changes.
-    edits = {key: join_first_names(replaced_fields(printed[key], stored[key]), 5) for key in overwritten}
+    edits = {key: _edited_fields(printed[key], stored[key]) for key in overwritten}
     for fields, keys in grouped(overwritten, edits.__getitem__).items():
         if fields:
             yield f"an apply replaces {fields} of {_names_by_kind([stored[key] for key in keys])}"
     overwritten_machines = [stored[kind, name] for kind, name in overwritten if kind == MACHINE_KIND]
-    yield from _schedule_change_warnings(printed, overwritten_machines, is_stock=is_stock)
+    yield from _schedule_change_warnings(
+        printed, overwritten_machines, is_stock=is_stock, is_by_row=is_by_row
+    )
     if deleted := [stored[key] for key in overwritten if stored[key]["metadata"].get("deletionTimestamp")]:
         yield f"the cluster is deleting {_names_by_kind(deleted)}; apply again when that has ended"
     untouched = [manifest for key, manifest in stored.items() if key not in printed]
+    references = [(manifest, set(references_of(manifest))) for manifest in untouched]
     for key in map(key_of, wanted.providers):
         is_new_or_changed = key not in stored or bool(edits[key])
-        followers = [manifest for manifest in untouched if key in references_of(manifest)]
+        followers = [manifest for manifest, keys in references if key in keys]
         if followers and is_new_or_changed:
             provider = " ".join(key)  # its kind and its name
             names = _names_by_kind(followers)
             remedy = renaming_remedy(is_stock=is_stock)
             yield f"the new {provider} also decides for {names}; to avoid that, {remedy}"
     yield from _second_machine_warnings(wanted.machines, untouched, other_namespaces=existing.elsewhere)
+
+
+def _edited_fields(manifest: Manifest, stored: Manifest) -> str:
+    """Name the first five fields that an apply changes. A move to another schedule has its own warning."""
+    is_moved = manifest["kind"] == MACHINE_KIND and _schedule_of(manifest) != _schedule_of(stored)
+    fields = replaced_fields(manifest, stored)
+    return join_first_names([field for field in fields if not is_moved or field != "spec.schedule"], 5)
+
+
+def _schedule_of(machine: Manifest) -> Key:
+    return next(references_of(machine))
 
 
 def _second_machine_warnings(
@@ -136,22 +157,25 @@ def _second_machine_warnings(
 
 
 def _schedule_change_warnings(
-    printed: Mapping[Key, Manifest], machines: Sequence[Manifest], *, is_stock: bool
+    printed: Mapping[Key, Manifest], machines: Sequence[Manifest], *, is_stock: bool, is_by_row: bool
 ) -> Iterator[str]:
     """Yield a warning for the stored `machines` that would follow another schedule after the apply."""
-    # A machine's first reference is the kind and the name of its schedule.
-    by_present_schedule = grouped(machines, lambda manifest: next(references_of(manifest)))
-    for (kind, name), followers in by_present_schedule.items():
-        moved = [each for each in followers if (kind, name) not in references_of(printed[key_of(each)])]
-        if moved:
-            text = f"{_names_by_kind(moved)} would no longer follow {kind} {name}"
-            new_schedule_name = printed[key_of(moved[0])]["spec"]["schedule"]["name"]
-            # `--schedule NAME` is no remedy if the new schedule has that name already.
-            only_kind_changes = new_schedule_name == name
-            # With --like, `--schedule NAME` would give the stored schedule the hours of that file.
+    moves = grouped(machines, lambda each: (_schedule_of(each), _schedule_of(printed[key_of(each)])))
+    for (old, new), moved in moves.items():
+        if old == new:
+            continue
+        text = f"an apply moves {_names_by_kind(moved)} from {' '.join(old)} to {' '.join(new)}"
+        kind, name = old
+        # `--schedule NAME` is no remedy if the new schedule has that name already.
+        if is_by_row or name == new[1]:
+            yield text
+        elif len(moves) > 1:
+            yield f"{text}; {SEVERAL_SCHEDULES_REMEDY}"
+        elif is_stock:
+            yield f"{text}; to keep the old one, add --schedule {name}"
+        else:  # with --like, `--schedule NAME` would give the stored schedule the hours of that file
             namespace = moved[0]["metadata"]["namespace"]
-            remedy = f"add --schedule {name}" if is_stock else export_remedy(kind, name, namespace)
-            yield text if only_kind_changes else f"{text}; to keep it, {remedy}"
+            yield f"{text}; to keep the old one, {export_remedy(kind, name, namespace)}"
 
 
 def _names_by_kind(objects: Sequence[Manifest]) -> str:

@@ -1,0 +1,175 @@
+"""`5spot init --schedule-by COLUMN`: the cell of each row names its schedule, among those of `--schedule`.
+
+A cell is only a name. It is never read as hours, and an empty one gets no default.
+
+If the file's schedules name at most one namespace, the machines of every namespace may follow them. If they
+name several, as in an export of a cluster, each namespace has its own, and those that name none.
+"""
+
+from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+from datetime import datetime
+from typing import Final
+
+import attrs
+
+from fivespot.cli.init.rules.existing import Key, Manifest, references_of
+from fivespot.cli.init.rules.hours_text import hours_text
+from fivespot.cli.init.rules.manifests import RowMachine, collision_problems, in_namespace
+from fivespot.cli.init.rules.notes import line_ranges
+from fivespot.cli.init.rules.pattern import FleetPattern, with_value
+from fivespot.cli.init.rules.schedule_file import (
+    copies_of,
+    copy_warnings,
+    in_namespace_of_file,
+    own_namespace,
+    reference_to,
+)
+from fivespot.cli.init.rules.sheet import SheetRow
+from fivespot.cli.init.rules.spelling import as_name, with_plain_separators
+from fivespot.core.library.fleet import DEFAULT_NAMESPACE, Problem, Provider
+from fivespot.core.library.remarks import grouped
+from fivespot.core.texts.phrases import count_with_noun, join_first_names, join_in_order, warning
+
+_MAX_MACHINES: Final = 10
+_MAX_KNOWN_NAMES: Final = 40
+
+
+@attrs.frozen(kw_only=True)
+class ScheduleColumn:
+    """The heading that `--schedule-by` names, and the schedules in the `file` of `--schedule`."""
+
+    heading: str
+    file: str
+    providers: Sequence[Provider]
+
+    @property
+    def namespaces(self) -> set[str]:
+        """The namespaces that the schedules name."""
+        return {namespace for each in self.providers if (namespace := own_namespace(each))}
+
+
+@attrs.frozen(kw_only=True)
+class Assignment:
+    """The machines with their schedules, and the providers that they need; or else the refused cells."""
+
+    machines: Sequence[Manifest] = ()
+    providers: Sequence[Manifest] = ()
+    notes: Sequence[str] = ()
+    problems: Sequence[Problem] = ()
+
+
+def without_schedule(pattern: FleetPattern, schedules: ScheduleColumn) -> FleetPattern:
+    """Return the pattern for machines that will get their schedules from `assign_schedules`."""
+    named = schedules.namespaces
+    machine = in_namespace_of_file(pattern.machine, min(named) if len(named) == 1 else None)
+    summary = f"for the schedules of {schedules.file}"
+    return attrs.evolve(pattern, machine=machine, providers=(), summary=summary)
+
+
+def assign_schedules(
+    row_machines: Sequence[RowMachine], column: str, schedules: ScheduleColumn, file: str, now: datetime
+) -> Assignment:
+    """Give each machine the schedule that its row names in `column`. `file` names the sheet in problems."""
+    providers: list[Manifest] = []
+    notes: list[str] = []
+    references: dict[int, Mapping[str, str]] = {}
+    refused: dict[tuple[str, str], list[SheetRow]] = defaultdict(list)
+    by_namespace = grouped(row_machines, lambda each: each.namespace)
+    for namespace, members in by_namespace.items():
+        offered = _offered(schedules, namespace)
+        composites = _composites_by_member(offered)
+        candidates = _candidates_by_name(offered, composites)
+        followed = []
+        by_name = grouped(members, lambda each: as_name(each.row.cells.get(column, "")))
+        for name, followers in sorted(by_name.items()):
+            if len(candidates.get(name, ())) != 1:
+                refused[name, _remedy(name, candidates, schedules, namespace)] += (it.row for it in followers)
+                continue
+            (schedule,) = candidates[name]
+            followed.append(schedule)
+            references |= {each.row.line: reference_to(schedule) for each in followers}
+            notes += _notes(schedule, followers, composites, names_namespace=len(by_namespace) > 1)
+        if followed:
+            copies, warnings = copies_of(followed, offered, schedules.file, now)
+            providers += in_namespace(copies, namespace)
+            notes += [*warnings, *copy_warnings(followed, namespace)]
+    cells = [(row, schedules.heading, row.cells[column]) for row, _ in row_machines if column in row.cells]
+    problems = [_problem(rows, column, schedules.heading, why, file) for (_, why), rows in refused.items()]
+    problems += collision_problems(cells, as_name, file, folded=with_plain_separators)
+    if problems:
+        return Assignment(problems=problems)
+    machines = [with_value(machine, "spec.schedule", references[row.line]) for row, machine in row_machines]
+    return Assignment(machines=machines, providers=providers, notes=notes)
+
+
+def _offered(schedules: ScheduleColumn, namespace: str | None) -> list[Provider]:
+    """Return the schedules that a machine of this namespace may follow, as those of one namespace."""
+    named = schedules.namespaces
+    source = namespace if len(named) > 1 else min(named, default=None)
+    by_key = {
+        (each.kind, each.name): attrs.evolve(each, namespace=source or DEFAULT_NAMESPACE)
+        for wanted in (None, source)  # the namespace's own schedule wins
+        for each in schedules.providers
+        if own_namespace(each) == wanted
+    }
+    return [*by_key.values()]
+
+
+def _composites_by_member(providers: Sequence[Provider]) -> dict[Key, list[str]]:
+    composites = defaultdict(list)
+    for provider in providers:
+        for member in set(references_of(provider.body)):
+            composites[member].append(provider.name)
+    return dict(composites)
+
+
+def _candidates_by_name(
+    providers: Sequence[Provider], composites: Mapping[Key, Sequence[str]]
+) -> dict[str, list[Provider]]:
+    # A composite may have the name of its member. The name then means the composite.
+    return {
+        name: [each for each in same if (each.kind, each.name) not in composites] or same
+        for name, same in grouped(providers, lambda each: each.name).items()
+    }
+
+
+def _remedy(
+    name: str, candidates: Mapping[str, Sequence[Provider]], schedules: ScheduleColumn, namespace: str | None
+) -> str:
+    if name in candidates:
+        kinds = " and a ".join(sorted(each.kind for each in candidates[name]))
+        return f"{schedules.file} has a {kinds} of this name; rename one"
+    known = join_first_names(candidates, _MAX_KNOWN_NAMES) or "none"
+    if len(named := schedules.namespaces) > 1:
+        known += f" for namespace {namespace}" if namespace else " without a namespace"
+        known += f"; its namespaces are {join_first_names(named, _MAX_KNOWN_NAMES)}: see --namespace"
+    fault = "write the name of a schedule" if name else "it is empty; write the name of a schedule"
+    return f"{fault}; {schedules.file} has {known}"
+
+
+def _problem(rows: Sequence[SheetRow], column: str, heading: str, remedy: str, file: str) -> Problem:
+    first, *others = sorted(rows, key=lambda row: row.line)
+    if others:
+        remedy += f" (also in {line_ranges([row.line for row in others])})"
+    return Problem(
+        file=file, line=first.line, object="", field=heading, value=first.cells.get(column), remedy=remedy
+    )
+
+
+def _notes(
+    schedule: Provider,
+    followers: Sequence[RowMachine],
+    composites: Mapping[Key, Sequence[str]],
+    *,
+    names_namespace: bool,
+) -> Iterator[str]:
+    name = f"{followers[0].namespace}/{schedule.name}" if names_namespace else schedule.name
+    machines = join_in_order([each.machine["metadata"]["name"] for each in followers], _MAX_MACHINES)
+    count = count_with_noun(len(followers), "machine")
+    yield f"The schedule {name} ({hours_text(schedule.body)}) has {count}: {machines}."
+    if wholes := composites.get((schedule.kind, schedule.name)):
+        yield warning(
+            f"{name} alone decides when to lend {machines}, although it is a member of "
+            f"{join_first_names(wholes)}; if you mean a composite, write its name in the cells"
+        )
