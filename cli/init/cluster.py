@@ -132,7 +132,7 @@ def read_cluster(
                 if options.pattern.is_plain and "kubeconfigSecretRef" not in options.pattern.machine["spec"]:
                     await _read_nodes(gateway, reading, machines)
             if reading.existing:
-                reading.notes.append(f"It is compared with {gateway.label}.")
+                reading.notes.append(f"The output is compared with {gateway.label}.")
 
     try:
         asyncio.run(connect_and_read())

@@ -11,7 +11,7 @@ from click.core import ParameterSource
 from fivespot.adapters.node.files import is_missing
 from fivespot.cli.init.rules.choice import names_in
 from fivespot.cli.init.rules.existing import SEVERAL_SCHEDULES_REMEDY
-from fivespot.cli.init.rules.headings import ONE_RUN_EACH
+from fivespot.cli.init.rules.headings import ONE_SHEET_EACH
 from fivespot.cli.init.rules.pattern import FleetPattern
 from fivespot.cli.init.rules.reclaim import duration_text, needs_agent, rejoin_field, waits_for_owner
 from fivespot.cli.init.rules.reservation import SIZE
@@ -152,14 +152,14 @@ def unusable_options(pattern: FleetPattern) -> dict[str, str]:
     advice = {option.opts[0]: text for option, text in _refusals_of_other_way(pattern).items()}
     in_file = "the file of {} sets this for all rows; {}"
     if given["like"] is not None:
-        advice.setdefault("--k0s-version", in_file.format("--like", ONE_RUN_EACH))
+        advice.setdefault("--k0s-version", in_file.format("--like", ONE_SHEET_EACH))
         advice["--timezone"] = in_file.format("--like", SEVERAL_SCHEDULES_REMEDY)
     if given["schedule_by"] is not None:
         advice["--timezone"] = "each schedule of --schedule has its own time zone"
     elif isinstance(given["schedule"], ScheduleFile):
         advice["--timezone"] = in_file.format("--schedule", SEVERAL_SCHEDULES_REMEDY)
     if pattern.is_plain:
-        advice["--cluster"] = f"{_ONLY_WITH_SHEET['cluster_name']}; {ONE_RUN_EACH}"
+        advice["--cluster"] = f"{_ONLY_WITH_SHEET['cluster_name']}; {ONE_SHEET_EACH}"
     return advice
 
 

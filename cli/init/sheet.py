@@ -4,7 +4,7 @@
 labels.
 """
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from datetime import UTC, datetime
 from typing import BinaryIO, NoReturn
 
@@ -93,7 +93,8 @@ def print_rows(options: InitOptions, cluster: ClusterAccess, file: BinaryIO) -> 
         options.stock,
         has_schedule_column=options.schedules is not None,
     )
-    unprinted_notes = _notes_on_unprinted(options, cluster, reading, sheet, selection, output)
+    first_notes, retired = _retirement_notes(options, cluster, reading, sheet, selection, output.machines)
+    notes += _dropped_schedule_warnings(options, reading, output, retired)
     if options.pattern.is_plain:
         output = _in_namespaces(output, reading.namespace)
         last_notes = _node_notes(output.machines, reading, options.pattern, cluster)
@@ -106,7 +107,7 @@ def print_rows(options: InitOptions, cluster: ClusterAccess, file: BinaryIO) -> 
     # The summary describes the pattern's schedule, so omit it if the machines follow one from the cluster.
     if not output.follows_stored:
         heading += f" {options.pattern.summary}"
-    remarks = [f"The output has {heading}.", *unprinted_notes, *reading.notes]
+    remarks = [f"The output has {heading}.", *first_notes, *reading.notes]
     remarks += [*program_notes(output.machines), *output.notes, *notes, *options.notes, *last_notes]
     echo_in_order(report(remarks, source="the sheet was"))
 
@@ -114,44 +115,49 @@ def print_rows(options: InitOptions, cluster: ClusterAccess, file: BinaryIO) -> 
 def _refuse_empty_sheet(
     options: InitOptions, cluster: ClusterAccess, sheet: Sheet, selection: Selection
 ) -> NoReturn:
-    """Fail. First say how to retire the hosts of the rows that are left out: they may be the last ones."""
+    """Fail, and say how to retire the hosts of the rows that are left out: they may be the last ones."""
+    notes = []
     if sheet.commented or selection.unchosen:
         # With `overwrite`, a cluster that cannot be read does not hide the sheet's error.
         reading = read_cluster(cluster, attrs.evolve(options, overwrite=True), [options.pattern.machine], ())
-        nothing = Output(providers=(), machines=())
-        notes = _notes_on_unprinted(options, cluster, reading, sheet, selection, nothing)
+        notes = _retirement_notes(options, cluster, reading, sheet, selection, printed=())[0]
         if any(existing.elsewhere is None for existing in reading.existing.values()):
             notes.append(warning(UNLISTED_NAMESPACES_TEXT))
-        echo_in_order(notes)
-    raise BadSheet(selection.why_empty)
+    # The error comes first, because a misspelt VALUE also leaves every row out.
+    advice = ["If no row is to be lent any more, read on.", *notes] if notes else []
+    raise BadSheet("\n".join([selection.why_empty, *advice]))
 
 
-def _notes_on_unprinted(
+def _retirement_notes(
     options: InitOptions,
     cluster: ClusterAccess,
     reading: ClusterReading,
     sheet: Sheet,
     selection: Selection,
-    output: Output,
-) -> list[str]:
-    """Return notes on the stored machines and schedules that `output` no longer has."""
+    printed: Sequence[Manifest],
+) -> tuple[list[str], set[str]]:
+    """Return notes on the stored machines of the rows that are left out, and the names of these machines."""
     pattern = options.pattern
     left_out = [LeftOutMachine(machine, {}) for machine in commented_machines(sheet, pattern)]
-    left_out += [
+    left_out += (
         LeftOutMachine(unchosen_machine(it.row, sheet, pattern), it.cells) for it in selection.unchosen
-    ]
-    left_behind = machines_left_behind(reading.machines, left_out, output.machines, reading.namespace)
+    )
+    left_behind = machines_left_behind(reading.machines, left_out, printed, reading.namespace)
     notes = retirement_notes(left_behind, cluster.kubectl_flags)
-    if not reading.is_complete and (selection.unchosen or not output.machines):
+    if not reading.is_complete and (selection.unchosen or not printed):
         unknown = "it is unknown whether a host that is left out is still lent"
         notes.append(note(f"the cluster's machines were not read, so {unknown}; see `5spot status`"))
-    retired = {name_of(each.machine) for each in left_behind}
+    return notes, {name_of(each.machine) for each in left_behind}
+
+
+def _dropped_schedule_warnings(
+    options: InitOptions, reading: ClusterReading, output: Output, retired: set[str]
+) -> Iterator[str]:
     offered = {(each.kind, each.name) for each in options.schedules.providers} if options.schedules else ()
     by_namespace = grouped([*output.providers, *output.machines], lambda it: it["metadata"].get("namespace"))
     for namespace, printed in by_namespace.items():
         if existing := reading.existing.get(namespace):
-            notes += dropped_schedule_warnings(printed, existing.here, offered, retired)
-    return notes
+            yield from dropped_schedule_warnings(printed, existing.here, offered, retired)
 
 
 def _has_programs(rows: Sequence[SheetRow]) -> bool:

@@ -59,7 +59,7 @@ def test_only_a_heading_on_taking_part_gets_a_warning(tmp_path, subtests):
 
 
 def test_ignored_columns_share_one_note(tmp_path):
-    err = with_column(tmp_path, "GPU,Emprestar?,Lend?", "y,sim,y n,não,n", "--column=lend=Lend?").err
+    err = with_column(tmp_path, "GPU,Emprestar?", "y,sim n,não").err
     assert one_line(err, EVERY_ROW).startswith("  The columns emprestar?, gpu are ignored")
 
 

@@ -98,9 +98,11 @@ def test_host_that_is_chosen_and_left_out_is_refused(tmp_path, subtests):
 
 
 def test_row_with_a_shifted_cell_is_refused(tmp_path):
-    ended = of_sheet(tmp_path, "node,programs,Lend?\nd1,java,yes\nd2,java, blender,yes\n", YES)
+    sheet = "node,Owner,Desk,Opt out,Notes\nd1,Kim,,,\nd2,Lee, Ada,,x,\nd3,Roe, Al,7,,new\n"
+    ended = of_sheet(tmp_path, sheet, "--only=Opt out=")
     assert ended.status == 1
-    assert one_line(ended.err, "desks.csv:3: ", "more cells than the header")
+    assert one_line(ended.err, "desks.csv:3: ", "lines 3-4", "more cells than the header")
+    assert names(of_sheet(tmp_path, "node,Owner\nd1,Kim,\n"))[1:] == ["d1"]
 
 
 def test_left_out_rows_take_one_line_with_whole_values(tmp_path):
@@ -120,6 +122,12 @@ def test_ignored_columns_leave_no_row_out(tmp_path):
     err = of_sheet(tmp_path, SITES, YES).err
     assert one_line(err, "The column site is ignored, and leaves no row out")
     assert one_line(err, "Warning: the column").endswith("add --only 'Opt out=VALUE'")
+
+
+def test_label_leaves_no_row_out(tmp_path):
+    err = of_sheet(tmp_path, SITES, "--label=Lend?", "--only=Opt out=").err
+    assert one_line(err, "Warning: the column lend? is only a label, so every row is lent")
+    assert not lines(of_sheet(tmp_path, SITES, "--column=lend=Lend?", YES).err, "only a label")
 
 
 def test_only_chosen_rows_give_the_machines_an_agent(tmp_path):
@@ -153,7 +161,7 @@ def test_last_host_is_retired_although_nothing_is_printed(floors, subtests):
         with subtests.test(error):
             ended = beside(floors, sheet, *flags)
             assert (ended.status, ended.out, retired(ended)) == (1, "", ["d2 -n default"])
-            assert error in ended.err.splitlines()[-1]
+            assert error in ended.err.splitlines()[0]
 
 
 def test_unread_cluster_is_no_all_clear(floors):

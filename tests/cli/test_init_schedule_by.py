@@ -83,12 +83,12 @@ def test_rows_follow_their_schedules_in_both_ways(tmp_path, subtests):
 def test_notes_show_the_hours_beside_the_machines(tmp_path):
     schedules = (
         *SCHEDULES,
-        hours("20h-8h", enabled=False, holidays=["2030-01-01"]),
+        hours("20h-8h", enabled=False, holidays=["2030-01-01/2030-01-03"]),
         provider(CLOCK, "whole", daysOfWeek=["sat-sun"], hoursOfDay=["0-23"]),
         provider("DeskLock", "lock"),
     )
     err = by_hours(tmp_path, f"{SHEET}d4,20h-8h\nd5,whole\nd6,lock\nd7,lab c6\n", schedules=schedules).err
-    exceptions = "with other hours on some dates, but disabled"
+    exceptions = "with exceptions from 2030-01-01 to 2030-01-03, but disabled"
     assert [line.removeprefix("  The schedule ") for line in lines(err, "  The schedule ")] == [
         f"20h-8h (mon-fri 19:00-07:00 in UTC, {exceptions}) has 1 machine: d4.",
         "lab-c6 (mon-fri 19:00-07:00 in Europe/Lisbon) has 2 machines: d2, d7.",
@@ -97,6 +97,7 @@ def test_notes_show_the_hours_beside_the_machines(tmp_path):
         "tokyo (allOf tokyo-nights, freeze) has 1 machine: d3.",
         "whole (sat-sun at the hours 0-23 in UTC) has 1 machine: d5.",
     ]
+    assert one_line(err, "the member tokyo-nights (mon-fri 19:00-07:00 in Asia/Tokyo)")
 
 
 def test_each_unknown_name_gets_one_error(tmp_path):
@@ -106,7 +107,7 @@ def test_each_unknown_name_gets_one_error(tmp_path):
     ended = by_hours(tmp_path, sheet)
     assert (ended.status, ended.out, "3 problems" in ended.err) == (1, "", True)
     known = "has freeze, lab-c6, last-term, london, london-nights, tokyo, tokyo-nights"
-    assert one_line(ended.err, "desks.csv:2: hours: '20h-8h' is refused", known, "also in lines 5-6")
+    assert one_line(ended.err, "desks.csv:2: hours: '20h-8h' is refused", known, "here and in lines 5-6")
     assert one_line(ended.err, "desks.csv:3: hours: it is empty", known)
     assert one_line(ended.err, "desks.csv:4: hours: 'Out of hours' is refused", known)
 
@@ -141,6 +142,17 @@ def test_different_cells_never_name_one_schedule(tmp_path):
     assert one_line(ended.err, "desks.csv:3: ", "it becomes a, like 'A+' in line 2")
     alike = "node,Hours\nd1,Só dias\nd2,so-dias\nd3,SO_DIAS\n"
     assert {*followed(by_hours(tmp_path, alike, schedules=[hours("so-dias")])).values()} == {"so-dias"}
+
+
+def test_cell_that_loses_a_mark_gets_a_note(tmp_path):
+    assert one_line(
+        by_hours(tmp_path, f"{SHEET}d4,Tokyo\n".replace("London", "London?")).err, "marks"
+    ).endswith(": 'London?'")
+
+
+def test_one_schedule_does_not_choose_the_namespace(tmp_path):
+    ended = by_hours(tmp_path, "node,Hours\nd1,lab\n", schedules=[hours("lab"), placed(hours("unused"), "b")])
+    assert providers(ended) == ["default/lab"]
 
 
 def test_each_namespace_gets_its_schedules_once(tmp_path):
@@ -240,5 +252,4 @@ def test_dropped_schedule_of_another_machine_gets_a_warning(floors, subtests):
         "left out": beside(floors, left_out, "--only=lend=yes"),
     }.items():
         with subtests.test(case):
-            said = lines(ended.err, "Warning: the output lacks", "still decides for default/own;")
-            assert [line.split()[5] for line in said] == ["tokyo,", "tokyo-nights,"]
+            assert one_line(ended.err, "the output lacks: default/own. ", "deletes tokyo, tokyo-nights, if")

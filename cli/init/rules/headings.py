@@ -6,7 +6,7 @@ import shlex
 from collections.abc import Collection, Mapping, Sequence
 from typing import Final
 
-from fivespot.cli.init.rules.columns import COLUMNS, REQUIRED
+from fivespot.cli.init.rules.columns import COLUMNS, NODE_HEADINGS, REQUIRED
 from fivespot.cli.init.rules.existing import SEVERAL_SCHEDULES_REMEDY
 from fivespot.cli.init.rules.participation import may_say_who_takes_part
 from fivespot.cli.init.rules.sheet import Sheet, filled_columns
@@ -38,7 +38,7 @@ _FOR_ALL_ROWS: Final = {
     "--reserve-disk": "reserved?_disk",
 }
 """Headings of settings that only an option makes."""
-ONE_RUN_EACH: Final = "for several values, make one run for each, with --only"
+ONE_SHEET_EACH: Final = "make one sheet for each value"
 _SCHEDULE: Final = "schedules?|hours|windows?|timetable"
 
 
@@ -63,15 +63,22 @@ def column_notes(
     """
     notes = _renaming_notes(sheet)
     used = {*sheet.kind.columns, *labels, *sheet.heading_by_column.values(), *only_columns, schedule_column}
-    every_row = "every row is lent that --only chooses" if only_columns else "every row is lent"
-    listed = []
-    for name in sorted(filled_columns(sheet.rows) - used):
+    every_row = "every row is lent if --only chooses it" if only_columns else "every row is lent"
+    ignored = sorted(filled_columns(sheet.rows) - used)
+    deciding = {sheet.indexes[name] for name in only_columns}
+    on_lending = [
+        name
+        for name in (*ignored, *labels)
         # `Lending priority` means a column, but `Kill switch` only resembles one.
-        if may_say_who_takes_part(name, has_other_meaning=_similar_column(name, sheet) is not None):
-            remedy = f"to choose rows by it, add --only {shlex.quote(f'{sheet.heading(name)}=VALUE')}"
-            notes.append(warning(f"the column {name} is ignored, so {every_row}; {remedy}"))
-            continue
-        listed.append(name)
+        if may_say_who_takes_part(name, has_other_meaning=_similar_column(name, sheet) is not None)
+        and sheet.indexes[name] not in deciding
+    ]
+    for name in on_lending:
+        effect = "is ignored" if name in ignored else "is only a label"
+        remedy = f"to choose rows by it, add --only {shlex.quote(f'{sheet.heading(name)}=VALUE')}"
+        notes.append(warning(f"the column {name} {effect}, so {every_row}; {remedy}"))
+    listed = [name for name in ignored if name not in on_lending]
+    for name in listed:
         if remedy := _remedy(name, sheet, unusable, has_schedule_column=schedule_column is not None):
             notes.append(warning(f"the column {name} is ignored; {remedy}"))
     if listed and only_columns:
@@ -93,6 +100,7 @@ def _renaming_notes(sheet: Sheet) -> list[str]:
     return [
         f"The column {heading} is read as {column if column in COLUMNS else f'the label {column}'}."
         for column, heading in sheet.heading_by_column.items()
+        if column != "name" or heading not in NODE_HEADINGS
     ]
 
 
@@ -109,7 +117,7 @@ def _remedy(heading: str, sheet: Sheet, unusable: Mapping[str, str], *, has_sche
         return f"if its cells are the names of schedules, use {options}"
     for option, words in _FOR_ALL_ROWS.items():
         if re.fullmatch(words, heading):
-            several = SEVERAL_SCHEDULES_REMEDY if option == "--timezone" else ONE_RUN_EACH
+            several = SEVERAL_SCHEDULES_REMEDY if option == "--timezone" else ONE_SHEET_EACH
             return unusable.get(option, f"{option} sets this for all rows; {several}")
     column = _similar_column(heading, sheet)
     if column is None:

@@ -35,9 +35,12 @@ def _dated_text(spec: TimeBasedSpec | CapitalMarketsSpec) -> str:
         text += f" from {spec.valid_from}"
     if spec.valid_through:
         text += f" through {spec.valid_through}"
-    if spec.overrides or spec.holidays:
-        text += ", with other hours on some dates"
-    return f"{text}, but disabled" if isinstance(spec, TimeBasedSpec) and not spec.enabled else text
+    ranges = (*spec.holidays, *(dates for override in spec.overrides for dates in override.dates))
+    if days := sorted({day for dates in ranges for day in dates.split("/")}):
+        text += f", with exceptions from {days[0]} to {days[-1]}" if days[1:] else f", except on {days[0]}"
+    if isinstance(spec, CapitalMarketsSpec):
+        return f"a market's calendar: {text}"
+    return text if spec.enabled else f"{text}, but disabled"
 
 
 def _windows(spec: TimeBasedSpec | CapitalMarketsSpec) -> list[str]:

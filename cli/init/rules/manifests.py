@@ -113,7 +113,7 @@ def _parse_row(row: SheetRow, kind: SheetKind) -> tuple[dict[str, Any], list[tup
         for name in kind.required
         if name not in row.cells
     ]
-    if row.surplus_cells:
+    if any(row.surplus_cells):
         refused.append(("", "the row has more cells than the header; put quotes around a cell with a list"))
     for name, column in kind.columns.items():
         if name not in row.cells:

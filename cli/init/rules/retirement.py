@@ -17,7 +17,7 @@ from fivespot.core.library.switches import SWITCHES
 from fivespot.core.names import MACHINE_KIND
 from fivespot.core.texts.phrases import join_first_names, join_in_order, warning
 
-_MAX_REASONS: Final = 10
+_MAX_LISTED: Final = 10
 
 
 class LeftOutMachine(NamedTuple):
@@ -90,7 +90,7 @@ def _names_with_cells(machines: Iterable[LeftOutMachine]) -> str:
     # The rarest cells come first: they may be slips, such as `y` for `yes`.
     by_cells = sorted(grouped(machines, lambda it: quoted_cells(it.cells)).items(), key=lambda it: len(it[1]))
     texts = [f"{join_first_names(_names(same), MAX_NAMES_PER_NOTE)} ({cells})" for cells, same in by_cells]
-    return join_in_order(texts, _MAX_REASONS)
+    return join_in_order(texts, _MAX_LISTED)
 
 
 def _is_switched_off(machine: Manifest) -> bool:
@@ -103,7 +103,7 @@ def dropped_schedule_warnings(
     offered: Collection[Key],
     retired: Collection[str],
 ) -> list[str]:
-    """Warn of each schedule that an earlier output may have had, if a machine outside the output follows it.
+    """Warn if a machine outside the output follows a schedule that an earlier output may have had.
 
     Args:
         printed: the manifests of one namespace.
@@ -116,19 +116,16 @@ def dropped_schedule_warnings(
     after = before | new
     still_needed = _needed_by(new, after)
     dropped = {*offered, *_needed_by(new, before)} - still_needed - new.keys()
-    followers: dict[Key, list[str]] = {}
-    for key, body in before.items():
-        if dropped and body["kind"] == MACHINE_KIND and key not in new and name_of(body) not in retired:
-            for schedule in _needed_by([key], after) & dropped:
-                followers.setdefault(schedule, []).append(name_of(body))
-    return [
-        warning(
-            f"the output lacks {kind} {name}, which still decides for "
-            f"{join_first_names(machines, MAX_NAMES_PER_NOTE)}; if an earlier output had it, an apply that "
-            "prunes deletes it, so keep a copy in another file"
-        )
-        for (kind, name), machines in sorted(followers.items())
-    ]
+    others = [key for key, body in before.items() if body["kind"] == MACHINE_KIND and key not in new]
+    others = [key for key in others if name_of(before[key]) not in retired]
+    if not (lacking := [name for _, name in _needed_by(others, after) & dropped]):
+        return []
+    followers = [name_of(before[key]) for key in others if _needed_by([key], after) & dropped]
+    text = (
+        f"these machines need schedules that the output lacks: {join_first_names(followers, _MAX_LISTED)}. "
+        f"An apply that prunes deletes {join_first_names(lacking, _MAX_LISTED)}"
+    )
+    return [warning(f"{text}, if an earlier output had them; keep a copy in another file")]
 
 
 def _needed_by(keys: Iterable[Key], objects: Mapping[Key, Manifest]) -> set[Key]:

@@ -13,7 +13,8 @@ from typing import Final
 import attrs
 
 from fivespot.cli.init.rules.header import caseless, column_of, has_column
-from fivespot.cli.init.rules.sheet import Sheet, SheetRow
+from fivespot.cli.init.rules.notes import line_ranges
+from fivespot.cli.init.rules.sheet import BadSheet, Sheet, SheetRow
 from fivespot.core.errors import short_repr_for_message
 from fivespot.core.library.fleet import located
 from fivespot.core.texts.phrases import count_with_noun, join_in_order, one_line
@@ -49,13 +50,18 @@ def select_rows(sheet: Sheet, conditions: Iterable[str], file: str) -> Selection
     """Divide the rows by `conditions`, the values of `--only`. `file` names the sheet in errors.
 
     Raises:
-        FivespotError: the sheet does not have a named column exactly once.
+        BadSheet: the sheet does not have a named column exactly once, or a row is wider than the header.
     """
     values_by_column: dict[str, dict[str, str]] = {}
     for condition in conditions:
         heading, value = _split(condition, sheet)
         column = column_of(heading, sheet, file=file, option="--only")
         values_by_column.setdefault(column, {})[caseless(value)] = value
+    # Even an empty surplus cell shows that a stray comma may have shifted the deciding one.
+    if values_by_column and (shifted := [row.line for row in sheet.rows if row.surplus_cells]):
+        fault = f"--only may read the wrong cell in {line_ranges(shifted)}, with more cells than the header"
+        remedy = "put quotes around a cell with a list, or remove the last separator"
+        raise BadSheet(located(file, shifted[0], f"{fault}; {remedy}"))
     headings = {column: sheet.heading(column) for column in values_by_column}
     chosen = []
     unchosen = []
@@ -65,8 +71,7 @@ def select_rows(sheet: Sheet, conditions: Iterable[str], file: str) -> Selection
             for column, values in values_by_column.items()
             if caseless(row.cells.get(column, "")) not in values
         }
-        # A stray comma may have shifted the deciding cell. Such a row stays, so that it is refused.
-        if cells and not row.surplus_cells:
+        if cells:
             unchosen.append(UnchosenRow(row, cells))
         else:
             chosen.append(row)
@@ -107,7 +112,9 @@ def selection_notes(selection: Selection) -> list[str]:
         f"{heading} has {_distinct_values(cells, _MAX_LISTED)}" for heading, cells in cells_by_heading.items()
     )
     count = count_with_noun(len(unchosen), "row")
-    return [f"--only leaves out {count}: {join_in_order(names, _MAX_LISTED)}. There, {reasons}."]
+    return [
+        f"--only leaves out {count}: {join_in_order(names, _MAX_LISTED)}. In the rows left out, {reasons}."
+    ]
 
 
 def quoted_cells(cells: Mapping[str, str]) -> str:

@@ -2,8 +2,8 @@
 
 A cell is only a name. It is never read as hours, and an empty one gets no default.
 
-If the file's schedules name at most one namespace, the machines of every namespace may follow them. If they
-name several, as in an export of a cluster, each namespace has its own, and those that name none.
+If the file's schedules all name the same namespace, or all name none, the machines of every namespace may
+follow them. Otherwise, as in an export of a cluster, each namespace has its own, and those that name none.
 """
 
 from collections import defaultdict
@@ -13,11 +13,12 @@ from typing import Final
 
 import attrs
 
-from fivespot.cli.init.rules.existing import Key, Manifest, references_of
+from fivespot.cli.init.rules.existing import Key, Manifest, key_of, references_of
 from fivespot.cli.init.rules.hours_text import hours_text
 from fivespot.cli.init.rules.manifests import RowMachine, collision_problems, in_namespace
 from fivespot.cli.init.rules.notes import line_ranges
 from fivespot.cli.init.rules.pattern import FleetPattern, with_value
+from fivespot.cli.init.rules.report import note
 from fivespot.cli.init.rules.schedule_file import (
     copies_of,
     copy_warnings,
@@ -44,9 +45,9 @@ class ScheduleColumn:
     providers: Sequence[Provider]
 
     @property
-    def namespaces(self) -> set[str]:
-        """The namespaces that the schedules name."""
-        return {namespace for each in self.providers if (namespace := own_namespace(each))}
+    def namespaces(self) -> set[str | None]:
+        """The namespaces that the schedules name; None is for those that name none."""
+        return {*map(own_namespace, self.providers)}
 
 
 @attrs.frozen(kw_only=True)
@@ -62,7 +63,7 @@ class Assignment:
 def without_schedule(pattern: FleetPattern, schedules: ScheduleColumn) -> FleetPattern:
     """Return the pattern for machines that will get their schedules from `assign_schedules`."""
     named = schedules.namespaces
-    machine = in_namespace_of_file(pattern.machine, min(named) if len(named) == 1 else None)
+    machine = in_namespace_of_file(pattern.machine, named.pop() if len(named) == 1 else None)
     summary = f"for the schedules of {schedules.file}"
     return attrs.evolve(pattern, machine=machine, providers=(), summary=summary)
 
@@ -94,11 +95,17 @@ def assign_schedules(
             copies, warnings = copies_of(followed, offered, schedules.file, now)
             providers += in_namespace(copies, namespace)
             notes += [*warnings, *copy_warnings(followed, namespace)]
+            own = {(each.kind, each.name) for each in followed}
+            needed = [each for each in copies if key_of(each) not in own]
+            notes += (f"A composite has the member {key_of(it)[1]} ({hours_text(it)})." for it in needed)
     cells = [(row, schedules.heading, row.cells[column]) for row, _ in row_machines if column in row.cells]
     problems = [_problem(rows, column, schedules.heading, why, file) for (_, why), rows in refused.items()]
     problems += collision_problems(cells, as_name, file, folded=with_plain_separators)
     if problems:
         return Assignment(problems=problems)
+    # `London?` or `!London` may not mean london.
+    if marked := {repr(text) for _, _, text in cells if with_plain_separators(text) != as_name(text)}:
+        notes.append(note(f"these cells name a schedule without their marks: {join_first_names(marked, 10)}"))
     machines = [with_value(machine, "spec.schedule", references[row.line]) for row, machine in row_machines]
     return Assignment(machines=machines, providers=providers, notes=notes)
 
@@ -106,7 +113,7 @@ def assign_schedules(
 def _offered(schedules: ScheduleColumn, namespace: str | None) -> list[Provider]:
     """Return the schedules that a machine of this namespace may follow, as those of one namespace."""
     named = schedules.namespaces
-    source = namespace if len(named) > 1 else min(named, default=None)
+    source = namespace if len(named) > 1 else named.pop()
     by_key = {
         (each.kind, each.name): attrs.evolve(each, namespace=source or DEFAULT_NAMESPACE)
         for wanted in (None, source)  # the namespace's own schedule wins
@@ -143,7 +150,7 @@ def _remedy(
     known = join_first_names(candidates, _MAX_KNOWN_NAMES) or "none"
     if len(named := schedules.namespaces) > 1:
         known += f" for namespace {namespace}" if namespace else " without a namespace"
-        known += f"; its namespaces are {join_first_names(named, _MAX_KNOWN_NAMES)}: see --namespace"
+        known += f"; its namespaces are {join_first_names([*filter(None, named)])}: see --namespace"
     fault = "write the name of a schedule" if name else "it is empty; write the name of a schedule"
     return f"{fault}; {schedules.file} has {known}"
 
@@ -151,7 +158,7 @@ def _remedy(
 def _problem(rows: Sequence[SheetRow], column: str, heading: str, remedy: str, file: str) -> Problem:
     first, *others = sorted(rows, key=lambda row: row.line)
     if others:
-        remedy += f" (also in {line_ranges([row.line for row in others])})"
+        remedy = f"here and in {line_ranges([row.line for row in others])}, {remedy}"
     return Problem(
         file=file, line=first.line, object="", field=heading, value=first.cells.get(column), remedy=remedy
     )

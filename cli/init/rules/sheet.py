@@ -71,7 +71,7 @@ class SheetRow:
     Attributes:
         line: the number of the row's first line in the file, from 1.
         cells: the cells that have a value, by the `column_name` of their column.
-        surplus_cells: values to the right of the header's last cell.
+        surplus_cells: those to the right of the header's last cell, also if they are empty.
     """
 
     line: int
@@ -232,7 +232,7 @@ def _other_spellings(
 
 def _sheet_row(record: _Record, indexes: Mapping[str, int], width: int) -> SheetRow:
     cells = {name: _decoded(cell) for name, index in indexes.items() if (cell := record.cell(index))}
-    return SheetRow(line=record.line, cells=cells, surplus_cells=tuple(filter(None, record.cells[width:])))
+    return SheetRow(line=record.line, cells=cells, surplus_cells=tuple(record.cells[width:]))
 
 
 def _column_indexes(header: Sequence[str], sources: Mapping[str, str]) -> dict[str, int]:
@@ -416,18 +416,19 @@ def _closest_to_header(candidates: Sequence[_HeaderCandidate]) -> list[str]:
 def _no_header_message(cells: Sequence[str], file: str, mapped: Mapping[str, str], kind: SheetKind) -> str:
     headings = [*map(column_name, cells)]
     missing = _missing_columns(headings, mapped, kind)
-    wanted = " and ".join(mapped.get(column, column) for column in dict.fromkeys([*kind.required, *missing]))
+    needed = [mapped.get(column, column) for column in dict.fromkeys([*kind.required, *missing])]
+    wanted = f"the heading{'s' if len(needed) > 1 else ''} {' and '.join(needed)}"
     found = f"; found {join_first_names([one_line(cell, 40) for cell in cells], 40)}" if cells else ""
     if all(column in mapped for column in missing):
-        return f"no row has the headings {wanted}{found}; correct the HEADING of --column"
+        return f"no row has {wanted}{found}; correct the HEADING of --column"
     # The options do not show which way of lending is meant: `--cluster` may be forgotten, or needless.
     command = f"5spot init {'-' if file == '<stdin>' else shlex.quote(file)}"
     for_cluster_api = "".join(
         f" --column {column}=HEADING" for column in _missing_columns(headings, {}, CLUSTER_API_SHEET)
     )
     return (
-        f"no row has the headings {wanted}{found}; name the right one with --column, "
-        f"or begin the sheet with the line {','.join(kind.required)}\n"
+        f"no row has {wanted}{found}; name the right one with --column, "
+        f"or begin the sheet with the line `{','.join(kind.required)}`\n"
         f"For Nodes of your cluster, run: {command} --column node=HEADING\n"
         f"For hosts that join through Cluster API, run: {command} --cluster NAME{for_cluster_api}"
     )

@@ -62,7 +62,7 @@ def output_with_apply_notes(
     ).items():
         placed = [with_value(manifest, "metadata.namespace", namespace or default) for manifest in bodies]
         part = _output_of_namespace(
-            placed, existing.get(namespace, _UNREAD), stock, is_by_row=has_schedule_column
+            placed, existing.get(namespace, _UNREAD), stock, has_schedule_column=has_schedule_column
         )
         parts.append(part)
         providers += _as_printed(part.providers, namespace)
@@ -84,7 +84,11 @@ def _as_printed(bodies: Sequence[Manifest], namespace: str | None) -> Sequence[M
 
 
 def _output_of_namespace(
-    manifests: Sequence[Manifest], existing: Existing, stock: StockSchedule | None, *, is_by_row: bool
+    manifests: Sequence[Manifest],
+    existing: Existing,
+    stock: StockSchedule | None,
+    *,
+    has_schedule_column: bool,
 ) -> Output:
     wanted = Output(
         providers=[manifest for manifest in manifests if manifest["kind"] != MACHINE_KIND],
@@ -94,15 +98,22 @@ def _output_of_namespace(
         updated_machines = stored_machines(manifests, existing)
         wanted = with_stored_schedule(wanted, stock, stored=existing.here, updated=updated_machines)
     warnings = [
-        *map(warning, _apply_warnings(wanted, existing, is_stock=stock is not None, is_by_row=is_by_row))
+        *map(
+            warning,
+            _apply_warnings(
+                wanted, existing, is_stock=stock is not None, has_schedule_column=has_schedule_column
+            ),
+        )
     ]
-    notes = [*wanted.notes, *([] if is_by_row else namesake_warnings(wanted, existing)), *warnings]
+    notes = [*wanted.notes, *([] if has_schedule_column else namesake_warnings(wanted, existing)), *warnings]
     if warnings:
         notes.append(_PREVIEW_HINT)
     return attrs.evolve(wanted, notes=notes)
 
 
-def _apply_warnings(wanted: Output, existing: Existing, *, is_stock: bool, is_by_row: bool) -> Iterator[str]:
+def _apply_warnings(
+    wanted: Output, existing: Existing, *, is_stock: bool, has_schedule_column: bool
+) -> Iterator[str]:
     printed = {key_of(manifest): manifest for manifest in (*wanted.providers, *wanted.machines)}
     stored = {key_of(manifest): manifest for manifest in existing.here}
     overwritten = [key for key in printed if key in stored]
@@ -112,7 +123,7 @@ def _apply_warnings(wanted: Output, existing: Existing, *, is_stock: bool, is_by
             yield f"an apply replaces {fields} of {_names_by_kind([stored[key] for key in keys])}"
     overwritten_machines = [stored[kind, name] for kind, name in overwritten if kind == MACHINE_KIND]
     yield from _schedule_change_warnings(
-        printed, overwritten_machines, is_stock=is_stock, is_by_row=is_by_row
+        printed, overwritten_machines, is_stock=is_stock, has_schedule_column=has_schedule_column
     )
     if deleted := [stored[key] for key in overwritten if stored[key]["metadata"].get("deletionTimestamp")]:
         yield f"the cluster is deleting {_names_by_kind(deleted)}; apply again when that has ended"
@@ -157,7 +168,11 @@ def _second_machine_warnings(
 
 
 def _schedule_change_warnings(
-    printed: Mapping[Key, Manifest], machines: Sequence[Manifest], *, is_stock: bool, is_by_row: bool
+    printed: Mapping[Key, Manifest],
+    machines: Sequence[Manifest],
+    *,
+    is_stock: bool,
+    has_schedule_column: bool,
 ) -> Iterator[str]:
     """Yield a warning for the stored `machines` that would follow another schedule after the apply."""
     moves = grouped(machines, lambda each: (_schedule_of(each), _schedule_of(printed[key_of(each)])))
@@ -167,7 +182,7 @@ def _schedule_change_warnings(
         text = f"an apply moves {_names_by_kind(moved)} from {' '.join(old)} to {' '.join(new)}"
         kind, name = old
         # `--schedule NAME` is no remedy if the new schedule has that name already.
-        if is_by_row or name == new[1]:
+        if has_schedule_column or name == new[1]:
             yield text
         elif len(moves) > 1:
             yield f"{text}; {SEVERAL_SCHEDULES_REMEDY}"
