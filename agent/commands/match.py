@@ -1,7 +1,8 @@
 """`5spot-agent match`: which processes of this machine match the program list, and which nearly do."""
 
 import json
-from collections.abc import Iterator, Sequence
+import sys
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
 import click
@@ -20,6 +21,8 @@ from fivespot.core.agent.config.errors import NothingToMatch
 from fivespot.core.agent.config.file import DEFAULT_PATH, AgentConfig
 from fivespot.core.agent.config.mistakes import config_mistakes
 from fivespot.core.agent.config.node_list import COPY_PATH, NO_LIST
+from fivespot.core.agent.config.patterns import read_entry
+from fivespot.core.agent.matching.entries import Entries, entries_of_config, entry_with_text
 from fivespot.core.agent.matching.match import Hit, Undecided
 from fivespot.core.agent.matching.near import NearMiss, Nearness
 from fivespot.core.texts.phrases import count_with_noun
@@ -55,6 +58,9 @@ def command(config: str, programs: Sequence[str], proc_root: str, output: str) -
 
     For a program that matches, `run` requests the machine back. This command changes nothing.
 
+    A terminal, and the key entry of the JSON, show each entry with its prefixes. The table in a pipe omits
+    them; standard error then names each entry that needs its prefix.
+
     If an entry matches no running program, a note on standard error names it, and shows the entries to write
     for the largest programs. Such an entry is the name of the executable, or of the script, module, jar or
     class that an interpreter runs. No other argument is shown, because it may contain a secret.
@@ -75,23 +81,43 @@ def command(config: str, programs: Sequence[str], proc_root: str, output: str) -
     surveyed = survey(settings, procfs)
     if hidden := procfs.why_processes_are_hidden():
         click.echo(f"Warning: {hidden}.", err=True)
+    entries = entries_of_config(settings, programs)
     if output == "json":
-        click.echo(json.dumps(_as_json(config, settings, surveyed), indent=2))
+        click.echo(json.dumps(_as_json(config, settings, surveyed, entries), indent=2))
     else:
-        for line in (*_table(surveyed), *_notes(config, settings, surveyed)):
-            click.echo(line)
+        _echo_table(surveyed, entries, _notes(config, settings, surveyed))
     for text in guess_warnings(surveyed.found):
         click.echo(f"Warning: {text}", err=True)
     for text in near_miss_advice(surveyed.found, Nearness.ARGUMENT):
         click.echo(f"Note: {text}", err=True)
-    for text in missed_entry_notes(settings, surveyed, procfs):
+    for text in missed_entry_notes(entries, settings, surveyed, procfs):
         click.echo(f"Note: {text}", err=True)
 
 
-def _table(surveyed: Survey) -> Iterator[str]:
+def _echo_table(surveyed: Survey, entries: Entries, notes: Iterable[str]) -> None:
+    # Scripts read the released table, which has no prefixes (ADR/0040).
+    is_piped = not sys.stdout.isatty()
+    for line in (*_table(surveyed, None if is_piped else entries), *notes):
+        click.echo(line)
+    for text in _dropped_prefix_notes(surveyed, entries) if is_piped else ():
+        click.echo(f"Note: {text}", err=True)
+
+
+def _table(surveyed: Survey, entries: Entries | None) -> Iterator[str]:
     if not surveyed.found:
         return
-    rows = [("PID", "COMM", "ANSWER", "PATTERN", "FIELD", "EXECUTABLE", "USER", "STARTED")]
+    rows = [
+        (
+            "PID",
+            "COMM",
+            "ANSWER",
+            "PATTERN" if entries is None else "ENTRY",
+            "FIELD",
+            "EXECUTABLE",
+            "USER",
+            "STARTED",
+        )
+    ]
     for process in surveyed.found:
         facts = process.facts
         exe = printable(facts.exe) if facts.exe is not None else "?"
@@ -99,20 +125,32 @@ def _table(surveyed: Survey) -> Iterator[str]:
             (process.details.user, format_instant(process.details.started)) if process.details else ("-", "-")
         )
         rows.append(
-            (str(facts.pid), printable(facts.comm), *_answer_cells(process.answer), exe, *user_and_start)
+            (str(facts.pid), printable(facts.comm), *_answer_cells(process, entries), exe, *user_and_start)
         )
     yield from aligned_lines(rows)
     yield ""
 
 
-def _answer_cells(answer: Hit | NearMiss | Undecided) -> tuple[str, str, str]:
-    match answer:
-        case Hit(pattern, field):
-            return "fires", printable(pattern), field.value
-        case NearMiss(pattern, why):
-            return f"near miss: {why.value}", printable(pattern), "-"
-        case Undecided():
-            return "undecided", "-", "-"
+def _answer_cells(process: Found, entries: Entries | None) -> tuple[str, str, str]:
+    answer = process.answer
+    if isinstance(answer, Undecided):
+        return "undecided", "-", "-"
+    shown = printable(answer.pattern if entries is None else _entry(process, answer, entries))
+    if isinstance(answer, Hit):
+        return "fires", shown, answer.field.value
+    return f"near miss: {answer.why.value}", shown, "-"
+
+
+def _entry(process: Found, answer: Hit | NearMiss, entries: Entries) -> str:
+    return entry_with_text(answer.pattern, entries, process.firing_entries)
+
+
+def _dropped_prefix_notes(surveyed: Survey, entries: Entries) -> Iterable[str]:
+    return dict.fromkeys(
+        f"the entry that fires is {_entry(each, hit, entries)!r}; without its prefix, it misses."
+        for each in surveyed.found
+        if isinstance(hit := each.answer, Hit) and read_entry(hit.pattern) not in each.firing_entries
+    )
 
 
 def _notes(config: str, settings: AgentConfig, surveyed: Survey) -> Iterator[str]:
@@ -143,7 +181,7 @@ def _notes(config: str, settings: AgentConfig, surveyed: Survey) -> Iterator[str
         yield f"psutil is not installed; to see user and start, {how_to_install('agent')}"
 
 
-def _as_json(config: str, settings: AgentConfig, surveyed: Survey) -> dict[str, Any]:
+def _as_json(config: str, settings: AgentConfig, surveyed: Survey, entries: Entries) -> dict[str, Any]:
     return {
         "config": config,
         "armed": settings.has_program_or_trigger,
@@ -152,11 +190,13 @@ def _as_json(config: str, settings: AgentConfig, surveyed: Survey) -> dict[str, 
         "hanging": list(surveyed.hanging),
         "fires": [
             {**_process_json(each), "pattern": each.answer.pattern, "field": each.answer.field.value}
+            | {"entry": _entry(each, each.answer, entries)}
             for each in surveyed.found
             if isinstance(each.answer, Hit)
         ],
         "nearMisses": [
             {**_process_json(each), "pattern": each.answer.pattern, "why": each.answer.why.value}
+            | {"entry": _entry(each, each.answer, entries)}
             for each in surveyed.found
             if isinstance(each.answer, NearMiss)
         ],

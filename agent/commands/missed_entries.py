@@ -8,7 +8,8 @@ from fivespot.adapters.node.proc_files import ProcessFiles
 from fivespot.adapters.node.procfs import Procfs
 from fivespot.agent.commands.survey import Survey, printable, results_of_jobs
 from fivespot.core.agent.config.file import AgentConfig
-from fivespot.core.agent.config.mistakes import prefix_order_note
+from fivespot.core.agent.config.mistakes import prefix_note
+from fivespot.core.agent.matching.entries import Entries
 from fivespot.core.agent.matching.match import Matcher
 from fivespot.core.agent.matching.process import ProcessFacts
 from fivespot.core.agent.matching.suggestion import Suggestion, largest, names_program, suggestion_for
@@ -16,13 +17,15 @@ from fivespot.core.agent.resources.memory import MIB
 from fivespot.core.texts.tables import aligned_lines
 
 
-def missed_entry_notes(config: AgentConfig, surveyed: Survey, procfs: Procfs) -> Iterator[str]:
+def missed_entry_notes(
+    entries: Entries, config: AgentConfig, surveyed: Survey, procfs: Procfs
+) -> Iterator[str]:
     """Yield no note if each entry fires. A note may have several lines."""
     firing = {pattern for process in surveyed.found for pattern in process.firing_entries}
-    missed = [pattern.entry for pattern in config.wanted_entries if pattern not in firing]
+    missed = [entry for pattern, entry in entries.items() if pattern not in firing]
     if not missed:
         return
-    yield from (printable(note) for note in map(prefix_order_note, missed) if note)
+    yield from (printable(note) for note in map(prefix_note, missed) if note)
     lines = [
         f"no running program matches {', '.join(map(repr, missed))}.",
         "That is normal while a program is closed. A launcher such as Rscript never shows; keep its entry.",
@@ -55,6 +58,8 @@ def _table(suggestions: Sequence[Suggestion]) -> Iterable[str]:
         remarks = []
         if each.is_too_wide:
             remarks.append("too wide: an interpreter, so write your script's name")
+        if each.has_version:
+            remarks.append("has a version, so an upgrade will break it")
         if each.is_of_system_account:
             remarks.append("system account")
         memory = f"{each.usage.resident_bytes // MIB} MiB"

@@ -59,7 +59,8 @@ def command(
 
     Each finding names the file, line, object and field. An error means that a cluster refuses the object. A
     warning means that the cluster accepts it, but the effect may surprise you. A note explains how 5-Spot
-    reads a value, and needs no action.
+    reads a value, or names a doubt that only you can settle, such as a program's name. It changes no exit
+    status.
 
     A finding that more than three objects have is printed once, with a count and some of their places.
     In a pipe, each error and warning has its own line. -o json lists each finding. Advice on resets of

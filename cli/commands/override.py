@@ -110,7 +110,8 @@ def command(
     on each machine, and names the override that it replaces. If you select machines by several names, -l or
     --all, a machine that is already off for longer keeps its override when you set off.
 
-    With spec.node, on opens the Node and off closes it.
+    With spec.node, on opens the Node and off closes it. An override begins at once; to keep hosts out on a
+    later day, add that date to the `holidays` of a freeze (docs/schedules.md).
 
     `killSwitch`, `enabled: false`, a reclaim and a deletion have precedence over the override. So has the
     owner, with `awayFor` or `5spot-agent request --until`. The command warns of an outage.

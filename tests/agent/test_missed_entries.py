@@ -67,6 +67,18 @@ def test_entries_of_a_file_are_named_as_written(proc, tmp_path):
     assert done.stderr.startswith("Note: no running program matches 'GIMP'.\n")
 
 
+def test_offered_version_gets_a_remark(proc):
+    for pid, name in enumerate(("Nuke15.1", "idea64", "x264", "gimp-2.10"), 20):
+        fake_process(proc, pid, comm=name.encode(), argv=[name.encode()], exe=f"/opt/v1.2/{name}")
+    rows = match(proc, "Nuke").stderr.splitlines()
+    assert [row.split()[0] for row in rows if "an upgrade will break it" in row] == ["Nuke15.1"]
+
+
+def test_unknown_prefix_before_a_path_gets_its_advice(proc):
+    assert 'write "/bin/perl"' in match(proc, "path:/bin/perl").stderr
+    assert "may never match" not in match(proc, "argv:path:/bin/perl").stderr
+
+
 def test_prefix_after_argv_gets_the_right_order(proc):
     assert "Write 'nocase:argv:imagej' instead" in match(proc, "argv:nocase:imagej").stderr
 

@@ -24,7 +24,7 @@ from fivespot.agent.config.node_list import read_copy
 from fivespot.core.agent.config.commands import installed_file
 from fivespot.core.agent.config.errors import UnusableConfig
 from fivespot.core.agent.config.file import AgentConfig, parse
-from fivespot.core.agent.config.mistakes import config_mistakes
+from fivespot.core.agent.config.mistakes import config_mistakes, prefix_note
 from fivespot.core.agent.config.node_list import COPY_PATH
 from fivespot.core.agent.install.installation import (
     OPTIONS_PASSED_TO_RUN,
@@ -165,6 +165,8 @@ def install_command(
         proxy=os.fsencode(proxy_file(os.environ) if while_labelled else ""),
     )
     _install_on_host(host_root, given, config, while_labelled=while_labelled)
+    for note in filter(None, map(prefix_note, programs)):
+        click.echo(f"Note: {note}", err=True)
 
 
 def _install_on_host(host_root: str, given: Given, config_path: str, *, while_labelled: bool) -> None:

@@ -7,12 +7,17 @@ import unicodedata
 from typing import Final, NamedTuple
 
 from fivespot.core.agent.config.file import AgentConfig
+from fivespot.core.agent.config.guessed_prefixes import meant_prefix
 from fivespot.core.agent.config.patterns import ARGV_PREFIX, EXACT, EXCEPT, NOCASE, Pattern, read_entry
 from fivespot.core.agent.config.titles import file_title, has_only_apostrophes, may_have_title
 from fivespot.core.agent.config.toml_lines import quoted
 
 _PREFIXES: Final = (EXACT, NOCASE, EXCEPT, ARGV_PREFIX)
 _OTHER_PREFIX: Final = re.compile(r"[A-Za-z_-]{2,}:(?!/)|!")
+_NEGATIONS: Final = ("!", "not:")
+"""No title of a process begins so."""
+_PREFIX_IN_COMMAND: Final = re.compile(r"[A-Za-z_-]{2,}:(?=\s*/(?!/)|[^\s:/])")
+"""As in `path:/usr/bin/emacs`. Not a drive, a URL, or a title such as `postgres: writer` or `ray::IDLE`."""
 _WILDCARD: Final = re.compile(r"\.[*+?]|[*?]|\[[^\]]*\]\+?|\\[bdsw]\+?(?![A-Za-z])|^\^|\$$")
 _WINDOWS_PATH: Final = re.compile(r"[A-Za-z]:\\")
 _END_OF_NAME: Final = re.compile(r"[?\]][A-Za-z]|^\.?\*\\?\.")
@@ -49,6 +54,8 @@ class _Typo(NamedTuple):
     """Whether the correction is only a part of a name or path, which `exact:` would not match."""
     may_be_process_title: bool = False
     """Whether a process may call itself so, as in `worker:gpu0`. The correction would then miss it."""
+    may_mean_exception: bool = False
+    """Whether the author may want to spare the program instead."""
 
 
 @functools.lru_cache(maxsize=256)
@@ -75,17 +82,24 @@ def _warning_for(entry: str, pattern: Pattern, exceptions: list[Pattern]) -> str
     if pattern.remedy_if_invalid:
         return f"the node agent leaves this entry out: {pattern.remedy_if_invalid}"
     typo = None if ARGV_PREFIX in entry else _first_typo(pattern)
-    if typo is not None and typo.may_be_process_title:
-        as_title = quoted(pattern.qualifiers + ARGV_PREFIX + pattern.text)
-        return f"{typo.why}; correct or remove it. If it begins the title of a process, write {as_title}"
     if typo is not None:
-        better = " and ".join(map(quoted, _suggested_entries(pattern))) or "the name of each program"
-        advice = f"{typo.why}; write {better}"
-        may_be_right = typo.fits_title and may_have_title(pattern.text)
-        return f"{advice}. {_IF_ONE_NAME}" if may_be_right else advice
+        return _advice(typo, pattern)
     if not pattern.is_exception and any(_cancels(exception, pattern) for exception in exceptions):
         return "an exception has the same text, so this entry never counts; remove the exception"
     return ""
+
+
+def _advice(typo: _Typo, pattern: Pattern) -> str:
+    entries = _corrected_entries(typo, pattern)
+    advice = f"{typo.why}; write {' and '.join(map(quoted, entries)) or 'the name of each program'}"
+    if typo.may_mean_exception and entries and not any(read_entry(it).is_exception for it in entries):
+        exceptions = " and ".join(quoted(EXCEPT + each) for each in entries)
+        advice += f" to reclaim the host for this program, or {exceptions} to spare it"
+    if typo.may_be_process_title:
+        as_title = quoted(pattern.qualifiers + ARGV_PREFIX + pattern.text)
+        return f"{advice}. If it begins the title of a process, write {as_title}"
+    may_be_right = typo.fits_title and may_have_title(pattern.text)
+    return f"{advice}. {_IF_ONE_NAME}" if may_be_right else advice
 
 
 def title_note(entry: str) -> str:
@@ -97,11 +111,21 @@ def title_note(entry: str) -> str:
     return "this is read as the name of one file, letter for letter: not as a list, a pattern or quoted text"
 
 
-def prefix_order_note(entry: str) -> str:
-    """Return a note with the right order if a prefix follows `argv:`; else empty.
+def prefix_note(entry: str) -> str:
+    """Return a note if a prefix follows `argv:`, or an unknown one begins a path or a command; else empty.
 
-    `mistakes` does not report this, because `init` would then refuse an entry that may be right.
+    `mistakes` does not report these, because `init` would then refuse an entry that may be right.
     """
+    if ARGV_PREFIX in entry:
+        return _prefix_order_note(entry)
+    pattern = read_entry(entry)
+    found = _PREFIX_IN_COMMAND.match(pattern.text)
+    if found is None or pattern.remedy_if_invalid or _first_typo(pattern):
+        return ""
+    return f"{entry.strip()!r} may never match: {_advice(_prefix_typo(found[0], pattern), pattern)}."
+
+
+def _prefix_order_note(entry: str) -> str:
     pattern = read_entry(entry)
     qualifiers = pattern.qualifiers
     text = pattern.text
@@ -214,6 +238,10 @@ def _suggested_entries(pattern: Pattern) -> list[str]:
     typo = _first_typo(pattern)
     if typo is None:
         return [] if pattern.remedy_if_invalid else [pattern.entry]
+    return _corrected_entries(typo, pattern)
+
+
+def _corrected_entries(typo: _Typo, pattern: Pattern) -> list[str]:
     qualifiers = pattern.qualifiers.replace(EXACT, "") if typo.is_part else pattern.qualifiers
     entries = []
     for text in typo.corrections:
@@ -272,17 +300,21 @@ def _unknown_prefix(pattern: Pattern) -> _Typo | None:
     if match is None:
         return None
     prefix = match.group()
+    if pattern.in_command_line and prefix not in _NEGATIONS:
+        # A server may set its command line to a title such as `postgres: writer`. So only a likeness to a
+        # known prefix is a mistake, and `prefix_note` has the others.
+        is_alike = difflib.get_close_matches(prefix.lower(), _PREFIXES, 1, cutoff=0.5)
+        if not is_alike or pattern.text.startswith(f"{prefix}:"):
+            return None
+    return _prefix_typo(prefix, pattern)
+
+
+def _prefix_typo(prefix: str, pattern: Pattern) -> _Typo:
     rest = pattern.text.removeprefix(prefix)
     why = f"{prefix} is none of the prefixes {' '.join(_PREFIXES)}"
-    if prefix in ("!", "not:"):  # the author means an exception
-        return _Typo(why, [EXCEPT + rest], fits_title=False)
-    is_process_title = rest.startswith(":")  # as in `ray::IDLE`
-    similar = [] if is_process_title else difflib.get_close_matches(prefix.lower(), _PREFIXES, 1, cutoff=0.5)
-    if similar:
-        may_be_title = rest.startswith(" ") and prefix.lower() not in _PREFIXES
-        return _Typo(why, [similar[0] + rest], fits_title=False, may_be_process_title=may_be_title)
-    if pattern.in_command_line:
-        return None  # no mistake: a server may set its command line to a title such as `postgres: writer`
-    if is_process_title:
+    if rest.startswith(":") and prefix not in _NEGATIONS:  # the title of a process, as `ray::IDLE`
         return _Typo(why, [ARGV_PREFIX + pattern.text], fits_title=False)
-    return _Typo(why, [rest], fits_title=False, may_be_process_title=True)
+    if meant := meant_prefix(prefix):
+        may_be_title = rest.startswith(" ") and prefix.lower() not in (*_PREFIXES, *_NEGATIONS)
+        return _Typo(why, [meant + rest], fits_title=False, may_be_process_title=may_be_title)
+    return _Typo(why, [rest], fits_title=False, may_be_process_title=True, may_mean_exception=True)

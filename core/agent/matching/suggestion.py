@@ -43,6 +43,11 @@ class Suggestion:
     usage: Usage
 
     @property
+    def has_version(self) -> bool:
+        """Whether the entry has a version with a dot, as `Nuke15.1` has. `idea64` and `x264` are names."""
+        return re.search(r"[0-9]\.[0-9]", self.entry) is not None
+
+    @property
     def is_of_system_account(self) -> bool:
         """Whether no person runs the process. False if its user is unknown."""
         uid = self.usage.uid

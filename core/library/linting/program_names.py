@@ -12,7 +12,7 @@ from collections.abc import Iterable, Iterator
 from typing import Final
 
 from fivespot.core.agent.config.file import AgentConfig
-from fivespot.core.agent.config.mistakes import may_be_list, mistakes, prefix_order_note
+from fivespot.core.agent.config.mistakes import may_be_list, mistakes, prefix_note
 from fivespot.core.agent.config.patterns import EXACT, NOCASE, Pattern, covers, read_entry
 from fivespot.core.agent.config.titles import file_title
 from fivespot.core.agent.matching.match import Matcher
@@ -38,7 +38,7 @@ def program_name_notes(lists: Iterable[Iterable[str] | None]) -> list[str]:
     words = dict.fromkeys(word for entries in distinct for word in _words_in_doubtful_case(entries))
     products = [*filter(_may_be_product_name, all_entries)]
     notes = [_never_match_note([*words], products)] if words or products else []
-    notes += filter(None, map(prefix_order_note, all_entries))
+    notes += filter(None, map(prefix_note, all_entries))
     if any(map(_has_rscript_without_r, distinct)):
         notes.append(_RSCRIPT_NOTE)
     return [*map(escape_controls, notes)]
