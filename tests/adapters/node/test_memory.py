@@ -93,6 +93,19 @@ def test_reload_of_systemd_raises_no_limit(tmp_path: Path) -> None:
     assert (pods / "memory.max").read_text() == capped
 
 
+def test_readings_go_on_while_the_limit_has_room_for_a_peak(tmp_path: Path) -> None:
+    pods = mounted(tmp_path, BUSY_V2) / "kubepods"
+    after_peak = host(tmp_path, 4)
+    after_peak.enforce()
+    shutil.rmtree(pods.parent / JOB)
+    for group in (pods, pods.parent / PLUGIN):
+        (group / "memory.current").write_text(str(GIB // 10))
+    without_peak = host(tmp_path, 1.5)
+    for limits in (after_peak, without_peak):
+        limits.enforce()
+    assert after_peak.poll_seconds < without_peak.poll_seconds == float("inf")
+
+
 def test_growth_during_a_reading_raises_no_limit(tmp_path: Path) -> None:
     pods, meminfo = mounted(tmp_path, BUSY_V2) / "kubepods", tmp_path / "meminfo"
     limits = host(tmp_path, 10)

@@ -117,7 +117,7 @@ def test_headroom_stays_while_memory_is_free(subtests) -> None:
 
 
 def test_limit_stays_above_the_use_of_an_ended_pod() -> None:
-    """A kubelet has compared the 553 MiB before the end with the limit after it, and evicted a DaemonSet."""
+    """A kubelet may compare the use before a pod's end with the limit after it, and then evict other pods."""
     room, rest, limits = Room(1400 * MIB, MemoryUsage(850 * MIB)), MemoryUsage(33 * MIB), {}
     recent = RecentUse().after(MemoryUsage(560 * MIB), 0).after(MemoryUsage(553 * MIB), 9)
     for now in (9.1, 12, 18, 20):
