@@ -20,12 +20,13 @@ from fivespot.core.texts.tables import aligned_lines
 def missed_entry_notes(
     entries: Entries, config: AgentConfig, surveyed: Survey, procfs: Procfs
 ) -> Iterator[str]:
-    """Yield no note if each entry fires. A note may have several lines."""
+    """Yield notes on the entries that do not fire. A note may have several lines."""
     firing = {pattern for process in surveyed.found for pattern in process.firing_entries}
-    missed = [entry for pattern, entry in entries.items() if pattern not in firing]
+    silent = {pattern: entry for pattern, entry in entries.items() if pattern not in firing}
+    yield from (printable(note) for note in map(prefix_note, silent.values()) if note)
+    missed = [entry for pattern, entry in silent.items() if not pattern.is_exception]
     if not missed:
         return
-    yield from (printable(note) for note in map(prefix_note, missed) if note)
     lines = [
         f"no running program matches {', '.join(map(repr, missed))}.",
         "That is normal while a program is closed. A launcher such as Rscript never shows; keep its entry.",

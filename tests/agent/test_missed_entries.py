@@ -76,6 +76,7 @@ def test_offered_version_gets_a_remark(proc):
 
 def test_unknown_prefix_before_a_path_gets_its_advice(proc):
     assert 'write "/bin/perl"' in match(proc, "path:/bin/perl").stderr
+    assert 'write "except:/bin/"' in match(proc, "perl", "except:path:/bin/").stderr
     assert "may never match" not in match(proc, "argv:path:/bin/perl").stderr
 
 

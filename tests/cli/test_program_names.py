@@ -85,7 +85,7 @@ def test_name_of_a_product_gets_the_command_as_it_is(subtests):
             assert note.startswith(f"{entry!r} may never match: an entry with a space or slash is searched")
             assert shlex.split(one_line(note, "5spot-agent match"))[2:] == ["--program", entry]
             assert "nocase" not in note.replace(entry, "")
-            assert "An entry that fires is right" in note
+            assert "Keep what fires, with its prefix" in note
 
 
 def test_command_path_and_file_are_no_product():

@@ -16,8 +16,8 @@ _PREFIXES: Final = (EXACT, NOCASE, EXCEPT, ARGV_PREFIX)
 _OTHER_PREFIX: Final = re.compile(r"[A-Za-z_-]{2,}:(?!/)|!")
 _NEGATIONS: Final = ("!", "not:")
 """No title of a process begins so."""
-_PREFIX_IN_COMMAND: Final = re.compile(r"[A-Za-z_-]{2,}:(?=\s*/(?!/)|[^\s:/])")
-"""As in `path:/usr/bin/emacs`. Not a drive, a URL, or a title such as `postgres: writer` or `ray::IDLE`."""
+_ANY_PREFIX: Final = re.compile(r"[A-Za-z_-]{2,}:(?!//|:)|!")
+"""Also that of `path:/usr/bin/emacs`, but no drive, URL, or title such as `ray::IDLE`."""
 _WILDCARD: Final = re.compile(r"\.[*+?]|[*?]|\[[^\]]*\]\+?|\\[bdsw]\+?(?![A-Za-z])|^\^|\$$")
 _WINDOWS_PATH: Final = re.compile(r"[A-Za-z]:\\")
 _END_OF_NAME: Final = re.compile(r"[?\]][A-Za-z]|^\.?\*\\?\.")
@@ -116,11 +116,15 @@ def prefix_note(entry: str) -> str:
 
     `mistakes` does not report these, because `init` would then refuse an entry that may be right.
     """
-    if ARGV_PREFIX in entry:
-        return _prefix_order_note(entry)
     pattern = read_entry(entry)
-    found = _PREFIX_IN_COMMAND.match(pattern.text)
-    if found is None or pattern.remedy_if_invalid or _first_typo(pattern):
+    known_prefixes = entry.strip().removesuffix(pattern.text)
+    if ARGV_PREFIX in known_prefixes:
+        return _prefix_order_note(entry)
+    found = _ANY_PREFIX.match(pattern.text)
+    if found is None or _warning_for(entry, pattern, []):
+        return ""
+    is_title = re.match(r"\s+[^\s/]", pattern.text[found.end() :])  # as in `nginx: master`
+    if is_title and not meant_prefix(found[0]):
         return ""
     return f"{entry.strip()!r} may never match: {_advice(_prefix_typo(found[0], pattern), pattern)}."
 
@@ -245,7 +249,9 @@ def _corrected_entries(typo: _Typo, pattern: Pattern) -> list[str]:
     qualifiers = pattern.qualifiers.replace(EXACT, "") if typo.is_part else pattern.qualifiers
     entries = []
     for text in typo.corrections:
-        entries += _suggested_entries(read_entry(qualifiers + text))
+        corrected = read_entry(qualifiers + text)
+        # Before a text with a blank, `argv:` changes no pattern, but shows that the text is meant.
+        entries += [qualifiers + text] if corrected == pattern else _suggested_entries(corrected)
     return entries
 
 
@@ -268,6 +274,8 @@ def _typo_in(pattern: Pattern, *, with_titles: bool = True) -> _Typo | None:
         return _Typo("the comment is a part of this entry", [_REMARK.split(text)[0]])
     programs = _split_into_programs(text)
     if len(programs) > 1:
+        if prefix := _ANY_PREFIX.match(text):  # its author means it for the whole list
+            return _prefix_typo(prefix[0], pattern)
         names = [program.strip("^$()[]") for program in programs]
         return _Typo("this is one entry, not a list, and no program has this name", names)
     cleaned = _without_typography(text)

@@ -62,7 +62,7 @@ def _never_match_note(words: list[str], products: list[str]) -> str:
     lines += [
         "Run this on a host while the programs run. If an entry misses, it shows what to write:",
         f"  5spot-agent match {options}",
-        "An entry that fires is right. Once all are closed, nothing may fire; else see docs/agent.md.",
+        "Keep what fires, with its prefix. Once all are closed, nothing may fire; else see docs/agent.md.",
     ]
     return "\n  ".join(lines)
 

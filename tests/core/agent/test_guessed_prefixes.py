@@ -55,6 +55,16 @@ def test_known_prefixes_stay_in_the_advice():
     assert advised(warning("except:exe:gimp")) == ["except:gimp", "except:argv:exe:gimp"]
 
 
+def test_prefix_before_a_list_applies_to_each_program():
+    assert advised(warning("ignore:gradle,kotlin")) == ["except:gradle", "except:kotlin"]
+    assert advised(warning("!/bin/a, /bin/b")) == ["except:/bin/a", "except:/bin/b"]
+    assert advised(warning("cmd:a, b")) == ["a", "b", "except:a", "except:b", "argv:cmd:a, b"]
+
+
+def test_title_that_ends_like_a_file_gets_argv():
+    assert advised(warning("ray::My Doc (1).exe")) == ["argv:ray::My Doc (1).exe"]
+
+
 def test_prefix_before_a_path_or_command_gets_only_a_note(subtests):
     for entry, better in {
         "path:/usr/bin/emacs": ["/usr/bin/emacs", "except:/usr/bin/emacs", "argv:path:/usr/bin/emacs"],
@@ -62,6 +72,9 @@ def test_prefix_before_a_path_or_command_gets_only_a_note(subtests):
         "cmd: /bin/ed": ["/bin/ed", "except:/bin/ed", "argv:cmd: /bin/ed"],
         "cmd:blender -b": ["blender -b", "except:blender -b", "argv:cmd:blender -b"],
         "ignore:/usr/bin/emacs": ["except:/usr/bin/emacs"],
+        "ignore:argv:fit.R": ["except:argv:fit.R"],
+        "!argv:fit.R": ["except:argv:fit.R"],
+        "skip: java": ["except:java", "argv:skip: java"],
         "Except:/usr/bin/emacs": ["except:/usr/bin/emacs"],
     }.items():
         with subtests.test(entry):
@@ -74,7 +87,7 @@ def test_drive_url_and_title_get_no_note():
         "C:/Games/x.exe",
         "https://example.com/app",
         "file:///opt/x",
-        "postgres: writer",
+        "nginx: master",
         "ray::IDLE x",
     )
     assert [*filter(prefix_note, (*entries, "exact:/usr/bin/emacs", "java -cp a:/b", "exe:blender"))] == []
