@@ -1,5 +1,7 @@
 """Run `5spot init`, read the objects that it prints, and store them in a cluster."""
 
+from collections.abc import Iterator
+from contextlib import contextmanager
 from typing import Any
 
 import yaml
@@ -7,6 +9,7 @@ import yaml
 from fivespot.cli.shared.fleets.rules.apply_patch import with_last_applied
 from tests.cli.floors import Floors
 from tests.cli.running import Ended, lines, run
+from tests.support.command_server import command_server
 
 PLAIN = "name,address\ndesk-1,10.0.0.1\ndesk-2,desk-2.example.com\n"
 
@@ -22,9 +25,14 @@ def init(folder, text, *flags, encoding="utf-8"):
     return run("init", folder / "hosts.csv", "--cluster", "night", *flags)
 
 
-def of_sheet(folder, text: str, *flags) -> Ended:
-    (folder / "desks.csv").write_text(text, encoding="utf-8")
+def of_sheet(folder, text: str | bytes, *flags) -> Ended:
+    (folder / "desks.csv").write_bytes(text if isinstance(text, bytes) else text.encode())
     return run("init", folder / "desks.csv", *flags)
+
+
+def beside(floors: Floors, sheet: str, *flags) -> Ended:
+    """Run `init` for a sheet, with the cluster of `floors`."""
+    return of_sheet(floors.kubeconfig.parent, sheet, *flags, "--kubeconfig", floors.kubeconfig)
 
 
 def retired(ended: Ended) -> list[str]:
@@ -35,6 +43,15 @@ def retired(ended: Ended) -> list[str]:
 def add_node(floors: Floors, name: str, *labels: tuple[str, str], **metadata: Any) -> None:
     body = {"name": name, "labels": {"role": "desk", **dict(labels)}, **metadata}
     floors.server.create("v1", "nodes", {"metadata": body})
+
+
+@contextmanager
+def floors_with_nodes(folder, *nodes: str) -> Iterator[Floors]:
+    with command_server(folder / "kubeconfig") as server:
+        floors = Floors(server, folder / "kubeconfig")
+        for name in nodes:
+            add_node(floors, name)
+        yield floors
 
 
 def printed(ended: Ended) -> list[dict[str, Any]]:

@@ -6,8 +6,8 @@ import pytest
 
 from fivespot.core.names import CONSENT_LABEL
 from tests.cli.floors import Floors, on_floors
-from tests.cli.init_runs import add_node, printed, store
-from tests.cli.running import Ended, lines, one_line, run, written
+from tests.cli.init_runs import add_node, beside, of_sheet, printed, store
+from tests.cli.running import lines, one_line, written
 
 SHEET = "node,room,programs\ndesk-1,a101,matlab; blender\ndesk-2,b202,matlab\n"
 FORMS = {
@@ -40,22 +40,13 @@ FORMS = {
 }
 
 
-def offline(folder: Path, sheet: str | bytes, *flags: str) -> Ended:
-    (path := folder / "desks.csv").write_bytes(sheet if isinstance(sheet, bytes) else sheet.encode())
-    return run("init", path, *flags)
-
-
-def beside(floors: Floors, sheet: str, *flags: str) -> Ended:
-    return offline(floors.kubeconfig.parent, sheet, *flags, "--kubeconfig", str(floors.kubeconfig))
-
-
 @pytest.mark.parametrize("form", FORMS)
 def test_each_form_gives_the_same_machines(tmp_path: Path, form: str) -> None:
-    assert printed(offline(tmp_path, FORMS[form])) == printed(offline(tmp_path, SHEET))
+    assert printed(of_sheet(tmp_path, FORMS[form])) == printed(of_sheet(tmp_path, SHEET))
 
 
 def test_sheet_needs_no_cluster(tmp_path: Path) -> None:
-    _, first, _ = printed(ended := offline(tmp_path, SHEET, "--program=steam", "-n", "lab"))
+    _, first, _ = printed(ended := of_sheet(tmp_path, SHEET, "--program=steam", "-n", "lab"))
     assert first["metadata"] == {"name": "desk-1", "namespace": "lab", "labels": {"room": "a101"}}
     assert first["spec"]["node"] == {"name": "desk-1"}
     assert first["spec"]["killIfCommands"] == ["steam", "matlab", "blender"]
@@ -65,10 +56,12 @@ def test_sheet_needs_no_cluster(tmp_path: Path) -> None:
 
 def test_sheet_with_addresses_must_name_its_way(tmp_path: Path) -> None:
     sheet = "Name,IP Address\ndesk-1,192.0.2.1\n"
-    unclear = offline(tmp_path, sheet)
+    unclear = of_sheet(tmp_path, sheet)
     assert (unclear.status, unclear.out, "add --column node=name" in unclear.err) == (2, "", True)
-    assert offline(tmp_path, "name,host,ssh_user\ndesk-1,192.0.2.1,bo\n").status == 2
-    assert printed(offline(tmp_path, sheet, "--column", "node=name"))[1]["spec"]["node"] == {"name": "desk-1"}
+    assert of_sheet(tmp_path, "name,host,ssh_user\ndesk-1,192.0.2.1,bo\n").status == 2
+    assert printed(of_sheet(tmp_path, sheet, "--column", "node=name"))[1]["spec"]["node"] == {
+        "name": "desk-1"
+    }
 
 
 @pytest.mark.parametrize(
@@ -88,7 +81,7 @@ def test_sheet_with_addresses_must_name_its_way(tmp_path: Path) -> None:
     ],
 )
 def test_bad_row_is_named_by_its_number(tmp_path: Path, row: str, said: str) -> None:
-    ended = offline(tmp_path, f"{SHEET}{row}\n")
+    ended = of_sheet(tmp_path, f"{SHEET}{row}\n")
     assert (ended.status, ended.out) == (1, "")
     assert lines(ended.err, "desks.csv:4: ", said), ended.err
 
@@ -125,7 +118,7 @@ def test_row_needs_a_node_that_may_be_lent(floors: Floors) -> None:
 def test_update_speaks_only_of_what_is_new(floors: Floors) -> None:
     for name in ("desk-1", "desk-3"):
         add_node(floors, name, (CONSENT_LABEL, "default"))
-    store(floors, offline(floors.kubeconfig.parent, SHEET))
+    store(floors, of_sheet(floors.kubeconfig.parent, SHEET))
     ended = beside(floors, f"{SHEET}desk-3,b202,matlab\n")
     assert len(printed(ended)) == 4
     assert [line.rpartition(": ")[2] for line in lines(ended.err, "Warning: ")] == ["desk-2", "desk-3"]

@@ -5,9 +5,8 @@ import shlex
 import pytest
 
 from tests.cli.floors import Floors
-from tests.cli.init_runs import add_node, live, printed, retired, store
-from tests.cli.running import Ended, one_line, run, written
-from tests.support.command_server import command_server
+from tests.cli.init_runs import floors_with_nodes, live, of_sheet, printed, retired, store
+from tests.cli.running import Ended, one_line, written
 
 EVERY_ROW = "every row is lent"
 RETIRE = "to retire"
@@ -28,17 +27,13 @@ ORDINARY = (
 
 @pytest.fixture
 def floors(tmp_path):
-    with command_server(tmp_path / "kubeconfig") as server:
-        cluster = Floors(server, tmp_path / "kubeconfig")
-        for name in ("d1", "d2", "d3", "old-d4"):
-            add_node(cluster, name)
+    with floors_with_nodes(tmp_path, "d1", "d2", "d3", "old-d4") as cluster:
         yield cluster
 
 
 def with_column(folder, heading, cells, *flags) -> Ended:
     rows = "".join(f"d{number},{cell}\n" for number, cell in enumerate(cells.split()))
-    (folder / "desks.csv").write_text(f"node,{heading}\n{rows}", encoding="utf-8")
-    return run("init", folder / "desks.csv", "--on-unlock", *flags)
+    return of_sheet(folder, f"node,{heading}\n{rows}", "--on-unlock", *flags)
 
 
 def beside(floors: Floors, sheet: str, *flags: str) -> Ended:

@@ -2,10 +2,8 @@
 
 import pytest
 
-from tests.cli.floors import Floors
-from tests.cli.init_runs import add_node, names, of_sheet, printed, retired, store
-from tests.cli.running import Ended, lines, one_line, run, written
-from tests.support.command_server import command_server
+from tests.cli.init_runs import beside, floors_with_nodes, names, of_sheet, printed, retired, store
+from tests.cli.running import lines, one_line, run, written
 
 SITES = "node,Site,Lend?,Opt out\nd1,London,yes,\nd2,London,no,x\nd3,Tokyo, YES ,\nd4,Delhi,Não,\n"
 YES = "--only=Lend?=yes"
@@ -14,16 +12,9 @@ CAPI = "--cluster=night"
 
 @pytest.fixture
 def floors(tmp_path):
-    with command_server(tmp_path / "kubeconfig") as server:
-        cluster = Floors(server, tmp_path / "kubeconfig")
-        for name in ("d1", "d2", "d3", "d4"):
-            add_node(cluster, name)
+    with floors_with_nodes(tmp_path, "d1", "d2", "d3", "d4") as cluster:
         store(cluster, beside(cluster, SITES))
         yield cluster
-
-
-def beside(floors: Floors, sheet: str, *flags: str) -> Ended:
-    return of_sheet(floors.kubeconfig.parent, sheet, "--kubeconfig", floors.kubeconfig, *flags)
 
 
 def test_any_value_of_a_column_and_all_columns_choose(tmp_path, subtests):

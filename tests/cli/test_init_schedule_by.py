@@ -5,10 +5,9 @@ from pathlib import Path
 import pytest
 
 from tests.cli.floors import Floors, provider, reference
-from tests.cli.init_runs import add_node, live, of_sheet, printed, store
+from tests.cli.init_runs import floors_with_nodes, live, of_sheet, printed, store
 from tests.cli.running import Ended, lines, one_line, run, written
-from tests.support.command_server import command_server
-from tests.support.desks import plain_desk
+from tests.support.desks import placed, plain_desk
 
 CLOCK = "TimeBasedSpotSchedule"
 COMPOSITE = "CompositeSpotSchedule"
@@ -25,10 +24,6 @@ def composite(name, *members):
     return provider(COMPOSITE, name, allOf=[reference(CLOCK, member) for member in members])
 
 
-def placed(body, namespace):
-    return {**body, "metadata": {**body["metadata"], "namespace": namespace}}
-
-
 SCHEDULES = (
     *(composite(office, f"{office}-nights", "freeze") for office in ("london", "tokyo")),
     *(hours("london-nights", "Europe/London"), hours("tokyo-nights", "Asia/Tokyo"), hours("freeze")),
@@ -38,10 +33,7 @@ SCHEDULES = (
 
 @pytest.fixture
 def floors(tmp_path):
-    with command_server(tmp_path / "kubeconfig") as server:
-        cluster = Floors(server, tmp_path / "kubeconfig")
-        for name in ("d1", "d2", "d3"):
-            add_node(cluster, name)
+    with floors_with_nodes(tmp_path, "d1", "d2", "d3") as cluster:
         store(cluster, beside(cluster, SHEET))
         yield cluster
 
@@ -151,7 +143,9 @@ def test_cell_that_loses_a_mark_gets_a_note(tmp_path):
 
 
 def test_one_schedule_does_not_choose_the_namespace(tmp_path):
-    ended = by_hours(tmp_path, "node,Hours\nd1,lab\n", schedules=[hours("lab"), placed(hours("unused"), "b")])
+    ended = by_hours(
+        tmp_path, "node,Hours\nd1,lab\n", schedules=[hours("lab"), *placed("b", [hours("unused")])]
+    )
     assert providers(ended) == ["default/lab"]
 
 
@@ -165,9 +159,9 @@ def test_each_namespace_gets_its_schedules_once(tmp_path):
 
 def test_export_keeps_the_hours_of_each_namespace(tmp_path):
     export = [
-        placed(hours("nights", "Asia/Tokyo"), "a"),
-        placed(hours("nights"), "b"),
-        placed(hours("lab"), "b"),
+        *placed("a", [hours("nights", "Asia/Tokyo")]),
+        *placed("b", [hours("nights")]),
+        *placed("b", [hours("lab")]),
     ]
     sheet = "node,Hours,namespace\nd1,nights,a\nd2,nights,b\n"
     zones = [body["spec"]["timezone"] for body in printed(by_hours(tmp_path, sheet, schedules=export))[:2]]
