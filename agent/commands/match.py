@@ -104,20 +104,11 @@ def _echo_table(surveyed: Survey, entries: Entries, notes: Iterable[str]) -> Non
 
 
 def _table(surveyed: Survey, entries: Entries | None) -> Iterator[str]:
+    """Without `entries`, the table shows only the text of each pattern."""
     if not surveyed.found:
         return
-    rows = [
-        (
-            "PID",
-            "COMM",
-            "ANSWER",
-            "PATTERN" if entries is None else "ENTRY",
-            "FIELD",
-            "EXECUTABLE",
-            "USER",
-            "STARTED",
-        )
-    ]
+    heading = "PATTERN" if entries is None else "ENTRY"
+    rows = [("PID", "COMM", "ANSWER", heading, "FIELD", "EXECUTABLE", "USER", "STARTED")]
     for process in surveyed.found:
         facts = process.facts
         exe = printable(facts.exe) if facts.exe is not None else "?"
@@ -189,19 +180,23 @@ def _as_json(config: str, settings: AgentConfig, surveyed: Survey, entries: Entr
         "unreadable": surveyed.unreadable,
         "hanging": list(surveyed.hanging),
         "fires": [
-            {**_process_json(each), "pattern": each.answer.pattern, "field": each.answer.field.value}
-            | {"entry": _entry(each, each.answer, entries)}
+            _answer_json(each, each.answer, entries)
             for each in surveyed.found
             if isinstance(each.answer, Hit)
         ],
         "nearMisses": [
-            {**_process_json(each), "pattern": each.answer.pattern, "why": each.answer.why.value}
-            | {"entry": _entry(each, each.answer, entries)}
+            _answer_json(each, each.answer, entries)
             for each in surveyed.found
             if isinstance(each.answer, NearMiss)
         ],
         "undecided": [_process_json(each) for each in surveyed.found if isinstance(each.answer, Undecided)],
     }
+
+
+def _answer_json(process: Found, answer: Hit | NearMiss, entries: Entries) -> dict[str, Any]:
+    reason = {"field": answer.field.value} if isinstance(answer, Hit) else {"why": answer.why.value}
+    entry = _entry(process, answer, entries)
+    return {**_process_json(process), "pattern": answer.pattern, **reason, "entry": entry}
 
 
 def _process_json(process: Found) -> dict[str, Any]:

@@ -22,9 +22,9 @@ def missed_entry_notes(
 ) -> Iterator[str]:
     """Yield notes on the entries that do not fire. A note may have several lines."""
     firing = {pattern for process in surveyed.found for pattern in process.firing_entries}
-    silent = {pattern: entry for pattern, entry in entries.items() if pattern not in firing}
-    yield from (printable(note) for note in map(prefix_note, silent.values()) if note)
-    missed = [entry for pattern, entry in silent.items() if not pattern.is_exception]
+    not_firing = {pattern: entry for pattern, entry in entries.items() if pattern not in firing}
+    yield from (printable(note) for note in map(prefix_note, not_firing.values()) if note)
+    missed = [entry for pattern, entry in not_firing.items() if not pattern.is_exception]
     if not missed:
         return
     lines = [

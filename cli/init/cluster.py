@@ -46,7 +46,7 @@ class ClusterReading:
     Attributes:
         existing: the stored machines and schedules, by the namespace that a manifest names; None is the key
             for manifests without one.
-        is_complete: whether `existing` has all of these namespaces, and the user may list each.
+        is_complete: whether every namespace of the manifests was listed.
         namespace: the default namespace of the kubeconfig's context.
         nodes: all Nodes by name; None if they were not read.
         node_labels: all labels of each Node.

@@ -49,7 +49,7 @@ def print_machines(options: InitOptions, cluster: ClusterAccess, node_arguments:
     options = attrs.evolve(options, pattern=pattern, notes=pattern_notes)
     output, notes = asyncio.run(_manifests_and_notes(options, cluster, node_arguments))
     echo_manifests([*output.providers, *output.machines], options.output)
-    echo_in_order(report(notes, source="the Nodes were"))
+    echo_in_order(report(notes, first_heading="How the Nodes were read:"))
 
 
 async def _manifests_and_notes(

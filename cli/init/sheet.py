@@ -15,9 +15,9 @@ from fivespot.cli.init.cluster import ClusterReading, read_cluster
 from fivespot.cli.init.options import require_agent, unusable_options
 from fivespot.cli.init.pattern import InitOptions
 from fivespot.cli.init.rows import label_columns, read_rows
+from fivespot.cli.init.rules.column_lookup import column_of
 from fivespot.cli.init.rules.columns import COLUMNS, SheetKind
 from fivespot.cli.init.rules.existing import UNLISTED_NAMESPACES_TEXT, Manifest, Output, host_of
-from fivespot.cli.init.rules.header import column_of
 from fivespot.cli.init.rules.headings import column_notes
 from fivespot.cli.init.rules.labels import without_host_metadata
 from fivespot.cli.init.rules.manifests import (
@@ -109,7 +109,7 @@ def print_rows(options: InitOptions, cluster: ClusterAccess, file: BinaryIO) -> 
         heading += f" {options.pattern.summary}"
     remarks = [f"The output has {heading}.", *first_notes, *reading.notes]
     remarks += [*program_notes(output.machines), *output.notes, *notes, *options.notes, *last_notes]
-    echo_in_order(report(remarks, source="the sheet was"))
+    echo_in_order(report(remarks, first_heading="How the sheet was read:"))
 
 
 def _refuse_empty_sheet(

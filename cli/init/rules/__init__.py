@@ -3,7 +3,7 @@
 * The pattern: `pattern`. Options change it through `reclaim`, `reservation`, `schedule_file` and `taint`.
 * From a sheet to machines: `sheet` finds the rows, `row_selection` chooses among them, `columns`, `labels`
   and `spelling` read their cells, `manifests` makes the machines, and `schedule_column` may give each its
-  schedule. `header` finds the column that an option names.
+  schedule. `column_lookup` finds the column that an option names.
 * From Nodes to machines: `choice`, then `nodes`.
 * What to print, given the `existing` objects: `update` prints all machines, and `addition` changes no stored
   object. Either way, `stock_schedule` decides which schedule the machines follow.

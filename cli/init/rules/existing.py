@@ -1,6 +1,6 @@
 """The objects that a cluster has already, and how the manifests of `5spot init` differ from them."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, Final, TypeAlias
 
 import attrs
@@ -117,6 +117,21 @@ def references_of(body: Manifest) -> Iterator[Key]:
             yield from ((each.kind, each.name) for each in read_composite(body.get("spec") or {}).references)
         except InvalidSpec:  # an invalid composite has no answer, so its members do not matter
             return
+
+
+def with_dependencies(keys: Iterable[Key], objects: Mapping[Key, Manifest]) -> list[Key]:
+    """Return each of `keys`, and then the schedules that it follows, also through composites; each once.
+
+    The result also has the keys that `objects` lacks.
+    """
+    found: dict[Key, None] = {}
+    to_visit = [*keys][::-1]
+    while to_visit:
+        key = to_visit.pop()
+        if key not in found:
+            found[key] = None
+            to_visit += references_of(objects[key]) if key in objects else ()
+    return [*found]
 
 
 def full_spec(body: Manifest) -> Manifest:

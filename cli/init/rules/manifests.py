@@ -87,22 +87,24 @@ def in_namespace(providers: Iterable[Manifest], namespace: str | None) -> list[M
 def commented_machines(sheet: Sheet, pattern: FleetPattern) -> Iterator[Manifest]:
     """Yield the machines that each commented-out line may give as a row, without its refused cells."""
     for row in sheet.commented:
+        values = _valid_values(row, sheet.kind)
         # A reason may follow the name, as in `#Desk 2 (opted out)`.
         words = row.cells.get("name", "").split()
         for count in range(1, min(len(words), _MAX_WORDS_OF_NAME) + 1):
-            yield _machine_of_valid_cells(row, " ".join(words[:count]), sheet.kind, pattern)
+            yield _machine_of_row(pattern, values | {"name": as_name(" ".join(words[:count]))})
 
 
 def unchosen_machine(row: SheetRow, sheet: Sheet, pattern: FleetPattern) -> Manifest:
     """Return the machine that a row would give if `--only` chose it, without its refused cells."""
-    return _machine_of_valid_cells(row, row.cells.get("name", ""), sheet.kind, pattern)
+    name = as_name(row.cells.get("name", ""))
+    return _machine_of_row(pattern, _valid_values(row, sheet.kind) | {"name": name})
 
 
-def _machine_of_valid_cells(row: SheetRow, name: str, kind: SheetKind, pattern: FleetPattern) -> Manifest:
+def _valid_values(row: SheetRow, kind: SheetKind) -> dict[str, Any]:
     values, _ = _parse_row(row, kind)
     if "address" in kind.required:
         values.setdefault("address", "")  # the pattern's address is that of another host
-    return _machine_of_row(pattern, values | {"name": as_name(name)})
+    return values
 
 
 def _parse_row(row: SheetRow, kind: SheetKind) -> tuple[dict[str, Any], list[tuple[str, str]]]:

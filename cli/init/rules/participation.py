@@ -1,4 +1,4 @@
-"""Recognise a column by which the author of a sheet may say which hosts take part. Only `--only` decides."""
+"""Recognise a column by which the author of a sheet may say which hosts take part, for a warning."""
 
 import re
 from typing import Final

@@ -7,7 +7,7 @@ from typing import Any, Final
 import attrs
 
 from fivespot.cli.init.rules.columns import COLUMNS, HOST_SPEC_PATH
-from fivespot.cli.init.rules.existing import Key, full_spec, references_of
+from fivespot.cli.init.rules.existing import Key, full_spec, with_dependencies
 from fivespot.core.api.kinds import SCHEDULED_MACHINE, TIME_BASED
 from fivespot.core.errors import FivespotError
 from fivespot.core.kubernetes.bodies import value_at
@@ -191,14 +191,9 @@ def schedules_with_members(
     providers: Iterable[Provider], namespace: str, schedules: Sequence[Key]
 ) -> list[Provider]:
     """Return each of the `schedules` and then its members, once, as far as `providers` has them."""
-    unvisited = {(one.kind, one.name): one for one in providers if one.namespace == namespace}
-    to_visit = [*reversed(schedules)]
-    found = []
-    while to_visit:
-        if provider := unvisited.pop(to_visit.pop(), None):
-            found.append(provider)
-            to_visit += references_of(provider.body)
-    return found
+    by_key = {(one.kind, one.name): one for one in providers if one.namespace == namespace}
+    keys = with_dependencies(schedules, {key: provider.body for key, provider in by_key.items()})
+    return [by_key[key] for key in keys if key in by_key]
 
 
 def without_state(pattern: FleetPattern) -> tuple[FleetPattern, list[str]]:

@@ -1,8 +1,10 @@
 """Sort the remarks of `5spot init` into three groups: what it read, what needs attention, what to do next.
 
-The class of a remark chooses its group. A plain text is a sentence on what was read. A `warning` or a `note`
-needs attention. A `Step` is a sentence on what to do next; if it holds for every fleet, it leaves the details
-to a page of the manual.
+The type of a remark decides its group:
+
+* A plain `str` says what was read.
+* A `WarningText` or a `NoteText` needs attention.
+* A `Step` says what to do next. If it holds for every fleet, it names a page of the manual for the details.
 """
 
 import textwrap
@@ -37,11 +39,11 @@ def note(text: str) -> str:
     return NoteText(f"Note: {text}")
 
 
-def report(remarks: Iterable[str], *, source: str) -> list[str]:
-    """Return each remark once, below the heading of its group. `source` is `the sheet was`, or the like."""
+def report(remarks: Iterable[str], *, first_heading: str) -> list[str]:
+    """Return each remark once, below the heading of its group. Omit the groups that are empty."""
     distinct = [*dict.fromkeys(remarks)]
     groups: dict[str, list[str]] = {
-        f"How {source} read:": [it for it in distinct if not isinstance(it, WarningText | NoteText | Step)],
+        first_heading: [it for it in distinct if not isinstance(it, WarningText | NoteText | Step)],
         "What needs attention:": [
             it for kind in (WarningText, NoteText) for it in distinct if isinstance(it, kind)
         ],

@@ -1,14 +1,21 @@
 """Name the stored objects that the output of a sheet no longer has.
 
 A plain apply deletes nothing, so the host of a row that is left out stays lent. An apply that prunes deletes
-them, also a schedule that another machine still follows.
+what the output lacks, even a schedule that another machine still follows.
 """
 
 import shlex
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Final, NamedTuple
 
-from fivespot.cli.init.rules.existing import MAX_NAMES_PER_NOTE, Key, Manifest, host_of, key_of, references_of
+from fivespot.cli.init.rules.existing import (
+    MAX_NAMES_PER_NOTE,
+    Key,
+    Manifest,
+    host_of,
+    key_of,
+    with_dependencies,
+)
 from fivespot.cli.init.rules.report import note
 from fivespot.cli.init.rules.row_selection import quoted_cells
 from fivespot.core.kubernetes.bodies import name_of, value_at
@@ -114,27 +121,17 @@ def dropped_schedule_warnings(
     before = {key_of(body): body for body in stored}
     new = {key_of(body): body for body in printed}
     after = before | new
-    still_needed = _needed_by(new, after)
-    dropped = {*offered, *_needed_by(new, before)} - still_needed - new.keys()
-    others = [key for key, body in before.items() if body["kind"] == MACHINE_KIND and key not in new]
-    others = [key for key in others if name_of(before[key]) not in retired]
-    if not (lacking := [name for _, name in _needed_by(others, after) & dropped]):
+    dropped = {*offered, *with_dependencies(new, before)}.difference(with_dependencies(new, after))
+    others = [
+        key
+        for key, body in before.items()
+        if body["kind"] == MACHINE_KIND and key not in new and name_of(body) not in retired
+    ]
+    if not (lacking := [name for _, name in dropped.intersection(with_dependencies(others, after))]):
         return []
-    followers = [name_of(before[key]) for key in others if _needed_by([key], after) & dropped]
+    followers = [name_of(before[key]) for key in others if dropped & {*with_dependencies([key], after)}]
     text = (
         f"these machines need schedules that the output lacks: {join_first_names(followers, _MAX_LISTED)}. "
         f"An apply that prunes deletes {join_first_names(lacking, _MAX_LISTED)}"
     )
     return [warning(f"{text}, if an earlier output had them; keep a copy in another file")]
-
-
-def _needed_by(keys: Iterable[Key], objects: Mapping[Key, Manifest]) -> set[Key]:
-    """Return the schedules that the objects of `keys` follow, also through composites."""
-    needed: set[Key] = set()
-    unvisited = [*keys]
-    while unvisited:
-        if body := objects.get(unvisited.pop()):
-            found = set(references_of(body)) - needed
-            needed |= found
-            unvisited += found
-    return needed

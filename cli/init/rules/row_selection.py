@@ -12,7 +12,7 @@ from typing import Final
 
 import attrs
 
-from fivespot.cli.init.rules.header import caseless, column_of, has_column
+from fivespot.cli.init.rules.column_lookup import caseless, column_of, has_column
 from fivespot.cli.init.rules.notes import line_ranges
 from fivespot.cli.init.rules.sheet import BadSheet, Sheet, SheetRow
 from fivespot.core.errors import short_repr_for_message

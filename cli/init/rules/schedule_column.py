@@ -62,8 +62,8 @@ class Assignment:
 
 def without_schedule(pattern: FleetPattern, schedules: ScheduleColumn) -> FleetPattern:
     """Return the pattern for machines that will get their schedules from `assign_schedules`."""
-    named = schedules.namespaces
-    machine = in_namespace_of_file(pattern.machine, named.pop() if len(named) == 1 else None)
+    first, *others = schedules.namespaces
+    machine = pattern.machine if others else in_namespace_of_file(pattern.machine, first)
     summary = f"for the schedules of {schedules.file}"
     return attrs.evolve(pattern, machine=machine, providers=(), summary=summary)
 
@@ -90,14 +90,11 @@ def assign_schedules(
             (schedule,) = candidates[name]
             followed.append(schedule)
             references |= {each.row.line: reference_to(schedule) for each in followers}
-            notes += _notes(schedule, followers, composites, names_namespace=len(by_namespace) > 1)
+            notes += _schedule_notes(schedule, followers, composites, shows_namespace=len(by_namespace) > 1)
         if followed:
             copies, warnings = copies_of(followed, offered, schedules.file, now)
             providers += in_namespace(copies, namespace)
-            notes += [*warnings, *copy_warnings(followed, namespace)]
-            own = {(each.kind, each.name) for each in followed}
-            needed = [each for each in copies if key_of(each) not in own]
-            notes += (f"A composite has the member {key_of(it)[1]} ({hours_text(it)})." for it in needed)
+            notes += [*warnings, *copy_warnings(followed, namespace), *_member_notes(copies, followed)]
     cells = [(row, schedules.heading, row.cells[column]) for row, _ in row_machines if column in row.cells]
     problems = [_problem(rows, column, schedules.heading, why, file) for (_, why), rows in refused.items()]
     problems += collision_problems(cells, as_name, file, folded=with_plain_separators)
@@ -112,8 +109,8 @@ def assign_schedules(
 
 def _offered(schedules: ScheduleColumn, namespace: str | None) -> list[Provider]:
     """Return the schedules that a machine of this namespace may follow, as those of one namespace."""
-    named = schedules.namespaces
-    source = namespace if len(named) > 1 else named.pop()
+    first, *others = schedules.namespaces
+    source = namespace if others else first
     by_key = {
         (each.kind, each.name): attrs.evolve(each, namespace=source or DEFAULT_NAMESPACE)
         for wanted in (None, source)  # the namespace's own schedule wins
@@ -164,19 +161,25 @@ def _problem(rows: Sequence[SheetRow], column: str, heading: str, remedy: str, f
     )
 
 
-def _notes(
+def _member_notes(copies: Sequence[Manifest], followed: Sequence[Provider]) -> list[str]:
+    followed_keys = {key_of(each.body) for each in followed}
+    members = [each for each in copies if key_of(each) not in followed_keys]
+    return [f"A composite has the member {it['metadata']['name']} ({hours_text(it)})." for it in members]
+
+
+def _schedule_notes(
     schedule: Provider,
     followers: Sequence[RowMachine],
     composites: Mapping[Key, Sequence[str]],
     *,
-    names_namespace: bool,
+    shows_namespace: bool,
 ) -> Iterator[str]:
-    name = f"{followers[0].namespace}/{schedule.name}" if names_namespace else schedule.name
+    name = f"{followers[0].namespace}/{schedule.name}" if shows_namespace else schedule.name
     machines = join_in_order([each.machine["metadata"]["name"] for each in followers], _MAX_MACHINES)
     count = count_with_noun(len(followers), "machine")
     yield f"The schedule {name} ({hours_text(schedule.body)}) has {count}: {machines}."
-    if wholes := composites.get((schedule.kind, schedule.name)):
+    if composite_names := composites.get((schedule.kind, schedule.name)):
         yield warning(
             f"{name} alone decides when to lend {machines}, although it is a member of "
-            f"{join_first_names(wholes)}; if you mean a composite, write its name in the cells"
+            f"{join_first_names(composite_names)}; if you mean a composite, write its name in the cells"
         )

@@ -101,7 +101,7 @@ class Sheet:
     indexes: Mapping[str, int]
 
     def heading(self, column: str) -> str:
-        """Return the heading of a column as it is typed, on one line; for an empty one, the column's name."""
+        """Return a column's heading as it is typed, on one line. If it has no heading, return `column`."""
         return one_line(self.header[self.indexes[column]]) or column
 
 
@@ -409,8 +409,13 @@ def _header_candidates(
 
 def _closest_to_header(candidates: Sequence[_HeaderCandidate]) -> list[str]:
     """Return the filled cells of the line that is most like a header."""
-    ranked = [(len(each.missing), [*filter(None, each.record.cells)]) for each in candidates]
-    return min(ranked, key=lambda pair: (pair[0], -len(pair[1])), default=(0, []))[1]
+    if not candidates:
+        return []
+
+    def filled_cells(candidate: _HeaderCandidate) -> list[str]:
+        return [cell for cell in candidate.record.cells if cell]
+
+    return filled_cells(min(candidates, key=lambda each: (len(each.missing), -len(filled_cells(each)))))
 
 
 def _no_header_message(cells: Sequence[str], file: str, mapped: Mapping[str, str], kind: SheetKind) -> str:

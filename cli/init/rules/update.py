@@ -97,15 +97,13 @@ def _output_of_namespace(
     if stock is not None:
         updated_machines = stored_machines(manifests, existing)
         wanted = with_stored_schedule(wanted, stock, stored=existing.here, updated=updated_machines)
-    warnings = [
-        *map(
-            warning,
-            _apply_warnings(
-                wanted, existing, is_stock=stock is not None, has_schedule_column=has_schedule_column
-            ),
-        )
-    ]
-    notes = [*wanted.notes, *([] if has_schedule_column else namesake_warnings(wanted, existing)), *warnings]
+    texts = _apply_warnings(
+        wanted, existing, is_stock=stock is not None, has_schedule_column=has_schedule_column
+    )
+    warnings = [*map(warning, texts)]
+    # With a column, the file is the only source of schedules, so a stored namesake cannot be meant.
+    on_namesakes = [] if has_schedule_column else namesake_warnings(wanted, existing)
+    notes = [*wanted.notes, *on_namesakes, *warnings]
     if warnings:
         notes.append(_PREVIEW_HINT)
     return attrs.evolve(wanted, notes=notes)

@@ -1,7 +1,7 @@
 """The known prefix that the author of an unknown one, such as `ignore:`, certainly means.
 
 A loose likeness is not enough: `exe:` resembles `except:`, `case:` resembles `nocase:`, and each means the
-opposite.
+opposite. So a misspelling may differ only by one letter, or by a swap of two neighbouring letters.
 """
 
 import re
@@ -29,8 +29,9 @@ def meant_prefix(prefix: str) -> str | None:
 
 
 def _differ_by_one_slip(one: str, other: str) -> bool:
-    """A slip adds, drops or replaces a letter, or swaps two neighbours."""
-    while one[:1] == other[:1] != "":
+    while one and other and one[0] == other[0]:
         one, other = one[1:], other[1:]
     is_swap = one[:2] == other[:2][::-1] and one[2:] == other[2:]
-    return is_swap or one[1:] in (other, other[1:]) or one == other[1:]
+    is_replaced = one[1:] == other[1:]
+    is_added_or_dropped = one[1:] == other or one == other[1:]
+    return is_swap or is_replaced or is_added_or_dropped
