@@ -6,6 +6,7 @@ from datetime import UTC, datetime, timedelta
 import aiohttp
 import pytest
 
+from fivespot.cli.sandbox.apiserver.server import ApiServer
 from fivespot.cli.sandbox.local_cluster.virtual_time import IdleSelector, VirtualClock, run
 
 START = datetime(2026, 3, 2, tzinfo=UTC)
@@ -37,6 +38,23 @@ def test_stopped_clock_stands_while_real_time_passes() -> None:
         await sleeping
 
     run(story, selector)
+
+
+def test_clock_waits_for_a_burst_of_connections() -> None:
+    """120 is more than asyncio's backlog, and less than the limit of older kernels."""
+    clock = VirtualClock(START)
+
+    async def story() -> None:
+        server = ApiServer(tls=False, now=clock.now)
+        await server.start()
+        sleeping = asyncio.ensure_future(clock.sleep_until(START + timedelta(hours=1)))
+        async with aiohttp.ClientSession(connector=aiohttp.TCPConnector(limit=0)) as session:
+            await asyncio.gather(*(session.get(f"{server.url}/version") for _ in range(120)))
+        sleeping.cancel()
+        await server.stop()
+
+    run(story, IdleSelector(clock, None))
+    assert clock.now() == START
 
 
 def test_event_loop_connects_only_to_this_machine() -> None:

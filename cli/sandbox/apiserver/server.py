@@ -5,6 +5,7 @@ import contextlib
 import ssl
 from collections.abc import Callable, Iterable
 from datetime import datetime
+from typing import Final
 
 from aiohttp import web
 
@@ -15,6 +16,10 @@ from fivespot.cli.sandbox.apiserver.handler import RequestHandler
 from fivespot.cli.sandbox.apiserver.kinds import CRD
 from fivespot.cli.sandbox.apiserver.world import ApiTarget
 from fivespot.cli.sandbox.apiserver.writing import create
+
+_BACKLOG: Final = 4096
+"""Connections that may wait to be accepted. The kernel drops further ones, and repeats them a real second
+later. A virtual clock does not wait for that."""
 
 
 class _Web(web.Server):
@@ -70,7 +75,9 @@ class ApiServer(RequestHandler):
         """Start listening. After a stop, use the same port again."""
         self._web = _Web(self._handle, access_log=None, handler_cancellation=True)
         loop = asyncio.get_running_loop()
-        self._listener = await loop.create_server(self._web, "127.0.0.1", self._port, ssl=self._tls)
+        self._listener = await loop.create_server(
+            self._web, "127.0.0.1", self._port, ssl=self._tls, backlog=_BACKLOG
+        )
         self._port = self._listener.sockets[0].getsockname()[1]
         self.url = f"{'https' if self._tls else 'http'}://127.0.0.1:{self._port}"
 
