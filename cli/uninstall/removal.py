@@ -37,14 +37,13 @@ async def release(gateway: Gateway, resource: Resource, machine: Object, warn: C
     namespace = meta["namespace"]
     name = meta["name"]
     try:
-        # Orphan before the deletion, so that the CAPI Machine survives even if this command is interrupted.
-        for problem in await _orphan_dependents(gateway, machine):
-            warn(problem)
         terminating = await gateway.delete(
             resource, namespace, name, meta["uid"], propagation=propagation(machine)
         )
-        # The controller may have restored the owner reference just before the deletion, so orphan again.
-        await _orphan_dependents(gateway, machine)
+        # Never orphan before the deletion: the controller would adopt the CAPI Machine again. If that write
+        # arrived late, it would name an owner that is gone, and the garbage collector would end the loan.
+        for problem in await _orphan_dependents(gateway, machine):
+            warn(problem)
         if terminating is not None:  # a finalizer still keeps the ScheduledMachine
             await despite_conflicts(gateway, resource, terminating, drop_finalizer)
     except NotFound as error:

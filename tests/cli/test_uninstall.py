@@ -87,24 +87,29 @@ def test_missed_reset_is_printed_on_standard_error(tmp_path: Path) -> None:
             assert one_line(done.err, "Warning") == f"Warning: default/desk-01: {warning}"
 
 
-@pytest.mark.parametrize("refused", ["delete", "other kinds"])
-def test_uninstall_orphans_the_objects_itself_if_it_may(tmp_path: Path, refused: str) -> None:
-    """A refused deletion interrupts the command. A user who may not read Machines needs the collector."""
+def _owners(server: FakeApi) -> list[Any]:
+    left = [item for kind in (CAPI, BOOTSTRAPS, HOSTS) for _, item in server.world.store.items(kind)]
+    return [item["metadata"].get("ownerReferences") or [] for item in left]
 
+
+def test_refused_deletion_orphans_nothing(tmp_path: Path) -> None:
     kubeconfig = tmp_path / "kubeconfig"
     with command_server(kubeconfig) as server:
         install(server)
         _machine(server, "desk-1")
-        command = ("uninstall", "--yes", "--kubeconfig", kubeconfig)
-        server.authorizer = lambda _, asked: (
-            asked.is_document
-            or (asked.verb != "delete" if refused == "delete" else asked.resource == SCHEDULED_MACHINE.plural)
-        )
-        first = run(*command)
-        assert (first.status, first.err.count("Warning: ")) == ((1, 0) if refused == "delete" else (0, 3))
-        left = [item for kind in (CAPI, BOOTSTRAPS, HOSTS) for _, item in server.world.store.items(kind)]
-        owners = [item["metadata"].get("ownerReferences") or [] for item in left]
-        assert owners == [[], [_OTHER_OWNER], [_OTHER_OWNER]]
-        server.authorizer = lambda _, asked: True
-        assert run(*command).status == 0
+        before = _owners(server)
+        server.authorizer = lambda _, asked: asked.verb != "delete"
+        assert run("uninstall", "--yes", "--kubeconfig", kubeconfig).status == 1
+        assert _owners(server) == before
+
+
+def test_user_who_may_not_read_machines_needs_the_collector(tmp_path: Path) -> None:
+    kubeconfig = tmp_path / "kubeconfig"
+    with command_server(kubeconfig) as server:
+        install(server)
+        _machine(server, "desk-1")
+        server.authorizer = lambda _, asked: asked.is_document or asked.resource == SCHEDULED_MACHINE.plural
+        done = run("uninstall", "--yes", "--kubeconfig", kubeconfig)
+        assert (done.status, done.err.count("Warning: ")) == (0, 3)
         assert server.world.store.items(MACHINES) == []
+        assert _owners(server) == [[], [_OTHER_OWNER], [_OTHER_OWNER]]

@@ -128,7 +128,8 @@ def kinds_that_stay(machine: Mapping[str, Any]) -> list[tuple[str, str]]:
         mapping_field(status, "infrastructureRef") or mapping_field(spec, "infrastructureSpec"),
     ]
     kinds = [(group_of(text_of(ref, "apiVersion")), text_of(ref, "kind")) for ref in refs if ref.get("kind")]
-    return [*kinds, (CAPI_GROUP, CAPI_MACHINE_KIND)]
+    # The Machine comes first, because its owner references tell the controller that the host stays.
+    return [(CAPI_GROUP, CAPI_MACHINE_KIND), *kinds]
 
 
 def node_cleanup_notes(machines: Sequence[Mapping[str, Any]]) -> list[str]:

@@ -37,7 +37,7 @@ def test_uninstall_names_what_stays() -> None:
 
 def test_uninstall_orphans_only_the_objects_that_stay() -> None:
     edited = machine({"infrastructureRef": {"apiVersion": "example.com/v1", "kind": "Host"}})
-    assert [kind for _, kind in kinds_that_stay(edited)] == ["K0sWorkerConfig", "Host", "Machine"]
+    assert [kind for _, kind in kinds_that_stay(edited)] == ["Machine", "K0sWorkerConfig", "Host"]
     assert kinds_that_stay(machine(JOINED, deletionTimestamp=NOON)) == []
     assert kinds_that_stay(machine(JOINED) | {"spec": {"node": {"name": "node"}}}) == []
 

@@ -1,0 +1,71 @@
+"""`5spot uninstall` and `--cascade=orphan`: a host of Cluster API stays, with its pods."""
+
+import pytest
+
+from fivespot.cli.uninstall.removal import release
+from fivespot.core.api.kinds import SCHEDULED_MACHINE
+from fivespot.core.names import FINALIZER, ORPHAN_FINALIZER
+from tests.support.faultyapi.faults import Delay
+from tests.support.site.lab import Lab, lab
+from tests.support.site.scenario import DESK, NAMESPACE, gateway_to
+from tests.support.site.site import CAPI, MACHINES
+from tests.support.site.standins import MADE
+from tests.support.site.virtual_time import VirtualClock, run_virtually
+
+pytestmark = pytest.mark.one_way("a plain Node has no Machine")
+
+
+async def lend(here: Lab) -> None:
+    await here.start_controller()
+    here.add_machine()
+    await here.until_phase("Active")
+    here.pod("web-0")
+    await here.rest(5)
+
+
+async def uninstall(here: Lab) -> None:
+    async with gateway_to(here.management) as gateway:
+        resource = await gateway.resolve(SCHEDULED_MACHINE.group, SCHEDULED_MACHINE.name)
+        await release(gateway, resource, here.machine(), warn=pytest.fail)
+
+
+async def assert_host_stays(here: Lab) -> None:
+    await here.rest()
+    here.others.collect()
+    await here.rest()
+    assert (here.there(MACHINES), here.made()) == ([], [*MADE])
+    assert (here.takes_pods(), here.evicted()) == (True, [])
+    await here.end()
+
+
+def test_slow_uninstall_provokes_no_adoption() -> None:
+    """An adoption that arrives after the deletion gives the Machine an owner that is gone."""
+
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock, breaks="finalizer last") as here:
+            await lend(here)
+            here.management.faults.add(Delay(1), verb="delete", resource=MACHINES)
+            here.management.faults.add(Delay(2), verb="patch", resource=CAPI, times=None)
+            await uninstall(here)
+            await assert_host_stays(here)
+
+    run_virtually(story)
+
+
+def test_uninstall_orphans_the_objects_without_controller_and_collector() -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock, breaks="finalizer last") as here:
+            await lend(here)
+            await here.end()
+            # The state after a deletion that the garbage collector has not seen.
+            deleted = {
+                "deletionTimestamp": "2026-03-02T12:00:00Z",
+                "finalizers": [FINALIZER, ORPHAN_FINALIZER],
+            }
+            machine = {**here.machine(), "metadata": here.machine()["metadata"] | deleted}
+            here.management.world.store.put(MACHINES, (NAMESPACE, DESK), machine)
+            await uninstall(here)
+            owners = [it["kind"] for label in MADE for it in here.get(label)["metadata"]["ownerReferences"]]
+            assert owners == ["Machine", "Machine"]
+
+    run_virtually(story)
