@@ -1,11 +1,13 @@
 """`5spot uninstall` and `--cascade=orphan`: a host of Cluster API stays, with its pods."""
 
+import asyncio
+
 import pytest
 
 from fivespot.cli.uninstall.removal import release
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
 from fivespot.core.names import FINALIZER, ORPHAN_FINALIZER
-from tests.support.faultyapi.faults import Delay
+from tests.support.faultyapi.faults import Delay, MuteStream
 from tests.support.site.lab import Lab, lab
 from tests.support.site.scenario import DESK, NAMESPACE, gateway_to
 from tests.support.site.site import CAPI, MACHINES
@@ -67,5 +69,21 @@ def test_uninstall_orphans_the_objects_without_controller_and_collector() -> Non
             await uninstall(here)
             owners = [it["kind"] for label in MADE for it in here.get(label)["metadata"]["ownerReferences"]]
             assert owners == ["Machine", "Machine"]
+
+    run_virtually(story)
+
+
+def test_late_watch_of_machines_starts_no_removal() -> None:
+    """Only the Machine's owner references tell this deletion from an ordinary one."""
+
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock, breaks="finalizer last") as here:
+            await lend(here)
+            delivered = asyncio.Event()
+            here.management.faults.on_streams(MuteStream(delivered), resource=CAPI)
+            here.delete_machine(propagationPolicy="Orphan")
+            await here.rest(20)
+            delivered.set()
+            await assert_host_stays(here)
 
     run_virtually(story)

@@ -152,6 +152,7 @@ class FaultyPorts(FakePorts):
         return Observation(
             machine=machine,
             provider=self.provider,
+            machine_cached=True,
             pods_cached=True,
             spec_check=Absent(),
             capi_version=life.capi_version,

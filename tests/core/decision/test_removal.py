@@ -624,6 +624,15 @@ def test_orphaned_machine_is_left_running(obs: Observation) -> None:
     assert (kinds(made), made.status) == (["SetLabels", "RemoveFinalizer"], obs.machine.status)
 
 
+def test_only_a_graceful_deletion_reads_the_machines_owner_live() -> None:
+    def reads(obs: Observation, *, cached: bool = True) -> tuple[Part, ...]:
+        return look(attrs.evolve(obs, machine_cached=cached)).confirm
+
+    assert reads(deleted(up())) == reads(deleted(leaving(pod()))) == (Part.MACHINE,)
+    assert reads(deleted(up()), cached=False) == reads(leaving(pod())) == ()
+    assert reads(deleted(with_spec(up(), killSwitch=True))) == ()
+
+
 @pytest.mark.parametrize("part", ["capi_machine", "infrastructure", "bootstrap"])
 def test_orphaning_waits_for_an_unread_object_unless_its_kind_is_gone(part) -> None:
     def decided(unknown):

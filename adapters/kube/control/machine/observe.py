@@ -113,6 +113,7 @@ class CacheObserver:
             provider=self._provider(machine, memory),
             cluster=self._cached(streams.CLUSTERS, namespace, machine.intent.cluster_name),
             capi_machine=capi,
+            machine_cached=True,
             bootstrap=self._cached(streams.dependent_stream(machine, Role.BOOTSTRAP), namespace, name),
             infrastructure=infrastructure,
             host_users=self._host_users(machine, value_of(infrastructure)),

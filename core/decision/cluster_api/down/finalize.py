@@ -137,15 +137,21 @@ def is_orphaning_machine(context: CapiContext) -> bool:
     deletion. The result is False during a kill switch or a reclaim (`Manner.NOW`), and if the Machine is
     already being deleted.
     """
-    if not awaits_finalizer(context) or context.target.manner is Manner.NOW:
-        return False
     meta = context.machine.metadata
     capi = value_of(context.capi)
-    if capi is not None and capi.metadata.deleting:
-        return False
-    return ORPHAN_FINALIZER in meta.finalizers or (
-        capi is not None and owner_reference_to(capi.metadata, meta) is None
-    )
+    has_lost_owner = capi is not None and owner_reference_to(capi.metadata, meta) is None
+    return _may_orphan(context) and (ORPHAN_FINALIZER in meta.finalizers or has_lost_owner)
+
+
+def cache_may_hide_orphaning(context: CapiContext) -> bool:
+    """Whether the cached CAPI Machine may still show an owner reference that Kubernetes has removed."""
+    return _may_orphan(context) and context.loan_goes_on and context.obs.machine_cached
+
+
+def _may_orphan(context: CapiContext) -> bool:
+    capi = value_of(context.capi)
+    is_machine_deleted = capi is not None and capi.metadata.deleting
+    return awaits_finalizer(context) and context.target.manner is not Manner.NOW and not is_machine_deleted
 
 
 def _forbidden_node_suffix(context: CapiContext, settled: Settlement) -> str:

@@ -12,12 +12,13 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_status import Decider, Manner, Shutdown
 from fivespot.core.decision import messages as shared
-from fivespot.core.decision.actions import Action, Event, Group
+from fivespot.core.decision.actions import Action, Event, Group, Part
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.down.common import annotate_to_skip_drain, with_removal_timeout
 from fivespot.core.decision.cluster_api.down.emergency import plan_urgent_removal
 from fivespot.core.decision.cluster_api.down.finalize import (
+    cache_may_hide_orphaning,
     finish_removal,
     is_orphaning_machine,
     leave_machine,
@@ -34,7 +35,7 @@ from fivespot.core.decision.node.drain import has_to_go, unstoppable_pods
 from fivespot.core.decision.node.kubelet_wait import with_pod_count
 from fivespot.core.decision.node.leaving import URGENT_REASON_PLACEHOLDER, leaving, wait_to_begin_removal
 from fivespot.core.decision.phase import Existence
-from fivespot.core.decision.plan import ConditionState, Plan, best_effort, groups_of
+from fivespot.core.decision.plan import ConditionState, Plan, best_effort, groups_of, read_live_first
 from fivespot.core.decision.reclaim.messages import reclaim_in_progress
 from fivespot.core.decision.status_fields import new_reclaim, reclaim_events, reclaim_record
 from fivespot.core.times.instant import add_clamped
@@ -44,6 +45,8 @@ def plan_down(context: CapiContext) -> Plan:
     """Return the plan for a machine that should not exist: begin, continue or end its removal."""
     if is_orphaning_machine(context):
         return _plan_orphaning(context)
+    if cache_may_hide_orphaning(context):
+        return read_live_first(Part.MACHINE)
     if context.nothing_exists:
         return finish_removal(context)
     if (wait := _wait_if_unreadable(context)) is not None:
