@@ -7,8 +7,8 @@ import pytest
 from fivespot.cli.uninstall.removal import release
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
 from fivespot.core.names import FINALIZER, ORPHAN_FINALIZER
-from tests.support.faultyapi.faults import Delay, MuteStream
-from tests.support.site.lab import Lab, lab
+from tests.support.faultyapi.faults import Answer, Delay, MuteStream
+from tests.support.site.lab import Lab, lab, story_of_a_lab
 from tests.support.site.scenario import DESK, NAMESPACE, gateway_to
 from tests.support.site.site import CAPI, MACHINES
 from tests.support.site.standins import MADE
@@ -87,3 +87,12 @@ def test_late_watch_of_machines_starts_no_removal() -> None:
             await assert_host_stays(here)
 
     run_virtually(story)
+
+
+@story_of_a_lab
+async def test_ordinary_deletion_drains_although_the_live_read_fails(here: Lab) -> None:
+    await lend(here)
+    here.management.faults.add(Answer(503), verb="get", resource=CAPI, times=None)
+    here.delete_machine()
+    await here.rest(60)
+    assert (here.evicted(), here.made()) == (["web-0"], [])

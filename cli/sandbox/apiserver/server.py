@@ -18,8 +18,8 @@ from fivespot.cli.sandbox.apiserver.world import ApiTarget
 from fivespot.cli.sandbox.apiserver.writing import create
 
 _BACKLOG: Final = 4096
-"""Connections that may wait to be accepted. The kernel drops further ones, and repeats them a real second
-later. A virtual clock does not wait for that."""
+"""Connections that may wait to be accepted. The kernel drops further ones, and their clients try again a real
+second later. A virtual clock does not wait for that."""
 
 
 class _Web(web.Server):

@@ -624,13 +624,16 @@ def test_orphaned_machine_is_left_running(obs: Observation) -> None:
     assert (kinds(made), made.status) == (["SetLabels", "RemoveFinalizer"], obs.machine.status)
 
 
-def test_only_a_graceful_deletion_reads_the_machines_owner_live() -> None:
-    def reads(obs: Observation, *, cached: bool = True) -> tuple[Part, ...]:
-        return look(attrs.evolve(obs, machine_cached=cached)).confirm
-
-    assert reads(deleted(up())) == reads(deleted(leaving(pod()))) == (Part.MACHINE,)
-    assert reads(deleted(up()), cached=False) == reads(leaving(pod())) == ()
-    assert reads(deleted(with_spec(up(), killSwitch=True))) == ()
+def test_only_a_deletion_that_begins_a_drain_reads_the_machine_live() -> None:
+    assert look(deleted(up(machine_cached=True))).confirm == (Part.MACHINE,)
+    for obs in (
+        deleted(up()),
+        deleted(up(machine_cached=True, machine_confirmed=True)),
+        deleted(leaving(pod(), machine_cached=True)),
+        deleted(with_spec(up(machine_cached=True), killSwitch=True)),
+        up(machine_cached=True),
+    ):
+        assert look(obs).confirm == ()
 
 
 @pytest.mark.parametrize("part", ["capi_machine", "infrastructure", "bootstrap"])

@@ -144,8 +144,12 @@ def is_orphaning_machine(context: CapiContext) -> bool:
 
 
 def cache_may_hide_orphaning(context: CapiContext) -> bool:
-    """Whether the cached CAPI Machine may still show an owner reference that Kubernetes has removed."""
-    return _may_orphan(context) and context.loan_goes_on and context.obs.machine_cached
+    """Whether a removal would begin because of an owner reference that only the cached CAPI Machine shows.
+
+    A stored removal trusts the cache, so that a failing read cannot keep the host from its owner.
+    """
+    is_cached = context.obs.machine_cached and not context.obs.machine_confirmed
+    return is_cached and _may_orphan(context) and context.loan_goes_on and context.status.shutdown is None
 
 
 def _may_orphan(context: CapiContext) -> bool:
