@@ -527,7 +527,7 @@ class Observation(DeprecatedObservationFields):
         taint_arrivals: when this process saw each taint arrive that blocks pods, by key; None for a taint
             that was there at its first look. None as a whole if it has not seen the Node.
         infrastructure_gone: None while the infrastructure object exists, or if the caller does not keep this.
-        machine_cached: whether `capi_machine` comes from a cache, unless `machine_confirmed` is true.
+        machine_cached: whether `capi_machine` comes from a cache, which may be outdated.
     """
 
     machine: MachineView

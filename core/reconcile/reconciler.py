@@ -52,6 +52,7 @@ def confirmed(obs: Observation, reads: Mapping[Part, Known[Any]]) -> Observation
         obs,
         last_node_confirmed=obs.last_node_confirmed or Part.LAST_NODE in reads,
         machine_confirmed=obs.machine_confirmed or Part.MACHINE in reads,
+        machine_cached=obs.machine_cached and Part.MACHINE not in reads,
         pods_cached=obs.pods_cached and Part.PODS not in reads,
         **changes,
     )

@@ -23,6 +23,7 @@ from fivespot.core.names import (
     SKIP_REMEDIATION,
     UNPAUSED_ANNOTATION,
 )
+from fivespot.core.reconcile.reconciler import confirmed
 from tests.model.observations import (
     CACHED,
     GONE,
@@ -625,10 +626,11 @@ def test_orphaned_machine_is_left_running(obs: Observation) -> None:
 
 
 def test_only_a_deletion_that_begins_a_drain_reads_the_machine_live() -> None:
-    assert look(deleted(up(machine_cached=True))).confirm == (Part.MACHINE,)
+    cached = deleted(up(machine_cached=True))
+    assert look(cached).confirm == (Part.MACHINE,)
     for obs in (
         deleted(up()),
-        deleted(up(machine_cached=True, machine_confirmed=True)),
+        confirmed(cached, {Part.MACHINE: cached.capi_machine}),
         deleted(leaving(pod(), machine_cached=True)),
         deleted(with_spec(up(machine_cached=True), killSwitch=True)),
         up(machine_cached=True),

@@ -140,22 +140,23 @@ def is_orphaning_machine(context: CapiContext) -> bool:
     meta = context.machine.metadata
     capi = value_of(context.capi)
     has_lost_owner = capi is not None and owner_reference_to(capi.metadata, meta) is None
-    return _may_orphan(context) and (ORPHAN_FINALIZER in meta.finalizers or has_lost_owner)
+    is_machine_deleted = capi is not None and capi.metadata.deleting
+    is_orphaned = ORPHAN_FINALIZER in meta.finalizers or has_lost_owner
+    return _is_deleted_gracefully(context) and is_orphaned and not is_machine_deleted
 
 
 def cache_may_hide_orphaning(context: CapiContext) -> bool:
     """Whether a removal would begin because of an owner reference that only the cached CAPI Machine shows.
 
-    A stored removal trusts the cache, so that a failing read cannot keep the host from its owner.
+    Once `status.shutdown` is set, the result is False, so that a failing read cannot keep the host from its
+    owner.
     """
-    is_cached = context.obs.machine_cached and not context.obs.machine_confirmed
-    return is_cached and _may_orphan(context) and context.loan_goes_on and context.status.shutdown is None
+    would_begin_removal = context.loan_goes_on and context.status.shutdown is None
+    return context.obs.machine_cached and _is_deleted_gracefully(context) and would_begin_removal
 
 
-def _may_orphan(context: CapiContext) -> bool:
-    capi = value_of(context.capi)
-    is_machine_deleted = capi is not None and capi.metadata.deleting
-    return awaits_finalizer(context) and context.target.manner is not Manner.NOW and not is_machine_deleted
+def _is_deleted_gracefully(context: CapiContext) -> bool:
+    return awaits_finalizer(context) and context.target.manner is not Manner.NOW
 
 
 def _forbidden_node_suffix(context: CapiContext, settled: Settlement) -> str:
