@@ -1,12 +1,14 @@
 """`5spot uninstall` and `--cascade=orphan`: a host of Cluster API stays, with its pods."""
 
 import asyncio
+from functools import partial
 
 import pytest
 
 from fivespot.cli.uninstall.removal import release
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
 from fivespot.core.names import FINALIZER, ORPHAN_FINALIZER
+from tests.crashes.stories import up
 from tests.support.faultyapi.faults import Answer, Delay, MuteStream
 from tests.support.site.lab import Lab, lab, story_of_a_lab
 from tests.support.site.scenario import DESK, NAMESPACE, gateway_to
@@ -15,12 +17,12 @@ from tests.support.site.standins import MADE
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 pytestmark = pytest.mark.one_way("a plain Node has no Machine")
+story_of_orphaning = partial(story_of_a_lab, breaks="finalizer last")
 
 
 async def lend(here: Lab) -> None:
     await here.start_controller()
-    here.add_machine()
-    await here.until_phase("Active")
+    await up(here)
     here.pod("web-0")
     await here.rest(5)
 
@@ -37,21 +39,16 @@ async def assert_host_stays(here: Lab) -> None:
     await here.rest()
     assert (here.there(MACHINES), here.made()) == ([], [*MADE])
     assert (here.takes_pods(), here.evicted()) == (True, [])
-    await here.end()
 
 
-def test_slow_uninstall_provokes_no_adoption() -> None:
+@story_of_orphaning
+async def test_slow_uninstall_provokes_no_adoption(here: Lab) -> None:
     """An adoption that arrives after the deletion gives the Machine an owner that is gone."""
-
-    async def story(clock: VirtualClock) -> None:
-        async with lab(clock, breaks="finalizer last") as here:
-            await lend(here)
-            here.management.faults.add(Delay(1), verb="delete", resource=MACHINES)
-            here.management.faults.add(Delay(2), verb="patch", resource=CAPI, times=None)
-            await uninstall(here)
-            await assert_host_stays(here)
-
-    run_virtually(story)
+    await lend(here)
+    here.management.faults.add(Delay(1), verb="delete", resource=MACHINES)
+    here.management.faults.add(Delay(2), verb="patch", resource=CAPI, times=None)
+    await uninstall(here)
+    await assert_host_stays(here)
 
 
 def test_uninstall_orphans_the_objects_without_controller_and_collector() -> None:
@@ -73,20 +70,16 @@ def test_uninstall_orphans_the_objects_without_controller_and_collector() -> Non
     run_virtually(story)
 
 
-def test_late_watch_of_machines_starts_no_removal() -> None:
+@story_of_orphaning
+async def test_late_watch_of_machines_starts_no_removal(here: Lab) -> None:
     """Only the Machine's owner references tell this deletion from an ordinary one."""
-
-    async def story(clock: VirtualClock) -> None:
-        async with lab(clock, breaks="finalizer last") as here:
-            await lend(here)
-            delivered = asyncio.Event()
-            here.management.faults.on_streams(MuteStream(delivered), resource=CAPI)
-            here.delete_machine(propagationPolicy="Orphan")
-            await here.rest(20)
-            delivered.set()
-            await assert_host_stays(here)
-
-    run_virtually(story)
+    await lend(here)
+    delivered = asyncio.Event()
+    here.management.faults.on_streams(MuteStream(delivered), resource=CAPI)
+    here.delete_machine(propagationPolicy="Orphan")
+    await here.rest(20)
+    delivered.set()
+    await assert_host_stays(here)
 
 
 @story_of_a_lab

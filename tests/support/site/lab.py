@@ -523,13 +523,13 @@ async def lab(
     assert here.broken or not breaks, f"the story does not violate the invariant {breaks!r}"
 
 
-def story_of_a_lab(story: Callable[..., Awaitable[None]]) -> Callable[..., None]:
-    """Make a test of a story whose first argument is a lab, and end its controller."""
+def story_of_a_lab(story: Callable[..., Awaitable[None]], *, breaks: str = "") -> Callable[..., None]:
+    """Make a test of a story whose first argument is a `lab`, and end its controller."""
 
     @functools.wraps(story)
     def test(**arguments: Any) -> None:
         async def whole(clock: VirtualClock) -> None:
-            async with lab(clock) as here:
+            async with lab(clock, breaks=breaks) as here:
                 await story(here, **arguments)
                 if here.lives:
                     await here.end()
