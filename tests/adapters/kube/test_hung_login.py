@@ -22,7 +22,7 @@ from fivespot.adapters.kube.client.resources import CONFIG_MAPS
 from fivespot.adapters.kube.client.service_account import single_context
 from fivespot.cli.shared.options.cluster import ClusterAccess
 from tests.adapters.kube.scripted import Reply, Request, scripted
-from tests.support.controlplane.waiting import eventually
+from tests.support.controlplane.waiting import eventually, until
 
 V1 = "client.authentication.k8s.io/v1"
 ISSUE = f"""printf '{{"apiVersion": "{V1}", "status": {{"token": "%s"}}}}' $$"""
@@ -156,6 +156,20 @@ def test_ended_plugin_leaves_nothing(
         await eventually(plugin.runs)
         await cancel_and_wait(connecting)
         await eventually(lambda: not plugin.hanging() and not (tmp_path / "lock").exists())
+
+    asyncio.run(scenario())
+
+
+def test_end_finds_the_orphan_of_an_exit_that_the_loop_has_not_seen(plugin: Plugin) -> None:
+    async def scenario() -> None:
+        connecting = asyncio.create_task(Gateway.connect(kubeconfig=plugin.kubeconfig(f"{HANG} & wait")))
+        await eventually(plugin.runs)
+        child = psutil.Process(plugin.runs()[0])
+        script = child.ppid()
+        os.kill(script, signal.SIGKILL)
+        until("the child is an orphan", lambda: child.ppid() != script)  # blocks the event loop
+        await cancel_and_wait(connecting)
+        await eventually(lambda: not plugin.hanging())
 
     asyncio.run(scenario())
 
