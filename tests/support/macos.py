@@ -21,7 +21,7 @@ _LINUX_ONLY = {
     "fcntl": r"F_(.ETPIPE_SZ|.*SEAL.*)",
     "os": r"memfd_create|pidfd_open|eventfd.*|setns|unshare|pipe2|splice|copy_file_range|fdatasync|getrandom"
     r"|posix_f(advise|allocate)|.etres.id|.*xattr|sched_.et(affinity|scheduler|param)"
-    r"|O_(PATH|TMPFILE|DIRECT|NOATIME)",
+    r"|waitid|O_(PATH|TMPFILE|DIRECT|NOATIME)",
 }
 _OPEN_MAX = 10240
 

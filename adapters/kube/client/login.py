@@ -166,10 +166,9 @@ def _processes_of(process: asyncio.SubprocessTransport) -> set[int]:
     """
     parents = _parents_in_our_group()
     found = {process.get_pid()} if process.get_returncode() is None else set()
-    # The event loop learns of an exit late. Ask after reading `parents`, which an exit changes.
-    has_exited = not any(_is_running(pid) for pid in found)
     pipe = process.get_pipe_transport(1)
-    if has_exited and pipe is not None and not pipe.is_closing():
+    # The order matters: if the plugin still runs now, `parents` lists its children.
+    if parents and _has_exited(process) and pipe is not None and not pipe.is_closing():
         name = f"pipe:[{os.fstat(pipe.get_extra_info('pipe').fileno()).st_ino}]"
         found |= {pid for pid in parents if pid != os.getpid() and name in _open_files(pid)}
     while children := {pid for pid, parent in parents.items() if parent in found} - found:
@@ -177,11 +176,14 @@ def _processes_of(process: asyncio.SubprocessTransport) -> set[int]:
     return found
 
 
-def _is_running(pid: int) -> bool:
-    with contextlib.suppress(OSError, ValueError):
-        state, *_ = _stat_fields(pid)
-        return state not in {b"Z", b"X"}
-    return False
+def _has_exited(process: asyncio.SubprocessTransport) -> bool:
+    """Ask the kernel, because the event loop learns of an exit late."""
+    if process.get_returncode() is not None:
+        return True
+    try:
+        return os.waitid(os.P_PID, process.get_pid(), os.WEXITED | os.WNOHANG | os.WNOWAIT) is not None
+    except ChildProcessError:  # asyncio has reaped it
+        return True
 
 
 def _open_files(pid: int) -> list[str]:
@@ -198,12 +200,7 @@ def _parents_in_our_group() -> dict[int, int]:
     parents = {}
     for folder in Path("/proc").glob("[0-9]*"):
         with contextlib.suppress(OSError, ValueError):
-            _state, parent, group, *_ = _stat_fields(int(folder.name))
+            _state, parent, group, *_ = (folder / "stat").read_bytes().rpartition(b")")[2].split()
             if int(group) == os.getpgrp():
                 parents[int(folder.name)] = int(parent)
     return parents
-
-
-def _stat_fields(pid: int) -> list[bytes]:
-    """Return the fields of /proc/PID/stat that follow the program's name."""
-    return Path(f"/proc/{pid}/stat").read_bytes().rpartition(b")")[2].split()

@@ -185,6 +185,20 @@ def test_end_spares_a_browser_that_has_left_the_plugin(plugin: Plugin) -> None:
     assert len(plugin.hanging()) == 1
 
 
+def test_end_spares_the_browser_of_a_plugin_that_only_looks_exited(plugin: Plugin) -> None:
+    """/proc shows a zombie if the main thread has ended, although another thread still runs."""
+    code = "import ctypes, threading as t; t.Timer(600, int).start(); ctypes.CDLL(None).pthread_exit(None)"
+    kubeconfig = plugin.kubeconfig(f"({HANG} &); echo $$ >>runs; exec {sys.executable} -c '{code}'")
+
+    async def scenario() -> None:
+        connecting = asyncio.create_task(Gateway.connect(kubeconfig=kubeconfig))
+        await eventually(lambda: (len(plugin.runs()), len(plugin.hanging())) == (2, 1))
+        await cancel_and_wait(connecting)
+
+    asyncio.run(scenario())
+    assert len(plugin.hanging()) == 1
+
+
 def test_daemon_with_the_pipe_hides_no_failure(plugin: Plugin) -> None:
     with pytest.raises(NoCluster):
         asyncio.run(Gateway.connect(kubeconfig=plugin.kubeconfig(f"{HANG} & exit 1")))
