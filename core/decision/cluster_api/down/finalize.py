@@ -140,9 +140,9 @@ def is_orphaning_machine(context: CapiContext) -> bool:
     meta = context.machine.metadata
     capi = value_of(context.capi)
     has_lost_owner = capi is not None and owner_reference_to(capi.metadata, meta) is None
-    is_machine_deleted = capi is not None and capi.metadata.deleting
+    is_capi_machine_deleted = capi is not None and capi.metadata.deleting
     is_orphaned = ORPHAN_FINALIZER in meta.finalizers or has_lost_owner
-    return _is_deleted_gracefully(context) and is_orphaned and not is_machine_deleted
+    return _is_deleted_gracefully(context) and is_orphaned and not is_capi_machine_deleted
 
 
 def cache_may_hide_orphaning(context: CapiContext) -> bool:
