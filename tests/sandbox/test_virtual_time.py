@@ -1,6 +1,8 @@
 """The clock of the sandbox advances only while the event loop is idle."""
 
 import asyncio
+import time
+from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime, timedelta
 
 import aiohttp
@@ -8,6 +10,7 @@ import pytest
 
 from fivespot.cli.sandbox.apiserver.server import ApiServer
 from fivespot.cli.sandbox.local_cluster.virtual_time import IdleSelector, VirtualClock, run
+from tests.support.site.virtual_time import run_virtually
 
 START = datetime(2026, 3, 2, tzinfo=UTC)
 
@@ -80,3 +83,16 @@ def test_clock_loses_no_time_in_a_long_wait() -> None:
     selector = IdleSelector(clock, 0)
     run(wait, selector)
     assert clock.monotonic() > 1.4
+
+
+def test_clock_of_a_story_stands_while_its_event_loop_closes(monkeypatch: pytest.MonkeyPatch) -> None:
+    def shut_down_slowly(_: ThreadPoolExecutor, wait: bool) -> None:
+        time.sleep(0.2 if wait else 0)
+
+    async def story(clock: VirtualClock) -> tuple[VirtualClock, float]:
+        asyncio.get_running_loop().call_later(3600, int)
+        return clock, clock.monotonic()
+
+    monkeypatch.setattr(ThreadPoolExecutor, "shutdown", shut_down_slowly)
+    clock, end = run_virtually(story)
+    assert clock.monotonic() == end

@@ -47,7 +47,7 @@ class _Selector(IdleSelector):
         """Advance the clock to the next deadline, or to the end of the next timeout."""
         due = [left for left in (timeout, self._clock.until_next()) if left is not None]
         if not due:
-            # At its end, the event loop waits for a thread, which takes real time.
+            # Data may still be on its way, which takes real time.
             if found := selectors.DefaultSelector.select(self, _TIMEOUT):
                 return found
             raise Stuck("nothing is left to wait for")
@@ -67,6 +67,9 @@ class _Loop(VirtualLoop):
     def time(self) -> float:
         """Return the monotonic time. Each turn adds a little, so that rounding keeps no deadline away."""
         return self._virtual.monotonic() + self._turning.turns * _TURN
+
+    async def shutdown_default_executor(self, *_: float | None) -> None:
+        """The executor has no threads. asyncio would start one, and the clock would jump to its timeout."""
 
 
 def run_virtually(story: Callable[[VirtualClock], Coroutine[Any, Any, T]]) -> T:
