@@ -19,6 +19,7 @@ from tests.support.fake_terminal import Terminal
 ROOT = Path(__file__).parents[2]
 EXAMPLES = ROOT / "deploy" / "examples"
 FIVESPOT = (sys.executable, "-m", "fivespot")
+MACOS = (sys.executable, "-P", str(ROOT / "tests/support/macos.py"))
 WEEK = ("--from", "2026-03-02T00:00:00Z")
 
 

@@ -3,7 +3,6 @@
 import signal
 import socket
 import subprocess
-import sys
 from pathlib import Path
 
 import pytest
@@ -11,11 +10,10 @@ from click.testing import CliRunner
 
 from fivespot.agent.main import cli
 from fivespot.agent.packaging.archive import build
-from tests.cli.running import ROOT, one_line
+from tests.cli.running import MACOS, one_line
 from tests.cli.services import SECONDS, service_cluster
 
 pytestmark = pytest.mark.quick(0)
-MACOS = (sys.executable, "-P", str(ROOT / "tests/support/macos.py"))
 
 
 def on_macos(module: str, *arguments: str | Path) -> str:

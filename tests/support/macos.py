@@ -26,9 +26,18 @@ _LINUX_ONLY = {
 _OPEN_MAX = 10240
 
 
-def _without_proc(event: str, arguments: tuple[Any, ...]) -> None:
-    if event in ("open", "os.listdir", "os.scandir") and re.match(r"(b')?/(proc|sys)\b", str(arguments[0])):
-        raise FileNotFoundError(errno.ENOENT, os.strerror(errno.ENOENT), arguments[0])
+def _without_proc() -> None:
+    def hide(event: str, arguments: tuple[Any, ...]) -> None:
+        is_read = event in ("open", "os.listdir", "os.scandir", "os.stat")
+        if is_read and re.match(r"(b')?/(proc|sys)\b", str(arguments[0])):
+            raise FileNotFoundError(errno.ENOENT, os.strerror(errno.ENOENT), arguments[0])
+
+    def audited_stat(path: Any, **options: Any) -> os.stat_result:
+        sys.audit("os.stat", path)  # Python has no such event
+        return stat(path, **options)
+
+    stat, os.stat = os.stat, audited_stat
+    sys.addaudithook(hide)
 
 
 def _with_infinite_hard_limit() -> None:
@@ -51,6 +60,6 @@ if __name__ == "__main__":
     # `socket` has imported it while epoll existed.
     importlib.reload(importlib.import_module("selectors"))
     sys.modules.update(pyroute2=None, psutil=None)
-    sys.addaudithook(_without_proc)
+    _without_proc()
     _with_infinite_hard_limit()
     importlib.import_module(sys.argv.pop(1)).main()

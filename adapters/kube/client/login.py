@@ -164,11 +164,13 @@ def _processes_of(process: asyncio.SubprocessTransport) -> set[int]:
 
     Without /proc, this finds only the plugin.
     """
+    # Read the parents before `_has_exited`: if the plugin still runs then, they list its children.
     parents = _parents_in_our_group()
     found = {process.get_pid()} if process.get_returncode() is None else set()
+    if not parents:  # macOS, which also lacks `os.waitid` before Python 3.13
+        return found
     pipe = process.get_pipe_transport(1)
-    # The order matters: if the plugin still runs now, `parents` lists its children.
-    if parents and _has_exited(process) and pipe is not None and not pipe.is_closing():
+    if _has_exited(process) and pipe is not None and not pipe.is_closing():
         name = f"pipe:[{os.fstat(pipe.get_extra_info('pipe').fileno()).st_ino}]"
         found |= {pid for pid in parents if pid != os.getpid() and name in _open_files(pid)}
     while children := {pid for pid, parent in parents.items() if parent in found} - found:

@@ -22,6 +22,7 @@ from fivespot.adapters.kube.client.resources import CONFIG_MAPS
 from fivespot.adapters.kube.client.service_account import single_context
 from fivespot.cli.shared.options.cluster import ClusterAccess
 from tests.adapters.kube.scripted import Reply, Request, scripted
+from tests.cli.running import MACOS
 from tests.support.controlplane.waiting import eventually, until
 
 V1 = "client.authentication.k8s.io/v1"
@@ -165,9 +166,9 @@ def test_end_finds_the_orphan_of_an_exit_that_the_loop_has_not_seen(plugin: Plug
         connecting = asyncio.create_task(Gateway.connect(kubeconfig=plugin.kubeconfig(f"{HANG} & wait")))
         await eventually(plugin.runs)
         child = psutil.Process(plugin.runs()[0])
-        script = child.ppid()
-        os.kill(script, signal.SIGKILL)
-        until("the child is an orphan", lambda: child.ppid() != script)  # blocks the event loop
+        plugin_pid = child.ppid()
+        os.kill(plugin_pid, signal.SIGKILL)
+        until("the child is an orphan", lambda: child.ppid() != plugin_pid)  # blocks the event loop
         await cancel_and_wait(connecting)
         await eventually(lambda: not plugin.hanging())
 
@@ -251,6 +252,18 @@ def test_login_that_ctrl_c_has_ended_is_no_failure(plugin: Plugin, whole_job: bo
             asyncio.run(eventually(plugin.runs))
             os.kill(-process.pid if whole_job else plugin.runs()[0], signal.SIGINT)
             assert process.wait(120) == status
+        finally:
+            process.kill()
+
+
+@pytest.mark.quick(0)
+def test_end_of_a_login_needs_no_linux(plugin: Plugin) -> None:
+    kubeconfig = plugin.kubeconfig("echo $$ >>runs; exec sleep 600")
+    with subprocess.Popen([*MACOS, "fivespot.cli.main", "status", f"--kubeconfig={kubeconfig}"]) as process:
+        try:
+            until("the plugin runs", plugin.runs)
+            process.send_signal(signal.SIGINT)
+            assert (process.wait(120), plugin.hanging()) == (130, [])
         finally:
             process.kill()
 
