@@ -142,7 +142,7 @@ def is_orphaning_machine(context: CapiContext) -> bool:
     has_lost_owner = capi is not None and owner_reference_to(capi.metadata, meta) is None
     is_capi_machine_deleted = capi is not None and capi.metadata.deleting
     is_orphaned = ORPHAN_FINALIZER in meta.finalizers or has_lost_owner
-    return _is_deleted_gracefully(context) and is_orphaned and not is_capi_machine_deleted
+    return _is_scheduled_machine_deleted_gracefully(context) and is_orphaned and not is_capi_machine_deleted
 
 
 def cache_may_hide_orphaning(context: CapiContext) -> bool:
@@ -152,10 +152,11 @@ def cache_may_hide_orphaning(context: CapiContext) -> bool:
     owner.
     """
     would_begin_removal = context.loan_goes_on and context.status.shutdown is None
-    return context.obs.machine_cached and _is_deleted_gracefully(context) and would_begin_removal
+    is_deleted = _is_scheduled_machine_deleted_gracefully(context)
+    return context.obs.machine_cached and is_deleted and would_begin_removal
 
 
-def _is_deleted_gracefully(context: CapiContext) -> bool:
+def _is_scheduled_machine_deleted_gracefully(context: CapiContext) -> bool:
     return awaits_finalizer(context) and context.target.manner is not Manner.NOW
 
 
