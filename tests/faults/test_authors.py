@@ -1,12 +1,14 @@
 """The controller sets DisruptionTarget before it deletes a pod, and emits an Event. It waits only briefly."""
 
+from functools import partial
+
 import pytest
 
 from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.names import LENT_LABEL_AND_TAINT, RECLAIM_REQUESTED
 from tests.crashes.stories import ask_for_the_host, up
 from tests.support.faultyapi.faults import Answer, Delay
-from tests.support.site.lab import Lab, lab
+from tests.support.site.lab import Lab, lab, story_of_a_lab
 from tests.support.site.site import DESK
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
@@ -80,20 +82,16 @@ def test_pods_are_marked_and_their_owner_gets_one_event() -> None:
 
 @pytest.mark.one_way("on a plain Node, each pod stays until its kubelet confirms the end")
 @pytest.mark.parametrize(("finalizers", "marks"), [([JOB_FINALIZER], 12), ([], 8)])
-def test_only_a_pod_that_stays_gets_a_late_mark(finalizers: list[str], marks: int) -> None:
-    async def story(clock: VirtualClock) -> None:
-        async with lab(clock, breaks="marked pods") as here:
-            await here.start_controller()
-            await up(here, reclaim={})
-            for number in range(12):
-                here.add_pod(f"web-{number}", finalizers=finalizers)
-            slow = here.child.faults.add(Delay(0.3), verb="patch", resource="pods", when=_is_mark, times=None)
-            ask_for_the_host(here)
-            await here.rest(3)
-            assert slow.hits == marks
-            await here.end()
-
-    run_virtually(story)
+@partial(story_of_a_lab, breaks="marked pods")
+async def test_only_a_pod_that_stays_gets_a_late_mark(here: Lab, finalizers: list[str], marks: int) -> None:
+    await here.start_controller()
+    await up(here, reclaim={})
+    for number in range(12):
+        here.add_pod(f"web-{number}", finalizers=finalizers)
+    slow = here.child.faults.add(Delay(0.3), verb="patch", resource="pods", when=_is_mark, times=None)
+    ask_for_the_host(here)
+    await here.rest(3)
+    assert slow.hits == marks
 
 
 @pytest.mark.quick(0)
@@ -148,21 +146,17 @@ def test_marks_of_a_floor_keep_pace_with_deletions(write_seconds, take_back, sec
 
 
 @pytest.mark.quick(0)
-def test_hanging_marks_are_limited_and_delay_no_deletion() -> None:
-    async def story(clock: VirtualClock) -> None:
-        async with lab(clock, breaks="marked pods") as here:
-            await _busy_floor(here)
-            hanging = here.child.faults.add(Delay(3600), verb="patch", resource="pods", times=None)
-            for count, host in enumerate(FLOOR, 1):
-                _reclaim(here, host)
-                await here.rest(0.2)
-                assert len(_first_arrivals(here, "delete")) == count * PODS_OF_A_HOST
-            await here.rest(5)
-            assert all(map(here.way.is_taken_back, FLOOR))
-            assert hanging.hits == MARKS_IN_FLIGHT
-            await here.end()
-
-    run_virtually(story)
+@partial(story_of_a_lab, breaks="marked pods")
+async def test_hanging_marks_are_limited_and_delay_no_deletion(here: Lab) -> None:
+    await _busy_floor(here)
+    hanging = here.child.faults.add(Delay(3600), verb="patch", resource="pods", times=None)
+    for count, host in enumerate(FLOOR, 1):
+        _reclaim(here, host)
+        await here.rest(0.2)
+        assert len(_first_arrivals(here, "delete")) == count * PODS_OF_A_HOST
+    await here.rest(5)
+    assert all(map(here.way.is_taken_back, FLOOR))
+    assert hanging.hits == MARKS_IN_FLIGHT
 
 
 def test_events_wait_for_slow_deletions() -> None:

@@ -1,5 +1,6 @@
 """Bring machines up while users and servers interfere."""
 
+from functools import partial
 from typing import Any
 
 import pytest
@@ -7,7 +8,7 @@ import pytest
 from fivespot.adapters.kube.control.machine.controller import MachineController
 from fivespot.core.reconcile.caps import Caps, Stage
 from tests.support.faultyapi.faults import Answer, CutStream
-from tests.support.site.lab import lab
+from tests.support.site.lab import Lab, lab, story_of_a_lab
 from tests.support.site.scenario import NAMESPACE
 from tests.support.site.site import CAPI, HOSTS, MACHINES
 from tests.support.site.virtual_time import VirtualClock, run_virtually
@@ -91,31 +92,26 @@ def test_expired_child_kubeconfig_does_not_close_windows() -> None:
 
 @pytest.mark.quick(0)
 @pytest.mark.one_way("the orphan is a Machine")
-def test_orphaned_machine_keeps_running_and_is_adopted() -> None:
+@partial(story_of_a_lab, breaks="finalizer last")
+async def test_orphaned_machine_keeps_running_and_is_adopted(here: Lab) -> None:
     """After 5-Spot was reinstalled, the new ScheduledMachine with the same name adopts the Machine."""
-
-    async def story(clock: VirtualClock) -> None:
-        async with lab(clock, breaks="finalizer last") as here:
-            await here.start_controller()
-            here.add_machine()
-            await here.until_phase("Active")
-            before = here.get(CAPI)
-            assert before is not None
-            here.delete_machine(propagationPolicy="Orphan")
-            await here.until(lambda: not here.there(MACHINES))
-            await here.rest(60)
-            here.add_machine()
-            await here.until_phase("Active")
-            after = here.get(CAPI)
-            assert after is not None
-            assert after["metadata"]["uid"] == before["metadata"]["uid"]
-            assert [owner["kind"] for owner in after["metadata"]["ownerReferences"]] == ["ScheduledMachine"]
-            here.schedule(active=False)
-            await here.until_phase("Inactive")
-            assert here.there(CAPI) == []
-            await here.end()
-
-    run_virtually(story)
+    await here.start_controller()
+    here.add_machine()
+    await here.until_phase("Active")
+    before = here.get(CAPI)
+    assert before is not None
+    here.delete_machine(propagationPolicy="Orphan")
+    await here.until(lambda: not here.there(MACHINES))
+    await here.rest(60)
+    here.add_machine()
+    await here.until_phase("Active")
+    after = here.get(CAPI)
+    assert after is not None
+    assert after["metadata"]["uid"] == before["metadata"]["uid"]
+    assert [owner["kind"] for owner in after["metadata"]["ownerReferences"]] == ["ScheduledMachine"]
+    here.schedule(active=False)
+    await here.until_phase("Inactive")
+    assert here.there(CAPI) == []
 
 
 @pytest.mark.slow
