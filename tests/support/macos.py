@@ -33,10 +33,13 @@ def _without_proc() -> None:
             raise FileNotFoundError(errno.ENOENT, os.strerror(errno.ENOENT), arguments[0])
 
     def audited_stat(path: Any, **options: Any) -> os.stat_result:
-        sys.audit("os.stat", path)  # Python has no such event
+        """`Path.glob` of Python 3.11 calls `stat` before `scandir`, and `stat` has no audit event."""
+        sys.audit("os.stat", path)
         return stat(path, **options)
 
     stat, os.stat = os.stat, audited_stat
+    for functions in (os.supports_dir_fd, os.supports_fd, os.supports_follow_symlinks):
+        functions.add(audited_stat)
     sys.addaudithook(hide)
 
 

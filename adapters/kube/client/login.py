@@ -164,7 +164,7 @@ def _processes_of(process: asyncio.SubprocessTransport) -> set[int]:
 
     Without /proc, this finds only the plugin.
     """
-    # Read the parents before `_has_exited`: if the plugin still runs then, they list its children.
+    # Read `parents` first. If `_has_exited` is False afterwards, `parents` has all the plugin's children.
     parents = _parents_in_our_group()
     found = {process.get_pid()} if process.get_returncode() is None else set()
     if not parents:  # macOS, which also lacks `os.waitid` before Python 3.13

@@ -186,6 +186,7 @@ def test_end_spares_a_browser_that_has_left_the_plugin(plugin: Plugin) -> None:
     assert len(plugin.hanging()) == 1
 
 
+@pytest.mark.quick(0)
 def test_end_spares_the_browser_of_a_plugin_that_only_looks_exited(plugin: Plugin) -> None:
     """/proc shows a zombie if the main thread has ended, although another thread still runs."""
     code = "import ctypes, threading as t; t.Timer(600, int).start(); ctypes.CDLL(None).pthread_exit(None)"
@@ -194,7 +195,9 @@ def test_end_spares_the_browser_of_a_plugin_that_only_looks_exited(plugin: Plugi
     async def scenario() -> None:
         connecting = asyncio.create_task(Gateway.connect(kubeconfig=kubeconfig))
         await eventually(lambda: (len(plugin.runs()), len(plugin.hanging())) == (2, 1))
+        (plugin_pid,) = set(plugin.runs()) - set(plugin.hanging())
         await cancel_and_wait(connecting)
+        await eventually(lambda: not psutil.pid_exists(plugin_pid))
 
     asyncio.run(scenario())
     assert len(plugin.hanging()) == 1
@@ -257,7 +260,7 @@ def test_login_that_ctrl_c_has_ended_is_no_failure(plugin: Plugin, whole_job: bo
 
 
 @pytest.mark.quick(0)
-def test_end_of_a_login_needs_no_linux(plugin: Plugin) -> None:
+def test_interrupted_login_needs_no_linux(plugin: Plugin) -> None:
     kubeconfig = plugin.kubeconfig("echo $$ >>runs; exec sleep 600")
     with subprocess.Popen([*MACOS, "fivespot.cli.main", "status", f"--kubeconfig={kubeconfig}"]) as process:
         try:
