@@ -1,4 +1,4 @@
-"""A killed test run leaves no control plane behind, and missing programs are reported."""
+"""The tests' control plane can be read after a restart, leaves nothing, and names missing programs."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from pathlib import Path
 import psutil
 import pytest
 
+from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.waiting import wait_until
 
 ROOT = Path(__file__).parents[2]
@@ -25,6 +26,19 @@ plane = ControlPlane(Path(sys.argv[1]))
 print(json.dumps({"folder": str(plane.folder), "pids": dict(plane.pids)}), flush=True)
 time.sleep(600)
 """
+
+
+def test_read_after_a_restart_waits_for_the_watch_cache(start_control_plane: StartControlPlane) -> None:
+    """The first request for a custom resource starts its cache. Until that is filled, a list gets a 429."""
+    with start_control_plane() as plane:
+        plane.kubectl("apply", "--server-side", "--filename", str(ROOT / "deploy/crds"))
+        plane.wait_for_definitions()
+        kinds = [crd["metadata"]["name"] for crd in plane.get("crd")]
+        plane.kill("kube-controller-manager")  # its garbage collector could ask first
+        plane.kill("kube-apiserver")
+        plane.restart("kube-apiserver")
+
+        assert [plane.get(kind) for kind in kinds] == [[] for _ in (ROOT / "deploy/crds").glob("*.yaml")]
 
 
 def test_killed_run_leaves_no_process_and_no_file(control_plane_programs: Path) -> None:

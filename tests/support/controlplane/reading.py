@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import json
 import ssl
+import time
 from collections.abc import Iterator
 from contextlib import closing
 from http import HTTPStatus
-from http.client import HTTPSConnection
+from http.client import HTTPResponse, HTTPSConnection
 from typing import Any, NamedTuple
 from urllib.parse import urlencode
 
 from tests.support.controlplane.errors import ControlPlaneFailed
+from tests.support.controlplane.waiting import AT_LEAST
 
 _DISCOVERY = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"
 
@@ -49,6 +51,18 @@ def _resources(discovery: dict[str, Any]) -> Iterator[_Resource]:
                 )
 
 
+def _ask(connection: HTTPSConnection, path: str, headers: dict[str, str]) -> tuple[HTTPResponse, bytes]:
+    """GET a path. Like kubectl, ask again after a Retry-After, which a server sends while a cache fills."""
+    deadline = time.monotonic() + AT_LEAST
+    while True:
+        connection.request("GET", path, headers=headers)
+        response = connection.getresponse()
+        body = response.read()
+        if "Retry-After" not in response.headers or time.monotonic() > deadline:
+            return response, body
+        time.sleep(int(response.headers["Retry-After"]))
+
+
 class Reader:
     """Reads from one API server. Each read has its own connection, because tests restart the server."""
 
@@ -61,9 +75,7 @@ class Reader:
         with closing(HTTPSConnection("127.0.0.1", self._port, timeout=400, context=self._tls)) as connection:
             resource = self._resolve(connection, kind)
             end = f"?{urlencode({'fieldSelector': fields})}" if name is None else f"/{name}"
-            connection.request("GET", path := resource.path(namespace) + end)
-            response = connection.getresponse()
-            body = response.read()
+            response, body = _ask(connection, path := resource.path(namespace) + end, {})
         if response.status == HTTPStatus.NOT_FOUND:
             return [] if name is None else None
         if response.status != HTTPStatus.OK:
@@ -79,9 +91,7 @@ class Reader:
         """Ask each time, because tests install and remove kinds. An unchanged answer has no body."""
         for root in ("/api", "/apis"):
             tag, resources = self._discovered.get(root, ("", []))
-            connection.request("GET", root, headers={"Accept": _DISCOVERY, "If-None-Match": tag})
-            response = connection.getresponse()
-            body = response.read()
+            response, body = _ask(connection, root, {"Accept": _DISCOVERY, "If-None-Match": tag})
             if response.status == HTTPStatus.OK:
                 resources = list(_resources(json.loads(body)))
                 self._discovered[root] = response.headers["ETag"], resources
