@@ -34,11 +34,13 @@ def test_read_after_a_restart_waits_for_the_watch_cache(start_control_plane: Sta
         plane.kubectl("apply", "--server-side", "--filename", str(ROOT / "deploy/crds"))
         plane.wait_for_definitions()
         kinds = [crd["metadata"]["name"] for crd in plane.get("crd")]
+        assert len(kinds) == len(list((ROOT / "deploy/crds").glob("*.yaml")))
         plane.kill("kube-controller-manager")  # its garbage collector could ask first
         plane.kill("kube-apiserver")
         plane.restart("kube-apiserver")
 
-        assert [plane.get(kind) for kind in kinds] == [[] for _ in (ROOT / "deploy/crds").glob("*.yaml")]
+        for kind in kinds:
+            assert plane.get(kind) == []
 
 
 def test_killed_run_leaves_no_process_and_no_file(control_plane_programs: Path) -> None:
