@@ -27,20 +27,23 @@ _OPEN_MAX = 10240
 
 
 def _without_proc() -> None:
-    def hide(event: str, arguments: tuple[Any, ...]) -> None:
-        is_read = event in ("open", "os.listdir", "os.scandir", "os.stat")
-        if is_read and re.match(r"(b')?/(proc|sys)\b", str(arguments[0])):
-            raise FileNotFoundError(errno.ENOENT, os.strerror(errno.ENOENT), arguments[0])
+    def hide(path: Any) -> None:
+        if re.match(r"(b')?/(proc|sys)\b", str(path)):
+            raise FileNotFoundError(errno.ENOENT, os.strerror(errno.ENOENT), path)
 
-    def audited_stat(path: Any, **options: Any) -> os.stat_result:
+    def on_event(event: str, arguments: tuple[Any, ...]) -> None:
+        if event in ("open", "os.listdir", "os.scandir"):
+            hide(arguments[0])
+
+    def stat(path: Any, **options: Any) -> os.stat_result:
         """`Path.glob` of Python 3.11 calls `stat` before `scandir`, and `stat` has no audit event."""
-        sys.audit("os.stat", path)
-        return stat(path, **options)
+        hide(path)
+        return real_stat(path, **options)
 
-    stat, os.stat = os.stat, audited_stat
+    real_stat, os.stat = os.stat, stat
     for functions in (os.supports_dir_fd, os.supports_fd, os.supports_follow_symlinks):
-        functions.add(audited_stat)
-    sys.addaudithook(hide)
+        functions.add(stat)
+    sys.addaudithook(on_event)
 
 
 def _with_infinite_hard_limit() -> None:
