@@ -1,7 +1,5 @@
 """The controller sets DisruptionTarget before it deletes a pod, and emits an Event. It waits only briefly."""
 
-from functools import partial
-
 import pytest
 
 from fivespot.adapters.telemetry.metrics import Metrics
@@ -82,7 +80,7 @@ def test_pods_are_marked_and_their_owner_gets_one_event() -> None:
 
 @pytest.mark.one_way("on a plain Node, each pod stays until its kubelet confirms the end")
 @pytest.mark.parametrize(("finalizers", "marks"), [([JOB_FINALIZER], 12), ([], 8)])
-@partial(story_of_a_lab, breaks="marked pods")
+@story_of_a_lab(breaks="marked pods")
 async def test_only_a_pod_that_stays_gets_a_late_mark(here: Lab, finalizers: list[str], marks: int) -> None:
     await here.start_controller()
     await up(here, reclaim={})
@@ -146,7 +144,7 @@ def test_marks_of_a_floor_keep_pace_with_deletions(write_seconds, take_back, sec
 
 
 @pytest.mark.quick(0)
-@partial(story_of_a_lab, breaks="marked pods")
+@story_of_a_lab(breaks="marked pods")
 async def test_hanging_marks_are_limited_and_delay_no_deletion(here: Lab) -> None:
     await _busy_floor(here)
     hanging = here.child.faults.add(Delay(3600), verb="patch", resource="pods", times=None)

@@ -1,6 +1,5 @@
 """Bring machines up while users and servers interfere."""
 
-from functools import partial
 from typing import Any
 
 import pytest
@@ -92,7 +91,7 @@ def test_expired_child_kubeconfig_does_not_close_windows() -> None:
 
 @pytest.mark.quick(0)
 @pytest.mark.one_way("the orphan is a Machine")
-@partial(story_of_a_lab, breaks="finalizer last")
+@story_of_a_lab(breaks="finalizer last")
 async def test_orphaned_machine_keeps_running_and_is_adopted(here: Lab) -> None:
     """After 5-Spot was reinstalled, the new ScheduledMachine with the same name adopts the Machine."""
     await here.start_controller()

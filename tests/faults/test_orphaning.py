@@ -1,7 +1,6 @@
 """`5spot uninstall` and `--cascade=orphan`: a host of Cluster API stays, with its pods."""
 
 import asyncio
-from functools import partial
 
 import pytest
 
@@ -17,7 +16,7 @@ from tests.support.site.standins import MADE
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 pytestmark = pytest.mark.one_way("a plain Node has no Machine")
-story_of_orphaning = partial(story_of_a_lab, breaks="finalizer last")
+story_of_orphaning = story_of_a_lab(breaks="finalizer last")
 
 
 async def lend(here: Lab) -> None:

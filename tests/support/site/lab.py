@@ -523,8 +523,13 @@ async def lab(
     assert here.broken or not breaks, f"the story does not violate the invariant {breaks!r}"
 
 
-def story_of_a_lab(story: Callable[..., Awaitable[None]], *, breaks: str = "") -> Callable[..., None]:
-    """Make a test of a story whose first argument is a `lab`, and end its controller."""
+def story_of_a_lab(story: Callable[..., Awaitable[None]] | None = None, *, breaks: str = "") -> Callable:
+    """Make a test of a story whose first argument is a `lab`, and end its controller.
+
+    Without `story`, return a decorator. For `breaks`, see `lab`.
+    """
+    if story is None:
+        return functools.partial(story_of_a_lab, breaks=breaks)
 
     @functools.wraps(story)
     def test(**arguments: Any) -> None:
