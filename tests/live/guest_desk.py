@@ -194,4 +194,5 @@ def desk(
             if guest.sleeps:
                 guest.press_a_key()
             if guest.boot_id():
-                print(guest.run("journalctl -o short-precise --unit='5spot-*' --unit=systemd-logind"))
+                units = "--unit='5spot-*' --unit=systemd-logind --unit=NetworkManager"
+                print(guest.run(f"journalctl -o short-precise {units}"))

@@ -22,6 +22,9 @@ TIMEOUT = 900
 """Seconds for any step of the guest. An emulated processor is more than ten times slower."""
 _SERVER = f"{OUTSIDE[0]}:6443"
 _LOGIND = "org.freedesktop.login1"
+_KERNEL_OPTIONS = "root=/dev/vda rw console=ttyS0 quiet mitigations=off mem_sleep_default=deep net.ifnames=0"
+"""`net.ifnames=0` keeps the card's name eth0. Sometimes the udevd of Debian 13's initramfs outlives the boot,
+and NetworkManager binds its profile to eth0 before a rename. After a suspend, no profile would fit."""
 
 
 class Guest(StoppedAtTheEnd):
@@ -119,7 +122,7 @@ class Guest(StoppedAtTheEnd):
             "global": "PIIX4_PM.disable_s3=0",
             "kernel": system / "kernel",
             "initrd": system / "initrd",
-            "append": "root=/dev/vda rw console=ttyS0 quiet mitigations=off mem_sleep_default=deep",
+            "append": _KERNEL_OPTIONS,
             "drive": f"file={system}/disk,format=raw,if=virtio,snapshot=on",
             "netdev": "hubport,id=cable,hubid=0",
             "device": "virtio-net-pci,netdev=cable,romfile=",
