@@ -105,12 +105,4 @@ class InvalidSpec(FivespotError):  # noqa: N818 - the design's public name; it s
         """Return the error with `parent` before its field (`spec` and `enabled` give `spec.enabled`)."""
         needs_dot = parent and self.field and not self.field.startswith("[")
         path = f"{parent}.{self.field}" if needs_dot else f"{parent}{self.field}"
-        error_class = InvalidType if isinstance(self, TypeError) else InvalidSpec
-        return error_class(path, self.value, self.remedy)
-
-
-class InvalidType(InvalidSpec, TypeError):  # noqa: N818 - as InvalidSpec
-    """An argument has the wrong type.
-
-    It is also an InvalidSpec, because programs written for earlier releases catch that class.
-    """
+        return InvalidSpec(path, self.value, self.remedy)

@@ -31,7 +31,7 @@ CLUSTER_LABEL: Final = f"{CAPI_GROUP}/cluster-name"
 AGENT_CONFIG_PREFIX: Final = "reclaim-agent-"
 """The name of the agent's ConfigMap is this prefix and the name of the Node."""
 OWNER_FIRST_KEY: Final = "ownerFirst"
-"""A key of the agent's ConfigMap. It is not in `reclaim.toml`, where older agents refuse unknown keys."""
+"""A key of the agent's ConfigMap. It is not in `reclaim.toml`, where an agent refuses unknown keys."""
 AGENT_CONFIG_KEY: Final = "reclaim.toml"
 
 # On a Node. `protocol/keys.py` says what each key means, who writes it, and what removes it.
@@ -96,7 +96,7 @@ A plain Node has one, too, for the next machine that lends it.
 """
 OVERRIDE: Final = f"{MACHINE_GROUP}/override"
 
-# Label on the two schedules of an override of the first release
+# Label on the two schedules of an override in stored format 1
 OVERRIDE_OF: Final = f"{MACHINE_GROUP}/override-of"
 
 # Cluster API's annotations

@@ -1,4 +1,4 @@
-"""The file with the last loan. It outlasts a restart of the agent; agents up to 0.7.0 ignore it."""
+"""The file with the last loan. It outlasts a restart of the agent."""
 
 import json
 from pathlib import Path
@@ -26,7 +26,7 @@ class LoanFile:
 
     def _parse(self, content: bytes) -> SeenLoan | None:
         stored = require_type(json.loads(content), dict)
-        ended_at = stored.get("ended_at")  # 0.8.0 neither writes nor reads it
+        ended_at = stored.get("ended_at")  # a stored file may lack it
         loan = SeenLoan(
             require_type(stored["node_name"], str),
             require_type(stored["service"], str),

@@ -3,8 +3,8 @@
 A match is a cause to request the host back, such as a started program.
 
 Two files store a keep. The record file has the whole keep. The pending file has only its end time, and exists
-only until the keep is written to the Node. An agent of version 0.4.0 knows only the pending file, so that
-file decides if the two differ.
+only until the keep is written to the Node. Stored format 5 has only the pending file, so that file
+decides if the two differ.
 """
 
 import json
@@ -83,7 +83,7 @@ def _is_record_current(pending_path: Path, *, is_on_node: bool) -> bool:
     """Whether the record of a keep still applies, although the pending file gives no end time.
 
     A keep that is on the Node (`is_on_node`) needs no pending file. Any other keep has one, even if damaged.
-    If that file is gone, an agent of 0.4.0 has written the keep to the Node, and has left a stale record.
+    If that file is gone, the keep has been written to the Node, and the record is stale.
     """
     return is_on_node or not is_missing(pending_path)
 
@@ -91,7 +91,7 @@ def _is_record_current(pending_path: Path, *, is_on_node: bool) -> bool:
 def _keep_from_pending_file(path: Path, until: datetime) -> Keep:
     """Return the keep that ends at `until`, and that was requested when the file at `path` was written.
 
-    For `--cancel`, an agent of 0.4.0 stores the time of the write as the end, which gives the length 0.
+    For `--cancel`, stored format 5 has the time of the write as the end, which gives the length 0.
     """
     seconds = round(until.timestamp() - path.stat().st_mtime)
     return Keep(until, max(seconds, 0))

@@ -15,7 +15,7 @@ from fivespot.adapters.node.proc_files import ProcessFiles
 from fivespot.adapters.node.procfs import Procfs
 from fivespot.adapters.node.workers import JOB_WAIT_SECONDS, Job
 from fivespot.core.agent.config.file import AgentConfig
-from fivespot.core.agent.config.patterns import Pattern, read_entry
+from fivespot.core.agent.config.patterns import Pattern
 from fivespot.core.agent.matching.match import Hit, Matcher, Miss, Undecided
 from fivespot.core.agent.matching.near import NearMiss, NearMisses, Nearness
 from fivespot.core.agent.matching.normal_form import listed_paths
@@ -37,8 +37,7 @@ class Found:
     """A process that matches, is a near miss, or is undecided.
 
     `service_hit` is set if the service would match it by a guess. Only root can tell that. A hit names one
-    entry; `firing_entries` has each that matches the process, and also the hit's text without prefixes, if
-    that would match.
+    entry; `firing_entries` has each that matches the process.
     """
 
     facts: ProcessFacts
@@ -156,9 +155,7 @@ def _examine(
         lookups = procfs.lookups(ProcessFiles(procfs.root, pid), matcher)
         result = matcher.match(facts, itself, lookups=lookups)
         reported = near_misses.of(facts, itself, lookups) if isinstance(result, Miss) else result
-        entries = (
-            (*matcher.config.wanted_entries, read_entry(result.pattern)) if isinstance(result, Hit) else ()
-        )
+        entries = matcher.config.wanted_entries if isinstance(result, Hit) else ()
         firing = frozenset(each for each in entries if matcher.fires_alone(each, facts, itself, lookups))
         examined = _Examined(lookups.with_hangs(facts), reported, firing)
         if not isinstance(result, Undecided):

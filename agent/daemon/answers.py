@@ -78,7 +78,6 @@ class Answers:
         return reply
 
     def _with_commands_to_end_pods(self, answer: CommandReply, loan: Loan) -> CommandReply:
-        """The commands come last, because a script may read the lines of `answer` by position."""
         state = self._store.state
         if not (loan.is_unanswered_too_long or has_loan_ended(state)):
             return answer

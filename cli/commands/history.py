@@ -40,7 +40,7 @@ if TYPE_CHECKING:
 
 _NO_RECORD = (
     "A record begins when a controller sees that the host is offered. "
-    "It needs the CRD of 0.6.0 or later, which `5spot doctor` checks, and a controller without --no-history"
+    "It needs the current CRD, which `5spot doctor` checks, and a controller without --no-history"
 )
 
 

@@ -107,8 +107,8 @@ def read_cluster(
 
     * `--overwrite` is given.
     * No option names the cluster, and there is no kubeconfig.
-    * No option names the cluster, and the machines are for Cluster API. Earlier releases needed no cluster
-      for these, and scripts rely on that.
+    * No option names the cluster, and the machines are for Cluster API. Their manifests need nothing
+      from a cluster.
     """
     from fivespot.adapters.kube.client.errors import NoKubeconfig  # noqa: PLC0415 - not for --help
     from fivespot.cli.init.existing import require_response  # noqa: PLC0415

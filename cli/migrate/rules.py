@@ -5,9 +5,9 @@ from typing import Any, Final
 
 from fivespot.core.api.codec import decode_valid
 from fivespot.core.api.kinds import PROMETHEUS, TIME_BASED
+from fivespot.core.api.own_server import CREDENTIAL_FIELDS
 from fivespot.core.api.providers import PrometheusSpec
 from fivespot.core.decision.reading.fields import mapping_field
-from fivespot.core.deprecated.prometheus import CREDENTIAL_FIELDS
 from fivespot.core.library.fleet import Document, Origin, object_label
 from fivespot.core.names import FINALIZER, LAST_APPLIED, MACHINE_API_VERSION, MACHINE_KIND, OLD_API_VERSION
 

@@ -110,7 +110,6 @@ SCHEDULED_MACHINE: Final = Kind(
         _AGE,
         PrinterColumn(name="ScheduleName", path=".spec.schedule.name", wide=True),
         PrinterColumn(name="Node", path=".status.nodeRef.name", wide=True),
-        # New columns come last, so that the released ones keep their places with and without `-o wide`.
         PrinterColumn(name="AsWanted", path='.status.conditions[?(@.type=="AsWanted")].status'),
     ),
 )

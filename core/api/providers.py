@@ -8,8 +8,8 @@ import attrs
 from fivespot.core.api.common import MOST_CONDITIONS, Condition
 from fivespot.core.api.duration import Duration
 from fivespot.core.api.machine_spec import ScheduleReference
+from fivespot.core.api.own_server import OwnServer
 from fivespot.core.api.schema import Bounds, Rule, prop, rules
-from fivespot.core.deprecated.prometheus import DeprecatedServerFields
 from fivespot.core.public.values import TextEnum
 from fivespot.core.times.instant import parse_instant
 
@@ -93,7 +93,7 @@ class OnEmpty(TextEnum):
 
 
 @attrs.frozen(kw_only=True)
-class PrometheusSpec(DeprecatedServerFields):
+class PrometheusSpec(OwnServer):
     """Active while a PromQL query is true."""
 
     query: str = prop(

@@ -286,7 +286,7 @@ NODE_NOT_FOUND: Final = _reason("NodeNotFound", _FAULT,
     "the CAPI Machine or `spec.node` names a Node that is not in the child cluster",
     "was it deleted, or does the kubeconfig belong to another cluster?")
 AGENT_NOT_SEEN: Final = _reason("AgentNotSeen", _FAULT,
-    "no heartbeat after four minutes: the node agent does not run, or is too old to send one",
+    "no heartbeat after four minutes: the node agent does not run",
     "on the host, run `5spot-agent check`, or install the agent; with a DaemonSet, check its pod and image")
 AGENT_SILENT: Final = _reason("AgentSilent", _FAULT,
     "the node agent has not renewed its heartbeat for three minutes",

@@ -7,7 +7,7 @@ class ClosedPods(Enum):
     """The state of borrowers' pods on a closed Node. If several values apply, the first one counts."""
 
     STOPPABLE = "true"
-    """A request would end a pod sooner. Agents of 0.5.0 know only this value."""
+    """A request would end a pod sooner."""
     STAYING = "staying"
     """A pod runs on, and no request ends it."""
     ENDING = "ending"

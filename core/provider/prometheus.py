@@ -16,8 +16,8 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.api.codec import decode_valid
 from fivespot.core.api.machine_spec import ScheduleReference
+from fivespot.core.api.own_server import OwnServer
 from fivespot.core.api.providers import OnEmpty, PrometheusSpec
-from fivespot.core.deprecated.prometheus import DeprecatedServerFields
 from fivespot.core.provider.answer import Inputs, LogicAnswer, Outlook
 from fivespot.core.provider.query import Query, QueryError
 
@@ -114,7 +114,7 @@ def _unusable(message: str, detail: str = "") -> QueryError:
 def read_prometheus(spec: Mapping[str, Any]) -> QueryLogic:
     """Read the spec of a PrometheusSpotSchedule; raise InvalidSpec if it is refused."""
     decoded = decode_valid(spec, PrometheusSpec)
-    own_server = DeprecatedServerFields(
+    own_server = OwnServer(
         url=decoded.url, tls=decoded.tls, bearer_token_secret_ref=decoded.bearer_token_secret_ref
     )
     return QueryLogic(

@@ -5,7 +5,7 @@ from typing import Final
 import attrs
 
 from fivespot.core.api import reasons
-from fivespot.core.deprecated.prometheus import DeprecatedServerFields
+from fivespot.core.api.own_server import OwnServer
 from fivespot.core.errors import FivespotError
 from fivespot.core.texts.phrases import one_line
 from fivespot.core.times.retry import doubling_delay
@@ -31,7 +31,7 @@ class Query:
     text: str
     interval: int
     hold: int
-    own_server: DeprecatedServerFields = DeprecatedServerFields()
+    own_server: OwnServer = OwnServer()
     hold_if_empty: bool = False
 
 

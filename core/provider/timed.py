@@ -8,7 +8,8 @@ import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.provider.answer import Inputs, LogicAnswer, Outlook, Prediction, StandaloneLogic
-from fivespot.core.schedule import CAPITAL_MARKETS, TIME_BASED, Schedule, compile_schedule
+from fivespot.core.schedule import CAPITAL_MARKETS, TIME_BASED, Schedule
+from fivespot.core.schedule.engine import read_schedule
 from fivespot.core.times.instant import NO_END, format_instant
 
 
@@ -44,9 +45,9 @@ class Timed(StandaloneLogic):
 
 def read_time_based(spec: Mapping[str, Any]) -> Timed:
     """Read the spec of a TimeBasedSpotSchedule; raise InvalidSpec if it is refused."""
-    return Timed(compile_schedule(TIME_BASED, spec), reasons.WINDOW_OPEN, reasons.WINDOW_CLOSED)
+    return Timed(read_schedule(TIME_BASED, spec), reasons.WINDOW_OPEN, reasons.WINDOW_CLOSED)
 
 
 def read_capital_markets(spec: Mapping[str, Any]) -> Timed:
     """Read the spec of a CapitalMarketsSchedule; raise InvalidSpec if it is refused."""
-    return Timed(compile_schedule(CAPITAL_MARKETS, spec), reasons.SESSION_OPEN, reasons.SESSION_CLOSED)
+    return Timed(read_schedule(CAPITAL_MARKETS, spec), reasons.SESSION_OPEN, reasons.SESSION_CLOSED)

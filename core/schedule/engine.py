@@ -14,12 +14,11 @@ from typing import Final
 
 import attrs
 
-from fivespot.core.errors import InvalidSpec, InvalidType
 from fivespot.core.public.arguments import require_type
 from fivespot.core.schedule.line import Line
 from fivespot.core.schedule.local_timeline import compile_local_timeline
 from fivespot.core.schedule.offsets import OFFSET_SLACK_SECONDS, offsets
-from fivespot.core.schedule.spec import KINDS, read_spec
+from fivespot.core.schedule.spec import read_spec
 from fivespot.core.times.instant import (
     FIRST_SECOND,
     LAST_SECOND,
@@ -242,17 +241,17 @@ def compile_schedule(kind: str, spec: object) -> Schedule:
         spec: the mapping that a YAML or JSON reader returned.
 
     Raises:
-        InvalidSpec: `spec` is refused; this is the only error, whatever `spec` is. For an argument of
-            the wrong type, the error is the subclass InvalidType, which is also a TypeError.
+        InvalidSpec: `kind` or `spec` is refused.
+        TypeError: an argument of the wrong type.
     """
-    try:
-        checked = read_spec(kind, spec)
-    except InvalidSpec as error:
-        if not isinstance(kind, str):
-            raise InvalidType(*error.args) from None
-        if kind in KINDS and not isinstance(spec, Mapping):
-            raise InvalidType(error.field, spec, "write the spec as a mapping") from None
-        raise
+    require_type("kind", kind, str, "a str")
+    require_type("spec", spec, Mapping, "a mapping")
+    return read_schedule(kind, spec)
+
+
+def read_schedule(kind: str, spec: object) -> Schedule:
+    """Compile the spec of a user's object. InvalidSpec is the only error, whatever `spec` is."""
+    checked = read_spec(kind, spec)
     return Schedule(checked.timezone, compile_local_timeline(checked))
 
 

@@ -56,7 +56,7 @@ def lint_schedule(kind: str, spec: object, *, at: datetime | None = None) -> lis
         at: the present; without it there is no advice about future clock changes and ended schedules.
 
     Raises:
-        InvalidSpec: as `compile_schedule` does.
+        InvalidSpec: `kind` or `spec` is refused.
     """
     checked = read_spec(kind, spec)
     model: type = type(checked)

@@ -73,7 +73,7 @@ def load(
     for problem in fleet.problems:
         is_about_whole_path = not problem.line and not problem.object
         if is_about_whole_path:
-            # `warnings.warn` would raise in a program that treats warnings as errors (ADR/0040).
+            # `warnings.warn` would raise in a program that treats warnings as errors.
             logging.getLogger(__name__).warning("%s", escape_controls(str(problem)))
     return fleet
 

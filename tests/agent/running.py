@@ -77,7 +77,7 @@ def agent(
     """
     source = ("--from-node",) if config is None else ("--config", config)
     with TemporaryDirectory() as folder, ExitStack() as stack:
-        # This computer may have a real agent, with state in the default places. Old releases lack the flags.
+        # This computer may have a real agent, with state in the default places.
         state = ("--list-copy", f"{folder}/list", "--owner-first-dir", folder) if AGENT in program else ()
         command = [*inside, *program, "run", *source, "--log-format", "json", *state, *options]
         process = stack.enter_context(

@@ -143,7 +143,7 @@ def test_new_node_gets_the_end_before_a_heartbeat(tmp_path: Path) -> None:
         scene.restart()
         scene.stepped.keep(MORNING)
         await scene.sync()
-        assert not scene.list_copy.with_name("kept-until").exists(), "0.4.0 would write it again"
+        assert not scene.list_copy.with_name("kept-until").exists(), "the keep would be written again"
         down = scene.api.faults.add(Answer(500), verb="patch", times=2)
         assert await registers("second") == ASKED
         down.remove()
@@ -167,11 +167,11 @@ def test_files_of_the_keep_suit_the_previous_release(tmp_path: Path) -> None:
     year = timedelta(days=365)
     assert abs(after_start(now + year) - year - MORNING) < timedelta(hours=1)
     file.unlink()
-    assert after_start(now) is None, "0.4.0 has delivered it"
+    assert after_start(now) is None, "it has been delivered"
     file.write_text(format_instant(now + year))
     assert after_start(now) == now + timedelta(days=7)
     file.write_text(format_instant(now))
-    assert after_start(now - year) == now - year, "a cancel of 0.4.0"
+    assert after_start(now - year) == now - year, "a cancel in stored format 5"
 
 
 @pytest.mark.parametrize(("code", "lasts"), [(500, False), (403, True), (422, True)])

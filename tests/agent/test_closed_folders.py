@@ -62,11 +62,12 @@ def test_namesake_below_the_denied_folder_counts(opt: Path, entries: list[str], 
     assert match(opt, entries, output_as_service)[0] == wanted
 
 
-def match(opt: Path, entries: list[str], run=command) -> tuple[list[str], str]:
+def match(opt: Path, entries: list[str], run=command) -> tuple[list[str], list[str]]:
     """Return the PROCESSES that fire, and the warnings."""
     listed = [f"--program={entry.format(opt)}" for entry in entries]
     done = run("match", f"--proc-root={opt}/proc", "-ojson", *listed)
-    return [list(PROCESSES)[each["pid"] - 1] for each in json.loads(done.stdout)["fires"]], done.stderr
+    found = json.loads(done.stdout)
+    return [list(PROCESSES)[each["pid"] - 1] for each in found["fires"]], found["warnings"]
 
 
 @pytest.mark.quick(0)
@@ -74,8 +75,8 @@ def match(opt: Path, entries: list[str], run=command) -> tuple[list[str], str]:
 def test_root_names_each_guess_of_the_service(opt: Path, entry: str) -> None:
     fires, warnings = match(opt, [entry])
     assert fires == match(opt, [entry], output_as_service)[0] == ["by PATH", "with a version"]
-    first, second = warnings.splitlines()
-    assert second.startswith("Warning: process 2 counts as")
+    first, second = warnings
+    assert second.startswith("process 2 counts as")
     assert f"the service may not enter {opt}/my suite, so it guesses" in first
     is_listed_file = entry == "{}/path/solver"
     assert ("except:" not in first) == is_listed_file
@@ -83,16 +84,15 @@ def test_root_names_each_guess_of_the_service(opt: Path, entry: str) -> None:
     checked = command(
         "check", "--poll", f"--config={opt}/list", f"--proc-root={opt}/proc", f"--kubeconfig={opt}/no"
     )
-    assert warnings in checked.stderr
+    assert f"Warning: {first}\nWarning: {second}\n" in checked.stderr
     assert "may be running now (process 2" in checked.stdout
 
 
 @pytest.mark.quick(0)
 def test_sure_match_and_open_folder_need_no_guess(opt: Path) -> None:
-    assert match(opt, ["{}/my suite/19/bin/viewer"]) == (["another name"], "")
+    assert match(opt, ["{}/my suite/19/bin/viewer"]) == (["another name"], [])
     (opt / "my suite").chmod(0o751)
-    fires, remarks = match(opt, ["{}/my suite/18/bin/solver"])
-    assert (fires, "Warning" in remarks) == ([], False)
+    assert match(opt, ["{}/my suite/18/bin/solver"]) == ([], [])
 
 
 @pytest.mark.quick(0)

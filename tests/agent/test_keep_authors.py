@@ -25,6 +25,7 @@ from tests.adapters.node.started import program, running, unique
 from tests.agent.asking import MORNING, ask
 from tests.agent.nodes import Scene, close, run
 from tests.agent.stepped import SteppedAgent
+from tests.releases.last import PACKAGE
 from tests.support.controlplane.waiting import wait_until
 from tests.support.logind_replay import replayed_logind
 
@@ -56,13 +57,13 @@ def test_authors_outlast_a_restart_and_a_new_node(tmp_path: Path) -> None:
     run(story, tmp_path)
 
 
-@pytest.mark.parametrize("stored", ["only the Node", "0.4.0", "no authors", "changed on the Node"])
+@pytest.mark.parametrize("stored", ["only the Node", "format 5", "no authors", "changed on the Node"])
 def test_keep_without_an_author_is_anybodys(tmp_path: Path, stored: str) -> None:
     async def story(scene: Scene) -> None:
         close(scene)
         folder, end = scene.list_copy.parent, format_instant(NOON)
         folder.mkdir()
-        if stored == "0.4.0":
+        if stored == "format 5":
             (folder / "kept-until").write_text(f"{end}\n")
         elif stored == "no authors":
             record = {"until": end, "seconds": 604800.0, "uptime": None, "node_uid": "old", "boot_id": "b"}
@@ -96,10 +97,10 @@ def test_waiting_keep_has_its_author_after_a_reboot(tmp_path: Path) -> None:
 def test_released_agent_reads_a_keep_with_authors(tmp_path: Path) -> None:
     SteppedAgent(tmp_path).keep(MORNING, OWNER)
     code = (
-        "import pathlib; from fivespot.agent.keeping import Keeper; "
-        "print(Keeper(pathlib.Path('state/kept-until'), None).waiting)"
+        "import pathlib; from fivespot.adapters.node.waiting import read_keep; "
+        "print(read_keep(pathlib.Path('state')).until)"
     )
-    release = {"PYTHONPATH": str(Path(__file__).parents[1] / "releases/agents/02f304d.zip")}
+    release = {"PYTHONPATH": str(PACKAGE)}
     read = subprocess.check_output([sys.executable, "-c", code], cwd=tmp_path, env=release, text=True)
     assert read.strip() == str(MORNING)
 

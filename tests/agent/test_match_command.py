@@ -44,7 +44,7 @@ def test_match_shows_a_program_with_its_pattern_and_field(tmp_path: Path) -> Non
     path = program(tmp_path, name)
     with running([path, "60"]) as pid:
         lines = table("--config", config(tmp_path, "unheard-of", name), run=command)
-    assert lines[0] == ["PID", "COMM", "ANSWER", "PATTERN", "FIELD", "EXECUTABLE", "USER", "STARTED"]
+    assert lines[0] == ["PID", "COMM", "ANSWER", "ENTRY", "FIELD", "EXECUTABLE", "USER", "STARTED"]
     assert lines[1][:-1] == [str(pid), name, "fires", name, "exe", path.decode(), getpass.getuser()]
     # Rows of other processes may come between: one that starts just now is undecided.
     assert ["processes:", "1", "fires,", "0", "near", "misses."] in [line[1:] for line in lines]
@@ -206,7 +206,7 @@ def test_wrong_use_of_program_is_refused(more: str, why: str) -> None:
 @pytest.mark.parametrize("pid", [1, 7])
 def test_hidden_processes_get_a_warning(tmp_path: Path, pid: int) -> None:
     fake_process(tmp_path, pid, comm=b"sh")
-    assert ("hidepid" in in_process("match", "--program=java", "--proc-root", tmp_path).stderr) == (pid != 1)
+    assert ("hidepid" in in_process("match", "--program=java", "--proc-root", tmp_path).stdout) == (pid != 1)
 
 
 def test_path_with_an_exception_gets_no_warning(tmp_path: Path) -> None:
@@ -221,7 +221,7 @@ def test_match_advises_argv_once_and_shows_no_argument(tmp_path: Path) -> None:
     done = in_process("match", "--program=fit", "--proc-root", tmp_path)
     assert done.stdout.count("near miss: file in an argument") == 2
     assert "secret" not in done.stdout + done.stderr
-    (note,) = [line for line in done.stderr.splitlines() if "argv:" in line]
+    (note,) = [line for line in done.stdout.splitlines() if "argv:" in line]
     assert len(answers("--program", note.split()[-1], "--proc-root", tmp_path)["fires"]) == 2
 
 

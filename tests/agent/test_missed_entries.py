@@ -1,5 +1,6 @@
 """`5spot-agent match` names each entry that matches nothing, and shows what runs instead."""
 
+import json
 import os
 import sys
 from pathlib import Path
@@ -20,15 +21,15 @@ def proc(tmp_path: Path) -> Path:
     return root
 
 
-def match(proc, *entries):
+def notes(proc, *entries):
+    """Return the output from its first note on."""
     done = in_process("match", "--proc-root", proc, *(f"--program={entry}" for entry in entries))
-    assert done.returncode == 0
-    return done
+    assert (done.returncode, done.stderr) == (0, "")
+    return "".join(done.stdout.partition("Note: ")[1:])
 
 
 def test_missed_entry_is_named_beside_the_programs(proc):
-    done = match(proc, "stata", "java", "Image J")
-    first, calming, _, *table = done.stderr.splitlines()
+    first, calming, _, *table = notes(proc, "stata", "java", "Image J").splitlines()
     assert first == "Note: no running program matches 'stata', 'Image J'."
     assert "Rscript" in calming
     assert [" ".join(row.split()) for row in table] == [
@@ -38,50 +39,49 @@ def test_missed_entry_is_named_beside_the_programs(proc):
         "perl 1 MiB /bin/perl too wide: an interpreter, so write your script's name",
         "init 900 MiB /sbin/init system account",
     ]
-    assert "stata" not in done.stdout
 
 
 def test_entries_that_fire_for_one_process_get_no_note(proc):
-    assert match(proc, "java", "ij.ImageJ", "exact:java", "except:GradleDaemon").stderr == ""
+    assert notes(proc, "java", "ij.ImageJ", "exact:java", "except:GradleDaemon") == ""
 
 
 def test_program_that_an_entry_names_is_not_shown(proc):
-    assert "ImageJ" not in match(proc, "nocase:imagej", "GNU Octave").stderr
+    assert "ImageJ" not in notes(proc, "nocase:imagej", "GNU Octave")
 
 
 def test_entry_is_tried_alone_with_the_exceptions(proc):
-    first, *rest = match(proc, "xstata", "exact:xstata", "java", "except:ImageJ").stderr.splitlines()
+    first, *rest = notes(proc, "xstata", "exact:xstata", "java", "except:ImageJ").splitlines()
     assert first == "Note: no running program matches 'java', 'exact:xstata'."
     assert "java" not in "".join(rest)
 
 
 def test_argument_that_names_no_file_is_not_shown(proc):
     fake_process(proc, 8, comm=b"python3", argv=[b"python3", b"/no/secret"], exe="/bin/python3")
-    shown = match(proc, "stata").stderr
+    shown = notes(proc, "stata")
     assert ("  python3  " in shown, "secret" in shown) == (True, False)
 
 
 def test_entries_of_a_file_are_named_as_written(proc, tmp_path):
     (tmp_path / "list").write_text('match_commands = ["JAVA", "GIMP"]\nignore_case = true\n')
     done = in_process("match", "--proc-root", proc, "--config", tmp_path / "list", "-o", "json")
-    assert done.stderr.startswith("Note: no running program matches 'GIMP'.\n")
+    assert json.loads(done.stdout)["notes"][0].startswith("no running program matches 'GIMP'.\n")
 
 
 def test_offered_version_gets_a_remark(proc):
     for pid, name in enumerate(("Nuke15.1", "idea64", "x264", "gimp-2.10"), 20):
         fake_process(proc, pid, comm=name.encode(), argv=[name.encode()], exe=f"/opt/v1.2/{name}")
-    rows = match(proc, "Nuke").stderr.splitlines()
+    rows = notes(proc, "Nuke").splitlines()
     assert [row.split()[0] for row in rows if "an upgrade will break it" in row] == ["Nuke15.1"]
 
 
 def test_unknown_prefix_before_a_path_gets_its_advice(proc):
-    assert 'write "/bin/perl"' in match(proc, "path:/bin/perl").stderr
-    assert 'write "except:/bin/"' in match(proc, "perl", "except:path:/bin/").stderr
-    assert "may never match" not in match(proc, "argv:path:/bin/perl").stderr
+    assert 'write "/bin/perl"' in notes(proc, "path:/bin/perl")
+    assert 'write "except:/bin/"' in notes(proc, "perl", "except:path:/bin/")
+    assert "may never match" not in notes(proc, "argv:path:/bin/perl")
 
 
 def test_prefix_after_argv_gets_the_right_order(proc):
-    assert "Write 'nocase:argv:imagej' instead" in match(proc, "argv:nocase:imagej").stderr
+    assert "Write 'nocase:argv:imagej' instead" in notes(proc, "argv:nocase:imagej")
 
 
 @pytest.mark.quick(0)
@@ -96,5 +96,5 @@ def test_real_script_is_shown_with_its_memory(tmp_path):
         (tmp_path / "proc").mkdir()
         (tmp_path / "proc" / str(pid)).symlink_to(f"/proc/{pid}")
         done = command("match", "--proc-root", tmp_path / "proc", "--program", "My Solver 3")
-    entry, mebibytes, *_ = done.stderr.splitlines()[-1].split()
-    assert (entry, int(mebibytes) >= 256, "secret" in done.stderr) == (script.name, True, False)
+    entry, mebibytes, *_ = done.stdout.splitlines()[-1].split()
+    assert (entry, int(mebibytes) >= 256, "secret" in done.stdout) == (script.name, True, False)

@@ -238,7 +238,7 @@ def test_match_shows_programs_beside_a_dead_mount(proc: Path, tmp_path: Path) ->
     start(proc, 8, "gimp", hangs="status")
     match = [AGENT, "match", f"--program={dead}/bin/java", f"--proc-root={proc}"]
     done = subprocess.run([*with_dead_mount(dead), *match], capture_output=True, text=True, check=True)
-    rows = done.stderr.partition("REMARK\n")[2].splitlines()
+    rows = done.stdout.partition("REMARK\n")[2].splitlines()
     assert {row.split()[0] for row in rows} == {"init", "train.py", "python3", "steam", "gimp"}
 
 

@@ -13,9 +13,8 @@ from fivespot.core.agent.install.units import agent_unit
 from fivespot.core.agent.view import loan_of, status_of
 from tests.agent.nodes import HOST, Scene, close, delete_node, lend, run
 from tests.agent.running import agent
+from tests.releases.last import PACKAGE
 from tests.support.faultyapi.faults import Answer, Delay
-
-RELEASE = Path(__file__).parents[1] / "releases/agents/2c9c839.zip"
 
 
 async def state_of(scene: Scene, **known) -> str:
@@ -98,7 +97,7 @@ def test_service_that_sees_no_other_process_is_impaired(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("modules", ["", RELEASE], ids=["today", "0.8.0"])
+@pytest.mark.parametrize("modules", ["", PACKAGE], ids=["today", "last release"])
 def test_slow_start_and_one_error_are_no_fault(tmp_path: Path, modules: Path | str) -> None:
     program = (
         "env",

@@ -1,8 +1,7 @@
-"""Reclaims and kill switches by this checkout and by the commit in $FIVESPOT_BENCH_COMMIT, which take turns.
+"""Reclaims and kill switches by this checkout and by the last release, or by $FIVESPOT_BENCH_COMMIT.
 
-Without the variable, this measures what the condition DisruptionTarget, the records, the pool and the wait
-for pods cost. Each turn has a new controller process, and the versions alternate in going first. The times
-are from the audit log.
+The two take turns. Each turn has a new controller process, and the versions alternate in going first. The
+times are from the audit log.
 """
 
 import asyncio
@@ -29,18 +28,10 @@ from tests.bench.crowd_timing import (
     with_crowd,
 )
 from tests.live.product import IN_CHILD, ROOT
+from tests.releases.stored import LAST
 from tests.support.controlplane.waiting import wait_until
 
-COMMIT = os.environ.get("FIVESPOT_BENCH_COMMIT", "")
-UNMARKED = "16b439c"
-"""A commit that deletes pods without the condition DisruptionTarget, and without Events."""
-UNRECORDED = "18803d0"
-"""A commit that keeps no `status.record`."""
-WITHOUT_POOL = "21da6ba"
-WITHOUT_WAIT = "1bd286f"
-"""A commit whose kill switch deletes the Machine before the pods."""
-EIGHT_MARKS = "6a6d669"
-"""Release 0.8.1, which has at most eight patches of DisruptionTarget in flight."""
+COMMIT = os.environ.get("FIVESPOT_BENCH_COMMIT", LAST)
 JOBS = resources.Resource("batch", "v1", "jobs", "Job", namespaced=True)
 POD_STOP_SECONDS = 2
 PODS = 40
@@ -50,11 +41,11 @@ RECLAIM_TURNS = 12
 pytestmark = pytest.mark.timeout(1800)
 
 
-def take_turns(plane, folder, commit, name, machines, story, turns=TURNS):  # noqa: F811 - the fixture
+def take_turns(plane, folder, name, machines, story, turns=TURNS):  # noqa: F811 - the fixture
     """Tell a story with both versions. Return the namespaces of this checkout, and of the commit."""
     old = folder / "old"
     old.mkdir()
-    archive = subprocess.check_output(["git", "archive", commit], cwd=ROOT)
+    archive = subprocess.check_output(["git", "archive", COMMIT], cwd=ROOT)
     subprocess.run(["tar", "-x"], input=archive, cwd=old, check=True)
     # Without these links, the editable installation would supply this checkout's packages.
     for package in ("adapters", "agent", "cli", "core"):
@@ -73,44 +64,40 @@ def take_turns(plane, folder, commit, name, machines, story, turns=TURNS):  # no
     return used.values()
 
 
-def compared(plane, commit, versions, asked=""):  # noqa: F811 - the fixture
+def compared(plane, versions, asked=""):  # noqa: F811 - the fixture
     """Return both versions' times until the Machines' deletions, their ratio, and the ratios of the turns."""
     ours, theirs = ([[*until_deleted(plane, each, asked)] for each in namespaces] for namespaces in versions)
     median = statistics.median
     ratios = sorted(round(median(new) / median(old), 2) for new, old in zip(ours, theirs, strict=True))
     new, old = [*chain(*ours)], [*chain(*theirs)]
     ratio = median(new) / median(old)
-    return f"{shown(new)}; by {commit}: {shown(old)}; {ratio:.2f} times (target 1.15); by turn: {ratios}"
+    return f"{shown(new)}; by {COMMIT}: {shown(old)}; {ratio:.2f} times (target 1.15); by turn: {ratios}"
 
 
 @pytest.mark.parametrize("when", ["soon", "later"])
 def test_reclaims_by_two_versions(plane, tmp_path, when):  # noqa: F811 - the fixture
-    commit, story = COMMIT or WITHOUT_POOL, partial(reclaim_all, pods=0, soon=when == "soon")
-    versions = take_turns(plane, tmp_path, commit, f"version-{when}", 20, story, RECLAIM_TURNS)
-    print(f"\n20 reclaims {when} after the joins: {compared(plane, commit, versions, 'nodes')}")
+    story = partial(reclaim_all, pods=0, soon=when == "soon")
+    versions = take_turns(plane, tmp_path, f"version-{when}", 20, story, RECLAIM_TURNS)
+    print(f"\n20 reclaims {when} after the joins: {compared(plane, versions, 'nodes')}")
 
 
-@pytest.mark.parametrize("commit", [COMMIT] if COMMIT else [UNRECORDED, WITHOUT_POOL, WITHOUT_WAIT])
-def test_kill_switches_by_two_versions(plane, tmp_path, commit):  # noqa: F811 - the fixture
-    versions = take_turns(plane, tmp_path, commit, f"switches-{'other' if COMMIT else commit}", 100, kill_all)
-    print(f"\n100 kill switches: {compared(plane, commit, versions)}")
+def test_kill_switches_by_two_versions(plane, tmp_path):  # noqa: F811 - the fixture
+    versions = take_turns(plane, tmp_path, "switches", 100, kill_all)
+    print(f"\n100 kill switches: {compared(plane, versions)}")
 
 
 def test_reclaim_of_forty_pods_by_two_versions(plane, tmp_path):  # noqa: F811 - the fixture
     """The pods have no owner, so each gets an Event of its own."""
-    commit = COMMIT or UNMARKED
     ours, theirs = (
         [steps_of_reclaim(plane, namespace) for namespace in namespaces]
-        for namespaces in take_turns(
-            plane, tmp_path, commit, "forty", 1, partial(reclaim_all, pods=PODS, soon=False)
-        )
+        for namespaces in take_turns(plane, tmp_path, "forty", 1, partial(reclaim_all, pods=PODS, soon=False))
     )
     print(f"\na reclaim with {PODS} pods, medians of {TURNS} turns (target for the Node: 1.1 times)")
     for step in ours[0]:
         new, old = ([turn[step] for turn in turns] for turns in (ours, theirs))
         print(
             f"  {step}: {statistics.median(new):.3f} s ({min(new):.3f} to {max(new):.3f}); "
-            f"by {commit}: {statistics.median(old):.3f} s ({min(old):.3f} to {max(old):.3f}); "
+            f"by {COMMIT}: {statistics.median(old):.3f} s ({min(old):.3f} to {max(old):.3f}); "
             f"{statistics.median(new) / statistics.median(old):.2f} times"
         )
 
@@ -134,12 +121,11 @@ def steps_of_reclaim(plane, namespace):  # noqa: F811 - the fixture
 @pytest.mark.parametrize(("hosts", "pods", "turns"), [(1, PODS, 12), (30, 12, 8)], ids=["desk", "floor"])
 def test_reclaim_of_a_job_by_two_versions(plane, tmp_path, hosts, pods, turns):  # noqa: F811 - the fixture
     """A Job's pods outlast their deletions, so each gets DisruptionTarget, however busy the server is."""
-    commit = COMMIT or EIGHT_MARKS
     story = partial(reclaim_job, plane, pods=pods)
-    versions = take_turns(plane, tmp_path, commit, f"job-{hosts}", hosts, story, turns)
+    versions = take_turns(plane, tmp_path, f"job-{hosts}", hosts, story, turns)
     print(f"\n{hosts} x {pods} pods of a Job, medians of {turns} turns; load {os.getloadavg()[1]:.1f}")
     medians = []
-    for version, namespaces in zip(("the checkout", commit), versions, strict=True):
+    for version, namespaces in zip(("the checkout", COMMIT), versions, strict=True):
         last_deletions = []
         lags = []
         for namespace in namespaces:

@@ -1,13 +1,12 @@
-"""The agent beside that of 0.8.4: both archives run at the same time, each with a Node of its own."""
+"""The agent beside that of the last release: both run at the same time, each with its own Node."""
 
 import functools
-import io
 import os
 import statistics
 import subprocess
+import sys
 import tempfile
 import time
-import zipfile
 from collections.abc import Sequence
 from contextlib import ExitStack, closing
 from datetime import UTC, datetime
@@ -33,13 +32,13 @@ from tests.bench.agent_measures import (
 )
 from tests.live.detection import run
 from tests.live.own_node import kubelet, register
+from tests.releases.last import unpack
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.waiting import wait_until
 from tests.support.logind_replay import replayed_logind
 
 pytestmark = pytest.mark.skipif(os.getuid() != 0, reason="the process connector needs root")
 
-RELEASE = Path(__file__).parents[1] / "releases/agents/3ca60a1.zip"
 PATHS = f'programs = ["{unique()} -b", "/usr/games/", "/opt/{unique()}/bin/solver", "/lib/{unique()}/"]'
 BUILD = "for _ in $(seq 500); do sleep 0.005; env true; sleep 0.005; sh step.sh; done"
 """2,500 execs, of which a fifth are scripts with a relative path."""
@@ -48,18 +47,11 @@ REST = 60
 """Seconds."""
 
 
-def with_released_modules(archive: bytes) -> bytes:
-    """Return the archive with the release's own modules. Launcher and libraries stay."""
-    output = io.BytesIO()
-    with zipfile.ZipFile(io.BytesIO(archive)) as today, zipfile.ZipFile(RELEASE) as release:
-        output.write(archive[: today.infolist()[0].header_offset])
-        with zipfile.ZipFile(output, "w") as packed:
-            for name in today.namelist():
-                if not name.startswith("fivespot/"):
-                    packed.writestr(name, today.read(name))
-            for name in release.namelist():
-                packed.writestr(name, release.read(name))
-    return output.getvalue()
+def released_archive(folder: Path) -> bytes:
+    """Return the archive that the last release's `5spot-agent pack` writes."""
+    command = [sys.executable, "-c", "from fivespot.agent.main import main; main()", "pack", "agent.pyz"]
+    subprocess.run(command, cwd=folder, env=os.environ | {"PYTHONPATH": str(unpack(folder))}, check=True)
+    return (folder / "agent.pyz").read_bytes()
 
 
 class Host:
@@ -102,7 +94,7 @@ class Host:
 
 
 def show(what: str, released: float, today: float) -> None:
-    print(f"{what:52} 0.8.4 {released:7.3f}  now {today:7.3f}  ratio {today / released:.2f}")
+    print(f"{what:52} released {released:7.3f}  now {today:7.3f}  ratio {today / released:.2f}")
 
 
 def compare_rest(what: str, hosts: Sequence[Host]) -> None:
@@ -128,6 +120,7 @@ def test_agent_costs_no_more_than_the_release(
     control_plane: ControlPlane,
     service: Sequence[str],  # noqa: F811
     monkeypatch: pytest.MonkeyPatch,
+    tmp_path: Path,
     is_desk: bool,
 ) -> None:
     """The target is a ratio of at most 1.15. A desk has `onUnlock`, `awayFor` and `keepAwake`."""
@@ -137,7 +130,7 @@ def test_agent_costs_no_more_than_the_release(
             replayed_logind(Path(stack.enter_context(tempfile.TemporaryDirectory())))
         )
         monkeypatch.setenv("DBUS_SYSTEM_BUS_ADDRESS", logind.address)
-        archives = (with_released_modules(build()), build())
+        archives = (released_archive(tmp_path), build())
         hosts = [
             Host(stack, control_plane, it, service, "on_unlock = true" if is_desk else "") for it in archives
         ]

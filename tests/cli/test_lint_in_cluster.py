@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import re
 from collections.abc import Iterator
 from datetime import UTC, date, datetime, timedelta
 from pathlib import Path
@@ -11,7 +12,7 @@ import pytest
 from fivespot.cli.shared.health.rules.lint_warnings import lint_warnings
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.names import CALENDAR_DAYS
-from tests.cli.running import on_terminal, one_line, run
+from tests.cli.running import on_terminal, run
 from tests.support import builders
 from tests.support.desks import desks, nights, serving, stored
 
@@ -55,6 +56,10 @@ def test_machines_share_one_note() -> None:
     assert (found.is_note, len(found.machines), "gets no pods" in found.message) == (True, 30, True)
 
 
+def words(text: str) -> str:
+    return " ".join(text.split())
+
+
 @contextlib.contextmanager
 def cluster(schedule: dict, folder: Path, monkeypatch: pytest.MonkeyPatch, machines=None) -> Iterator[None]:
     monkeypatch.setenv("FIVESPOT_KUBECONFIG", str(folder / "kubeconfig"))
@@ -67,44 +72,38 @@ def cluster(schedule: dict, folder: Path, monkeypatch: pytest.MonkeyPatch, machi
 
 @pytest.mark.quick(0)
 @pytest.mark.parametrize("command", ["status", "doctor"])
-def test_pipe_gets_the_warning_on_standard_error(command: str, tmp_path: Path, monkeypatch) -> None:
+def test_ended_calendar_is_a_warning(command: str, tmp_path: Path, monkeypatch) -> None:
     with cluster(nights(), tmp_path, monkeypatch):
         before = run(command)
     with cluster(timetable(date(2025, 7, 18)), tmp_path, monkeypatch):
-        piped, as_json, terminal = run(command), run(command, "-o", "json"), on_terminal(command)
-    said = "ended on 2025-07-18"
-    assert one_line(piped.err, said).startswith("Warning: TimeBasedSpotSchedule default/nights: ")
-    assert (said in piped.out, "Nothing needs attention" in piped.out) == (False, False)
-    assert piped.status == before.status
-    assert said in json.dumps(json.loads(as_json.out))
-    assert said in " ".join(terminal.split())
+        piped, as_json = run(command), run(command, "-o", "json")
+    assert "warn TimeBasedSpotSchedule default/nights: the calendar ended on 2025-07-18" in words(piped.out)
+    assert (piped.status, "Nothing needs attention" in piped.out) == (before.status, False)
+    assert "ended on 2025-07-18" in as_json.out
 
 
 @pytest.mark.quick(0)
 @pytest.mark.parametrize("command", ["status", "doctor"])
 def test_advice_on_a_valid_spec_is_only_a_note(command: str, tmp_path: Path, monkeypatch) -> None:
     with cluster(nights(timezone="Etc/GMT+2"), tmp_path, monkeypatch):
-        piped, as_json, terminal = run(command), run(command, "-o", "json"), on_terminal(command)
+        piped, found = run(command), json.loads(run(command, "-o", "json").out)
     said = "the sign is reversed"
-    assert one_line(piped.err, said).startswith("Note: TimeBasedSpotSchedule default/nights: spec.timezone: ")
-    found = json.loads(as_json.out)
-    assert said not in piped.out + json.dumps(found["attention"] if command == "status" else found)
-    assert said in as_json.out + as_json.err
-    assert said in " ".join(terminal.split())
+    assert "note TimeBasedSpotSchedule default/nights: spec.timezone: " in words(piped.out)
+    notes = found["notes"] if command == "status" else [each for each in found if each["note"]]
+    assert (json.dumps(notes).count(said), json.dumps(found).count(said)) == (1, 1)
 
 
-@pytest.mark.quick(0)
-def test_forced_colour_leaves_the_warning_on_standard_error(tmp_path: Path, monkeypatch) -> None:
-    monkeypatch.setenv("FORCE_COLOR", "1")
-    with cluster(timetable(date(2025, 7, 18)), tmp_path, monkeypatch):
-        piped = run("status")
-    assert ("2025-07-18" in piped.out, "2025-07-18" in piped.err) == (False, True)
-
-
-@pytest.mark.quick(0)
-def test_explain_warns_of_an_ended_calendar(tmp_path: Path, monkeypatch) -> None:
-    with cluster(timetable(date(2025, 7, 18)), tmp_path, monkeypatch):
-        assert one_line(run("explain", "desk-01").err, "ended on 2025-07-18")
+@pytest.mark.quick(1)
+@pytest.mark.parametrize("command", ["status", "doctor", "explain desk-01"])
+def test_pipe_gets_all_that_a_terminal_shows(command: str, tmp_path: Path, monkeypatch) -> None:
+    schedule = builders.changed(timetable(date(2025, 7, 18)), {"spec.timezone": "Etc/GMT+2"})
+    with cluster(schedule, tmp_path, monkeypatch):
+        piped, terminal = run(*command.split()), on_terminal(command)
+        as_json = run(*command.split(), "-o", "json")
+    assert all("ended on 2025-07-18" in words(text) for text in (piped.out, terminal, as_json.out))
+    # The clock runs, and a terminal folds long lines and may repeat the first.
+    assert set(re.findall("[A-Za-z]{3,}", terminal)) == set(re.findall("[A-Za-z]{3,}", piped.out))
+    assert (piped.err, as_json.err) == ("", "")
 
 
 def test_invalid_schedule_is_left_to_its_condition() -> None:
@@ -123,5 +122,5 @@ def test_harmful_reset_needs_attention(command: str, tmp_path: Path, monkeypatch
         piped, as_json = run(command), run(command, "-o", "json")
     assert "Nothing needs attention" not in piped.out
     for said, names in [("deletes all of /home/", "desk-01, default/desk-02"), ("an empty list", "desk-03")]:
-        assert one_line(piped.err, said).startswith(f"Warning: ScheduledMachine default/{names}: ")
+        assert re.search(f"warn ScheduledMachine default/{names}: ((?! fix: ).)*{said}", words(piped.out))
         assert said in as_json.out

@@ -51,10 +51,12 @@ def test_each_report_names_why_there_is_no_answer(tmp_path, providers, cause) ->
     (top,) = (it for it in day.providers if it.name == providers[0]["metadata"]["name"])
     assert top.intervals[0].active is None
     path = written(tmp_path, *_fleet(*providers))
-    for command in (("simulate", "--from"), ("simulate", "--at"), ("explain", "desk-1", "--at")):
+    for command in (("simulate", "--from"), ("simulate", "--at")):
         done = run(*command, NOON, path)
         assert done.err == f"Warning: {warning}\n"
         assert "controller running" not in done.out
+    explained = run("explain", "desk-1", "--at", NOON, path).out
+    assert (warning in explained, "controller running" in explained) == (True, False)
     assert warning in run("diff", path, path, "--from", NOON, "-o", "json").out
 
 
@@ -85,7 +87,6 @@ def test_fault_between_two_edits_of_a_script_is_named(target, wrong, right, caus
 
 
 def test_event_without_effect_is_named_only_in_the_script() -> None:
-    """Released programs may assert that such a run has no warnings."""
     day = _day(_fleet(*_chain(1)), script={"at": START, "release": "desk-1"})
     assert (day.warnings, [bool(event.ignored) for event in day.script]) == ((), [True])
 
@@ -99,5 +100,3 @@ def test_warnings_come_before_what_was_left_out(tmp_path) -> None:
     lines = run("simulate", path, "--script", str(script), "--only", "desk-1").err.splitlines()
     assert [line.split()[0] for line in lines] == ["Warning:", "Warning:", "script:", "skipped"]
     assert lines[2].endswith("1 unselected object: default/desk-2")
-    lines = run("explain", "desk-1", path).err.splitlines()
-    assert [line.split()[0] for line in lines] == ["Warning:", "skipped"]

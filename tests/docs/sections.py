@@ -15,6 +15,12 @@ def section(page: str, heading: str) -> str:
     return sections[sections.index(heading) + 1]
 
 
+def newest_changelog_section(start: str) -> str:
+    """Return the text below the first heading of the changelog that begins with these words."""
+    heading = re.findall(rf"^### ({start} .*)", (ROOT / "CHANGELOG.md").read_text(), re.MULTILINE)[0]
+    return section("../CHANGELOG.md", heading)
+
+
 def blocks(page: str, heading: str, language: str) -> list[str]:
     """Return the code blocks of a language between a heading and the next one."""
     return pages.blocks(section(page, heading), language)

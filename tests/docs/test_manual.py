@@ -19,10 +19,6 @@ from tests.support.desks import nights
 
 INDEX = ROOT / "docs" / "README.md"
 PROGRAMS = {"5spot": cli, "5spot-agent": agent}
-IN_RELEASED_MESSAGES = {
-    "agent", "api", "borrowers", "migrating", "owner-first", "owners", "runbook", "simulating",
-    "uninstalling",
-}  # fmt: skip
 OFFLINE = {"init", "lint", "simulate", "explain", "diff", "calendar", "crds", "manifests", "migrate"}
 
 
@@ -88,10 +84,6 @@ def test_pages_that_the_product_names_exist():
     docs = ROOT / "docs"
     assert {name for name, _ in named if not (docs / name).exists()} == set()
     assert {(name, anchor) for name, anchor in named if anchor not in {"", *anchors(docs / name)}} == set()
-
-
-def test_pages_in_messages_of_releases_keep_their_paths():
-    assert {page.stem for page in ROOT.glob("docs/*.md")} >= IN_RELEASED_MESSAGES
 
 
 @pytest.mark.parametrize(

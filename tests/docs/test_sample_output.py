@@ -51,7 +51,8 @@ def sandbox(tmp_path, monkeypatch):
 
 
 def _comparable(text):
-    return [_OF_THE_MOMENT.sub("", line).split() for line in text.splitlines()]
+    """The last window is seconds old, so its hours and causes differ from run to run."""
+    return [_OF_THE_MOMENT.sub("", line).split() for line in text.splitlines() if "last window" not in line]
 
 
 @pytest.mark.quick(0)

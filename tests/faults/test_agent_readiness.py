@@ -99,7 +99,7 @@ def test_owner_first_is_reported_until_it_is_in_force() -> None:
             assert bool(here.condition("OwnerFirst")) is reported
             assert (state(here), reported) == (WATCHING, not in_force)
             subjects = [it.subject for it in problems([read_machine(here.machine())], {}, here.clock.now())]
-            assert ("spec.reclaim.ownerFirst" in subjects) is reported
+            assert ("OwnerNotFirst" in subjects) is reported
 
     run(story)
 

@@ -174,9 +174,9 @@ class World:
         ]
 
 
-def install(plane: ControlPlane) -> None:
+def install(plane: ControlPlane, checkout: Path = ROOT) -> None:
     """Install what our processes need: our CRDs, and the namespace for their Leases."""
-    plane.kubectl("apply", "-f", str(ROOT / "deploy" / "crds"))
+    plane.kubectl("apply", "-f", str(checkout / "deploy" / "crds"))
     plane.wait_for_definitions()
     namespace = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": SYSTEM_NAMESPACE}}
     plane.kubectl("apply", "-f", "-", input=json.dumps(namespace))
@@ -251,6 +251,7 @@ def processes(
     hosts: ProviderHosts | None = None,
     users: Sequence[str] = (CONTROLLER, PROVIDER),
     groups: Sequence[str] = ADMINS,
+    environment: Mapping[str, str] = {},
 ) -> Iterator[World]:
     """Install and run controller and provider, as `users` in `groups`, and a stand-in during the block.
 
@@ -261,7 +262,7 @@ def processes(
     def ours(user: str, *command: str) -> Process:
         kubeconfig = plane.kubeconfig(user, groups)
         line = [sys.executable, "-m", *command, "--kubeconfig", str(kubeconfig)]
-        return Process(line, folder / f"{user.rpartition(':')[2]}.log")
+        return Process(line, folder / f"{user.rpartition(':')[2]}.log", environment)
 
     running = World(
         plane,

@@ -170,6 +170,6 @@ def test_tenant_sees_and_steers_only_its_namespace(world: World, tmp_path: Path)
     same = tenant("diff", written(tmp_path, *fleet), "-o", "json")
     assert (same.status, json.loads(same.out)["edited"]) == (0, [])
     closed = tenant("diff", written(tmp_path, product.closed_now(NAMESPACE)))
-    assert closed.out.startswith(f"1 machine would leave right now:\n  {NAMESPACE}/desk-2")
+    assert f"\n1 machine would leave right now:\n  {NAMESPACE}/desk-2" in closed.out
     moved = tenant("diff", written(tmp_path, machine(NAMESPACE, "desk-2", clusterName="other")))
     assert (moved.status, "spec.clusterName" in moved.err) == (2, True)

@@ -146,7 +146,7 @@ async def status_of(here: Lab) -> str:
             gateway, fleet.machines, SYSTEM_NAMESPACE, None, allow_local=True
         )
     overview = of_cluster(fleet, here.clock.now(), obstacles)
-    return "\n".join(map(str, as_text(overview, None, "all namespaces", 2000, on_terminal=True)))
+    return "\n".join(map(str, as_text(overview, None, "all namespaces", 2000)))
 
 
 def scrape(here: Lab, metrics: Metrics) -> dict[str, float]:

@@ -18,7 +18,7 @@ pytestmark = pytest.mark.ci(0)
 
 (INSTALL,) = sections.commands("trial.md", "Prerequisites")
 VERDICT = next(it for it in sections.commands("../README.md", "Dry run") if "--at" in it)
-FREEZE = ROOT / "tests/releases/printed/inputs/lectures.ics"
+FREEZE = ROOT / "tests/releases/samples/inputs/lectures.ics"
 
 
 def shell_in(checkout: Path, home: Path, tools: Path) -> dict[str, Any]:

@@ -33,7 +33,7 @@ def test_single_file_names_the_packages_it_lacks(agent_file: Path, tmp_path: Pat
             [agent_file, "match", "--config", config], capture_output=True, text=True, check=True
         )
     assert name in shown.stdout
-    assert re.search(r"EXECUTABLE +REMARK\n +\S+ +[1-9]\d* MiB", shown.stderr)
+    assert re.search(r"EXECUTABLE +REMARK\n +\S+ +[1-9]\d* MiB", shown.stdout)
     assert "psutil is not installed" in shown.stdout
     command = [agent_file, "run", "--dry-run", "--detector", "pyroute2", "--config", config]
     refused = subprocess.run(command, capture_output=True, text=True, check=False)

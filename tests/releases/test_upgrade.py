@@ -3,6 +3,7 @@
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -30,8 +31,7 @@ from fivespot.core.names import (
     WAKE_AT_ANNOTATION,
 )
 from fivespot.core.provider.kinds import PROVIDER_KINDS
-from tests.releases.printed import ORDER
-from tests.releases.stored import AGE, FIRST, RELEASES, install_lock, objects_of, restore
+from tests.releases.stored import AGE, FIRST, LAST, RELEASES, install_lock, objects_of, restore
 from tests.releases.stored.story import (
     KEPT_END,
     PLAIN_NODES,
@@ -114,7 +114,7 @@ ADDED = {
 
 
 def _since(release: str) -> tuple[str, ...]:
-    return ORDER[ORDER.index(release) :]
+    return RELEASES[RELEASES.index(release) :]
 
 
 def _stored_phases(release: str) -> dict[str, str]:
@@ -160,6 +160,10 @@ def _gets_list(change: Any) -> bool:
         for node in (change.old, change.new)
     )
     return bool(old != new)
+
+
+def test_every_stored_file_is_read() -> None:
+    assert {file.stem for file in Path(__file__).parent.glob("stored/*.jsonl")} == set(RELEASES)
 
 
 @every_release
@@ -423,4 +427,4 @@ def test_heartbeat_notice_and_dry_run_still_count() -> None:
 def test_story_for_the_next_release_reaches_every_state() -> None:
     machines = [item for item in run_virtually(stored) if item["kind"] == "ScheduledMachine"]
     phases = {item["metadata"]["name"]: item["status"]["phase"] for item in machines}
-    assert phases == _stored_phases(ORDER[-1]) | IN_THE_NEXT_RELEASE
+    assert phases == _stored_phases(LAST) | IN_THE_NEXT_RELEASE

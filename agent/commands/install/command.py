@@ -17,7 +17,7 @@ from fivespot.agent.commands.ask_service import ask_service
 from fivespot.agent.commands.install.hidden_files import hidden_file_problem
 from fivespot.agent.commands.install.host_upkeep import maintain_host_services
 from fivespot.agent.commands.options import config_option, while_labelled
-from fivespot.agent.commands.pack import IS_STATIC, own_file
+from fivespot.agent.commands.pack import own_file
 from fivespot.agent.commands.program_option import config_of_programs
 from fivespot.agent.config.file import parse_armed, read
 from fivespot.agent.config.node_list import read_copy
@@ -246,15 +246,10 @@ def _check_files_visible(kubeconfigs: Sequence[str], config_text: bytes | None) 
 
 def _check_program_folder() -> None:
     if folder := installer.unsafe_program_folder():
-        problem = (
+        raise FivespotError(
             f"a user other than root can replace {service.PROGRAM_PATH} through {folder}; "
-            f"run `chown root {folder}` and `chmod go-w {folder}`"
+            f"run `chown root {folder}` and `chmod go-w {folder}`. Nothing was changed"
         )
-        # The static executable only warns. Its earlier releases have installed into such folders, and an
-        # upgrade must not leave those hosts without an agent.
-        if not IS_STATIC:
-            raise FivespotError(f"{problem}. Nothing was changed")
-        click.echo(f"Warning: {problem}", err=True)
 
 
 def _print_running_services(new: Installation) -> None:

@@ -1,6 +1,6 @@
 """The Nodes that the values of `5spot init --nodes` mean: names, or a label selector.
 
-A bare word can be both. It is a label if a Node has that label, as in 0.3.0; otherwise it is a name.
+A bare word can be both. It is a label if a Node has that label; otherwise it is a name.
 """
 
 import difflib

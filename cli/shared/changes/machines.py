@@ -64,8 +64,7 @@ class MachineResult:
         machine: the machine, as `NAMESPACE/NAME`.
         text: the error, or else the result as a sentence without its subject, such as `has no override`.
         details: more fields for the JSON output.
-        note: what the command replaces or keeps, also without a subject. It is printed on standard error,
-            because scripts read `message`.
+        note: what the command replaces or keeps, also without a subject. It is printed on standard error.
         warning: says, also without a subject, that another tool will undo the change, or that the
             controller cannot act on the Node.
         text_if_blocked: replaces `text` if an outage blocks the change, and `text` would be false then.

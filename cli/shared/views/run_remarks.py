@@ -11,7 +11,7 @@ from fivespot.core.times.zones import zone
 
 
 def warnings_of(run: Run, display_tz: str | None) -> Iterator[str]:
-    """Yield `run.warnings`, and those that it lacks because programs may assert it to be empty (ADR/0040)."""
+    """Yield `run.warnings`, and the warnings about pauses, ignored events and holidays."""
     yield from paused_machine_warnings(run.fleet)
     yield from run.warnings
     for event in run.script:

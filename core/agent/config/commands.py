@@ -18,7 +18,7 @@ class Destination(TextEnum):
     COMMAND = "match_commands"
     ARGUMENT = "match_argv_substrings"
     PROGRAM = "programs"
-    """Only for entries that need this key, since agents of 3cd6df6 refuse it."""
+    """For an entry with `except:`, `exact:` or `nocase:`."""
     NOWHERE = ""
     """The API accepts the entry, but it cannot be a pattern. `reason` says why."""
 
@@ -103,7 +103,6 @@ def _entry_pattern(entry: str) -> EntryPattern:
     if pattern.remedy_if_invalid:
         reason = f"cannot be looked for: {pattern.remedy_if_invalid}"
         return EntryPattern(entry=entry, destination=Destination.NOWHERE, pattern=pattern.text, reason=reason)
-    # Old agents refuse the key `programs`, so only an entry with `except:`, `exact:` or `nocase:` goes there.
     if pattern.qualifiers:
         destination = Destination.PROGRAM
         text = pattern.entry

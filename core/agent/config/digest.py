@@ -1,4 +1,4 @@
-"""The digest by which a heartbeat names its list. Agents and controllers of all releases agree on it.
+"""The digest by which a heartbeat names its list. An agent and a controller of two releases must agree on it.
 
 The controller compares it with the expected digest, to learn whether the agent uses the right list.
 """

@@ -1,7 +1,7 @@
 """Whether the installed service protects the owner, for `check` and `install`.
 
 The service has another environment and fewer rights than a shell, so only the service itself can tell.
-Its answer to `5spot-agent status` does, also if it is of an earlier release.
+Its answer to `5spot-agent status` does, also while it still runs the last release.
 """
 
 import enum
@@ -42,7 +42,7 @@ class ServiceState(enum.Enum):
     IMPAIRED = "may miss the owner's programs"
     STOPPED = "does not run, so no program gives this host back"
     NO_SOCKET = "runs, but cannot be asked, so it is unknown whether it can use its Node"
-    """As with an agent of 0.1.0, or with another socket in a drop-in."""
+    """For example, a drop-in of the unit names another socket."""
 
 
 class ServiceHealth(NamedTuple):

@@ -18,7 +18,7 @@ from fivespot.core.protocol.request import KEEP_REASON
 from fivespot.core.times.instant import add_clamped, format_instant, from_unix_seconds
 
 PENDING_KEEP_FILE_NAME: Final = "kept-until"
-"""The file beside the last list that has an end until the Node has it. Agents of 0.4.0 read it, too."""
+"""The file beside the last list that has an end until the Node has it."""
 KEEP_RECORD_FILE_NAME: Final = "kept-until.json"
 """The file beside it that has the whole `Keep`."""
 CANCELLED_KEEP_END: Final = from_unix_seconds(0)
@@ -161,7 +161,7 @@ def match_considering_keep(
     if match is None:
         if not is_kept or node.is_closed_and_idle:
             return None
-        # The host is lent in spite of the keep, for example by an older controller that ignores `kept-until`.
+        # The host is lent in spite of the keep, for example because no controller has seen `kept-until` yet.
         # So the keep itself is the cause for a request.
         match = Match(reason=KEEP_REASON, at=now, uptime=0, uid=node.loan_id)
     is_write_refused = is_kept and refusals >= REFUSED_FOR_GOOD

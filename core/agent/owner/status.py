@@ -26,7 +26,7 @@ LAST_RESORT: Final = (
     'If you cannot wait, call your IT department, or see "If nobody answers" in docs/owners.md of 5-Spot.'
 )
 HOW_TO_KEEP: Final = "To keep it for a while: 5spot-agent request --until 08:00"
-# `install/service_health.py` finds these words in the answers of all releases, so they must not change.
+# `install/service_health.py` finds these words also in the last release's answer, so they must stay.
 CANNOT_CHECK: Final = "The agent cannot check it now: "
 NOT_READ_YET: Final = "has not been read yet"
 NO_ANSWER: Final = "the cluster does not answer"
@@ -219,13 +219,10 @@ def status_lines(
             f"on {loan.match.at.astimezone(zone):%Y-%m-%d at %H:%M:%S}."
         )
     yield from request_lines(loan, zone)
-    # Scripts may read the lines above by position, as earlier releases print them. So add lines only below.
     yield from keep_lines(loan, zone)
-    main_reason, further_reasons = _why_lent_or_not(loan, zone)
-    yield from main_reason
+    yield from _why_lent_or_not(loan, zone)
     if source and config.has_program_or_trigger:
         yield f"The agent has its list from {source}."
-    yield from further_reasons
     yield from _sleep_lines(loan, zone)
     yield from details
     if why_blind:
@@ -240,21 +237,18 @@ def status_lines(
         yield f"{REFUSES_WRITES}{one_line(write_refusal)}."
 
 
-def _why_lent_or_not(loan: Loan, zone: tzinfo | None) -> tuple[list[str], list[str]]:
-    """Return the lines with the main reason why the host is lent or not, and those with further reasons."""
+def _why_lent_or_not(loan: Loan, zone: tzinfo | None) -> list[str]:
+    """Return the lines that say why the host is lent or not, the main reason first."""
     reasons = hold_and_presence_lines(loan)
     node = loan.node
     if node is None or loan.problem:  # there is no current Node that could give a reason
-        return [], reasons
+        return reasons
     if not node.closed:
-        return list(_why_lent_lines(loan, node, zone)), reasons
-    if loan.is_kept:
-        return [], reasons  # `keep_lines` has the main reason
-    if loan.hold or loan.undelivered_keep_end or node.asks_if_owner_is_away(loan.now):
-        # The owner keeps the host out. `hold_and_presence_lines` puts the main reason first.
-        return reasons[:1], reasons[1:]
+        return [*_why_lent_lines(loan, node, zone), *reasons]
+    if loan.is_kept or loan.hold or loan.undelivered_keep_end or node.asks_if_owner_is_away(loan.now):
+        return reasons  # the owner keeps the host out; `keep_lines` names a keep
     away = f", once you have been away for {node.away_for.text}" if node.away_for is not None else ""
-    return [f"The cluster does not ask for it now. It may be lent when its schedule allows that{away}."], []
+    return [f"The cluster does not ask for it now. It may be lent when its schedule allows that{away}."]
 
 
 def limits_of_request(loan: Loan) -> list[str]:

@@ -119,7 +119,7 @@ def _heartbeat_announcing_stop(state: AgentState, node: NodeState) -> Heartbeat 
 def _full_heartbeat(state: AgentState, node: NodeState, clocks: Clocks) -> Heartbeat | None:
     """Return the full heartbeat; None while the scan, a trigger or the sleep lock has no result yet.
 
-    With a part missing, the heartbeat would look like that of an older agent.
+    With a part missing, the heartbeat would say that the agent lacks that feature.
     """
     heartbeat = scan_result(state, clocks)
     if heartbeat is None or sleep_lock.awaits_logind(state):

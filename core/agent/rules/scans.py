@@ -72,7 +72,7 @@ def on_node_read(state: AgentState, _event: NodeRead, clocks: Clocks) -> StepRes
         state = _without_scanned_loan(state)
     if state.settings.list_file or state.node is None:
         return StepResult(state)
-    # The controller writes the list's newer keys as comments, so that old agents skip them. Uncomment the
+    # The controller writes some keys as comments, so that an agent skips those that it lacks. Uncomment the
     # keys that this agent knows. Otherwise they would have no effect if the stored list is later read as an
     # ordinary file, as after a rollback.
     text = with_known_keys(state.node.config_text)

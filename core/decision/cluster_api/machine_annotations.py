@@ -6,10 +6,10 @@ from fivespot.core import names
 from fivespot.core.api.machine_spec import EmbeddedMetadata
 from fivespot.core.decision.actions import Action, AnnotateMachine, LabelMachine, minimal_patch
 from fivespot.core.decision.cluster_api.context import CapiContext
+from fivespot.core.decision.cluster_api.empty_annotations import empty_removal_annotations
 from fivespot.core.decision.cluster_api.manifest import template_keys
 from fivespot.core.decision.cluster_api.ownership import reference
 from fivespot.core.decision.observation import CapiMachineView
-from fivespot.core.deprecated.removal import first_release_annotations
 
 REMOVAL_ANNOTATIONS = (names.SKIP_REMEDIATION, names.EXCLUDE_NODE_DRAINING, names.EXCLUDE_VOLUME_DETACH)
 """With these, Cluster API deletes a Machine without draining its Node, and does not replace it meanwhile."""
@@ -34,11 +34,11 @@ def unpause(context: CapiContext, capi: CapiMachineView) -> tuple[AnnotateMachin
 def removal_annotations(context: CapiContext, capi: CapiMachineView) -> dict[str, str | None]:
     """Return the patch that deletes the annotations which the controller set to prepare a Machine's removal.
 
-    The controller's annotations have the value `FIELD_MANAGER`, or are empty if 5-Spot's first release wrote
-    them. An annotation with the same key stays if a user has set it. In the patch, None deletes a key.
+    The controller's annotations have the value `FIELD_MANAGER`, or are empty in stored format 1.
+    An annotation with the same key stays if a user has set it. In the patch, None deletes a key.
     """
     ours = [key for key in REMOVAL_ANNOTATIONS if capi.metadata.annotations.get(key) == names.FIELD_MANAGER]
-    return dict.fromkeys([*ours, *first_release_annotations(context, capi)])
+    return dict.fromkeys([*ours, *empty_removal_annotations(context, capi)])
 
 
 def machine_actions(context: CapiContext, capi: CapiMachineView) -> tuple[Action, ...]:

@@ -302,8 +302,8 @@ def host_left_alone(node: str, bootstrap_kind: str) -> str:
 def reset_missed(reported: str, bootstrap_kind: str) -> str:
     """Warn that a removed host still has its kubelet, and that no later join will reset the host.
 
-    `reported` is the stored message of the condition HostReset. Earlier releases wrote it without the reset
-    command, or without the check of the address, so the missing part is added.
+    `reported` is the stored message of the condition HostReset. It may lack the reset command, or the
+    check of the address, so the missing part is added.
     """
     remedy = _how_to_reset(bootstrap_kind)
     if remedy not in reported:

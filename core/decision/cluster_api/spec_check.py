@@ -176,7 +176,7 @@ def _first_check(obs: Observation) -> SpecCheck | None:
     caller_makes_dry_runs = obs.spec_check is not None
     if not caller_makes_dry_runs:
         return None
-    # This release writes `specCheck` with its first status. So a status without it is from an older release.
+    # The first status has `specCheck`. So a stored status without it is in a format without dry runs.
     predates_dry_runs = _has_reconciled_this_spec(machine)
     if not predates_dry_runs:
         return SpecCheck(digest=machine.digest)

@@ -98,7 +98,7 @@ def agent_silent(node: str, spec: ScheduledMachineSpec, *, lent: bool) -> str:
     return (
         f"the node agent on Node {node} has stopped reporting, "
         f"so {_effect_of_missing_agent(spec, lent=lent)}; "
-        f"on the host, run: systemctl status 5spot-reclaim-agent; {_silent_agent_advice(spec)}"
+        f"on the host, run: systemctl status 5spot-reclaim-agent; {_AGENT_PODS}"
     )
 
 
@@ -144,15 +144,6 @@ def _effect_of_missing_agent(spec: ScheduledMachineSpec, *, lent: bool) -> str:
     opening_needs_agent = not lent and spec.reclaim is not None and spec.reclaim.away_for is not None
     risk = f"{triggers} may not give the host back"
     return f"the Node does not open, and {risk}" if opening_needs_agent else risk
-
-
-def _silent_agent_advice(spec: ScheduledMachineSpec) -> str:
-    """An agent of an older release reports only during a loan, and only if it has a program to match."""
-    if spec.reclaim is not None and spec.reclaim.away_for is not None:
-        return f"an agent that is too old for spec.reclaim.awayFor does not report; {_AGENT_PODS}"
-    if spec.kill_if_commands:
-        return _AGENT_PODS
-    return f"an agent that is too old for {spec.triggers[0].path} does not run; {_AGENT_PODS}"
 
 
 def setting_up_agent(part: str, *, wanted: bool) -> str:

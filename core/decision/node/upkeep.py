@@ -108,8 +108,8 @@ def _node_patches(
     actions.extend(set_up_agent(context, node))
     if actions:
         return tuple(actions)
-    # The last patch shortens a keep of more than a week. The admission policy of an older 5-Spot refuses that
-    # patch, so send it only when no other action is left.
+    # The last patch shortens a keep of more than a week. An admission policy may refuse that patch, so
+    # send it only when no other action is left.
     return _cap_kept_until(context, node)
 
 

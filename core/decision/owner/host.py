@@ -47,7 +47,7 @@ def last_report(machine: MachineView, now: datetime) -> HostReport:
 def stored_kept_until(machine: MachineView) -> datetime | None:
     """Return the end of the owner's `request --until` according to status; None without one.
 
-    Release 0.4.0 lacked `status.keptUntil`: while a keep held the machine out, it stored the keep's end in
+    Stored format 5 has no `status.keptUntil`: while a keep holds the machine out, its end is in
     `nextTransition`.
     """
     status = machine.status

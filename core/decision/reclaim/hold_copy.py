@@ -31,7 +31,7 @@ from fivespot.core.texts.phrases import one_line
 
 @attrs.frozen(kw_only=True)
 class _Copy(ReclaimRecord):
-    """The JSON content of the hold's annotation. Earlier releases wrote neither `machine` nor `host`."""
+    """The JSON content of the hold's annotation. A stored copy may lack `machine` and `host`."""
 
     machine: str | None = prop("Namespace and name.", default=None)
     host: str | None = prop("Address and port.", default=None)

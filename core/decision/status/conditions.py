@@ -160,7 +160,7 @@ def _override_events(context: ReconcileContext) -> tuple[Event, ...]:
         return ()
     before = condition(context.status.conditions, reasons.OVERRIDE_VALID)
     if before is None and decided_by_override(context.status):
-        # An earlier release wrote no OverrideValid, so take the override's message from Scheduled.
+        # A stored status may lack OverrideValid. The override's message is then in Scheduled.
         before = condition(context.status.conditions, reasons.SCHEDULED)
     if before is None or before.reason == reasons.OVERRIDE_IGNORED:
         return ()  # there was no override, or it had no effect

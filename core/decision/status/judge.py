@@ -17,7 +17,6 @@ from fivespot.core.decision.phase import PHASES_WITHOUT_OBJECTS, Phase
 from fivespot.core.decision.plan import ConditionState
 from fivespot.core.decision.status import messages
 from fivespot.core.decision.want.verdict import TRANSITION_OVERDUE_AFTER
-from fivespot.core.deprecated.conditions import reports_owner_not_first
 from fivespot.core.times.instant import add_clamped
 
 _ROUTINE: Final = frozenset(
@@ -162,8 +161,9 @@ def _troubles_in_fields(status: ScheduledMachineStatus, now: datetime) -> Iterat
     # alert about the failed join does not end.
     if status.provisioning is not None and status.provisioning.attempt and is_joining(status):
         yield trouble(reasons.JOIN_RETRIED, messages.join_retried(status.message))
-    # An old release reported an ineffective `ownerFirst` only in the message of the condition AgentReady.
-    if agent_ready := reports_owner_not_first(status):
+    # A status in stored format 3 has no condition OwnerFirst, but only these words in AgentReady.
+    agent_ready = condition(status.conditions, reasons.AGENT_READY)
+    if agent_ready is not None and "ownerFirst is not in force" in agent_ready.message:
         yield trouble(reasons.OWNER_NOT_FIRST, agent_ready.message)
 
 
@@ -182,10 +182,10 @@ def due_back(status: ScheduledMachineStatus) -> datetime | None:
 def _expected_end_of_loan(status: ScheduledMachineStatus) -> datetime | None:
     """Return when the loan should end, for a status that has no `returnDeadline`; None if no end is known."""
     if status.shutdown is not None:
-        # Old releases, which wrote no condition AsWanted, stored no returnDeadline. For their status, the
-        # deadline of the removal counts instead.
-        is_of_old_release = condition(status.conditions, reasons.AS_WANTED) is None
-        return status.shutdown.deadline if is_of_old_release else None
+        # A stored status without the condition AsWanted never has a returnDeadline. For it, the deadline of
+        # the removal counts instead.
+        lacks_as_wanted = condition(status.conditions, reasons.AS_WANTED) is None
+        return status.shutdown.deadline if lacks_as_wanted else None
     announced_end = status.next_cleanup
     if announced_end is None or decided_by_override(status):
         return None

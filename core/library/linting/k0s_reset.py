@@ -2,8 +2,7 @@
 
 Without such commands, k0smotron runs a bare `k0s reset`, with no flag except `--kubelet-root-dir`, and only
 logs a failure. A harm that follows from the manifest alone is a warning. No manifest shows sudo's
-`secure_path`, what a script does, or whose files a folder has, so the other risks are notes. The notes are no
-`Finding`s, because the piped output of `lint` stays as released (ADR/0040).
+`secure_path`, what a script does, or whose files a folder has, so the other risks are notes.
 """
 
 import json

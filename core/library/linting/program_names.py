@@ -1,8 +1,7 @@
 """Name the entries of `killIfCommands` that may not be the name of the running program.
 
 `Firefox` and `Visual Studio Code` are the names of products, and `Rscript` becomes `R` at once. No manifest
-shows the host's files, so these are notes, and `5spot-agent match` has the answer. They are no `Finding`s,
-because the piped output of `lint` stays as released (ADR/0040).
+shows the host's files, so these are notes, and `5spot-agent match` has the answer.
 """
 
 import posixpath

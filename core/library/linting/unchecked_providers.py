@@ -1,7 +1,4 @@
-"""Notes on providers that no schema of ours checks: those of third parties, and missing ones.
-
-They are no `Finding`s, because the piped output of `lint` and `simulate` stays as released (ADR/0040).
-"""
+"""Notes on providers that no schema of ours checks: those of third parties, and missing ones."""
 
 from collections.abc import Iterator
 from typing import Final

@@ -13,6 +13,7 @@ import yaml
 from fivespot import load
 from fivespot.adapters.files.script import open_script
 from fivespot.core import FivespotError, Fleet, lint, simulate, verdicts
+from fivespot.core.library.simulation.script.reading import read_script
 from tests.cli.running import ROOT
 from tests.support import builders
 from tests.support.mutations import damaged, mutated
@@ -66,7 +67,7 @@ def check_script(path: Path, seed: int) -> None:
     refusal = None
     try:
         with open_script(str(path)) as script:
-            simulate(FLEET, start=START, end=END, script=script)
+            simulate(FLEET, start=START, end=END, script=read_script(script, FLEET, START))
     except FivespotError as error:
         refusal = str(error)
     assert refusal is None or re.match(rf"{re.escape(str(path))}:[1-9]\d*: ", refusal), (seed, refusal)

@@ -44,7 +44,7 @@ def test_provider_is_named_if_a_machine_needs_it(kind, running, stopped, named):
     ],
 )
 def test_kept_connection_is_read_from_its_field(field, message, is_out_of_reach):
-    """Only a status of 0.5.0 or earlier lacks the field."""
+    """Only a status up to stored format 6 lacks the field."""
     lost = {
         "type": "ChildClusterReachable",
         "status": "Unknown",

@@ -156,11 +156,8 @@ def test_machine_without_a_record_is_named_and_adds_no_hours(tmp_path: Path) -> 
 def test_past_of_a_fleet_that_has_run_is_called_computed(tmp_path: Path, export: Path, command) -> None:
     plans = written(tmp_path, nights(), *desks(3), name="plans.yaml")
     past, future = (format_instant(datetime.now(UTC) + days * 24 * HOUR) for days in (-1, 1))
-    warns = [
-        "5spot history" in run(*command, at, "-f", file).err
-        for at, file in ((past, export), (future, export), (past, plans))
-    ]
-    assert warns == [True, False, False]
+    runs = (run(*command, at, "-f", file) for at, file in ((past, export), (future, export), (past, plans)))
+    assert ["5spot history" in done.out + done.err for done in runs] == [True, False, False]
 
 
 @pytest.fixture
@@ -185,11 +182,11 @@ def test_status_names_only_the_host_that_lost_its_window(server: FakeApi) -> Non
 
 
 @pytest.mark.quick(0)
-def test_explain_has_the_last_window_and_a_pipe_gets_it_only_with_a_fault(server: FakeApi) -> None:
+def test_explain_has_the_last_window(server: FakeApi) -> None:
     assert "lent for 0.0 of 12.0 hours; asleep or off" in one_line(
         run("explain", "desk-03").out, "last window"
     )
-    assert "last window" not in run("explain", "desk-02").out
+    assert one_line(run("explain", "desk-02").out, "last window", "its owner")
     assert json.loads(run("explain", "desk-02", "-o", "json").out)["lastWindow"]["seconds"]["owner"] == 18_000
 
 

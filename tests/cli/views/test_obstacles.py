@@ -66,9 +66,9 @@ def test_forbidden_read_is_no_all_clear_and_no_error(server: FakeApi, tmp_path: 
     assert subjects() == ([], unknown)
     shown = run("status")
     assert (shown.status, ALL_CLEAR in shown.out, "this is unknown" in shown.out) == (0, False, True)
-    for done in (run("explain", "desk-01"), run("diff", written(tmp_path, *DESKS))):
-        assert (done.status, "could not be checked" in done.out) == (0, False)
-        assert all(each in done.err for each in unknown)
+    explained, compared = run("explain", "desk-01"), run("diff", written(tmp_path, *DESKS))
+    assert (explained.status, compared.status) == (0, 0)
+    assert all(each in explained.out and each in compared.err for each in unknown)
 
 
 @pytest.mark.quick(0)

@@ -42,7 +42,7 @@ def test_views_say_nothing_of_cluster_api(server: FakeApi, tmp_path: Path) -> No
         assert not OF_CLUSTER_API.search(done.out + done.err), done
     found = json.loads(run("status", "-o", "json").out)
     assert ([it["subject"] for it in found["attention"]], found["unchecked"]) == (["Reclaimed"], [])
-    assert "waitingForOwner" not in found["totals"]
+    assert found["totals"]["waitingForOwner"] == 0
     assert "desk-1 should be lent (Node pc-1)." in run("status", "-o", "html").out
 
 

@@ -35,7 +35,7 @@ def leaving(reason: str, deadline: str, **shutdown: Any) -> dict[str, Any]:
     }
 
 
-LATE, OUTDATED, PAUSED = ("failed", "LentTooLong"), ("warning", "status"), ("warning", "Paused")
+LATE, OUTDATED, PAUSED = ("failed", "LentTooLong"), ("warning", "StatusOutdated"), ("warning", "Paused")
 CASES: dict[str, tuple[dict[str, Any], dict[str, Any], set[tuple[str, str]]]] = {
     "lent as wanted": (ON, {}, set()),
     "draining in time": (OFF, leaving("NodeDraining", FUTURE), set()),

@@ -1,4 +1,4 @@
-"""Random trees of composites, compared with the rule of 0.6.0, and single cases of overdue members."""
+"""Random trees of composites, compared with a plain evaluation, and single cases of overdue members."""
 
 import random
 from collections.abc import Iterator
@@ -20,7 +20,7 @@ from tests.support.sizes import seeds
 
 
 class Node(NamedTuple):
-    """A provider with its answer in 0.6.0, its answer without overdue providers, and those providers."""
+    """A provider with its plain answer, its answer without overdue providers, and those providers."""
 
     name: str
     released: Value

@@ -11,6 +11,7 @@ from hypothesis import strategies as st
 from fivespot.core.api.schedules import MAX_DATES, MAX_ENTRIES
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.schedule import CAPITAL_MARKETS, KINDS, TIME_BASED, compile_schedule
+from fivespot.core.schedule.engine import read_schedule
 from tests.support import strategies
 from tests.support.sizes import examples
 
@@ -112,7 +113,7 @@ def written(path: tuple[Any, ...]) -> str:
 def error_of(kind: Any, spec: Any) -> InvalidSpec | None:
     """Return the refusal of `spec`, or None if it is accepted. Any other exception fails the test."""
     try:
-        compile_schedule(kind, spec)
+        read_schedule(kind, spec)
     except InvalidSpec as error:
         if not error.remedy:
             raise

@@ -1,4 +1,4 @@
-"""An agent from before `awayFor`, `onLoad` and `keepAwake`. `tests/releases/` runs the real ones."""
+"""An agent that knows no `awayFor`, `onLoad` and `keepAwake`, as any agent lacks the features after it."""
 
 from datetime import datetime
 

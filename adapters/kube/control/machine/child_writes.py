@@ -123,9 +123,8 @@ class ChildWrites:
                 CONFIG_MAPS, SYSTEM_NAMESPACE, body, field_manager=AGENT_FIELD_MANAGER
             )
         except AlreadyExists:
-            # `FULL_KEY` is an optional entry, for a configuration that old agents cannot read. A merge patch
-            # without the entry would keep its stored value, so send None, which removes it.
-            body["data"].setdefault(FULL_KEY, None)
+            # A stored ConfigMap may have the former list under `FULL_KEY`. In a merge patch, None removes it.
+            body["data"][FULL_KEY] = None
             written = await self.client.merge_patch(
                 CONFIG_MAPS, SYSTEM_NAMESPACE, name, body, field_manager=AGENT_FIELD_MANAGER
             )

@@ -64,7 +64,7 @@ def holdups(fleet: Fleet, now: datetime) -> tuple[CheckResult, ...]:
     }
     # A provider that has an answer can fail `checks.providers` only because it, or a member, is overdue.
     overdue = (each for each in checks.providers(answering_now, now) if each.level is not CheckLevel.OK)
-    lag_subjects = (fleet_health.OUTDATED_STATUS_SUBJECT, reasons.LENT_TOO_LONG, reasons.PAUSED)
+    lag_subjects = (reasons.STATUS_OUTDATED, reasons.LENT_TOO_LONG, reasons.PAUSED)
     problems = fleet_health.problems(fleet.machines, needed, now)
     return (*overdue, *(each for each in problems if each.subject in lag_subjects))
 

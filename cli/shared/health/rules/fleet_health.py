@@ -39,12 +39,8 @@ from fivespot.core.reconcile.hosts import killed_by
 from fivespot.core.times.instant import add_clamped, format_instant
 
 HELD: Final = reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE
-OUTDATED_STATUS_SUBJECT: Final = "status"
-_SUBJECTS: Final = {
-    reasons.STATUS_OUTDATED: OUTDATED_STATUS_SUBJECT,
-    reasons.OWNER_NOT_FIRST: "spec.reclaim.ownerFirst",
-}
-"""For two reasons, the subject that earlier releases printed. The conditions have no details on them."""
+_WITHOUT_DETAILS: Final = (reasons.STATUS_OUTDATED, reasons.OWNER_NOT_FIRST)
+"""The reasons on which `kubectl describe` shows nothing more."""
 _OWNER_DECIDERS: Final = (Decider.OWNER.value, Decider.RECLAIM.value)
 _NOT_READ: Final = Unknown(reasons.PROVIDER_UNREADABLE)
 
@@ -85,13 +81,12 @@ def problems(
 
 def _results_on(topic: _Topic, machine_messages: list[MachineMessage]) -> Iterator[CheckResult]:
     reason_or_field = topic.reason_or_field
-    subject = _SUBJECTS.get(reason_or_field, reason_or_field)
     # An example message of a hold would add only the command that releases a single machine.
     quotes_example = reason_or_field != HELD
     for statement in _statements_on(topic, machine_messages):
         message = sentence(statement, example=quotes_example)
         fix = topic.remedy or _remedy_with_command(reason_or_field, statement)
-        yield CheckResult(topic.level, subject, message, fix, statement.machines)
+        yield CheckResult(topic.level, reason_or_field, message, fix, statement.machines)
 
 
 def _statements_on(topic: _Topic, machine_messages: list[MachineMessage]) -> list[Statement]:
@@ -253,7 +248,7 @@ def _remedy_with_command(reason: str, statement: Statement) -> str:
     machines = statement.machines
     is_hold = reason == HELD
     fix = commands_per_namespace(machines, release_command) if is_hold else reasons.row_of(reason).remedy
-    conditions_lack_details = reason in _SUBJECTS
+    conditions_lack_details = reason in _WITHOUT_DETAILS
     is_hold_on_several_machines = is_hold and len(machines) > 1
     if conditions_lack_details or is_hold_on_several_machines:
         return fix

@@ -1,8 +1,7 @@
 """Detect the outages that keep a command from taking effect, such as a missing leader (ADR/0071).
 
 All commands that change or report a loan use this module. It decides from Leases, and from the fields and
-reasons of a status. It only quotes the message of a condition, except in a status that 0.5.0 wrote: there,
-the message says whether the controller has kept its connection.
+reasons of a status. It only quotes the message of a condition, unless a stored status lacks `connectionKept`.
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -21,7 +20,6 @@ from fivespot.core.decision.observation import MachineView, NodeView
 from fivespot.core.decision.plain_node.consent import NODE_LEFT_ALONE_REASONS
 from fivespot.core.decision.reclaim.request import held, may_be_handled, request_on
 from fivespot.core.decision.want.messages import provider_commands
-from fivespot.core.deprecated.conditions import reports_kept_connection
 from fivespot.core.names import PROVIDER_LEASE
 from fivespot.core.protocol.request import Request
 from fivespot.core.provider.kinds import PROVIDER_KIND_BY_NAME, PROVIDER_KINDS
@@ -159,8 +157,10 @@ def node_outage(machine: MachineView) -> NodeOutage | None:
     if unreachable_condition is None:
         return None
     is_connected = status.connection_kept
-    if is_connected is None:  # a status of 0.5.0
-        is_connected = reports_kept_connection(unreachable_condition)
+    if is_connected is None:  # stored format 6 has no `connectionKept`, but these words
+        is_connected = (
+            "the controller keeps its connection to give hosts back" in unreachable_condition.message
+        )
     if is_connected:
         return None
     has_node = has_plain_node or is_lent(status)  # with Cluster API, a Node exists only during a loan

@@ -66,8 +66,6 @@ def for_systemd(manifests: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
         is_binding = manifest["kind"] in ("RoleBinding", "ClusterRoleBinding")
         is_provider_binding = is_binding and manifest["subjects"] != controller_account
         if is_provider_binding:
-            # The copy must be applied before the original. Release 0.5.0 bound the controller's account in
-            # the original, so applying the original first would take the role from a running service.
             renamed = manifest["metadata"] | {"name": f"{manifest['metadata']['name']}-systemd"}
             objects.append(copy.deepcopy(manifest | {"metadata": renamed, "subjects": controller_account}))
         if is_binding or manifest["kind"] in ("Role", "ClusterRole", "ServiceAccount"):

@@ -265,8 +265,7 @@ def short_cause(change: Change, provider: str) -> str:
     """Return the cause of a phase change, shortened for a table or a timeline.
 
     `provider` is the `Kind/name` of the machine's provider. The heading shows it already, so it is replaced
-    by `its schedule`. An unresolved verdict is appended. Keep this form: users' scripts parse it in the table
-    of `5spot simulate`.
+    by `its schedule`. An unresolved verdict is appended.
     """
     text = _label_pattern(provider).sub("its schedule", _cause_text(change))
     return f"{text} [{change.verdict}]" if change.verdict.startswith("Unresolved") else text

@@ -8,6 +8,7 @@ from fivespot.core.decision.actions import Event
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.digests import changed_spec_fields
+from fivespot.core.decision.cluster_api.empty_annotations import cancelled_shutdown
 from fivespot.core.decision.cluster_api.machine_annotations import machine_actions
 from fivespot.core.decision.cluster_api.provider_errors import failure_of
 from fivespot.core.decision.cluster_api.stale_request import clear_stale, stale_request
@@ -18,7 +19,6 @@ from fivespot.core.decision.observation import CapiMachineView, NodeView
 from fivespot.core.decision.phase import PHASES_WITHOUT_OBJECTS, Existence
 from fivespot.core.decision.plan import ConditionState, Plan, best_effort
 from fivespot.core.decision.status_fields import last_node, node_reference
-from fivespot.core.deprecated.removal import cancelled_shutdown
 
 
 def keep_machine(

@@ -8,7 +8,7 @@ from typing import Any, Final
 import attrs
 
 from fivespot.core.api.kinds import KINDS
-from fivespot.core.errors import InvalidSpec, InvalidType
+from fivespot.core.errors import InvalidSpec
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.library.remarks import grouped
 from fivespot.core.library.simulation.schedules import Providers
@@ -202,7 +202,7 @@ def _matches_qualifiers(key: _Key, qualifiers: list[str]) -> bool:
 
 def _read_verb(entry: Any) -> Verb:
     if not isinstance(entry, Mapping):
-        raise InvalidType("", entry, f"write an event, such as {_EXAMPLE}")
+        raise InvalidSpec("", entry, f"write an event, such as {_EXAMPLE}")
     verbs = [name for name in ENTRY_OF_VERB if name in entry]
     if len(verbs) != 1:
         raise InvalidSpec(

@@ -211,12 +211,13 @@ def test_cancel_in_a_drain_names_the_coming_hold() -> None:
         assert ("will stay yours" in lines[-1], "may be lent" in lines[0]) == (held, not held)
 
 
-def test_further_cause_moves_no_line() -> None:
-    def lines(node) -> list[str]:
-        return list(status_lines(loan(node), AgentConfig(match_commands=("steam",)), source="a file"))
+def test_further_cause_adds_one_line() -> None:
+    def lines(node) -> set[str]:
+        return set(status_lines(loan(node), AgentConfig(match_commands=("steam",)), source="a file"))
 
     for node in (KEPT, ASKED):
-        assert lines(attrs.evolve(node, hold_cause=RequestCause.PRESENCE))[:-1] == lines(node)
+        held = lines(attrs.evolve(node, hold_cause=RequestCause.PRESENCE))
+        assert (lines(node) < held, len(held - lines(node))) == (True, 1)
 
 
 @pytest.mark.parametrize(

@@ -1,5 +1,0 @@
-"""`Pace`, the deprecated name of `Delays`."""
-
-from fivespot.core.library.simulation.delays import Delays
-
-Pace = Delays
