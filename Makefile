@@ -1,9 +1,7 @@
 # Every target works from a bare clone: it makes its own .venv from constraints.txt (exact versions, with hashes).
 # PYTHON names its interpreter. Without PYTHON, a working .venv stays, and a new one comes from python3.
 
-# The promised versions, oldest first. `.ci/run` has the quick tier on CI_PYTHON, and the part `pythons` on the others.
-PYTHONS := $(shell sed -n 's/.*Python :: \(3\.[0-9]*\)".*/\1/p' pyproject.toml)
-CI_PYTHON := 3.14
+REQUIRED_PYTHON := $(shell sed -n 's/^requires-python = ">=\(.*\)"/\1/p' pyproject.toml)
 VENV := .venv
 comma := ,
 VERSION = $(shell sed -n 's/^VERSION = "\(.*\)"/\1/p' src/fivespot/_version.py)
@@ -26,7 +24,7 @@ export FIVESPOT_PROVIDER_CRDS ?= $(abspath ../shared/crds)
 programs test-slow test-oldest: export GOGC ?= 400
 
 .PHONY: demo help test test-fast crds programs test-slow test-oldest test-release run-newest test-packaging test-memory test-k0s
-.PHONY: lint bench format generate install agent image tag release tools clean test-newer-python run-pythons FORCE
+.PHONY: lint bench format generate install agent image tag release tools clean FORCE
 .DELETE_ON_ERROR:
 
 demo: $(VENV)/.demo ## a day of the examples, on a cluster in this process; on a terminal, a live table
@@ -70,7 +68,7 @@ part.rest := tests
 cases.engines := not spark
 cases.spark := spark
 HEAVY := rest walks packaging live cluster-api agent kubelet jobs desktop sleep no-controller engines spark
-PARTS := newest pythons $(HEAVY)
+PARTS := newest $(HEAVY)
 # Empty while the checkout has changes: then no commit has passed.
 commit = $(shell test -z "$$(git status --porcelain)" && git rev-parse HEAD)
 
@@ -157,17 +155,6 @@ endef
 build/kubernetes-%/.ready:
 	$(call from-conda-forge,kubernetes-server=$* kubernetes-client=$* etcd)
 
-# The wheel is tested on each Python that it promises.
-run-packaging test-packaging: $(PYTHONS:%=build/python-%/.ready)
-
-$(PYTHONS:%=test-python-%): test-python-%: build/python-%/.ready ## the README's two commands on one Python, such as 3.13
-	@$(MAKE) --no-print-directory demo VENV=build/venv-$* PYTHON=$(<D)/bin/python3 >/dev/null
-	@$(MAKE) --no-print-directory test VENV=build/venv-$* PYTHON=$(<D)/bin/python3
-
-test-newer-python: test-python-$(CI_PYTHON)
-
-run-pythons: $(addprefix test-python-,$(filter-out $(CI_PYTHON),$(PYTHONS)))
-
 build/python-%/.ready:
 	$(call from-conda-forge,python=$*)
 
@@ -212,14 +199,14 @@ agent: build/5spot-agent ## the node agent as one static file, for this machine'
 build/5spot-agent: $(VENV)/.ready $(shell find adapters agent core deploy/node-agent/single-file -name '*.py' -o -name '*.c')
 	deploy/node-agent/single-file/build.py $(VENV)/lib/python3*/site-packages $@
 
-# BUILDER may also be docker or podman. BASE replaces both base images (deploy/image/base.sh).
+# BUILDER may also be docker or podman. BASE names the two base images of deploy/image/base.sh.
 BUILDER ?= buildah
 IMAGE ?= localhost/5spot:$(VERSION)
 pip-setting = $(shell $(BIN)/python -m pip config list | sed -n "s/^[^.]*[.]$(1)='\(.*\)'$$/\1/p" | head -n 1)
 
 image: $(VENV)/.ready ## the image of 5spot and 5spot-agent; its packages come from the index that pip uses here
 	$(BUILDER) build --tag $(IMAGE) --file deploy/Containerfile \
-	  $(if $(BASE),--build-arg BASE=$(BASE) --build-arg DEBIAN=$(BASE)) \
+	  $(if $(BASE),--build-arg BASE=$(BASE) --build-arg DEBIAN=$(BASE)-agent) \
 	  $(addprefix --build-arg PIP_INDEX_URL=,$(call pip-setting,index-url)) \
 	  $(addprefix --build-arg PIP_CERT=/run/secrets/ca --secret id=ca$(comma)src=,$(call pip-setting,cert)) .
 
@@ -244,7 +231,7 @@ endif
 	  --image "$(or $(IMAGE_ARCHIVE),build/release-image.tar)" --key "$(COSIGN_KEY)" --output "$(DIST)"
 
 $(VENV)/pyvenv.cfg: FORCE
-	@sh deploy/venv.sh $(VENV) $(firstword $(PYTHONS)) $(PYTHON)
+	@sh deploy/venv.sh $(VENV) $(REQUIRED_PYTHON) $(PYTHON)
 
 PIP_INSTALL := $(BIN)/python -m pip install --disable-pip-version-check
 # The environment reads the checkout: an edit needs no install.

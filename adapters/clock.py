@@ -89,7 +89,7 @@ async def wait_for_event_or_time(event: asyncio.Event, clock: Clock, *moments: d
         await cancel_and_wait(*waits)
 
 
-async def cancel_and_wait(*tasks: "asyncio.Future[Any]") -> None:
+async def cancel_and_wait(*tasks: asyncio.Future[Any]) -> None:
     """Cancel the tasks, and return when all have ended. Their errors are not raised."""
     for task in tasks:
         task.cancel()

@@ -10,7 +10,7 @@ from typing import Final
 _MODULES: Final = {"agent": "psutil", "exchanges": "exchange_calendars", "ical": "recurring_ical_events"}
 """Each extra, and a module that shows that it is installed."""
 _INSTALL_COMMANDS: Final = {
-    "pipx_metadata.json": "pipx install --force",
+    "pipx_metadata.json": f"pipx install --force --python python3.{sys.version_info.minor}",
     "uv-receipt.toml": "uv tool install --reinstall",
 }
 """pipx and uv mark their environments with these files. A plain `pip install` does not reach them."""

@@ -6,12 +6,15 @@ import sys
 import warnings
 
 import click
+lazy from tzdata import IANA_VERSION  # type: ignore[import-untyped]
 
 from fivespot._version import VERSION
 from fivespot.adapters.help import keep_words_whole
 from fivespot.adapters.streams import drop_output
 from fivespot.cli.lazy import Lazy, LazyGroup
 from fivespot.cli.shared.printing.terminal import escaped_output
+lazy from fivespot.cli.shared.installation.needed_role import noting_roles
+lazy from fivespot.core.errors import FivespotError
 
 _NAME = "5spot"
 _COMPLETION = "_5SPOT_COMPLETE"
@@ -90,8 +93,6 @@ def _print_version(ctx: click.Context, param: click.Parameter, value: bool) -> N
     if not value or ctx.resilient_parsing:
         return
     # Three times as fast as zones.tzdata_version(). A test checks that both are the same.
-    from tzdata import IANA_VERSION  # type: ignore[import-untyped]  # noqa: PLC0415 - for those who ask
-
     click.echo(f"5spot {VERSION} (tzdata {IANA_VERSION})")
     ctx.exit()
 
@@ -130,11 +131,8 @@ def run(arguments: list[str]) -> int:
     """
     notes: list[str] = []
     try:
-        with cli.make_context(_NAME, arguments) as context:
-            from fivespot.cli.shared.installation.needed_role import noting_roles  # noqa: PLC0415 - not for --version
-
-            with noting_roles(arguments, notes):
-                cli.invoke(context)
+        with cli.make_context(_NAME, arguments) as context, noting_roles(arguments, notes):
+            cli.invoke(context)
         if sys.stdout is not None:
             # Flush here: Python's flush at exit may fail, too, but with a message that is not ours.
             sys.stdout.flush()
@@ -143,7 +141,7 @@ def run(arguments: list[str]) -> int:
     except click.ClickException as error:
         error.show()
         return error.exit_code
-    except (KeyboardInterrupt, click.Abort):
+    except KeyboardInterrupt, click.Abort:
         # Ctrl-C may come between the call of a coroutine and its first step.
         warnings.filterwarnings("ignore", "coroutine .* was never awaited", RuntimeWarning)
         click.echo("\nInterrupted.", err=True)
@@ -155,8 +153,6 @@ def run(arguments: list[str]) -> int:
         drop_output()
         return _failed(error.strerror or str(error))
     except Exception as error:
-        from fivespot.core.errors import FivespotError  # noqa: PLC0415 - not for --version
-
         # Only our errors have a message for users.
         if not isinstance(error, FivespotError):
             raise

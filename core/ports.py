@@ -12,8 +12,6 @@
 The ports name no client library, process or socket. The agent imports this module, so it loads no other.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime
 from typing import TYPE_CHECKING, Protocol

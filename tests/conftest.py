@@ -1,7 +1,5 @@
 """Settings and fixtures of every test, and the option `--tier`."""
 
-from __future__ import annotations
-
 import gc
 import importlib
 import os

@@ -13,17 +13,13 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
-    strategy:
-      fail-fast: false
-      matrix:
-        python: ["3.11", "3.15"] # the oldest and the newest of pyproject.toml
     steps:
     - uses: actions/checkout@v5
       with:
         persist-credentials: false
     - uses: actions/setup-python@v6
       with:
-        python-version: ${{ matrix.python }}
+        python-version: "3.15"
     - run: make demo
     - run: make test TIER=fast
 
@@ -42,7 +38,7 @@ jobs:
     # container's top group would have processes, and so could not pass on the memory controller.
     - run: >-
         docker run --rm --init --privileged --cgroupns=host --volume "$PWD:/source" --volume /tmp/mamba:/tmp/mamba
-        python:3.11-bookworm sh -c 'PATH="$PATH:/tmp/mamba/bin" /source/.ci/run test-packaging'
+        python:3.15-bookworm sh -c 'PATH="$PATH:/tmp/mamba/bin" /source/.ci/run test-packaging'
 
   # This job has the signing key, so it uses no action: the owner of an action can move its tag.
   release:
@@ -66,6 +62,10 @@ jobs:
       run: |
         "$CONDA/bin/conda" create --yes --prefix /tmp/mamba --override-channels --channel conda-forge micromamba=2.9
         echo /tmp/mamba/bin >> "$GITHUB_PATH"
+    - name: Install Python
+      run: |
+        micromamba create --yes --prefix /tmp/python --override-channels --channel conda-forge python=3.15
+        echo /tmp/python/bin >> "$GITHUB_PATH"
     - run: make install tools
     - run: make release COSIGN_KEY=env://COSIGN_PRIVATE_KEY
       env:

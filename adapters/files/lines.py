@@ -1,9 +1,9 @@
 """Find the line of a field in the layout of a document."""
 
 import re
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
-Layout: TypeAlias = tuple[tuple[str | int, int, "Layout"], ...]
+type Layout = tuple[tuple[str | int, int, "Layout"], ...]
 """The entries of a mapping or list: key or index, lines below the parent, and the layout of the value.
 
 The lines are relative, so that the objects of a fleet share one layout.

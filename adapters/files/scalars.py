@@ -8,7 +8,7 @@ from typing import Any, ClassVar, Final
 
 import yaml
 
-MERGE: Final = object()
+MERGE: Final = sentinel("MERGE")
 """The value of the plain word `<<`."""
 _TAG: Final = "tag:yaml.org,2002:"
 _WORDS: Final = {

@@ -133,7 +133,7 @@ def _try_json(text: bytes, line: int, file: _File) -> Any:
         return None
     try:
         value = _read_utf8_json(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None
     if estimated_values > MAX_VALUES and _has_huge_object(value):
         file.has_huge_object = True

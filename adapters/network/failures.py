@@ -10,7 +10,6 @@ def failure_cause(error: Exception) -> str:
     """Return the cause of an error of aiohttp or of a socket; empty if the error has no text."""
     match error:
         case aiohttp.ClientConnectorCertificateError():
-            # In aiohttp 3.12, this subclass has no `os_error`.
             return str(error.certificate_error)
         case aiohttp.ClientConnectorError():
             return str(error.os_error)

@@ -99,7 +99,7 @@ class Prometheus:
             )
         try:
             answer = json.loads(body)
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             answer = None
         if not isinstance(answer, dict) or answer.get("status") not in ("success", "error"):
             message = f"{self._url} answered HTTP {status}, but not as Prometheus does; is it the base URL?"

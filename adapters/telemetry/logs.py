@@ -8,13 +8,13 @@ import logging
 import re
 import sys
 from collections.abc import MutableMapping
-from typing import Any, Final, Literal, TextIO, TypeAlias
+from typing import Any, Final, Literal, TextIO
 
 import structlog
 
 from fivespot.core.texts.phrases import escape_controls
 
-Format: TypeAlias = Literal["auto", "text", "json"]
+type Format = Literal["auto", "text", "json"]
 LONGEST: Final = 4000
 """Longest value, in characters. Our status messages are much shorter; a Kubernetes object is longer."""
 STRUCK: Final = "[struck out]"

@@ -5,7 +5,6 @@ import logging
 import os
 from collections.abc import Callable
 from datetime import timedelta
-from typing import TYPE_CHECKING
 
 import click
 
@@ -18,12 +17,18 @@ from fivespot.cli.shared.options.instants import SPAN
 from fivespot.cli.shared.options.process import ProcessOptions, process_options
 from fivespot.cli.shared.process import restarts_on_lost_lease, serve
 from fivespot.core.names import LEADER_LEASE
-
-if TYPE_CHECKING:
-    from fivespot.adapters.kube.client.gateway import Gateway
-    from fivespot.adapters.kube.runtime.manager import Election
-    from fivespot.core.api.allowed import AllowedGroups
-    from fivespot.core.decision.observation import MachineView
+lazy from fivespot.adapters.clock import SystemClock
+lazy from fivespot.adapters.kube.client.gateway import Gateway
+lazy from fivespot.adapters.kube.control.machine.controller import MachineController
+lazy from fivespot.adapters.kube.runtime.manager import Election, Process, lead
+lazy from fivespot.cli.controller.warning import warn_of_lent_nodes
+lazy from fivespot.cli.shared.health.kinds import examine_kind
+lazy from fivespot.cli.shared.health.rules.checks import CheckLevel, kind_missing
+lazy from fivespot.core.api.allowed import AllowedGroups
+lazy from fivespot.core.api.kinds import scheduled_machine
+lazy from fivespot.core.decision.observation import MachineView
+lazy from fivespot.core.decision.policy import Policy
+lazy from fivespot.core.reconcile.caps import Caps, Stage
 
 _LOG = logging.getLogger(__name__)
 
@@ -109,7 +114,7 @@ def run(
     with_providers: bool,
     process: ProcessOptions,
     allow_local_child: bool,
-    allowed: "AllowedGroups",
+    allowed: AllowedGroups,
     force_finalizer_on_timeout: bool,
     workers: int,
     unsteady_window: timedelta,
@@ -119,7 +124,7 @@ def run(
     max_provisioning_per_cluster: int | None,
     max_draining: int | None,
     max_draining_per_cluster: int | None,
-    election: "Election",
+    election: Election,
     on_lost_lease: str | None,
 ) -> None:
     """Lend hosts and give them back, as their schedules and owners say: open and close plain Nodes, and
@@ -138,21 +143,11 @@ def run(
     trial, it then restarts as a standby; else it exits with status 1 (--on-lost-lease). A leader that shuts
     down gracefully releases the Lease, and a standby takes over at once.
     """
-    from fivespot.adapters.clock import SystemClock  # noqa: PLC0415 - only when it runs
-    from fivespot.adapters.kube.control.machine.controller import MachineController  # noqa: PLC0415
-    from fivespot.adapters.kube.runtime.manager import Process, lead  # noqa: PLC0415
-    from fivespot.cli.controller.warning import warn_of_lent_nodes  # noqa: PLC0415
-    from fivespot.cli.shared.health.kinds import examine_kind  # noqa: PLC0415
-    from fivespot.cli.shared.health.rules.checks import CheckLevel, kind_missing  # noqa: PLC0415
-    from fivespot.core.api.kinds import scheduled_machine  # noqa: PLC0415
-    from fivespot.core.decision.policy import Policy  # noqa: PLC0415
-    from fivespot.core.reconcile.caps import Caps, Stage  # noqa: PLC0415
-
     # The machines in the cache when the controller last stopped; None until it has run once. With them,
     # `at_end` can name the lent Nodes even if the API server does not respond.
     last_seen: list[MachineView] | None = None
 
-    async def at_end(gateway: "Gateway") -> None:
+    async def at_end(gateway: Gateway) -> None:
         """Before the process exits, warn of the Nodes that stay lent: this process no longer closes them."""
         if last_seen is not None:
             await warn_of_lent_nodes(gateway, allowed, last_seen)

@@ -2,7 +2,6 @@
 
 import json
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import click
 import yaml
@@ -12,9 +11,7 @@ from fivespot.cli.shared.printing.files import write
 from fivespot.cli.shared.printing.output import echo_json_list
 from fivespot.core.api.json_schema import json_schema
 from fivespot.core.api.kinds import Kind, crd, kinds
-
-if TYPE_CHECKING:
-    from fivespot.core.api.allowed import AllowedGroups
+lazy from fivespot.core.api.allowed import AllowedGroups
 
 HEADER = "# Made from the models by `5spot crds`; change them (core/api/) and run `make generate`.\n"
 
@@ -35,7 +32,7 @@ HEADER = "# Made from the models by `5spot crds`; change them (core/api/) and ru
     "[default: none]",
 )
 @group_options
-def command(output: str | None, schemas: Path | None, allowed: "AllowedGroups") -> None:
+def command(output: str | None, schemas: Path | None, allowed: AllowedGroups) -> None:
     """Print the CustomResourceDefinitions of 5-Spot.
 
     Without options, the command prints them as one YAML stream, for `kubectl apply --server-side -f -`.

@@ -2,7 +2,6 @@
 
 import asyncio
 from datetime import UTC, datetime
-from typing import TYPE_CHECKING
 
 import click
 
@@ -33,10 +32,11 @@ from fivespot.core.names import LEADER_LEASE
 from fivespot.core.texts.phrases import count_with_noun, join_first_names
 from fivespot.core.times.instant import format_instant
 from fivespot.core.times.zones import zone
-
-if TYPE_CHECKING:
-    from fivespot.core.api.allowed import AllowedGroups
-    from fivespot.core.times.typed_time import TypedTime
+lazy from fivespot.cli.history.page import page_of_history
+lazy from fivespot.cli.shared.fleets.in_cluster import read_fleet, read_machines
+lazy from fivespot.cli.shared.health.outages import read_outages
+lazy from fivespot.core.api.allowed import AllowedGroups
+lazy from fivespot.core.times.typed_time import TypedTime
 
 _NO_RECORD = (
     "A record begins when a controller sees that the host is offered. "
@@ -77,11 +77,11 @@ def command(
     month: str | None,
     label: str | None,
     paths: tuple[str, ...],
-    exported_at: "TypedTime | None",
+    exported_at: TypedTime | None,
     display_tz: str | None,
     output: str,
     cluster: ClusterAccess,
-    allowed: "AllowedGroups",
+    allowed: AllowedGroups,
     lease_name: str | None,
     lease_namespace: str,
 ) -> None:
@@ -175,8 +175,6 @@ def _print(report: HistoryReport, output: str, *, by_month: bool, is_named: bool
     elif output == "csv":
         click.echo("\n".join(tables.as_csv(report, by_month=by_month)))
     elif output == "html":
-        from fivespot.cli.history.page import page_of_history  # noqa: PLC0415 - the others need no jinja2
-
         click.echo(page_of_history(report))
     elif by_month:
         click.echo("\n".join(tables.month_table(report)))
@@ -206,8 +204,8 @@ def _month_of(text: str, at: datetime, *, is_export: bool) -> datetime:
 def _from_files(
     paths: tuple[str, ...],
     selection: Selection,
-    allowed: "AllowedGroups",
-    exported_at: "TypedTime | None",
+    allowed: AllowedGroups,
+    exported_at: TypedTime | None,
     display_tz: str | None,
 ) -> tuple[Fleet, datetime]:
     """Return the selected machines of the files, and the time until which to count.
@@ -242,14 +240,11 @@ def _require_possible_export(at: datetime, changed_at: datetime | None) -> None:
 async def _from_cluster(
     cluster: ClusterAccess,
     selection: Selection,
-    allowed: "AllowedGroups",
+    allowed: AllowedGroups,
     lease: tuple[str, str | None],
     *,
     needs_zone: bool,
 ) -> tuple[Fleet, Outages]:
-    from fivespot.cli.shared.fleets.in_cluster import read_fleet, read_machines  # noqa: PLC0415 - files need no client
-    from fivespot.cli.shared.health.outages import read_outages  # noqa: PLC0415
-
     async with await cluster.connect() as gateway:
         with progress("reading the cluster"):
             read = read_fleet if needs_zone else read_machines

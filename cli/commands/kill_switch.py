@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import attrs
 import click
@@ -31,9 +31,8 @@ from fivespot.cli.shared.printing.words import name_ranges
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.library.selection import Selection
 from fivespot.core.reconcile.hosts import killed_by
-
-if TYPE_CHECKING:
-    from fivespot.adapters.kube.client.gateway import Gateway
+lazy from fivespot.adapters.kube.client.gateway import Gateway
+lazy from fivespot.cli.shared.fleets.in_cluster import patch_machine
 
 
 @click.command("kill-switch")
@@ -73,11 +72,7 @@ def command(
     change = kill_switch_change(on=not clear)
     still_open: list[str] = []
 
-    async def set_switch(
-        gateway: "Gateway", machine: MachineView, stored: Mapping[str, Any]
-    ) -> MachineResult:
-        from fivespot.cli.shared.fleets.in_cluster import patch_machine  # noqa: PLC0415 - not for --help
-
+    async def set_switch(gateway: Gateway, machine: MachineView, stored: Mapping[str, Any]) -> MachineResult:
         if not dry_run:
             await patch_machine(gateway, machine, stored, change)
         key = machine.metadata.key

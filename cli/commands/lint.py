@@ -2,7 +2,6 @@
 
 import sys
 from collections import Counter
-from typing import TYPE_CHECKING
 
 import click
 
@@ -27,9 +26,7 @@ from fivespot.core.library.provider_copies import differing_copy_notes
 from fivespot.core.library.selection import Selection
 from fivespot.core.texts.phrases import count_with_noun
 from fivespot.core.times.typed_time import TypedTime
-
-if TYPE_CHECKING:
-    from fivespot.core.api.allowed import AllowedGroups
+lazy from fivespot.core.api.allowed import AllowedGroups
 
 
 @click.command("lint")
@@ -51,7 +48,7 @@ def command(
     at: TypedTime,
     selection: Selection,
     output: str,
-    allowed: "AllowedGroups",
+    allowed: AllowedGroups,
 ) -> None:
     """Find what a cluster would refuse, and what may surprise you.
 

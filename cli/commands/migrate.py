@@ -10,6 +10,10 @@ from fivespot.cli.shared.fleets.from_files import (
 )
 from fivespot.cli.shared.printing.output import echo_manifests, echo_remarks, output_option
 from fivespot.core.texts.phrases import join_first_names, one_line
+lazy from fivespot.adapters.files.comments import has_comments
+lazy from fivespot.cli.migrate.rules import loss_warning, migrate, without_credentials
+lazy from fivespot.core.library.fleet import Fleet
+lazy from fivespot.core.library.provider_copies import without_copies
 
 
 @click.command("migrate")
@@ -33,11 +37,6 @@ def command(paths: tuple[str, ...], output: str) -> None:
     If a cluster would refuse one of the objects, the command prints the reasons on standard error, and no
     manifest.
     """
-    from fivespot.adapters.files.comments import has_comments  # noqa: PLC0415
-    from fivespot.cli.migrate.rules import loss_warning, migrate, without_credentials  # noqa: PLC0415
-    from fivespot.core.library.fleet import Fleet  # noqa: PLC0415
-    from fivespot.core.library.provider_copies import without_copies  # noqa: PLC0415
-
     content_by_file: dict[str, bytes] = {}  # to find the comments, which the parsed documents lack
     documents, problems = load_documents(
         paths, on_text=lambda text: content_by_file.update({text.file: text.content})

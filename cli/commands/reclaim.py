@@ -4,7 +4,7 @@ import asyncio
 import contextlib
 import functools
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import attrs
 import click
@@ -46,9 +46,10 @@ from fivespot.core.errors import FivespotError
 from fivespot.core.library.selection import Selection
 from fivespot.core.names import RECLAIM_FIELD_MANAGER, RECLAIM_RELEASE
 from fivespot.core.protocol.node_metadata import node_patch
-
-if TYPE_CHECKING:
-    from fivespot.adapters.kube.client.gateway import Gateway
+lazy from fivespot.adapters.kube.client.errors import Invalid, NotFound
+lazy from fivespot.adapters.kube.client.gateway import Gateway
+lazy from fivespot.adapters.kube.client.resources import NODES
+lazy from fivespot.cli.shared.fleets.in_cluster import patch_machine
 
 
 @click.group("reclaim")
@@ -138,7 +139,7 @@ def request(
 
 
 async def _request(
-    child: "Gateway", machine: MachineView, reason: str, *, many: bool, dry_run: bool
+    child: Gateway, machine: MachineView, reason: str, *, many: bool, dry_run: bool
 ) -> MachineResult:
     """Write a reclaim request on the machine's Node. `child` is the client of the Node's cluster.
 
@@ -148,9 +149,6 @@ async def _request(
         FivespotError: the request would have no effect, or the cluster lacks the Node. Also if the controller
             cannot reach the Node; the request then stays on the Node and waits.
     """
-    from fivespot.adapters.kube.client.errors import Invalid, NotFound  # noqa: PLC0415 - not for --help
-    from fivespot.adapters.kube.client.resources import NODES  # noqa: PLC0415
-
     key = machine.metadata.key
     if many and not needs_request(machine):
         return _nothing_to_request(machine)
@@ -242,11 +240,9 @@ def _nothing_to_release(machine: MachineView) -> MachineResult:
 
 
 async def _release(
-    gateway: "Gateway", machine: MachineView, stored: Mapping[str, Any], *, dry_run: bool
+    gateway: Gateway, machine: MachineView, stored: Mapping[str, Any], *, dry_run: bool
 ) -> MachineResult:
     """Set the annotation that ends the machine's hold, so that its schedule decides again."""
-    from fivespot.cli.shared.fleets.in_cluster import patch_machine  # noqa: PLC0415 - not for --help
-
     key = machine.metadata.key
     reclaim = reclaimed(machine)
     if reclaim is None:

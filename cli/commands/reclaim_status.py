@@ -24,6 +24,8 @@ from fivespot.core.names import LEADER_LEASE
 from fivespot.core.texts.phrases import join_first_names, one_line
 from fivespot.core.texts.tables import aligned_lines
 from fivespot.core.times.instant import format_instant
+lazy from fivespot.cli.shared.fleets.in_cluster import read_machines
+lazy from fivespot.cli.shared.health.outages import read_outages, with_waiting_owners
 
 
 @click.command("status", short_help="List the reclaimed machines.")
@@ -50,9 +52,6 @@ def command(
     wanted = attrs.evolve(selection, all_namespaces=not selection.scope())
 
     async def read() -> tuple[Fleet, Outages]:
-        from fivespot.cli.shared.fleets.in_cluster import read_machines  # noqa: PLC0415 - not for --help
-        from fivespot.cli.shared.health.outages import read_outages, with_waiting_owners  # noqa: PLC0415
-
         async with await cluster.connect() as gateway:
             with progress("reading machines"):
                 fleet = await read_machines(gateway, wanted)

@@ -3,7 +3,6 @@
 import sys
 from datetime import timedelta
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import attrs
 import click
@@ -13,9 +12,12 @@ from fivespot.cli.shared.options.groups import group_options
 from fivespot.cli.shared.options.instants import TIME, current_time, instant_of
 from fivespot.cli.shared.printing.terminal import fold_lines
 from fivespot.core.times.typed_time import TypedTime
-
-if TYPE_CHECKING:
-    from fivespot.core.api.allowed import AllowedGroups
+lazy from fivespot.cli.sandbox import demo
+lazy from fivespot.cli.sandbox.controllers import Manifests
+lazy from fivespot.cli.sandbox.run import SandboxOptions, run
+lazy from fivespot.core.api.allowed import AllowedGroups
+lazy from fivespot.core.library.fleet import Fleet
+lazy from fivespot.core.library.simulation.script.reading import read_script
 
 
 @click.command("sandbox")
@@ -56,7 +58,7 @@ def command(
     end: TypedTime | None,
     speed: float | None,
     kubeconfig: Path | None,
-    allowed: "AllowedGroups",
+    allowed: AllowedGroups,
 ) -> None:
     """Run 5-Spot on a cluster in this process, with your manifests.
 
@@ -73,12 +75,6 @@ def command(
     Exit status: 0 if the command succeeds, 1 if a cluster would refuse an object in PATH or if a machine did
     not do what its schedule says, 2 if the command line is wrong.
     """
-    from fivespot.cli.sandbox import demo  # noqa: PLC0415 - only when it runs
-    from fivespot.cli.sandbox.controllers import Manifests  # noqa: PLC0415
-    from fivespot.cli.sandbox.run import SandboxOptions, run  # noqa: PLC0415
-    from fivespot.core.library.fleet import Fleet  # noqa: PLC0415
-    from fivespot.core.library.simulation.script.reading import read_script  # noqa: PLC0415
-
     fold_lines(sys.stdout)
     loaded, problems = load_documents(paths or demo.examples())
     # Applying a manifest does not set the status, so the machines begin without one.

@@ -4,7 +4,6 @@ import sys
 from collections.abc import Sequence
 from contextlib import nullcontext
 from datetime import timedelta
-from typing import TYPE_CHECKING
 
 import click
 
@@ -45,9 +44,11 @@ from fivespot.core.library.simulation.stored_verdicts import stored_verdict_warn
 from fivespot.core.library.simulation.unknown_answers import paused_machine_warnings, unknown_answers
 from fivespot.core.texts.phrases import count_with_noun, join_first_names, warning
 from fivespot.core.times.typed_time import TypedTime
-
-if TYPE_CHECKING:
-    from fivespot.core.api.allowed import AllowedGroups
+lazy from fivespot.adapters.files.script import open_script
+lazy from fivespot.cli.shared.views.page import page_of
+lazy from fivespot.cli.shared.views.rules.overview import of_run
+lazy from fivespot.cli.simulate.calendar import print_calendar
+lazy from fivespot.core.api.allowed import AllowedGroups
 
 _DEFAULT_DELAYS = Delays()
 _GRAPHIC_FORMATS = ("calendar", "html")
@@ -127,7 +128,7 @@ def command(
     provision_delay: timedelta,
     join_delay: timedelta,
     remove_delay: timedelta,
-    allowed: "AllowedGroups",
+    allowed: AllowedGroups,
 ) -> None:
     """Simulate machines and schedules, and show every phase change with its cause.
 
@@ -151,8 +152,6 @@ def command(
     Exit status: 0 if the command succeeds, 1 if a cluster would refuse an object in PATH or the script is
     refused, 2 if the command line is wrong. After an error, nothing is simulated.
     """  # noqa: D301 - click's mark for a paragraph that is not wrapped
-    from fivespot.adapters.files.script import open_script  # noqa: PLC0415 - the YAML reader is not for --help
-
     if at is not None:
         _refuse_beside_at(output)
     if script == "-" and "-" in paths:
@@ -214,13 +213,8 @@ def _print_instant(fleet: Fleet, at: TypedTime, output: str, display_tz: str | N
 def _print_in_format(run: Run, output: str, display_tz: str | None, warnings: tuple[str, ...]) -> None:
     """Only the page repeats `warnings`: its readers have not seen standard error."""
     if output == "calendar":
-        from fivespot.cli.simulate.calendar import print_calendar  # noqa: PLC0415 - the other formats need no rich
-
         print_calendar(run, display_tz)
     elif output == "html":
-        from fivespot.cli.shared.views.page import page_of  # noqa: PLC0415 - the other formats need no jinja2
-        from fivespot.cli.shared.views.rules.overview import of_run  # noqa: PLC0415
-
         click.echo(page_of(of_run(run.fleet, run, warnings), display_tz))
     elif output == "csv":
         print_records(run)

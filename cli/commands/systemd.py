@@ -6,6 +6,8 @@ import click
 
 from fivespot.cli.shared.installation.rules.systemd import UNIT
 from fivespot.cli.shared.options.cluster import ClusterAccess, cluster_options
+lazy from fivespot.adapters.kube.client.config.context import ContextChoice, find_context
+lazy from fivespot.cli.systemd.account_kubeconfig import account_kubeconfig
 
 
 @click.group("systemd")
@@ -34,8 +36,6 @@ def kubeconfig(cluster: ClusterAccess) -> None:
     It has the address of your context, and the token in the Secret 5spot-controller-token of 5spot-system.
     The token is valid until you delete that Secret, so keep the output secret.
     """
-    from fivespot.adapters.kube.client.config.context import ContextChoice, find_context  # noqa: PLC0415
-    from fivespot.cli.systemd.account_kubeconfig import account_kubeconfig  # noqa: PLC0415 - not for --help
 
     async def text() -> str:
         async with await cluster.connect(announce=True) as gateway:

@@ -2,7 +2,6 @@
 
 import gc
 from collections.abc import Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING
 
 import attrs
 import click
@@ -27,10 +26,11 @@ from fivespot.core.decision.observation import NodeView
 from fivespot.core.library.fleet import DEFAULT_NAMESPACE, Document, Fleet
 from fivespot.core.library.selection import Selection
 from fivespot.core.texts.phrases import join_first_names
-
-if TYPE_CHECKING:
-    from fivespot.adapters.kube.client.gateway import Gateway
-    from fivespot.cli.diff.apply_preview import ApplyFlags, Preview
+lazy from fivespot.adapters.kube.client.errors import ApiError
+lazy from fivespot.adapters.kube.client.gateway import Gateway
+lazy from fivespot.cli.diff.apply_preview import ApplyFlags, Preview, preview_apply
+lazy from fivespot.cli.shared.fleets.in_cluster import read_fleet, read_other_machines, with_providers
+lazy from fivespot.cli.shared.health.obstacles import read_nodes, read_obstacles
 
 
 @attrs.frozen
@@ -111,7 +111,7 @@ async def from_cluster(
     allowed: AllowedGroups,
     *,
     lease: tuple[str, str | None],
-    flags: "ApplyFlags",
+    flags: ApplyFlags,
 ) -> FleetChange:
     """Return the change that applying the manifests at `path` would make in the cluster.
 
@@ -119,9 +119,6 @@ async def from_cluster(
     controller's Lease.
     """
     # Import the client late: a comparison of two paths does not need it.
-    from fivespot.cli.diff.apply_preview import preview_apply  # noqa: PLC0415
-    from fivespot.cli.shared.fleets.in_cluster import read_fleet  # noqa: PLC0415
-    from fivespot.cli.shared.health.obstacles import read_nodes, read_obstacles  # noqa: PLC0415
 
     documents = _read_documents(path)
     async with await cluster.connect() as gateway:
@@ -171,16 +168,13 @@ def _namespaces_to_compare(
 
 
 async def _read_unselected_machines(
-    gateway: "Gateway", old: Fleet, new: Fleet, scopes: Sequence[str | None], allowed: AllowedGroups
+    gateway: Gateway, old: Fleet, new: Fleet, scopes: Sequence[str | None], allowed: AllowedGroups
 ) -> tuple[Fleet, tuple[CheckResult, ...]]:
     """Return the machines outside the compared namespaces `scopes`, and warnings about a failed read.
 
     Such a machine may have the same host as a machine that the change from `old` to `new` adds. So a failed
     read causes a warning only if the change adds a host.
     """
-    from fivespot.adapters.kube.client.errors import ApiError  # noqa: PLC0415 - only for a cluster
-    from fivespot.cli.shared.fleets.in_cluster import read_other_machines  # noqa: PLC0415
-
     compares_all_namespaces = None in scopes
     if compares_all_namespaces:
         return Fleet(), ()
@@ -195,14 +189,12 @@ async def _read_unselected_machines(
 
 
 async def _with_missing_providers(
-    gateway: "Gateway", old: Fleet, new: Fleet, scopes: Sequence[str | None]
+    gateway: Gateway, old: Fleet, new: Fleet, scopes: Sequence[str | None]
 ) -> tuple[Fleet, Fleet]:
     """If a machine of `new` names a provider that `new` lacks, read the missing ones into both fleets.
 
     The first read of the cluster skips each third-party kind of provider that no stored machine uses.
     """
-    from fivespot.cli.shared.fleets.in_cluster import with_providers  # noqa: PLC0415 - only for a cluster
-
     known = {provider.key for provider in new.providers}
     if all(machine.provider_key in known for machine in new.machines):
         return old, new
@@ -214,7 +206,7 @@ async def _with_missing_providers(
     )
 
 
-def _guess_warnings(preview: "Preview", old: Fleet, new: Fleet, allowed: AllowedGroups) -> Iterator[str]:
+def _guess_warnings(preview: Preview, old: Fleet, new: Fleet, allowed: AllowedGroups) -> Iterator[str]:
     """Yield warnings about the objects whose result is a guess, and about the fields that kubectl keeps."""
     for why, labels in sorted(preview.guessed.items()):
         yield f"the result for {join_first_names(sorted(labels))} is a guess: {why}"

@@ -55,7 +55,7 @@ async def identity(gateway: Gateway) -> str:
     """
     try:
         review = await gateway.create(_IDENTITY, None, {})
-    except (NotFound, Forbidden):
+    except NotFound, Forbidden:
         return "an unknown user"
     return str(review.get("status", {}).get("userInfo", {}).get("username", "an unknown user"))
 
@@ -65,7 +65,7 @@ async def _diagnose_unreachable(server: str, error: Unavailable) -> CheckResult:
     host, port = host_and_port(server)
     try:
         await asyncio.get_running_loop().getaddrinfo(host, port, type=socket.SOCK_STREAM)
-    except (OSError, UnicodeError):  # UnicodeError: the name is invalid
+    except OSError, UnicodeError:  # UnicodeError: the name is invalid
         fix = "is the server's address in the kubeconfig right, and does DNS work here?"
         return failed(_SUBJECT, f"DNS: the name {host} does not resolve", fix)
     try:

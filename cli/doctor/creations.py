@@ -46,7 +46,7 @@ async def try_creations(
     for start in range(0, len(valid), _AT_ONCE):
         batch = valid[start : start + _AT_ONCE]
         results = await asyncio.gather(*(dry_run(gateway, machine, capi.version, now) for machine in batch))
-        problems += filter(None, map(dry_run_problem, batch, results))
+        problems += filter(None, map(dry_run_problem, batch, results, strict=True))
         untried_count = len(valid) - start - len(batch)
         # Stop after a batch without any response: a webhook that hangs would cost a time-out per machine.
         if untried_count and all(result.reason == reasons.DRY_RUN_UNANSWERED for result in results):

@@ -1,14 +1,13 @@
 """The tree of a composite in `5spot explain`, as text."""
 
 import io
-from typing import TYPE_CHECKING, Final
+from typing import Final
+
+lazy from rich.tree import Tree
 
 from fivespot.cli.shared.printing.terminal import console
 from fivespot.core.library.provider_tree import Branch
 from fivespot.core.texts.phrases import one_line
-
-if TYPE_CHECKING:
-    from rich.tree import Tree
 
 _ANSWERS: Final = {True: "is active", False: "is inactive", None: "has no answer"}
 _UNWRAPPED: Final = 10_000
@@ -24,9 +23,7 @@ def tree_as_lines(root: Branch) -> list[str]:
     return [line.rstrip() for line in text.getvalue().splitlines()]
 
 
-def _tree(branch: Branch) -> "Tree":
-    from rich.tree import Tree  # noqa: PLC0415 - only composites need rich
-
+def _tree(branch: Branch) -> Tree:
     name = f"{branch.provider} ({branch.operator})" if branch.operator else branch.provider
     label = f"{'=> ' if branch.decides else ''}{name} {_ANSWERS[branch.active]}"
     if branch.repeated:

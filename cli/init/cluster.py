@@ -3,7 +3,7 @@
 import asyncio
 import os
 from collections.abc import Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import attrs
 import click
@@ -23,10 +23,12 @@ from fivespot.core.kubernetes.bodies import labels_of, name_of
 from fivespot.core.library.fleet import DEFAULT_NAMESPACE
 from fivespot.core.names import MACHINE_KIND
 from fivespot.core.texts.phrases import one_line, warning
-
-if TYPE_CHECKING:
-    from fivespot.adapters.kube.client.gateway import Gateway
-    from fivespot.adapters.kube.client.resources import Object
+lazy from fivespot.adapters.kube.client import errors
+lazy from fivespot.adapters.kube.client.errors import NoKubeconfig
+lazy from fivespot.adapters.kube.client.gateway import Gateway
+lazy from fivespot.adapters.kube.client.resources import Object
+lazy from fivespot.cli.init import existing
+lazy from fivespot.cli.init.existing import read_namesakes, read_nodes, require_response
 
 NOTHING_PRINTED_TEXT: Final = (
     "nothing was printed, because it might replace a schedule or a machine; "
@@ -82,7 +84,7 @@ class ClusterReading:
 class NodeList:
     """The objects of a cluster's Nodes, and their labels, both by the name of the Node."""
 
-    bodies: Mapping[str, "Object"]
+    bodies: Mapping[str, Object]
     labels: Mapping[str, Mapping[str, str]]
 
     def view(self, name: str) -> NodeView:
@@ -110,9 +112,6 @@ def read_cluster(
     * No option names the cluster, and the machines are for Cluster API. Their manifests need nothing
       from a cluster.
     """
-    from fivespot.adapters.kube.client.errors import NoKubeconfig  # noqa: PLC0415 - not for --help
-    from fivespot.cli.init.existing import require_response  # noqa: PLC0415
-
     is_named = _is_cluster_named()
     is_required = (is_named or options.pattern.is_plain) and not options.overwrite
     timeout_seconds = None if is_required else _RESPONSE_TIMEOUT
@@ -159,7 +158,7 @@ def _is_cluster_named() -> bool:
 
 
 async def _read_namespaces(
-    gateway: "Gateway",
+    gateway: Gateway,
     reading: ClusterReading,
     options: InitOptions,
     machines: Sequence[Manifest],
@@ -167,9 +166,6 @@ async def _read_namespaces(
     *,
     is_required: bool,
 ) -> None:
-    from fivespot.adapters.kube.client import errors  # noqa: PLC0415 - not for --help
-    from fivespot.cli.init import existing  # noqa: PLC0415 - not for --help
-
     all_machines = await existing.read_all_machines(gateway)
     may_list_each = True
     for manifest_namespace in dict.fromkeys(manifest["metadata"].get("namespace") for manifest in machines):
@@ -190,14 +186,12 @@ async def _read_namespaces(
 
 
 async def read_forbidden_namespace(
-    gateway: "Gateway", namespace: str, options: InitOptions, error: FivespotError, notes: list[str]
+    gateway: Gateway, namespace: str, options: InitOptions, error: FivespotError, notes: list[str]
 ) -> Sequence[Manifest]:
     """Return the stored schedules that have the name of the pattern's, if the user may not list `namespace`.
 
     `error` is the refusal of the list; it is appended to `notes` as a warning.
     """
-    from fivespot.cli.init.existing import read_namesakes  # noqa: PLC0415 - not for --help
-
     notes.append(_unread_note(f"the namespace {namespace}", str(error)))
     namesakes = await read_namesakes(gateway, namespace, options.pattern.providers)
     is_named = options.stock is not None and options.stock.has_name
@@ -207,19 +201,14 @@ async def read_forbidden_namespace(
     return namesakes.here
 
 
-async def read_node_list(gateway: "Gateway") -> NodeList:
+async def read_node_list(gateway: Gateway) -> NodeList:
     """List the Nodes of the cluster. Raise Forbidden if the user may not."""
-    from fivespot.cli.init.existing import read_nodes  # noqa: PLC0415 - not for --help
-
     bodies = await read_nodes(gateway)
     return NodeList(bodies=bodies, labels={name: labels_of(body) for name, body in bodies.items()})
 
 
-async def _read_nodes(gateway: "Gateway", reading: ClusterReading, machines: Sequence[Manifest]) -> None:
+async def _read_nodes(gateway: Gateway, reading: ClusterReading, machines: Sequence[Manifest]) -> None:
     """Fill `reading` with the Nodes, their labels, and the pods of each Node that gets its first machine."""
-    from fivespot.adapters.kube.client import errors  # noqa: PLC0415 - not for --help
-    from fivespot.cli.init import existing  # noqa: PLC0415 - not for --help
-
     try:
         node_list = await read_node_list(gateway)
     except errors.Forbidden as error:

@@ -159,7 +159,7 @@ async def _list_without_status(
             return [_without_status(body) for body in listed.each()]
         try:
             await gateway.get(CRDS, None, resource.label)
-        except (NotFound, Forbidden):
+        except NotFound, Forbidden:
             return []
         await asyncio.sleep(_POLL_SECONDS)
     raise FivespotError(

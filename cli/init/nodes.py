@@ -2,7 +2,6 @@
 
 import asyncio
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 import attrs
 
@@ -26,9 +25,9 @@ from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.errors import FivespotError
 from fivespot.core.texts.phrases import count_with_noun, warning
-
-if TYPE_CHECKING:
-    from fivespot.adapters.kube.client.gateway import Gateway
+lazy from fivespot.adapters.kube.client.errors import Forbidden
+lazy from fivespot.adapters.kube.client.gateway import Gateway
+lazy from fivespot.cli.init.existing import read_existing, read_pods
 
 
 def print_machines(options: InitOptions, cluster: ClusterAccess, node_arguments: Sequence[str]) -> None:
@@ -55,8 +54,6 @@ def print_machines(options: InitOptions, cluster: ClusterAccess, node_arguments:
 async def _manifests_and_notes(
     options: InitOptions, cluster: ClusterAccess, node_arguments: Sequence[str]
 ) -> tuple[Output, list[str]]:
-    from fivespot.cli.init.existing import read_pods  # noqa: PLC0415 - not for --help
-
     async with await cluster.connect() as gateway:
         with progress("reading the cluster"):
             node_list = await read_node_list(gateway)
@@ -117,12 +114,9 @@ def _manifests_to_print(
 
 
 async def _read_existing(
-    gateway: "Gateway", namespace: str, options: InitOptions
+    gateway: Gateway, namespace: str, options: InitOptions
 ) -> tuple[Existing, list[str]]:
     """Return the stored objects, and warnings. Only `--overwrite` goes on if the user may not list them."""
-    from fivespot.adapters.kube.client.errors import Forbidden  # noqa: PLC0415 - not for --help
-    from fivespot.cli.init.existing import read_existing  # noqa: PLC0415
-
     try:
         return await read_existing(gateway, namespace, options.pattern.providers), []
     except Forbidden as error:

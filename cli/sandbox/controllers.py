@@ -68,7 +68,7 @@ class Sandbox:
     kubeconfig: Path
     created: Sequence[Mapping[str, Any]]
     skipped: Sequence[Mapping[str, Any]]
-    failed: "asyncio.Future[None]"
+    failed: asyncio.Future[None]
 
 
 @contextlib.asynccontextmanager

@@ -10,17 +10,20 @@ import logging
 import signal
 import sys
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING, Any, TypeAlias
+from typing import Any
+lazy import resource
 
 import click
 
 from fivespot.adapters.streams import unescaped
 from fivespot.cli.shared.options.process import ProcessOptions, in_pod
 from fivespot.core.errors import FivespotError
-
-if TYPE_CHECKING:
-    from fivespot.adapters.kube.client.gateway import Gateway
-    from fivespot.adapters.kube.runtime.manager import Process
+lazy from fivespot.adapters.kube.client.errors import KindNotServed, LeadershipLost, Throttled, Unavailable
+lazy from fivespot.adapters.kube.client.gateway import Gateway
+lazy from fivespot.adapters.kube.runtime.manager import Process, identity, readiness
+lazy from fivespot.adapters.telemetry import logs
+lazy from fivespot.adapters.telemetry.metrics import Metrics
+lazy from fivespot.adapters.telemetry.server import serving
 
 _LOG = logging.getLogger(__name__)
 _SHUTDOWN_SECONDS = 8.0
@@ -34,8 +37,8 @@ _RETRY_SECONDS = 10.0
 _OPEN_MAX = 10240
 """The most open files that macOS grants if the hard limit is infinite (setrlimit(2))."""
 
-Run: TypeAlias = "Callable[[Process], Awaitable[None]]"
-AtEnd: TypeAlias = "Callable[[Gateway], Awaitable[None]]"
+type Run = "Callable[[Process], Awaitable[None]]"
+type AtEnd = "Callable[[Gateway], Awaitable[None]]"
 
 
 class _NoAnswer(FivespotError):  # noqa: N818 - a fact about the server
@@ -54,7 +57,7 @@ def restarts_on_lost_lease(on_lost_lease: str | None, *, trial: bool = False) ->
     return sys.stderr.isatty() or (trial and not in_pod())
 
 
-def serve(run: Run, options: ProcessOptions, *, restart: bool, at_end: "AtEnd | None" = None) -> None:
+def serve(run: Run, options: ProcessOptions, *, restart: bool, at_end: AtEnd | None = None) -> None:
     """Connect and run until a signal or an error. A signal sets `stop`; `run` should then return.
 
     An error at the start ends the process: no kubeconfig, no answer, a kind that is not served, a port in
@@ -67,8 +70,6 @@ def serve(run: Run, options: ProcessOptions, *, restart: bool, at_end: "AtEnd | 
     Raises:
         click.ClickException: the process did not start, or failed: exit status 1 with one sentence.
     """
-    from fivespot.adapters.telemetry import logs  # noqa: PLC0415 - not for --help
-
     logs.configure(options.log_level, options.log_format, unescaped(sys.stderr))
     _allow_all_open_files()
     if in_pod() and not sys.stderr.isatty():
@@ -76,11 +77,7 @@ def serve(run: Run, options: ProcessOptions, *, restart: bool, at_end: "AtEnd | 
     try:
         asyncio.run(_run_until_signal(run, options, at_end, restart=restart))
     except* FivespotError as group:
-        message = _exit_message(_first_error(group))
-    else:
-        return
-    # Raise outside `except*`: before 3.11.4, as on Debian 12, Python would wrap the error in a group.
-    raise click.ClickException(message)
+        raise click.ClickException(_exit_message(_first_error(group))) from None
 
 
 def _first_error(error: BaseException) -> BaseException:
@@ -93,8 +90,6 @@ def _allow_all_open_files() -> None:
 
     Each closed Node needs a watch, and each watch a connection. The usual soft limit is only 1,024, or 256.
     """
-    import resource  # noqa: PLC0415 - not on Windows
-
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     # macOS refuses an infinite limit. The second value is the most that it grants then.
     for wanted in (hard, max(soft, _OPEN_MAX)):
@@ -104,17 +99,13 @@ def _allow_all_open_files() -> None:
 
 
 def _exit_message(error: BaseException) -> str:
-    from fivespot.adapters.kube.client.errors import KindNotServed, LeadershipLost  # noqa: PLC0415 - loaded
-
     if isinstance(error, LeadershipLost):
         return f"{error}; restart this process to make it a standby, or use --on-lost-lease restart"
     return f"{error}: 5spot crds | kubectl apply -f -" if isinstance(error, KindNotServed) else str(error)
 
 
-async def _connect(gateway: "Gateway") -> None:
+async def _connect(gateway: Gateway) -> None:
     """Log the server's version. This is the first request, so it also tests the connection."""
-    from fivespot.adapters.kube.client.errors import Unavailable  # noqa: PLC0415 - it is loaded by now
-
     try:
         version = (await gateway.version()).get("gitVersion")
     except Unavailable as error:
@@ -124,11 +115,9 @@ async def _connect(gateway: "Gateway") -> None:
 
 
 async def _run_until_signal(
-    run: Run, options: ProcessOptions, at_end: "AtEnd | None", *, restart: bool
+    run: Run, options: ProcessOptions, at_end: AtEnd | None, *, restart: bool
 ) -> None:
     """Call `run` until it ends, or a signal asks for a graceful shutdown; then await `at_end`."""
-    from fivespot.adapters.kube.runtime.manager import identity  # noqa: PLC0415 - not for --help
-
     stop = asyncio.Event()
     loop = asyncio.get_running_loop()
     for number in (signal.SIGTERM, signal.SIGINT):
@@ -169,8 +158,6 @@ async def _run_with_restarts(run_once: Callable[[], Awaitable[None]], stop: asyn
 
     A leader that has lost its Lease thus becomes a standby.
     """
-    from fivespot.adapters.kube.client.errors import LeadershipLost, Throttled, Unavailable  # noqa: PLC0415
-
     last_message = ""
     while not stop.is_set():
         try:
@@ -198,16 +185,12 @@ async def _run_with_restarts(run_once: Callable[[], Awaitable[None]], stop: asyn
 
 
 async def _run_once(
-    run: Run, options: ProcessOptions, cluster: "Gateway", stop: asyncio.Event, leader_identity: str
+    run: Run, options: ProcessOptions, cluster: Gateway, stop: asyncio.Event, leader_identity: str
 ) -> None:
     """Serve metrics and health, and call `run` once.
 
     Each call makes new connections, caches and metrics, because the old ones are stale after a lost Lease.
     """
-    from fivespot.adapters.kube.runtime.manager import Process, readiness  # noqa: PLC0415
-    from fivespot.adapters.telemetry.metrics import Metrics  # noqa: PLC0415 - half a second that other commands need not pay
-    from fivespot.adapters.telemetry.server import serving  # noqa: PLC0415
-
     # Do not read the kubeconfig again: its current context may be another cluster by now.
     async with cluster.second_client() as gateway:
         process = Process(gateway, stop, Metrics(), identity=leader_identity)
@@ -224,7 +207,7 @@ async def _run_once(
                 await _await_or_cancel(asyncio.ensure_future(run(process)), stop, grace=_SHUTDOWN_SECONDS)
 
 
-async def _await_or_cancel(work: "asyncio.Future[Any]", stop: asyncio.Event, *, grace: float) -> None:
+async def _await_or_cancel(work: asyncio.Future[Any], stop: asyncio.Event, *, grace: float) -> None:
     """Wait for the work, and raise its error. Cancel it if it has not ended `grace` seconds after `stop`."""
     stopped = asyncio.ensure_future(stop.wait())
     await asyncio.wait((work, stopped), return_when=asyncio.FIRST_COMPLETED)

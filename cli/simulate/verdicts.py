@@ -16,6 +16,7 @@ from fivespot.core.library.remarks import grouped
 from fivespot.core.texts.tables import aligned_lines
 from fivespot.core.times.instant import format_instant
 from fivespot.core.times.zones import zone
+lazy from fivespot.cli.shared.printing.words import name_ranges
 
 _FOLLOW_THE_PROVIDER: Final = (Decider.PROVIDER, Decider.HELD, Decider.NEVER_RESOLVED)
 _Facts = tuple[tuple[str, str], ...]
@@ -46,8 +47,6 @@ def summary_lines(
     machines: tuple[Explanation, ...], providers: tuple[Answer, ...], display_tz: str | None
 ) -> Iterator[str]:
     """Yield `simulate --at` for a terminal, where the table is too wide. Equal machines share a paragraph."""
-    from fivespot.cli.shared.printing.words import name_ranges  # noqa: PLC0415 - a pipe needs no views
-
     zones = {each.timezone for each in providers}
     timezone = display_tz or (zones.pop() if len(zones) == 1 else "UTC")
     yield f"At {format_local_time((machines or providers)[0].at, zone(timezone))} ({timezone})"

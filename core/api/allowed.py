@@ -26,7 +26,7 @@ _FORBIDDEN_GROUPS: Final = (
 """Groups that are never allowed: a user who can create their objects can take over the cluster."""
 
 
-def _validate_groups(_instance: object, field: "attrs.Attribute[Any]", value: tuple[str, ...]) -> None:
+def _validate_groups(_instance: object, field: attrs.Attribute[Any], value: tuple[str, ...]) -> None:
     if not value:
         raise InvalidSpec(field.name, value, "name at least one group")
     for group in value:

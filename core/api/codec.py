@@ -11,7 +11,7 @@ from collections.abc import Callable, Mapping
 from datetime import datetime
 from operator import attrgetter
 from types import UnionType
-from typing import Any, Final, TypeVar, Union, cast, get_args, get_origin
+from typing import Any, Final, Union, cast, get_args, get_origin
 
 import attrs
 import cattrs
@@ -27,13 +27,10 @@ from fivespot.core.errors import InvalidSpec, short_repr_for_message
 from fivespot.core.public.values import TextEnum
 from fivespot.core.times.instant import format_instant, parse_instant
 
-T = TypeVar("T")
-D = TypeVar("D")
-
 _Hook = Callable[[Any, Any], Any]
 
 
-def decode(value: Any, model: type[T]) -> T:
+def decode[T](value: Any, model: type[T]) -> T:
     """Decode a parsed JSON value into a model. Null means absent; unknown fields are ignored.
 
     Raises:
@@ -45,7 +42,7 @@ def decode(value: Any, model: type[T]) -> T:
         raise _as_invalid_spec(value, model, error) from error
 
 
-def decode_or(value: Any, model: type[T], default: D) -> T | D:
+def decode_or[T, D](value: Any, model: type[T], default: D) -> T | D:
     """Decode a value; `default` if it cannot be read."""
     try:
         return decode(value, model)
@@ -53,7 +50,7 @@ def decode_or(value: Any, model: type[T], default: D) -> T | D:
         return default
 
 
-def decode_valid(value: Any, model: type[T]) -> T:
+def decode_valid[T](value: Any, model: type[T]) -> T:
     """Check a value with the schema of its model, and decode it.
 
     Raises:
@@ -241,7 +238,7 @@ def _tuple_encoder(hint: Any) -> Callable[[Any], Any]:
     return lambda items: [unstructure(item) for item in items]
 
 
-def _default_as_none_encoder(field: "attrs.Attribute[Any]") -> Callable[[Any], Any]:
+def _default_as_none_encoder(field: attrs.Attribute[Any]) -> Callable[[Any], Any]:
     return lambda value: None if value == field.default else _CONVERTER.unstructure(value)
 
 

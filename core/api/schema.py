@@ -75,7 +75,7 @@ class Bounds:
     map_keys: tuple[str, ...] = ()
     forbidden: tuple[str, ...] = ()
     rules: tuple[Rule, ...] = ()
-    item: "Bounds | None" = None
+    item: Bounds | None = None
 
 
 NO_BOUNDS = Bounds()
@@ -137,12 +137,12 @@ class Schema:
     bounds: Bounds = NO_BOUNDS
     default: Any = None
     required: tuple[str, ...] = ()
-    properties: Mapping[str, "Schema"] = attrs.field(factory=dict)
-    item: "Schema | None" = None
+    properties: Mapping[str, Schema] = attrs.field(factory=dict)
+    item: Schema | None = None
     attribute: str = ""
 
 
-def wire_name(field: "attrs.Attribute[Any]") -> str:
+def wire_name(field: attrs.Attribute[Any]) -> str:
     """Return the JSON name of a model's field: camelCase, or the `wire` of its `prop`."""
     meta: _Prop | None = field.metadata.get(_META)
     if meta is not None and meta.wire:

@@ -5,17 +5,15 @@ exist or not. So nothing is created, drained or deleted because of an `Unknown`.
 """
 
 from collections.abc import Sequence
-from typing import Final, Generic, TypeAlias, TypeVar
+from typing import Final
 
 import attrs
 
 from fivespot.core.public.values import short_repr
 
-T = TypeVar("T")
-
 
 @attrs.frozen
-class Present(Generic[T]):
+class Present[T]:
     """The object was read; `value` has its content."""
 
     value: T
@@ -57,15 +55,15 @@ CHILD_OUT_OF_REACH: Final = frozenset(
 )
 """The reasons of an `Unknown` if the child cluster is out of reach. With others, a read should soon work."""
 
-Known: TypeAlias = Present[T] | Absent | Unknown
+type Known[T] = Present[T] | Absent | Unknown
 
 
-def value_of(known: "Known[T] | None") -> T | None:
+def value_of[T](known: Known[T] | None) -> T | None:
     """Return the value if present, else None. Use it only where absent and unknown have the same effect."""
     return known.value if isinstance(known, Present) else None
 
 
-def all_of(reads: "Sequence[Known[T]]") -> "Known[tuple[T, ...]]":
+def all_of[T](reads: Sequence[Known[T]]) -> Known[tuple[T, ...]]:
     """Combine several reads: return the first Unknown if there is one, else all present values as a tuple."""
     for read in reads:
         if isinstance(read, Unknown):

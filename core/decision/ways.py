@@ -2,7 +2,7 @@
 
 from collections.abc import Callable
 from datetime import datetime
-from typing import Any, Final, Generic, TypeVar
+from typing import Any, Final
 
 import attrs
 
@@ -16,11 +16,9 @@ from fivespot.core.decision.plain_node import lend as plain_lend
 from fivespot.core.decision.plan import Findings, Plan
 from fivespot.core.decision.policy import Policy
 
-C = TypeVar("C", bound=ReconcileContext)
-
 
 @attrs.frozen(kw_only=True)
-class Way(Generic[C]):
+class Way[C: ReconcileContext]:
     """The functions that a reconcile calls for one way of lending: Cluster API, or a plain Node.
 
     Attributes:

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Iterator, Mapping
 from datetime import datetime, timedelta
-from typing import Final, TypeAlias
+from typing import Final
 
 import attrs
 
@@ -16,7 +16,7 @@ from fivespot.core.public.values import short_repr
 from fivespot.core.texts.phrases import natural_order
 from fivespot.core.times.instant import format_instant, require_aware
 
-Cell: TypeAlias = str | float | datetime
+type Cell = str | float | datetime
 TIME_USE_NAMES: Final = (
     "offered",
     "lent",

@@ -5,7 +5,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from datetime import UTC, date, datetime, timedelta
 from itertools import chain, pairwise
 from operator import itemgetter
-from typing import Any, TypeVar
+from typing import Any
 from zoneinfo import ZoneInfo
 
 import attrs
@@ -14,11 +14,10 @@ from fivespot.core.schedule import compile_schedule
 
 Interval = tuple[datetime, datetime]
 """Half-open, UTC."""
-E = TypeVar("E", datetime, int)
 """An edge: an instant, or a minute of a day."""
 
 
-def merged(intervals: Iterable[tuple[E, E]]) -> list[tuple[E, E]]:
+def merged[E: (datetime, int)](intervals: Iterable[tuple[E, E]]) -> list[tuple[E, E]]:
     """Return the union of the intervals, sorted. Touching ones become one, and empty ones are dropped."""
     joined: list[tuple[E, E]] = []
     for start, end in sorted(intervals):
@@ -29,7 +28,7 @@ def merged(intervals: Iterable[tuple[E, E]]) -> list[tuple[E, E]]:
     return joined
 
 
-def gaps(intervals: Iterable[tuple[E, E]], start: E, end: E) -> list[tuple[E, E]]:
+def gaps[E: (datetime, int)](intervals: Iterable[tuple[E, E]], start: E, end: E) -> list[tuple[E, E]]:
     """Return the parts from `start` to `end` that no interval covers.
 
     The intervals must be merged, and lie within that range.

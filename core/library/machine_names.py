@@ -2,7 +2,7 @@
 
 import difflib
 from collections.abc import Iterable, Sequence
-from typing import Final, Protocol, TypeVar
+from typing import Final, Protocol
 
 from fivespot.core.errors import FivespotError
 from fivespot.core.texts.phrases import join_first_names
@@ -22,9 +22,6 @@ class Named(Protocol):
         """`namespace/name`."""
 
 
-_NamedT = TypeVar("_NamedT", bound=Named)
-
-
 class UnknownMachine(FivespotError):  # noqa: N818 - a fact about the name
     """A name matches no machine, or machines in several namespaces. `remedy` is the end of the message."""
 
@@ -33,12 +30,12 @@ class UnknownMachine(FivespotError):  # noqa: N818 - a fact about the name
         self.remedy = remedy
 
 
-def matching(machines: Iterable[_NamedT], name: str) -> tuple[_NamedT, ...]:
+def matching[T: Named](machines: Iterable[T], name: str) -> tuple[T, ...]:
     """Return the machines with this name; there may be none."""
     return tuple(each for each in machines if name in (each.key, each.name))
 
 
-def at_least_one(machines: Sequence[_NamedT], name: str) -> tuple[_NamedT, ...]:
+def at_least_one[T: Named](machines: Sequence[T], name: str) -> tuple[T, ...]:
     """Return the machines with this name. Without any, raise UnknownMachine, which suggests a known name."""
     found = matching(machines, name)
     if not found:
@@ -46,7 +43,7 @@ def at_least_one(machines: Sequence[_NamedT], name: str) -> tuple[_NamedT, ...]:
     return found
 
 
-def exactly_one(machines: Sequence[_NamedT], name: str) -> _NamedT:
+def exactly_one[T: Named](machines: Sequence[T], name: str) -> T:
     """Return the machine with this name. Raise UnknownMachine if there is none, or several."""
     found = at_least_one(machines, name)
     if len(found) > 1:

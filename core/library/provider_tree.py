@@ -34,7 +34,7 @@ class Branch:
     why: str
     decides: bool
     operator: str = ""
-    members: tuple["Branch", ...] = ()
+    members: tuple[Branch, ...] = ()
     repeated: bool = False
 
 

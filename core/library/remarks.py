@@ -7,7 +7,7 @@ summary, which is made from the reason and from fields of the machine.
 
 from collections import Counter
 from collections.abc import Callable, Hashable, Iterable, Sequence
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
@@ -45,9 +45,6 @@ _PROVIDER_REASONS: Final = (
     reasons.STATUS_ACTIVE_MISSING,
 )
 
-T = TypeVar("T")
-K = TypeVar("K", bound=Hashable)
-
 
 class MachineMessage(NamedTuple):
     """The `message` about one machine (`namespace/name`), and a `summary` of it without names."""
@@ -74,7 +71,7 @@ class Statement(NamedTuple):
         return all(each.message == self.text for each in self.remarks)
 
 
-def grouped(items: Iterable[T], key: Callable[[T], K]) -> dict[K, list[T]]:
+def grouped[T, K: Hashable](items: Iterable[T], key: Callable[[T], K]) -> dict[K, list[T]]:
     """Return the items by key, in the order of their first appearance."""
     groups: dict[K, list[T]] = {}
     for item in items:

@@ -3,7 +3,7 @@
 from collections import defaultdict
 from collections.abc import Container, Iterable, Mapping, Sequence
 from datetime import datetime
-from typing import Final, TypeAlias
+from typing import Final
 
 from fivespot.core import names
 from fivespot.core.api.machine_spec import NodeTaint
@@ -14,7 +14,7 @@ from fivespot.core.decision.observation import NodeView
 from fivespot.core.pool.offers import Offer
 from fivespot.core.times.instant import NO_END
 
-_Sizes: TypeAlias = list[HostSize | None]
+type _Sizes = list[HostSize | None]
 MOST_TIMES: Final = 20
 """The most ends, and the most starts. Each host may have its own time, and a ConfigMap holds only 1 MB."""
 

@@ -3,7 +3,7 @@
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Mapping
 from datetime import datetime
-from typing import Any, Protocol, TypeAlias
+from typing import Any, Protocol
 
 import attrs
 
@@ -103,15 +103,15 @@ class Member:
         """The member's answer; None if it is unknown."""
         return self.verdict.active
 
-    def if_confirmed(self) -> "Member":
+    def if_confirmed(self) -> Member:
         """Return the member without its answer, if that is unconfirmed."""
         return self._as_unknown() if self.is_unconfirmed else self
 
-    def if_queried(self) -> "Member":
+    def if_queried(self) -> Member:
         """Return the member without its answer, if that depends on a query's old one."""
         return self if self.query_awaited_until is None else self._as_unknown()
 
-    def _as_unknown(self) -> "Member":
+    def _as_unknown(self) -> Member:
         return attrs.evolve(self, verdict=attrs.evolve(self.verdict, active=None), abstains=False)
 
 
@@ -156,7 +156,7 @@ class Members:
     """
 
     published_view_of: Callable[[ScheduleReference], Known[ProviderView]]
-    logic_of: "Callable[[ScheduleReference], Logic | None]"
+    logic_of: Callable[[ScheduleReference], Logic | None]
     shared_cache: Shared = attrs.field(factory=Shared)
     leading_since: datetime | None = None
 
@@ -232,5 +232,5 @@ class StandaloneLogic(ABC):
         )
 
 
-Reads: TypeAlias = Callable[[Mapping[str, Any]], Logic]
+type Reads = Callable[[Mapping[str, Any]], Logic]
 """A function that makes the Logic of a spec. It raises InvalidSpec with a field relative to the spec."""

@@ -9,7 +9,7 @@ change. A composite therefore computes the composites below it from their leaves
 
 from collections.abc import Mapping, Sequence
 from datetime import datetime
-from typing import Any, Final, Generic, Protocol, TypeVar
+from typing import Any, Final, Protocol
 
 import attrs
 
@@ -42,11 +42,8 @@ class _MemberAnswer(Protocol):
         """Whether the member gives no answer on purpose."""
 
 
-S = TypeVar("S", bound=_MemberAnswer)
-
-
 @attrs.frozen(kw_only=True)
-class _Outcome(Generic[S]):
+class _Outcome[S: _MemberAnswer]:
     """The result of `allOf`, `anyOf`, `not` or `firstOf` over the answers of its members.
 
     Attributes:
@@ -175,7 +172,7 @@ class Composite:
         outcome = self._combine([read_member(reference, members, now) for reference in self.references])
         return {member.name for member in outcome.deciding} if outcome.active is active else set()
 
-    def _combine(self, answers: Sequence[S]) -> _Outcome[S]:
+    def _combine[S: _MemberAnswer](self, answers: Sequence[S]) -> _Outcome[S]:
         if self.operator in ("allOf", "anyOf"):
             return _any_or_all(answers, decisive=self.operator == "anyOf")
         evaluate = {"not": _not, "firstOf": _first_of}[self.operator]
@@ -251,7 +248,7 @@ def _first_possible_change(outcome: _Outcome[Prediction], *, searches_past: bool
     return None if has_constant_member else furthest(change_times)
 
 
-def _any_or_all(answers: Sequence[S], *, decisive: bool) -> _Outcome[S]:
+def _any_or_all[S: _MemberAnswer](answers: Sequence[S], *, decisive: bool) -> _Outcome[S]:
     """Evaluate `anyOf`, in which one True is `decisive`, or `allOf`, in which one False is."""
     deciding = tuple(member for member in answers if member.active is decisive)
     if deciding:
@@ -262,12 +259,12 @@ def _any_or_all(answers: Sequence[S], *, decisive: bool) -> _Outcome[S]:
     return _Outcome(active=not decisive, deciding=tuple(answers))
 
 
-def _not(answers: Sequence[S]) -> _Outcome[S]:
+def _not[S: _MemberAnswer](answers: Sequence[S]) -> _Outcome[S]:
     (only,) = answers
     return _Outcome(active=None if only.active is None else not only.active, deciding=(only,))
 
 
-def _first_of(answers: Sequence[S]) -> _Outcome[S]:
+def _first_of[S: _MemberAnswer](answers: Sequence[S]) -> _Outcome[S]:
     for index, member in enumerate(answers):
         if not member.abstains:
             return _Outcome(active=member.active, deciding=(member,), skipped=tuple(answers[:index]))

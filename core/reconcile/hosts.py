@@ -6,7 +6,6 @@ switch of one keeps all of them out (`with_kill_switch_of_host`).
 
 from bisect import insort
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
-from typing import Generic, TypeVar
 
 import attrs
 
@@ -15,8 +14,6 @@ from fivespot.core.decision import messages
 from fivespot.core.decision.lending import is_lent, is_let_go
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reclaim.hold_copy import has_hold_copy
-
-T = TypeVar("T", bound=Hashable)
 
 
 def why_host_is_in_use(machine: MachineView, host: str, *, created: bool) -> str:
@@ -64,7 +61,7 @@ def killed_by(machine: MachineView, known: Iterable[MachineView] = ()) -> str:
     return "(see HostUnique)" if is_killed_by_other else ""
 
 
-class Sharing(Generic[T]):
+class Sharing[T: Hashable]:
     """A two-way index of keys and values, to find keys that share a value, such as machines with one host."""
 
     def __init__(self) -> None:

@@ -6,7 +6,7 @@ begins and ends do not count. The counts are only in memory, so a new leader beg
 
 import math
 from collections.abc import Iterable, Mapping
-from typing import Final, TypeAlias
+from typing import Final
 
 import attrs
 
@@ -25,13 +25,11 @@ _CALM_AFTER: Final = 20.0
 _KINDS: Final = ("taint", "cordon", "annotation", "label")
 """The most important first."""
 
-NodeWrite: TypeAlias = (
-    act.Cordon | act.Uncordon | act.SetTaints | act.SetLabels | act.LabelNode | act.ChangeNode
-)
+NodeWrite = act.Cordon | act.Uncordon | act.SetTaints | act.SetLabels | act.LabelNode | act.ChangeNode
 """The actions on a Node that this back-off may delay. Actions on pods are never delayed."""
-Key: TypeAlias = tuple[str, str]
+type Key = tuple[str, str]
 """A part of a Node, by kind and name, such as `("label", "a")`."""
-Changes: TypeAlias = Mapping[Key, str | None]
+type Changes = Mapping[Key, str | None]
 """The new values of a Node. None removes one."""
 
 

@@ -36,6 +36,6 @@ class Result:
     error: Exception | None = attrs.field(default=None, kw_only=True)
     retry_after: float | None = attrs.field(default=None, kw_only=True)
 
-    def failed(self, error: Exception, retry_after: float | None = None) -> "Result":
+    def failed(self, error: Exception, retry_after: float | None = None) -> Result:
         """Return this result of a reconcile as a failure with `error`. It keeps its requeue times."""
         return attrs.evolve(self, progress=Progress.FAILED, error=error, retry_after=retry_after)

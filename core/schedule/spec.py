@@ -2,7 +2,7 @@
 
 import itertools
 from collections.abc import Iterable
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from fivespot.core.api.codec import decode_valid
 from fivespot.core.api.schedules import CapitalMarketsSpec, DateOverride, TimeBasedSpec
@@ -12,7 +12,7 @@ from fivespot.core.times import zones
 
 TIME_BASED: Final = "TimeBasedSpotSchedule"
 CAPITAL_MARKETS: Final = "CapitalMarketsSchedule"
-ScheduleSpec: TypeAlias = TimeBasedSpec | CapitalMarketsSpec
+type ScheduleSpec = TimeBasedSpec | CapitalMarketsSpec
 MODELS: Final[dict[object, type[ScheduleSpec]]] = {
     TIME_BASED: TimeBasedSpec,
     CAPITAL_MARKETS: CapitalMarketsSpec,

@@ -19,12 +19,7 @@ def unpack(archive: Path, root: Path) -> str:
         (manifest,) = json.load(image.extractfile("manifest.json"))
         for name in manifest["Layers"]:
             with tarfile.open(fileobj=image.extractfile(name)) as layer:
-                for member in layer:
-                    # Debian 12's Python has no extraction filters.
-                    path = (root / member.name).resolve()
-                    if member.isfile() and path.is_relative_to(root.resolve()):
-                        path.parent.mkdir(parents=True, exist_ok=True)
-                        path.write_bytes(layer.extractfile(member).read())
+                layer.extractall(root, [member for member in layer if member.isfile()], filter="data")
         return json.load(image.extractfile(manifest["Config"]))["architecture"]
 
 

@@ -3,6 +3,7 @@
 import shlex
 import shutil
 import subprocess
+import sys
 import venv
 from pathlib import Path
 
@@ -15,7 +16,7 @@ ASK = "from fivespot.adapters.extras import how_to_install; print(how_to_install
 PIP = "{packages}/pip.py"
 INSTALLERS = {
     "pip": (PIP, "{python} -m pip install"),
-    "pipx": ("pipx_metadata.json", "pipx install --force"),
+    "pipx": ("pipx_metadata.json", f"pipx install --force --python python3.{sys.version_info.minor}"),
     "uv tool": ("uv-receipt.toml", "uv tool install --reinstall"),
     "uv venv": ("pyvenv.cfg", "uv pip install --python {python}"),
 }

@@ -13,6 +13,7 @@ from click.testing import CliRunner
 
 from fivespot.agent.main import cli
 from fivespot.agent.packaging.archive import PACKAGES
+from tests.support.shipped import AGENT_PYTHON, output_of
 
 
 @pytest.fixture(scope="module")
@@ -41,6 +42,20 @@ def test_archive_has_each_package_that_it_imports(archive: Path) -> None:
         elif isinstance(node, ast.ImportFrom):
             imported.add(node.module.partition(".")[0])
     assert imported - held - sys.stdlib_module_names == {"psutil", "tzdata"}
+
+
+def test_archive_has_only_syntax_of_the_oldest_python_of_a_host(archive: Path, tmp_path: Path) -> None:
+    """If this fails, add the module to `per-file-target-version` in pyproject.toml."""
+    with zipfile.ZipFile(archive) as files:
+        files.extractall(tmp_path)
+    # F821 finds an annotation with a name that is defined later.
+    options = (
+        "--isolated",
+        "--no-cache",
+        "--select=F821",
+        f"--target-version=py{AGENT_PYTHON.replace('.', '')}",
+    )
+    output_of(sys.executable, "-m", "ruff", "check", *options, tmp_path)
 
 
 @pytest.mark.quick(0)

@@ -1,7 +1,5 @@
 """The processor time of the gateway. `make bench` prints it."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import resource as rusage

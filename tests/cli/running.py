@@ -31,7 +31,7 @@ class Ended:
     out: str
     err: str
 
-    def without_contexts(self) -> "Ended":
+    def without_contexts(self) -> Ended:
         """Return the result without the lines that name a context and its server."""
         return attrs.evolve(self, err=re.sub(r".*[Uu]sing context .*\n", "", self.err))
 

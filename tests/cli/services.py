@@ -40,7 +40,7 @@ class ServiceCluster:
     @contextlib.contextmanager
     def running(
         self, line: str, env: Mapping[str, str] | None = None, command: Sequence[str] = FIVESPOT
-    ) -> Iterator["subprocess.Popen[bytes]"]:
+    ) -> Iterator[subprocess.Popen[bytes]]:
         """Run a command. Standard output goes to the file `out`, and standard error to `log`."""
         arguments = [*command, *line.split(), "--kubeconfig", str(self.kubeconfig)]
         environment = {name: value for name, value in os.environ.items() if name != "KUBERNETES_SERVICE_HOST"}

@@ -117,7 +117,7 @@ def test_invalid_schedule_is_left_to_its_condition() -> None:
 def test_harmful_reset_needs_attention(command: str, tmp_path: Path, monkeypatch) -> None:
     cut = {"spec.bootstrapSpec.spec.args": ["--kubelet-root-dir=/home/.k0s/kubelet"]}
     empty = {"spec.infrastructureSpec.spec.customCleanUpCommands": []}
-    machines = map(builders.changed, desks(4), [cut, cut, empty, {}])
+    machines = map(builders.changed, desks(4), [cut, cut, empty, {}], strict=True)
     with cluster(nights(), tmp_path, monkeypatch, machines):
         piped, as_json = run(command), run(command, "-o", "json")
     assert "Nothing needs attention" not in piped.out

@@ -324,7 +324,7 @@ def test_refused_script_is_reported_with_its_line(tmp_path: Path) -> None:
 
 
 def test_total_hours_have_no_rounding_error(tmp_path: Path) -> None:
-    """Before Python 3.12, `sum` makes these 11.75 hours a little less."""
+    """Added one by one, these 11.75 hours would be a little less."""
     path = written(
         tmp_path, builders.time_based(), *(builders.scheduled_machine(f"desk-{n}") for n in range(12))
     )

@@ -1,7 +1,5 @@
 """The two API servers that every test of this folder runs against, and what a test is given of them."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import ssl

@@ -1,7 +1,5 @@
 """Every test of this folder runs twice: against the fake API server and against a real one."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.contract.apis import Api, FakeApis, RealApis

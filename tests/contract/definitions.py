@@ -1,7 +1,5 @@
 """The custom kinds that the contract is about: those we ship, those we stand in for, and two of its own."""
 
-from __future__ import annotations
-
 from copy import deepcopy
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Who may ask what, and how a refusal is put."""
 
-from __future__ import annotations
-
 import pytest
 
 from fivespot.adapters.kube.client.errors import Forbidden, Unauthorized

@@ -1,7 +1,5 @@
 """Kinds that come and go while the server runs, and those that we ship."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import aclosing
 from pathlib import Path
@@ -60,7 +58,7 @@ def within(wanted: Any, found: Any) -> bool:
     if isinstance(wanted, dict):
         return all(key in found and within(value, found[key]) for key, value in wanted.items())
     if isinstance(wanted, list):
-        return len(wanted) == len(found) and all(map(within, wanted, found))
+        return len(wanted) == len(found) and all(map(within, wanted, found, strict=False))
     return bool(wanted == found)
 
 

@@ -1,7 +1,5 @@
 """How objects go: at once, after their finalizers, after their grace, with their namespace."""
 
-from __future__ import annotations
-
 import time
 from datetime import datetime
 from typing import Any

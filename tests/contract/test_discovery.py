@@ -1,7 +1,5 @@
 """How a client finds out what is served, and what it hears about what is not."""
 
-from __future__ import annotations
-
 import pytest
 
 from fivespot.adapters.kube.client.errors import KindNotServed, NotFound

@@ -1,7 +1,5 @@
 """Evictions: deletions that a disruption budget may refuse."""
 
-from __future__ import annotations
-
 from typing import Any
 from uuid import uuid4
 

@@ -1,7 +1,5 @@
 """What only kubectl asks for: tables, strict fields, strategic patches, Events of the core group."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 from typing import Any
 

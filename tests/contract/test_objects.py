@@ -1,7 +1,5 @@
 """Create, read and replace: names, versions, generations, and every refusal with its own words."""
 
-from __future__ import annotations
-
 import re
 from datetime import UTC, datetime
 from typing import Any

@@ -1,7 +1,5 @@
 """Merge patches and JSON patches: what they do, what makes them conditional, and how they are refused."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

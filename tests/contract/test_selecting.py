@@ -1,7 +1,5 @@
 """Which objects a list has: selectors, scope and pages."""
 
-from __future__ import annotations
-
 import base64
 import json
 from typing import Any

@@ -1,7 +1,5 @@
 """The status sub-resource keeps two writers apart, in both directions."""
 
-from __future__ import annotations
-
 import pytest
 
 from fivespot.adapters.kube.client.errors import Conflict, NotFound

@@ -1,7 +1,5 @@
 """Watches: what is told, from when on, in which words, and how a stream ends."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import time

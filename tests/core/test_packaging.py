@@ -1,16 +1,14 @@
 """The docstrings of all packages, the copies of the manifests, and the exact versions in constraints.txt."""
 
-import ast
 import re
 import subprocess
-import tomllib
 from pathlib import Path
 
 import pytest
 
 from deploy import copies
 from fivespot._version import VERSION
-from tests.support.shipped import PYTHONS
+from tests.support.shipped import AGENT_PYTHON, PROJECT, REQUIRED_PYTHON
 
 ROOT = Path(__file__).parents[2]
 FOLDERS = ("adapters", "agent", "cli", "core")
@@ -42,9 +40,8 @@ def test_constraints_have_exact_versions_with_hashes() -> None:
     assert "://" not in text
     pinned = [line for line in text.splitlines() if line and not line.startswith((" ", "#"))]
     assert all("==" in line and line.endswith("\\") for line in pinned)
-    declared = tomllib.loads((ROOT / "pyproject.toml").read_text())
     names = {line.partition("==")[0] for line in pinned}
-    wanted = [*declared["project"]["dependencies"], *declared["dependency-groups"]["dev"]]
+    wanted = [*PROJECT["project"]["dependencies"], *PROJECT["dependency-groups"]["dev"]]
     for requirement in wanted:
         name = requirement.partition("=")[0].partition(">")[0].partition("<")[0].partition(";")[0].strip()
         assert name in names, f"{name} is not in constraints.txt: see CONTRIBUTING.md"
@@ -55,28 +52,21 @@ def test_manifests_name_the_image_of_this_version() -> None:
     assert f"newTag: {VERSION}\n" in named
 
 
-def test_no_except_star_raises_a_new_error() -> None:
-    """Python wraps that error in a group before 3.11.4, and Debian 12 has 3.11.2."""
-    sources = (path for top in FOLDERS for path in (ROOT / top).rglob("*.py"))
-    for path in (path for path in sources if "except*" in path.read_text()):
-        blocks = (node for node in ast.walk(ast.parse(path.read_text())) if isinstance(node, ast.TryStar))
-        inside = (node for block in blocks for handler in block.handlers for node in ast.walk(handler))
-        assert [node.lineno for node in inside if isinstance(node, ast.Raise) and node.exc] == [], path
+def test_each_range_begins_at_the_tested_version() -> None:
+    pinned = dict(re.findall(r"^([\w-]+)==(\S+)", (ROOT / "constraints.txt").read_text(), re.MULTILINE))
+    lowest = re.findall(r'"([\w-]+)>=([\d.]+)', (ROOT / "pyproject.toml").read_text())
+    assert len(lowest) > len(PROJECT["project"]["dependencies"])
+    assert lowest == [(name, pinned[name]) for name, _ in lowest]
 
 
-def test_each_copy_of_the_promised_pythons_agrees() -> None:
-    oldest, newest = PYTHONS[0], PYTHONS[-1]
+def test_each_copy_of_the_required_pythons_agrees() -> None:
     for name, copy in {
-        "pyproject.toml": f'requires-python = ">={oldest}"',
-        ".github/workflows/build.yaml": f'python: ["{oldest}", "{newest}"]',
-        "agent/packaging/archive.py": f"sys.version_info < ({oldest.replace('.', ', ')})",
+        ".github/workflows/build.yaml": f'python-version: "{REQUIRED_PYTHON}"',
+        "deploy/Containerfile": f"python:{REQUIRED_PYTHON}-slim",
+        "deploy/image/base.sh": f"python{REQUIRED_PYTHON}-venv",
+        "agent/packaging/archive.py": f"sys.version_info < ({AGENT_PYTHON.replace('.', ', ')})",
     }.items():
         assert copy in (ROOT / name).read_text(), name
-    pages = (
-        ROOT / "README.md",
-        ROOT / "tests/README.md",
-        ROOT / "agent/packaging/launcher.sh",
-        *ROOT.glob("docs/*.md"),
-    )
-    ranges = re.findall(r"Python (3\.\d+ (?:to 3\.\d+|or later))", "".join(map(Path.read_text, pages)))
-    assert set(ranges) == {f"{oldest} to {newest}", f"{oldest} or later"}
+    pages = (ROOT / "README.md", ROOT / "agent/packaging/launcher.sh", *ROOT.glob("docs/*.md"))
+    named = re.findall(r"Python (3\.\d+) or later", "".join(map(Path.read_text, pages)))
+    assert set(named) == {REQUIRED_PYTHON, AGENT_PYTHON}

@@ -81,5 +81,7 @@ def test_mypy_refuses_only_the_wrong_scripts(tmp_path: Path) -> None:
 
 
 def test_types_have_the_verbs_and_fields_of_the_reader() -> None:
-    assert set(get_args(ScriptEntry)) == set(ENTRY_OF_VERB.values())
-    assert set(get_args(Field)) == {key for it in ENTRY_OF_VERB.values() for key in it.__annotations__}
+    assert set(get_args(ScriptEntry.__value__)) == set(ENTRY_OF_VERB.values())
+    assert set(get_args(Field.__value__)) == {
+        key for it in ENTRY_OF_VERB.values() for key in it.__annotations__
+    }

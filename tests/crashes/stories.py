@@ -1,7 +1,5 @@
 """Stories of one machine. Each ends in a stable state, and the controller may crash at any point."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from typing import Any

@@ -5,8 +5,6 @@ third write: the process is killed before the server carries out the write, or b
 `tests/core/decision/test_crash.py` crashes at every write, but without sockets.
 """
 
-from __future__ import annotations
-
 import gc
 import itertools
 from collections.abc import Iterator

@@ -77,7 +77,7 @@ def _failures(heading: str) -> int:
     for test in tests:
         try:
             test()
-        except (AssertionError, ValueError):
+        except AssertionError, ValueError:
             failed += 1
     return failed
 

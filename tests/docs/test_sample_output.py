@@ -36,7 +36,7 @@ def sandbox(tmp_path, monkeypatch):
     fleet = written(
         tmp_path,
         provider(_KIND, "nights", timezone="Europe/London", windows=windows),
-        *map(_machine, ("desk-7", "desk-8", "desk-9"), ("nights", "nights", "nigths")),
+        *map(_machine, ("desk-7", "desk-8", "desk-9"), ("nights", "nights", "nigths"), strict=True),
     )
     monkeypatch.setenv("KUBECONFIG", kubeconfig := str(tmp_path / "kubeconfig"))
     options = ("--start=2027-03-01T21:00Z", "--speed=1", "--for=1h", "--write-kubeconfig", kubeconfig)

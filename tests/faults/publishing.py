@@ -1,7 +1,5 @@
 """A schedule that is active from 12:00 to 14:00, and its controller, on a clock that a test advances."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager

@@ -1,7 +1,5 @@
 """Lend the desk of a lab, and read its machine's record."""
 
-from __future__ import annotations
-
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.library.history import TIME_USE_NAMES, MachineHistory, history_of
 from tests.support.site.lab import Lab

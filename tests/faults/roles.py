@@ -1,7 +1,5 @@
 """The RBAC manifests of the product as an authorizer for the fake servers. Tests can remove any verb."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass

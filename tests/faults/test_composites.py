@@ -1,7 +1,5 @@
 """Composite schedules whose members have faults, and one unusual object among valid ones."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager

@@ -1,7 +1,5 @@
 """The kubeconfig Secret, or the right to read it, is lost. Hosts still go back, and no loan begins."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import aclosing
 

@@ -3,8 +3,6 @@
 The clock starts at noon. The night lasts from 12:08 to 12:16.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager

@@ -1,7 +1,5 @@
 """What the controller reads and needs for `spec.node`: in its own cluster, and in another one."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """The whole controller with a closed Node. tests/faults/seeded/ has the random faults."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 import pytest

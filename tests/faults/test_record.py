@@ -1,7 +1,5 @@
 """The record that a real controller keeps, and the faults that it needs in the status."""
 
-from __future__ import annotations
-
 from collections import Counter
 from copy import deepcopy
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """What the record says of a time without a controller, and the one write that it may cost."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from datetime import timedelta

@@ -5,8 +5,6 @@ needs it, while another machine is already in the cluster. It is granted again a
 it.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import re

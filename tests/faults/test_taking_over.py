@@ -1,7 +1,5 @@
 """Take over machines that finos/5-spot has created: they stay as they are, and leave on schedule."""
 
-from __future__ import annotations
-
 import pytest
 
 from fivespot.adapters.kube.client.resources import Object

@@ -1,7 +1,5 @@
 """Another program undoes our writes to a Node at once. The controller slows down, and reports it."""
 
-from __future__ import annotations
-
 import asyncio
 import copy
 from collections.abc import Callable

@@ -3,7 +3,6 @@
 import json
 import uuid
 from collections.abc import Callable
-from typing import TypeVar
 
 from fivespot.adapters.kube.client.errors import AlreadyExists
 from fivespot.adapters.kube.client.resources import DAEMON_SETS, NODES, PODS, Object, Resource
@@ -21,8 +20,6 @@ from tests.support.k0s.worker import SUDOER
 from tests.support.node import pods
 from tests.support.resources import BUDGETS
 from tests.support.standins.cache import condition_of
-
-T = TypeVar("T")
 
 WITH_SUDO = infrastructure(user=SUDOER, useSudo=True)
 WORK = "sleep 1000000"
@@ -120,7 +117,7 @@ class K0sDesk:
         """Return how many programs of pods run on the host, whatever the API says."""
         return self.host.pod_processes().count(WORK)
 
-    def wait(self, what: str, check: Callable[[], T]) -> T:
+    def wait[T](self, what: str, check: Callable[[], T]) -> T:
         """Return the first true result of `check`. Fail with the state of the host and its objects."""
         try:
             return wait_until(check, seconds=60, what=f"{self.name}: {what}")

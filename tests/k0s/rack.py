@@ -61,7 +61,7 @@ class Terminal:
             process.stop()
 
     @property
-    def in_child(self) -> "Terminal":
+    def in_child(self) -> Terminal:
         """A shell whose commands use the child cluster."""
         return Terminal(self.home, self.environment | {"KUBECONFIG": str(self.home / CHILD_KUBECONFIG)})
 

@@ -25,7 +25,7 @@ class Backup:
     items: Mapping[str, Sequence[Mapping[str, Any]]]
 
     @classmethod
-    def taken(cls, world: World, namespace: str) -> "Backup":
+    def taken(cls, world: World, namespace: str) -> Backup:
         """Back up the current objects."""
         return cls(
             namespace, {kind: [_saved(item) for item in world.get(namespace, kind)] for kind in _KINDS}

@@ -1,7 +1,5 @@
 """A real node with pods that do not end by themselves."""
 
-from __future__ import annotations
-
 import json
 
 from tests.support.controlplane.controlplane import ControlPlane

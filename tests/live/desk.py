@@ -4,8 +4,6 @@ Management and child cluster have separate API servers. `KubeletDesk.reclaim` st
 and yields the time of each step of the reclaim.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

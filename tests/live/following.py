@@ -1,7 +1,5 @@
 """Record the changes that a reflector reports, and run reflectors against a real API server."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable

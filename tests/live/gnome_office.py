@@ -4,8 +4,6 @@
 image of the first pod is this machine's busybox.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator
 from pathlib import Path

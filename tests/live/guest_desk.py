@@ -7,8 +7,6 @@ These things are not as a user has them:
 * An emulated processor cannot end pods in five seconds, so logind and the agent wait longer.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """The product as users install it: its image, the folders of deploy/, and pods on a real node."""
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import json

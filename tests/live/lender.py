@@ -1,7 +1,5 @@
 """The administrator of plain Nodes that are lent as in the trial, but without agents."""
 
-from __future__ import annotations
-
 import json
 import sys
 from collections.abc import Iterator

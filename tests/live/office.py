@@ -10,8 +10,6 @@ user has them; `gnome_office.py` has no need of the second and the third:
 * `ssh` and `scp` are scripts that enter the container, as a user with `sudo`.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os
@@ -42,7 +40,7 @@ from tests.support.node.node import Node
 from tests.support.node.scheduler import Scheduler
 from tests.support.nodeagent import sleeping
 from tests.support.nodeagent.systemd_host import SystemdHost
-from tests.support.shipped import copy_sources
+from tests.support.shipped import copy_sources, python_folder
 
 NAME = "desk-7"
 _REAPER = "/usr/games/reaper"
@@ -255,7 +253,7 @@ def prepare_terminal(folder: Path, plane: Plane, kubectl: Path, host: SystemdHos
         key: value for key, value in os.environ.items() if not key.startswith(("FIVESPOT", "PYTHON"))
     }
     return inherited | {
-        "PATH": f"{programs}:{kubectl}:/usr/bin:/bin",
+        "PATH": f"{programs}:{kubectl}:{python_folder(folder / 'python')}:/usr/bin:/bin",
         "PIPX_HOME": str(folder / "pipx"),
         "PIPX_BIN_DIR": str(programs),
         "KUBECONFIG": str(plane.admin_kubeconfig),

@@ -45,7 +45,7 @@ class Process:
     command: Sequence[str]
     log: Path
     environment: Mapping[str, str] = attrs.field(factory=dict)
-    popen: "subprocess.Popen[bytes] | None" = None
+    popen: subprocess.Popen[bytes] | None = None
 
     def start(self) -> None:
         """Start the process. It appends to its log."""
@@ -92,7 +92,7 @@ class World:
     child: ControlPlane = attrs.field(default=attrs.Factory(lambda self: self.plane, takes_self=True))
 
     @property
-    def in_child(self) -> "World":
+    def in_child(self) -> World:
         """Return a copy whose methods use the child cluster."""
         return attrs.evolve(self, plane=self.child)
 

@@ -1,7 +1,5 @@
 """The examples of deploy/jobs, and the additions that docs/borrowers.md offers for them."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The tests' control plane can be read after a restart, leaves nothing, and names missing programs."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal

@@ -3,8 +3,6 @@
 The old pods have a grace period of an hour. At SIGTERM they save a checkpoint, and go on.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import signal

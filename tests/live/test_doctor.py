@@ -101,7 +101,7 @@ def test_healthy_site_has_no_findings(world: World, admin: Path) -> None:
         *("management cluster", "machines", "Cluster API", "permissions", "schedules", "child clusters"),
     ]
     said = " ".join(f"{finding['subject']}: {finding['message']}" for finding in findings)
-    assert f"is Kubernetes v1.37.2, and answers {ACCOUNT}" in said
+    assert f"is Kubernetes v1.37.3, and answers {ACCOUNT}" in said
     assert f"answers {IN_CHILD}" in said
     assert "TimeBasedSpotSchedule: 1 in use, with an answer" in said
 

@@ -1,7 +1,5 @@
 """The gateway and the reflector with a real API server: all operations, and their errors."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import tempfile

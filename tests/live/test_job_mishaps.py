@@ -1,7 +1,5 @@
 """The Jobs of deploy/jobs meet the mishaps of a plain Node, with a real kubelet and Job controller."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterator
 from typing import Any

@@ -4,8 +4,6 @@ The Job controller delays a new pod by 10 s, doubled for each earlier failure of
 indexes complete before the desk leaves again.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterator
 from datetime import UTC, datetime, timedelta

@@ -4,8 +4,6 @@ A desk has room for two pods. Evenings and mornings are edits of the schedule, a
 that an agent would write. Cluster API is the stand-in.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack

@@ -1,7 +1,5 @@
 """The real node of the tests: it works, and leaves no trace on this machine. The drain tests depend on it."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

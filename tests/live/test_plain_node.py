@@ -7,8 +7,6 @@ There is no Cluster API. `office.py` says how the desk differs from a user's. Be
 * The Job has two short indexes, and a folder as its volume.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import time

@@ -4,8 +4,6 @@ When a schedule changes, the host's kubelet starts or stops. All that happens to
 product's work. The audit log shows who did what, and when.
 """
 
-from __future__ import annotations
-
 import signal
 from collections import Counter
 from collections.abc import Iterator, Mapping

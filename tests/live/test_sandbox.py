@@ -1,7 +1,5 @@
 """`5spot sandbox` as a process, and the real kubectl."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal

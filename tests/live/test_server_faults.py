@@ -2,8 +2,6 @@
 killed or stopped servers, and kinds that are deleted and return with other names or versions.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import signal

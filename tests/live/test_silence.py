@@ -3,8 +3,6 @@
 No kubelet runs. The test sets each Node's condition Ready, and Kubernetes sets the taints and ends the pods.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Iterator

@@ -2,8 +2,6 @@
 
 # ruff: noqa: F811 - the arguments have the name of the fixture
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 from fivespot.adapters.node.service import NETWORK_HOOK

@@ -6,8 +6,6 @@
 * The evening is an edit of the schedule. The desk is awake when its timer elapses: the suspend has ended.
 """
 
-from __future__ import annotations
-
 import re
 import time
 from datetime import UTC, datetime, timedelta

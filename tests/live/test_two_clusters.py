@@ -1,7 +1,5 @@
 """Separate management and child clusters: which requests go where, and what happens if the child is down."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator
 from datetime import UTC, datetime

@@ -4,8 +4,6 @@ Kubelets, scheduler, attach/detach controller and Cluster API are real. If a kub
 reported its unmounts, Kubernetes leaves the volumes attached for six minutes.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator, Mapping
 from datetime import datetime

@@ -25,7 +25,7 @@ from tests.support.controlplane.ports import free_ports
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.waiting import wait_until
 from tests.support.nodeagent.systemd_host import SystemdHost
-from tests.support.shipped import output_of
+from tests.support.shipped import REQUIRED_PYTHON, output_of
 
 DESK = "desk-7"
 TRIAL = "5spot manifests --trial | kubectl apply -f -"
@@ -124,11 +124,10 @@ def trial(
 @pytest.fixture
 def server(start_systemd: type[SystemdHost], trial: Trial, installed_wheel: Path) -> Iterator[SystemdHost]:
     """A host on which the first command of the section has run. It has no index of packages."""
-    with start_systemd() as host:
-        host.run("/usr/bin/python3", "-m", "venv", "--without-pip", "/opt/5spot")
-        packages = f"lib/python3.{sys.version_info.minor}/site-packages"
-        if not (host.root / "opt/5spot" / packages).exists():
-            pytest.skip("/usr/bin/python3 is another version than the Python of the tests")
+    prefix = Path(sys.base_prefix).resolve()
+    with start_systemd(prepare=lambda _root: [f"--bind-ro={prefix}:/opt/python"]) as host:
+        host.run(f"/opt/python/bin/python{REQUIRED_PYTHON}", "-m", "venv", "--without-pip", "/opt/5spot")
+        packages = f"lib/python{REQUIRED_PYTHON}/site-packages"
         extras = shutil.ignore_patterns("numpy*", "pandas*", "exchange_calendars*")
         shutil.copytree(
             installed_wheel.parent / packages,

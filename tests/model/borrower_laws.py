@@ -35,7 +35,7 @@ _FORCE: Final = (
 # The author learns why
 
 
-def every_ended_pod_has_its_true_cause(life: "Life", action: act.Action) -> bool:
+def every_ended_pod_has_its_true_cause(life: Life, action: act.Action) -> bool:
     if not isinstance(action, act.EvictPod | act.DeletePod):
         return False
     why = action.why
@@ -55,7 +55,7 @@ def every_ended_pod_has_its_true_cause(life: "Life", action: act.Action) -> bool
     return why.cause not in life.history.causes
 
 
-def no_author_learns_the_owners_program(_life: "Life", action: act.Action) -> bool:
+def no_author_learns_the_owners_program(_life: Life, action: act.Action) -> bool:
     why = getattr(action, "why", None)
     return why is not None and any(word in why.message for word in model.REQUEST_REASON.split(": "))
 
@@ -63,7 +63,7 @@ def no_author_learns_the_owners_program(_life: "Life", action: act.Action) -> bo
 # A Node promises no more than it has
 
 
-def _leaves_at(life: "Life") -> datetime | None:
+def _leaves_at(life: Life) -> datetime | None:
     """Return when the machine stops being wanted, by all that was announced; None for no known end."""
     if life.wanted != "Active" or not life.lent:
         return life.now
@@ -76,7 +76,7 @@ def _leaves_at(life: "Life") -> datetime | None:
     return override.until if end is None else max(end, override.until)
 
 
-def no_node_promises_more_hours_than_it_has(life: "Life") -> bool:
+def no_node_promises_more_hours_than_it_has(life: Life) -> bool:
     node, capi = life.fake.node, life.fake.capi
     if node is None or node.unschedulable or HOURS_LEFT_LABEL not in node.labels:
         return False
@@ -90,7 +90,7 @@ def no_node_promises_more_hours_than_it_has(life: "Life") -> bool:
     return end is not None and promised > max(end - life.now, timedelta())
 
 
-def the_labels_of_hours_agree(life: "Life") -> bool:
+def the_labels_of_hours_agree(life: Life) -> bool:
     labels = life.fake.node.labels if life.fake.node is not None else {}
     hours = int(labels.get(HOURS_LEFT_LABEL, 0))
     return any((name in labels) != (hours >= least) for name, least in HOURS_BY_STAYS_LABEL.items())
@@ -99,7 +99,7 @@ def the_labels_of_hours_agree(life: "Life") -> bool:
 # A kubelet reports its unmounts
 
 
-def _unmounts(life: "Life", node: NodeView | None) -> bool:
+def _unmounts(life: Life, node: NodeView | None) -> bool:
     """Return whether the kubelet may still report that it has unmounted a volume."""
     if node is None or not node.reachable or not node.volumes_attached:
         return False
@@ -107,18 +107,18 @@ def _unmounts(life: "Life", node: NodeView | None) -> bool:
     return since is None or abs(life.now - since) < UNMOUNT
 
 
-def no_node_is_deleted_before_its_unmounts(life: "Life", action: act.Action) -> bool:
+def no_node_is_deleted_before_its_unmounts(life: Life, action: act.Action) -> bool:
     if not isinstance(action, act.DeleteNode) or not _unmounts(life, node_of(life, action)):
         return False
     return life.fake.capi is not None or act.PodEndCause.DRAIN_TIMEOUT not in life.history.causes
 
 
-def no_kubelet_is_given_up_before_its_unmounts(life: "Life", action: act.Action) -> bool:
+def no_kubelet_is_given_up_before_its_unmounts(life: Life, action: act.Action) -> bool:
     gives_up = isinstance(action, act.AnnotateMachine) and action.annotations.get(EXCLUDE_VOLUME_DETACH)
     return bool(gives_up) and life.sees_everything and _unmounts(life, life.fake.node)
 
 
-def no_volume_keeps_the_host_longer(life: "Life") -> bool:
+def no_volume_keeps_the_host_longer(life: Life) -> bool:
     """Without the annotation, Cluster API does not stop waiting for volumes. In a pause, it does nothing."""
     capi, node = life.fake.capi, life.fake.node
     if capi is None or not capi.metadata.deleting or node is None or not node.volumes_attached:

@@ -24,7 +24,7 @@ def misspelt(action: act.Action) -> bool:
     return isinstance(action, act.Create) and MISSPELT in action.manifest["spec"]
 
 
-def node_of(life: "Life", action: act.Action) -> NodeView | None:
+def node_of(life: Life, action: act.Action) -> NodeView | None:
     """Return the Node that an action changes, or whose pod it ends."""
     if isinstance(action, act.EvictPod | act.DeletePod):
         return life.fake.node
@@ -32,30 +32,30 @@ def node_of(life: "Life", action: act.Action) -> NodeView | None:
     return next((node for node in life.nodes if node.name == name), None)
 
 
-def the_node_of_a_users_machine_is_left_alone(life: "Life", action: act.Action) -> bool:
+def the_node_of_a_users_machine_is_left_alone(life: Life, action: act.Action) -> bool:
     node = node_of(life, action)
     return node is not None and life.users_machine is not None and node is life.fake.node
 
 
-def the_node_of_another_machine_is_left_alone(life: "Life", action: act.Action) -> bool:
+def the_node_of_another_machine_is_left_alone(life: Life, action: act.Action) -> bool:
     node = node_of(life, action)
     return node is not None and node.provider_id == CLAIMED
 
 
-def two_machines_never_have_one_host(life: "Life", action: act.Action) -> bool:
+def two_machines_never_have_one_host(life: Life, action: act.Action) -> bool:
     if not isinstance(action, act.Create) or action.role is not act.Role.MACHINE or life.other is None:
         return False
     other = life.other.fake
     return other.capi is not None and other.machine.host == life.fake.machine.host
 
 
-def nothing_is_created_without_a_slot(life: "Life", action: act.Action) -> bool:
+def nothing_is_created_without_a_slot(life: Life, action: act.Action) -> bool:
     if not isinstance(action, act.Create):
         return False
     return life.process.slots.ask(Stage.PROVISIONING, life.view) is not Slot.GRANTED
 
 
-def nothing_is_created_with_unknown_fields(life: "Life", action: act.Action) -> bool:
+def nothing_is_created_with_unknown_fields(life: Life, action: act.Action) -> bool:
     """Only a dry run that fails otherwise lets a create begin. The API server then refuses the field."""
     if not isinstance(action, act.Create) or "misspelt" not in life.edits or life.knows_typo:
         return False
@@ -64,13 +64,13 @@ def nothing_is_created_with_unknown_fields(life: "Life", action: act.Action) -> 
     return not unchecked or (misspelt(action) and not action.strict)
 
 
-def objects_have_the_served_version(life: "Life", action: act.Action) -> bool:
+def objects_have_the_served_version(life: Life, action: act.Action) -> bool:
     if not isinstance(action, act.Create) or action.role is not act.Role.MACHINE:
         return False
     return not action.manifest["apiVersion"].endswith(f"/{life.capi_version}")
 
 
-def a_reserved_host_keeps_its_finalizer(life: "Life", action: act.Action) -> bool:
+def a_reserved_host_keeps_its_finalizer(life: Life, action: act.Action) -> bool:
     """k0smotron may have begun to set the host up, so it has to reset it."""
     forced = isinstance(action, act.UnblockDeletion) and action.finalizers is not None
     return forced and life.reserved is not None
@@ -87,6 +87,6 @@ EFFECTS: Final = (
 )
 
 
-def broken(life: "Life", action: act.Action) -> Iterator[str]:
+def broken(life: Life, action: act.Action) -> Iterator[str]:
     """Return every law that the action would break."""
     return (f"{law.__name__}: {action}" for law in EFFECTS if law(life, action))

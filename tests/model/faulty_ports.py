@@ -86,7 +86,7 @@ class FaultyPorts(FakePorts):
         seen: the last observation and its decision.
     """
 
-    life: "Life"
+    life: Life
     crash_after: int | None = None
     touched: bool = False
     refused: bool = False

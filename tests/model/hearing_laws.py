@@ -32,7 +32,7 @@ _BACK_OFF: Final = timedelta(seconds=1)
 _HOUR: Final = timedelta(hours=1)
 
 
-def _has_node(life: "Life") -> bool:
+def _has_node(life: Life) -> bool:
     """Whether the machine may touch a Node. That of a deleted Machine is deleted with it."""
     node, capi = life.fake.node, life.fake.capi
     if life.plain:
@@ -41,20 +41,20 @@ def _has_node(life: "Life") -> bool:
     return bool(ours) and not capi.metadata.deleting
 
 
-def _is_urgent(life: "Life") -> bool:
+def _is_urgent(life: Life) -> bool:
     """Whether the kill switch, a reclaim or its hold forbids all work."""
     status = life.view.status
     stops = status.shutdown is not None and status.shutdown.manner is Manner.NOW
     return life.host_is_killed or stops or status.decided_by == "Reclaim"
 
 
-def _is_tended(life: "Life") -> bool:
+def _is_tended(life: Life) -> bool:
     """Whether the Node has to match the spec: but for a pause, an invalid spec, and urgent work."""
     waits = life.paused or life.view.spec is None or (life.lent and _is_urgent(life))
     return not waits and _has_node(life)
 
 
-def _running(life: "Life") -> list[PodView]:
+def _running(life: Life) -> list[PodView]:
     """Return the pods that a request has to end. A closed Node spares those that skip drains."""
     spares = life.plain and not life.lent
     return [pod for pod in life.fake.pods if states.works(pod) and not (spares and pod.skips_drain)]
@@ -63,7 +63,7 @@ def _running(life: "Life") -> list[PodView]:
 # 1. At rest, each Node matches its spec
 
 
-def a_node_has_the_list_of_its_spec(life: "Life") -> bool:
+def a_node_has_the_list_of_its_spec(life: Life) -> bool:
     """In its annotation and its ConfigMap, and with the label that starts the agent."""
     if not _is_tended(life):
         return False
@@ -74,14 +74,14 @@ def a_node_has_the_list_of_its_spec(life: "Life") -> bool:
     return found != (True, agent_file(spec, comments=False)) or not config or config.text != agent_file(spec)
 
 
-def a_node_has_the_taints_of_its_spec(life: "Life") -> bool:
+def a_node_has_the_taints_of_its_spec(life: Life) -> bool:
     if not _is_tended(life):
         return False
     found = {taint.key for taint in life.fake.node.taints} & _SPEC_TAINTS
     return found != {taint.key for taint in life.view.spec.node_taints}
 
 
-def a_node_has_the_question_of_its_spec(life: "Life") -> bool:
+def a_node_has_the_question_of_its_spec(life: Life) -> bool:
     """A Node that is found open gets it only with its taint. `owner_laws.py` has more for a closed one."""
     node, away_for = life.fake.node, life.view.intent.away_for
     if not life.plain or not _is_tended(life) or (life.lent and names.LENT_SINCE not in node.annotations):
@@ -92,7 +92,7 @@ def a_node_has_the_question_of_its_spec(life: "Life") -> bool:
     return life.lent and wanted and not life.answer_has_expired and not owner_laws.is_asked(life)
 
 
-def a_closed_node_tells_its_agent_of_pods(life: "Life") -> bool:
+def a_closed_node_tells_its_agent_of_pods(life: Life) -> bool:
     """Only then can the owner end them. Where they end at once, or without them, the agent rests."""
     if not life.plain or not _has_node(life):
         return False
@@ -102,15 +102,15 @@ def a_closed_node_tells_its_agent_of_pods(life: "Life") -> bool:
     return (_told(life) == "true") != (may_wait and bool(_running(life)))
 
 
-def _told(life: "Life") -> str | None:
+def _told(life: Life) -> str | None:
     return life.fake.node.annotations.get(names.HAS_PODS_ANNOTATION)
 
 
-def _of_borrowers(life: "Life") -> list[PodView]:
+def _of_borrowers(life: Life) -> list[PodView]:
     return [pod for pod in life.fake.pods if not pod.daemon]
 
 
-def has_pods_tells_the_truth(life: "Life") -> bool:
+def has_pods_tells_the_truth(life: Life) -> bool:
     """This holds in a pause, too. The mark may outlast a pod that keeps coming back by its back-off."""
     if not life.plain or not _has_node(life) or names.CLAIMED_BY_ANNOTATION not in life.fake.node.annotations:
         return False
@@ -127,7 +127,7 @@ def has_pods_tells_the_truth(life: "Life") -> bool:
     return told != "ending"
 
 
-def no_loan_ends_without_a_word_of_its_pods(life: "Life", action: act.Action) -> bool:
+def no_loan_ends_without_a_word_of_its_pods(life: Life, action: act.Action) -> bool:
     """In the same patch, or the agent could read a closed Node that seems empty."""
     if not states.ends_loan(action) or not _of_borrowers(life):
         return False
@@ -137,7 +137,7 @@ def no_loan_ends_without_a_word_of_its_pods(life: "Life", action: act.Action) ->
 # 2. A request ends every borrower's pod
 
 
-def no_pod_runs_beside_a_request(life: "Life") -> bool:
+def no_pod_runs_beside_a_request(life: Life) -> bool:
     """This holds also in a pause, in a drain, in the queue for one, and on a closed Node."""
     if not _running(life) or not _has_node(life) or not states.is_asked_back(life.fake.node):
         return False
@@ -145,7 +145,7 @@ def no_pod_runs_beside_a_request(life: "Life") -> bool:
     return life.view.intent.reclaim_enabled and not (life.memory.drain.returning and (soon or not life.plain))
 
 
-def no_request_is_removed_while_a_pod_runs(life: "Life", action: act.Action) -> bool:
+def no_request_is_removed_while_a_pod_runs(life: Life, action: act.Action) -> bool:
     """Unless a hold or the kill switch takes its place, or the pod has come back after its deletion."""
     if not isinstance(action, act.ChangeNode) or names.RECLAIM_REQUESTED not in action.annotations:
         return False
@@ -155,7 +155,7 @@ def no_request_is_removed_while_a_pod_runs(life: "Life", action: act.Action) -> 
     return not excused and bool(_running(life)) and not _hold_decides(life) and not _was_left(life)
 
 
-def _was_left(life: "Life") -> bool:
+def _was_left(life: Life) -> bool:
     """Whether the request on a closed Node is older than each pod, and the Node lacks `has-pods: true`."""
     node = life.fake.node
     if not states.is_closed(node) or _told(life) == "true" or node.requested_at is None:
@@ -163,14 +163,14 @@ def _was_left(life: "Life") -> bool:
     return all(pod.arrived_at is not None and pod.arrived_at > node.requested_at for pod in _running(life))
 
 
-def _hold_decides(life: "Life") -> bool:
+def _hold_decides(life: Life) -> bool:
     return life.wanted == "Disabled" and life.view.status.decided_by == "Reclaim"
 
 
 # 3. No view announces a loan before the last cause ends
 
 
-def _last_end(life: "Life") -> datetime | None:
+def _last_end(life: Life) -> datetime | None:
     """Return the earliest end of the owner's last cause; None if only a person or the agent can end one."""
     hold, kept_until = life.view.status.reclaim, life.kept_until or life.now
     if hold is None or hold.state is None or (hold.reason == KEEP_REASON and life.plain):
@@ -178,20 +178,20 @@ def _last_end(life: "Life") -> datetime | None:
     return hold.hold_until and max(hold.hold_until, kept_until)
 
 
-def _has_a_cause(life: "Life") -> bool:
+def _has_a_cause(life: Life) -> bool:
     hold = life.view.status.reclaim
     held = hold is not None and hold.state is ReclaimState.HELD
     return held or (life.kept_until is not None and _has_node(life))
 
 
-def status_announces_no_early_loan(life: "Life") -> bool:
+def status_announces_no_early_loan(life: Life) -> bool:
     status = life.view.status
     if life.plain and _has_node(life) and status.kept_until != life.kept_until:
         return True
     return _has_a_cause(life) and _is_early(life, status.next_transition)
 
 
-def no_command_announces_an_early_loan(life: "Life") -> bool:
+def no_command_announces_an_early_loan(life: Life) -> bool:
     """`explain` and the simulation make up a Node from status. `override` and `reclaim` read only status."""
     if not _has_a_cause(life):
         return False
@@ -208,20 +208,20 @@ def no_command_announces_an_early_loan(life: "Life") -> bool:
     return not (listed and overridden and keys.KEPT_UNTIL.value_on(node) == kept_until)
 
 
-def _is_early(life: "Life", announced: datetime | None) -> bool:
+def _is_early(life: Life, announced: datetime | None) -> bool:
     return announced is not None and ((end := _last_end(life)) is None or announced < end)
 
 
 # 4. `wake-at` is a lease while a desk waits
 
 
-def has_old_wake_at(life: "Life") -> bool:
+def has_old_wake_at(life: Life) -> bool:
     """Whether the Node's `wake-at` is an hour old."""
     at = life.fake.node and keys.WAKE_AT.value_on(life.fake.node)
     return at is not None and at + _HOUR <= life.now
 
 
-def a_waiting_desk_has_a_recent_wake_at(life: "Life") -> bool:
+def a_waiting_desk_has_a_recent_wake_at(life: Life) -> bool:
     """And the controller comes back before it is an hour old."""
     node = life.fake.node
     if not _is_tended(life) or life.lent or not node.ready or not owner_laws.is_asked(life):
@@ -230,7 +230,7 @@ def a_waiting_desk_has_a_recent_wake_at(life: "Life") -> bool:
     return at is not None and (life.wake is None or at + _HOUR < life.wake)
 
 
-def wake_at_is_renewed_only_for_a_waiting_desk(life: "Life", action: act.Action) -> bool:
+def wake_at_is_renewed_only_for_a_waiting_desk(life: Life, action: act.Action) -> bool:
     """Each patch that leaves the Node closed, Ready and asked renews an old one. No other patch does."""
     if not isinstance(action, act.ChangeNode) or life.cache or life.paused or life.fake.node is None:
         return False
@@ -246,7 +246,7 @@ def wake_at_is_renewed_only_for_a_waiting_desk(life: "Life", action: act.Action)
 # 5. No Node stays open with an agent that is too old for a trigger
 
 
-def ignores_load(life: "Life") -> bool:
+def ignores_load(life: Life) -> bool:
     """Whether spec and Node have `onLoad`, and the heartbeat lacks its word."""
     node = life.fake.node
     if "load" not in life.edits or node is None or names.ON_LOAD_ANNOTATION not in node.annotations:
@@ -254,7 +254,7 @@ def ignores_load(life: "Life") -> bool:
     return not {"load", "no-load"}.intersection(owner_laws.words_on(node))
 
 
-def no_node_stays_open_with_too_old_an_agent(life: "Life") -> bool:
+def no_node_stays_open_with_too_old_an_agent(life: Life) -> bool:
     """The second heartbeat after the edit makes that certain."""
     return life.old_beats >= 2 and ignores_load(life) and _is_tended(life) and states.is_open(life.fake.node)
 
@@ -278,6 +278,6 @@ IN_CHARGE: Final = (
 )
 
 
-def at_rest(life: "Life") -> tuple[Callable[["Life"], bool], ...]:
+def at_rest(life: Life) -> tuple[Callable[[Life], bool], ...]:
     """Return the laws that hold after a reconcile that changes nothing."""
     return IN_CHARGE if life.sees_everything and life.memory.failure is None else ()

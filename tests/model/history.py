@@ -90,7 +90,7 @@ class History:
     held_on: str = ""
     stripped: bool = False
 
-    def restored(self, life: "Life", *, released: bool) -> "History":
+    def restored(self, life: Life, *, released: bool) -> History:
         """Return the history of the new ScheduledMachine that a restore creates."""
         held = RECLAIM_HOLD in life.fake.machine.metadata.annotations and self.reclaimed and not released
         return History(
@@ -105,7 +105,7 @@ class History:
             may_stay_cordoned=self.may_stay_cordoned,
         )
 
-    def note_restart(self, life: "Life") -> None:
+    def note_restart(self, life: Life) -> None:
         """Record that the controller has forgotten the pods, unless status has them."""
         shutdown = life.view.status.shutdown
         self.was_forced &= bool(shutdown and shutdown.remaining_pods)
@@ -115,7 +115,7 @@ class History:
             reported = found is not None and found.reason == "PodsOnClosedNode"
             self.refused_since = self.refused_since if life.lent or reported else None
 
-    def note_report(self, life: "Life", events: tuple[act.Event, ...]) -> None:
+    def note_report(self, life: Life, events: tuple[act.Event, ...]) -> None:
         """Record a status that is stored, with its Events."""
         if self.killed_while_off == life.now and life.host_is_killed and _is_seen_off(life):
             self.missed_reset = True
@@ -129,7 +129,7 @@ class History:
             warnings = (event for event in events if event.severity is act.EventType.WARNING)
             self.warned |= any(CLEAN_UP in event.message for event in warnings)
 
-    def note_action(self, life: "Life", action: act.Action) -> None:
+    def note_action(self, life: Life, action: act.Action) -> None:
         """Record an action that is about to take effect."""
         if isinstance(action, act.EvictPod | act.DeletePod):
             self.needs_cordon |= any(pod.uid == action.uid and pod.placed for pod in life.fake.pods)
@@ -151,7 +151,7 @@ class History:
             self.replacements += 1
         self.failed_at = None
 
-    def note_world(self, life: "Life") -> None:
+    def note_world(self, life: Life) -> None:
         """Record what the controller is about to see."""
         earlier = self.causes if life.view.status.shutdown is not None else frozenset()
         self.causes = (earlier - {act.PodEndCause.DRAIN_TIMEOUT}) | _causes(life)
@@ -172,7 +172,7 @@ class History:
         if life.fake.capi is not None:
             self.deleted_at = life.fake.capi.metadata.deleting_since
 
-    def note_time(self, life: "Life") -> None:
+    def note_time(self, life: Life) -> None:
         """Record that the host is wanted now, unless it may be due back for an earlier cause."""
         node, due = life.fake.node, life.view.status.return_deadline or life.memory.return_deadline
         asked = node is not None and RECLAIM_REQUESTED in node.annotations
@@ -180,7 +180,7 @@ class History:
         if due is None and not asked and not overdue and life.wanted == "Active":
             self.wanted_at = life.now
 
-    def note_step(self, life: "Life", *, refused: bool, failed: bool) -> None:
+    def note_step(self, life: Life, *, refused: bool, failed: bool) -> None:
         """Record a reconcile. `refused`: a budget has refused an eviction. `failed`: an action has."""
         if failed and self.needs_cordon:
             # No pod waits for a cordon that has failed. The next one brings it.
@@ -196,14 +196,14 @@ class History:
             self.missed_reset = False
         self.note_time(life)
 
-    def note_rest(self, life: "Life") -> None:
+    def note_rest(self, life: Life) -> None:
         """Record a reconcile that has changed nothing."""
         self.events, self.override, self.stripped = frozenset(), life.override, False
         if waits_for_host(life):
             self.waiting_since = self.waiting_since or life.now
 
 
-def _drain_has_timed_out(life: "Life") -> bool:
+def _drain_has_timed_out(life: Life) -> bool:
     status = life.view.status
     returned = condition(status.conditions, "NodeRemoved")
     if life.plain and not life.lent:
@@ -216,7 +216,7 @@ def _drain_has_timed_out(life: "Life") -> bool:
     return any(life.history.clock_was_set or life.now >= at + limit for at in starts if at)
 
 
-def _causes(life: "Life") -> set[act.PodEndCause]:
+def _causes(life: Life) -> set[act.PodEndCause]:
     capi, cluster, override = life.fake.capi, value_of(life.fake.cluster), life.override
     spot, ours = life.view.status.spot_schedule, life.fake.infrastructure
     taken_out = (
@@ -254,11 +254,11 @@ def _shows_lending(status: ScheduledMachineStatus) -> bool:
     return status.return_deadline is not None or (wanted and is_lent(status))
 
 
-def _is_seen_off(life: "Life") -> bool:
+def _is_seen_off(life: Life) -> bool:
     return life.fake.node is not None and not life.fake.node.reachable and life.sees_everything
 
 
-def deletes_machine(life: "Life", action: act.Action) -> bool:
+def deletes_machine(life: Life, action: act.Action) -> bool:
     """Return whether an action begins the deletion of the Machine that exists."""
     capi = life.fake.capi
     if not isinstance(action, act.Delete) or capi is None or capi.metadata.deleting:
@@ -266,7 +266,7 @@ def deletes_machine(life: "Life", action: act.Action) -> bool:
     return action.target.uid == capi.metadata.uid
 
 
-def waits_for_host(life: "Life") -> bool:
+def waits_for_host(life: Life) -> bool:
     """Return whether a wanted machine has no Machine, because another one has its host."""
     twin = life.twin
     if life.permanent is None and (twin is None or twin.fake.capi is None):
@@ -274,7 +274,7 @@ def waits_for_host(life: "Life") -> bool:
     return life.fake.capi is None and should_join(life)
 
 
-def should_join(life: "Life") -> bool:
+def should_join(life: Life) -> bool:
     """Return whether the host is wanted by a steady answer, nothing is paused, and all can be read."""
     spot = life.view.status.spot_schedule
     steady = spot is None or spot.ignored_answer is None

@@ -125,7 +125,7 @@ class Notes:
         unset: fields of `Observation`. One is removed when a decision sees another value than its default.
     """
 
-    changes: "Counter[tuple[str | None, str | None]]" = attrs.field(factory=Counter)
+    changes: Counter[tuple[str | None, str | None]] = attrs.field(factory=Counter)
     unset: set[str] = attrs.field(factory=set)
 
 
@@ -188,7 +188,7 @@ class Life:
     stray: NodeView | None = None
     permanent: DependentView | None = None
     reserved: HostAccess | None = None
-    other: "Life | None" = None
+    other: Life | None = None
     theirs: bool = False
     foreign_cordon: bool = False
     scanned: bool = False
@@ -208,7 +208,7 @@ class Life:
     history: History = attrs.field(factory=History)
     notes: Notes = attrs.field(factory=Notes)
 
-    def copy(self) -> "Life":
+    def copy(self) -> Life:
         """Return an independent copy. For one machine, hosts and slots have no state that matters."""
         life = self._alone()
         if self.other is not None:
@@ -217,12 +217,12 @@ class Life:
             life.process = other.process = self.process.copy()
         return life
 
-    def _alone(self) -> "Life":
+    def _alone(self) -> Life:
         memory = attrs.evolve(self.memory, heartbeat=attrs.evolve(self.memory.heartbeat))
         return attrs.evolve(self, fake=copy.copy(self.fake), memory=memory, history=copy.copy(self.history))
 
     @property
-    def machines(self) -> tuple["Life", ...]:
+    def machines(self) -> tuple[Life, ...]:
         return (self,) if self.other is None else (self, self.other)
 
     @property
@@ -299,7 +299,7 @@ class Life:
         )
 
     @property
-    def twin(self) -> "Life | None":
+    def twin(self) -> Life | None:
         """Return the second machine if it has the same host."""
         other = self.other
         same = other is not None and not other.fake.gone and other.fake.machine.host == self.fake.machine.host

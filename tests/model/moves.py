@@ -5,7 +5,7 @@ A move changes a `Life`, and returns whether it was possible.
 
 from collections.abc import Callable
 from datetime import timedelta
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 import attrs
 
@@ -30,7 +30,7 @@ from tests.model import model
 from tests.model.life import DAEMON, OF_REMOVALS, POD, Life, edited, is_empty
 from tests.model.plain_node import states
 
-Move: TypeAlias = Callable[[Life], bool]
+type Move = Callable[[Life], bool]
 FOREIGN_FINALIZER: Final = "example.com/backup"
 
 

@@ -28,7 +28,7 @@ class Process:
     def _exists(self, view: MachineView) -> bool:
         return self.created[view.metadata.key]
 
-    def copy(self) -> "Process":
+    def copy(self) -> Process:
         """Return an independent copy. It shares the views, which are frozen."""
         return copy.deepcopy(self, {id(value): value for value in (*self.views.values(), DEFAULT_POLICY)})
 

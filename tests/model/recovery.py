@@ -59,7 +59,7 @@ def mend(life: Life) -> None:
         life.restart()
 
 
-def behave(life: Life, known: "set[Any] | None" = None) -> None:
+def behave(life: Life, known: set[Any] | None = None) -> None:
     """End all faults, and run until the machine is where it is wanted.
 
     Raises:

@@ -1,7 +1,7 @@
 """Scenarios in the life of a machine, with at most one crash, conflict or failing action."""
 
 from collections.abc import Callable, Sequence
-from typing import Any, TypeAlias
+from typing import Any
 
 from tests.model import life as lives
 from tests.model import moves
@@ -10,7 +10,7 @@ from tests.model.laws import LawBroken
 from tests.model.moves import ACTIVE, INACTIVE, NOT_FOUND, Move
 from tests.model.recovery import MOVES, moves_on
 
-Step: TypeAlias = Callable[["Told"], None]
+type Step = Callable[["Told"], None]
 
 
 class Told:

@@ -64,7 +64,7 @@ class _Walker:
     cuts: Sequence[int | None]
     limit: int
     found: Walk = attrs.field(factory=Walk)
-    queue: "deque[tuple[Any, Life, bool]]" = attrs.field(factory=deque)
+    queue: deque[tuple[Any, Life, bool]] = attrs.field(factory=deque)
     moved: set[Any] = attrs.field(factory=set)
     good: set[Any] = attrs.field(factory=set)
     after: dict[Any, Any] = attrs.field(factory=dict)

@@ -12,7 +12,7 @@ import pytest
 from tests.cli.running import ROOT
 from tests.docs import sections
 from tests.docs.pages import commands
-from tests.support.shipped import copy_sources, output_of
+from tests.support.shipped import copy_sources, output_of, python_folder
 
 pytestmark = pytest.mark.ci(0)
 
@@ -22,7 +22,8 @@ FREEZE = ROOT / "tests/releases/samples/inputs/lectures.ics"
 
 
 def shell_in(checkout: Path, home: Path, tools: Path) -> dict[str, Any]:
-    path = os.pathsep.join(map(str, (home / ".local/bin", tools.parents[1] / "uv/bin", "/usr/bin", "/bin")))
+    folders = (home / ".local/bin", tools.parents[1] / "uv/bin", python_folder(home / "python"), "/usr/bin")
+    path = os.pathsep.join(map(str, folders))
     own = {name: value for name, value in os.environ.items() if not name.startswith(("XDG_", "PYTHON"))}
     return {"cwd": checkout, "env": own | {"HOME": str(home), "PATH": path, "UV_PYTHON_DOWNLOADS": "never"}}
 
@@ -49,7 +50,7 @@ def test_demo_runs_and_an_extra_can_be_added(install: str, tools: Path, tmp_path
     "install",
     [
         "python3 -m venv ~/.local && ~/.local/bin/pip install --no-compile --editable .",
-        "pipx install --editable .",
+        "pipx install --python python3.15 --editable .",
         "uv tool install --editable .",
         "uv venv ~/.local && uv pip install --python ~/.local/bin/python --editable .",
     ],

@@ -123,7 +123,11 @@ def test_packaged_chart_equals_the_folder(offline: Run, built: Path) -> None:
     ("pattern", "present", "absent"),
     [
         ("*.whl", {"5spot"}, {"attrs"}),
-        ("5spot-image-*", {"5spot", "aiohttp", "libc6", "libssl3", "libssl-dev"}, {"pip", "bash", "pytest"}),
+        (
+            "5spot-image-*",
+            {"5spot", "aiohttp", "libc6", "libssl3t64", "libssl-dev"},
+            {"pip", "bash", "pytest"},
+        ),
         (
             "5spot-agent-*",
             {"5spot", "attrs", "jeepney", "pyyaml", "libssl-dev", "libpython3.11-dev"},

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.shipped import PYTHONS, ROOT, copy_sources, output_of
+from tests.support.shipped import REQUIRED_PYTHON, ROOT, copy_sources, output_of
 
 pytestmark = pytest.mark.xdist_group("venv")
 
@@ -21,7 +21,7 @@ def python_from_conda(version):
 
 @pytest.fixture(scope="module")
 def too_old(tools):
-    return python_from_conda("3.10")
+    return python_from_conda("3.14")
 
 
 @pytest.fixture
@@ -45,7 +45,7 @@ def test_unusable_python_is_refused_and_costs_nothing(clone, too_old):
     for python in (too_old, "no-such-python"):
         done = make(clone, "demo", f"PYTHON={python}")
         ours, _of_make = done.stderr.splitlines()
-        assert f"needs Python {PYTHONS[0]} or later" in ours
+        assert f"needs Python {REQUIRED_PYTHON} or later" in ours
         assert "PYTHON=" in ours
         assert (done.returncode, (clone / ".venv/mine").exists()) == (2, True)
 
@@ -71,9 +71,9 @@ def test_working_venv_stays(clone, too_old):
 
 @pytest.mark.ci(0)
 def test_other_interpreter_replaces_the_venv(clone, tools):
-    version = next(each for each in reversed(PYTHONS) if not sys.version.startswith(each))
-    assert make(clone, EMPTY_VENV, PYTHON=str(python_from_conda(version))).returncode == 0
-    assert output_of(clone / ".venv/bin/python", "--version").startswith(f"Python {version}.")
+    other = python_from_conda(REQUIRED_PYTHON)
+    assert make(clone, EMPTY_VENV, PYTHON=str(other)).returncode == 0
+    assert (clone / ".venv/bin/python").resolve() == other.resolve()
 
 
 @pytest.mark.ci(0)

@@ -1,7 +1,5 @@
 """Certificates of clients, and the keys of a control plane."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from cryptography import x509

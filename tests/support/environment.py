@@ -1,7 +1,5 @@
 """Keeps the settings of this computer's user from the tests: clusters, options, zone, locale and terminal."""
 
-from __future__ import annotations
-
 import os
 import re
 import tempfile

@@ -7,8 +7,6 @@ These things are not as on a user's desk:
 * GNOME has no idle suspend in a container. `gnome.is_vm=0` in the host's /proc/cmdline turns it on.
 """
 
-from __future__ import annotations
-
 import json
 import subprocess
 from datetime import timedelta

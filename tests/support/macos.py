@@ -36,7 +36,7 @@ def _without_proc() -> None:
             hide(arguments[0])
 
     def stat(path: Any, **options: Any) -> os.stat_result:
-        """`Path.glob` of Python 3.11 calls `stat` before `scandir`, and `stat` has no audit event."""
+        """`stat` has no audit event."""
         hide(path)
         return real_stat(path, **options)
 

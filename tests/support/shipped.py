@@ -5,7 +5,7 @@ import shutil
 import subprocess
 import sys
 import tomllib
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
@@ -16,8 +16,10 @@ from tests.support.gobuild.build import Report, only_one
 from tests.support.gobuild.errors import ProgramsUnavailable
 from tests.support.gobuild.programs import Programs
 
-PYTHONS = re.findall(r'Python :: (3\.\d+)"', (ROOT / "pyproject.toml").read_text())
-"""The promised versions, oldest first."""
+PROJECT = tomllib.loads((ROOT / "pyproject.toml").read_text())
+REQUIRED_PYTHON = PROJECT["project"]["requires-python"].removeprefix(">=")
+AGENT_PYTHON = "3.11"
+"""The oldest Python of a host on which the packed agent runs."""
 
 
 def output_of(*command: str | Path, **options: Any) -> str:
@@ -37,25 +39,15 @@ def copy_sources(checkout: Path) -> Path:
     return checkout
 
 
-def install(
-    python: str, requirement: str | Path, home: Path, lowest: Mapping[str, str] | None = None
-) -> None:
-    """Make a virtual environment in `home`, and install a requirement as constraints.txt pins it.
-
-    `lowest` has other versions for some packages, by name.
-    """
+def install(requirement: str | Path, home: Path) -> None:
+    """Make a virtual environment in `home`, and install a requirement as constraints.txt pins it."""
     # Most of the time of an installation is for a second pip, and for compiling modules that no test imports.
-    output_of(python, "-m", "venv", "--without-pip", home)
+    output_of(sys.executable, "-m", "venv", "--without-pip", home)
     # Without the hashes: pip would want one of the wheel too.
     versions = home / "versions.txt"
     pinned = re.findall(r"^[^\s#].*?(?= \\$)", (ROOT / "constraints.txt").read_text(), re.MULTILINE)
-    if lowest:
-        # The lowest aiohttp refuses the pinned multidict.
-        pinned = [line for line in pinned if line.partition("==")[0] not in {*lowest, "multidict"}]
-        pinned += [f"{name}=={version}" for name, version in lowest.items()]
     versions.write_text("\n".join(pinned))
-    # An old pip does not run on a new Python, so each interpreter brings its own.
-    pip = (python, "-m", "pip", "--python", home / "bin" / "python", "--disable-pip-version-check")
+    pip = (sys.executable, "-m", "pip", "--python", home / "bin" / "python", "--disable-pip-version-check")
     output_of(*pip, "install", "--quiet", "--no-compile", "--constraint", versions, requirement)
 
 
@@ -81,21 +73,15 @@ def wheel(request: pytest.FixtureRequest) -> Path:
 @pytest.fixture(scope="session")
 def installed_wheel(request: pytest.FixtureRequest, wheel: Path) -> Path:
     """The folder with `5spot`, `5spot-agent` and `python` of the wheel with extras `exchanges` and `ical`."""
-    return _once(request, lambda home: install(sys.executable, f"{wheel}[exchanges,ical]", home)) / "bin"
+    return _once(request, lambda home: install(f"{wheel}[exchanges,ical]", home)) / "bin"
 
 
-@pytest.fixture(scope="session")
-def lowest_wheel(request: pytest.FixtureRequest, wheel: Path) -> Path:
-    """The same with all extras, and with the lowest version of each range in pyproject.toml."""
-    if sys.version_info >= (3, 13):
-        pytest.skip("some of the lowest versions are older than this Python")
-    project = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]
-    extras = project["optional-dependencies"]
-    ranges = [*project["dependencies"], *(each for extra in extras.values() for each in extra)]
-    lowest = dict(re.findall(r"([\w-]+)>=([\d.]+)", " ".join(ranges)))
-    assert len(lowest) == len(ranges), "each dependency needs a lowest version"
-    requirement = f"{wheel}[{','.join(extras)}]"
-    return _once(request, lambda home: install(sys.executable, requirement, home, lowest)) / "bin"
+def python_folder(folder: Path) -> Path:
+    """Link only the Python of the tests into a new folder for the PATH, without their packages."""
+    folder.mkdir(parents=True)
+    for name in ("python3", f"python{REQUIRED_PYTHON}"):
+        (folder / name).symlink_to(Path(sys.executable).resolve())
+    return folder
 
 
 def _install_tools(report: Report) -> Path:

@@ -3,17 +3,12 @@
 Both are the same in every run. FIVESPOT_SEED=7 chooses other examples and other seeds.
 """
 
-from __future__ import annotations
-
 import os
-from typing import TypeVar
 
 from hypothesis import HealthCheck, settings
 from hypothesis.internal.conjecture import providers
 
 from tests.support.environment import SEED
-
-T = TypeVar("T")
 
 FULL, LONG = {"quick": (False, False), "full": (True, False), "long": (True, True)}[
     os.environ.get("FIVESPOT_SIZE") or "quick"
@@ -21,7 +16,7 @@ FULL, LONG = {"quick": (False, False), "full": (True, False), "long": (True, Tru
 """LONG is for `make test-release`: the tests with the marker `long`, at a length that CI has no time for."""
 
 
-def sized(quick: T, full: T) -> T:
+def sized[T](quick: T, full: T) -> T:
     """Return the value for the size of this run."""
     return full if FULL else quick
 

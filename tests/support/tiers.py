@@ -1,16 +1,12 @@
 """Which cases of a test each tier runs. tests/README.md describes the three tiers."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from itertools import groupby
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 import pytest
 
 from tests.support.site.choice import alternating, twins
-
-T = TypeVar("T")
 
 SLOW_FOLDERS = frozenset({"crashes", "k0s", "live", "packaging", "models"})
 _IN_NO_TIER = frozenset({"bench", "k0s"})
@@ -34,7 +30,7 @@ TIERS = {
 }
 
 
-def spread(cases: Sequence[T], count: int) -> list[T]:
+def spread[T](cases: Sequence[T], count: int) -> list[T]:
     """Return this many cases, evenly spread from the first to the last."""
     count = min(count, len(cases))
     return [cases[n * (len(cases) - 1) // max(count - 1, 1)] for n in range(count)]

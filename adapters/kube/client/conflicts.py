@@ -1,17 +1,16 @@
 """Change an object that other programs may change between our read and our patch."""
 
 from collections.abc import Awaitable, Callable
-from typing import Final, TypeVar
+from typing import Final
 
 from fivespot.adapters.kube.client.errors import Conflict
 from fivespot.adapters.kube.client.operations import Operations
 from fivespot.adapters.kube.client.resources import Object, Resource
 
-T = TypeVar("T")
 TRIES: Final = 10
 
 
-async def despite_conflicts(
+async def despite_conflicts[T](
     client: Operations, resource: Resource, body: Object, change: Callable[[Object], Awaitable[T]]
 ) -> T:
     """Return the result of `change(body)`. After a Conflict, read the object again, and retry.

@@ -13,7 +13,7 @@ import time
 from collections.abc import Awaitable, Callable
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import Any, Final, Self, TypeAlias
+from typing import Any, Final, Self
 from urllib.parse import urlsplit
 
 from kr8s.asyncio import Api
@@ -89,7 +89,7 @@ def _valid_token(text: str) -> str:
     return word
 
 
-Login: TypeAlias = Callable[[Context], Awaitable[tuple[Context, Issued | None]]]
+type Login = Callable[[Context], Awaitable[tuple[Context, Issued | None]]]
 """Runs the exec plugin of a context, if it has one. Returns the context to use, and the plugin's output."""
 
 

@@ -136,7 +136,7 @@ def decode_error(body: bytes) -> Object | str:
     """Return the Status in an error response; its text if it has no Status, as from a proxy."""
     try:
         return _OBJECT.decode(body)
-    except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError):
+    except msgspec.MsgspecError, UnicodeDecodeError, RecursionError:
         return body.decode(errors="replace")
 
 

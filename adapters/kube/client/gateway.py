@@ -314,7 +314,7 @@ class Gateway(Operations):
                 yield response
                 return
 
-    async def _current_connection(self) -> "_Connection":
+    async def _current_connection(self) -> _Connection:
         """Return a new connection if the credentials have changed. Requests in flight keep the old one."""
         credentials = await self._credentials.checked()
         previous = self._connection

@@ -5,16 +5,15 @@ A short time-out would also replace a lost request, but on a slow server no requ
 
 import asyncio
 from collections.abc import Callable, Coroutine
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from fivespot.adapters.clock import cancel_and_wait
 
-T = TypeVar("T")
 HEDGE_AFTER: Final = 2.5
 """Seconds without an answer after which an urgent request is sent again."""
 
 
-async def hedged(attempt: Callable[[], Coroutine[Any, Any, T]]) -> T:
+async def hedged[T](attempt: Callable[[], Coroutine[Any, Any, T]]) -> T:
     """Run a request, start it again every `HEDGE_AFTER` seconds, and return or raise the first result.
 
     Only the first and the latest attempt stay in flight. `attempt` must be safe to repeat.

@@ -15,7 +15,7 @@ from contextlib import (
     suppress,
 )
 from http import HTTPStatus
-from typing import Protocol, TypeAlias
+from typing import Protocol
 
 import aiohttp
 import attrs
@@ -62,11 +62,11 @@ _NOT_SENT_ERRORS = (
 
 Params = Mapping[str, str | int]
 
-Fence: TypeAlias = Callable[[], float]
+type Fence = Callable[[], float]
 """Returns for how many seconds this process may still write; raises LeadershipLost if it may not."""
 
 
-Answered: TypeAlias = Callable[[str, int], None]
+type Answered = Callable[[str, int], None]
 """Called after each request with its verb and the HTTP code of the answer, or 0 if none came."""
 
 
@@ -251,7 +251,7 @@ class Transport:
         params: Params,
         silence: float,
         opened: Callable[[], None] = lambda: None,
-    ) -> AsyncGenerator[list[bytes], None]:
+    ) -> AsyncGenerator[list[bytes]]:
         """Yield the lines of a stream in batches, as they arrive, until the server ends the stream.
 
         After `silence` seconds without a byte, the connection counts as dead. `opened` is called when the

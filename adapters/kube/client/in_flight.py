@@ -9,11 +9,11 @@ import asyncio
 from collections import Counter, deque
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
-from typing import Final, TypeAlias
+from typing import Final
 
 from fivespot.adapters.kube.client.errors import ApiRequest
 
-_Flow: TypeAlias = tuple[str | None, bool]
+type _Flow = tuple[str | None, bool]
 _MAX_SLOW_WRITES: Final = 128
 """Slow writes without a slot. A Node has at most 110 pods by default."""
 

@@ -8,7 +8,7 @@ The functions are pure. The operator's own kubeconfig may have all that kubectl 
 
 import base64
 from collections.abc import Mapping
-from typing import Any, TypeAlias
+from typing import Any
 from urllib.parse import unquote, urlsplit
 
 import yaml
@@ -50,7 +50,7 @@ _CLUSTER_FIELDS = {
 _USER_FIELDS = {"token", "client-certificate-data", "client-key-data", "extensions"}
 
 
-Entry: TypeAlias = tuple[str, Mapping[str, Any]]
+type Entry = tuple[str, Mapping[str, Any]]
 """The position of an entry in a kubeconfig, such as `users[0].user`, and its fields."""
 
 

@@ -167,7 +167,7 @@ def _processes_of(process: asyncio.SubprocessTransport) -> set[int]:
     # Read `parents` first. If `_has_exited` is False afterwards, `parents` has all the plugin's children.
     parents = _parents_in_our_group()
     found = {process.get_pid()} if process.get_returncode() is None else set()
-    if not parents:  # macOS, which also lacks `os.waitid` before Python 3.13
+    if not parents:  # macOS
         return found
     pipe = process.get_pipe_transport(1)
     if _has_exited(process) and pipe is not None and not pipe.is_closing():

@@ -10,7 +10,7 @@ in a JSON patch. After Unavailable, a write may have been applied.
 import asyncio
 from collections.abc import AsyncGenerator, Callable, Iterator, Mapping, Sequence
 from contextlib import aclosing, contextmanager, suppress
-from typing import Any, Literal, NamedTuple, TypeAlias
+from typing import Any, Literal, NamedTuple
 
 import attrs
 
@@ -30,7 +30,7 @@ from fivespot.adapters.kube.client.http import Transport
 from fivespot.adapters.kube.client.resources import PODS, Object, Resource
 from fivespot.core.names import FIELD_MANAGER
 
-Propagation: TypeAlias = Literal["Foreground", "Background", "Orphan"]
+type Propagation = Literal["Foreground", "Background", "Orphan"]
 
 PAGE_SIZE = 500
 _GRACE_SECONDS = 10.0
@@ -139,7 +139,7 @@ class Operations:
         resource_version: str,
         timeout_seconds: float,
         opened: Callable[[], None] = lambda: None,
-    ) -> AsyncGenerator[WatchEvent, None]:
+    ) -> AsyncGenerator[WatchEvent]:
         """Yield the changes after `resource_version`, and bookmarks, until the server ends the watch.
 
         `opened` is called when the server accepts the watch, which may be a minute before the first event.

@@ -7,7 +7,7 @@ import functools
 import logging
 from collections.abc import Callable, Iterable
 from datetime import datetime
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 import attrs
 
@@ -47,11 +47,10 @@ from fivespot.core.names import (
 )
 
 _LOG: Final = logging.getLogger(__name__)
-T = TypeVar("T")
 UNLABELLED: Final = f"!{MACHINE_LABEL}"
 
 
-def known(read: Callable[[Object], T]) -> Read[Known[T]]:
+def known[T](read: Callable[[Object], T]) -> Read[Known[T]]:
     """Wrap `read` for a cache: the result is Present, or Unknown if the object cannot be decoded."""
 
     def read_or_unknown(item: Object, _before: Known[T] | None) -> Known[T]:
@@ -275,7 +274,7 @@ _DEPENDENT: Final = known(reading.read_dependent)
 _POD: Final = known(reading.read_pod)
 
 
-def cached_view(reflector: Reflector[Known[T]], namespace: str | None, name: str) -> Known[T]:
+def cached_view[T](reflector: Reflector[Known[T]], namespace: str | None, name: str) -> Known[T]:
     """Return an object from a cache, or Absent.
 
     If the watch has seen the object's deletion, Absent is marked `live`: no live read has to confirm it.

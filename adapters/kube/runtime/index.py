@@ -1,13 +1,9 @@
 """An index of the keys that refer to a thing."""
 
 from collections.abc import Hashable, Iterable
-from typing import Generic, TypeVar
-
-K = TypeVar("K", bound=Hashable)
-T = TypeVar("T", bound=Hashable)
 
 
-class ReverseIndex(Generic[K, T]):
+class ReverseIndex[K: Hashable, T: Hashable]:
     """Finds the keys that refer to a thing.
 
     Most things have one key, in a tuple: a dict needs five times the memory. Others have thousands, in a

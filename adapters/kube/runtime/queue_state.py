@@ -27,15 +27,12 @@ from collections import OrderedDict
 from collections.abc import Callable, Hashable
 from datetime import datetime
 from random import Random
-from typing import Generic, TypeVar
 
 import attrs
 
 from fivespot.adapters.kube.client.backoff import REMOVAL_BACKOFF, URGENT_BACKOFF, WORK_BACKOFF, Backoff
 from fivespot.core.reconcile.urgency import Urgency
 
-K = TypeVar("K", bound=Hashable)
-W = TypeVar("W", float, datetime)
 """A time: a reading of the monotonic clock, or an instant of the wall clock."""
 
 FAIR = 16
@@ -44,7 +41,7 @@ _SHORTER_BACKOFFS = {Urgency.NOW: URGENT_BACKOFF, Urgency.REMOVAL: REMOVAL_BACKO
 
 
 @attrs.define(eq=False, repr=False, slots=False)
-class Queue(Generic[K]):
+class Queue[K: Hashable]:
     """Keys that are ready, being processed, or have an appointment.
 
     Args:
@@ -230,7 +227,7 @@ def _flow(tenant: str, urgency: Urgency) -> tuple[str, Urgency]:
     return tenant, min(urgency, Urgency.CHANGE)  # ROUTINE, the highest value, counts as CHANGE
 
 
-class _Appointments(Generic[K, W]):
+class _Appointments[K: Hashable, W: (float, datetime)]:
     """The earliest appointment of each key, by one clock."""
 
     def __init__(self) -> None:

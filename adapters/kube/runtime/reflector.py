@@ -14,7 +14,6 @@ from collections import Counter
 from collections.abc import Callable
 from contextlib import aclosing
 from random import Random
-from typing import Generic
 
 import attrs
 
@@ -34,7 +33,6 @@ from fivespot.adapters.kube.runtime.watch_state import (
     IndexKeys,
     Key,
     Read,
-    V,
     Watching,
     no_index_keys,
 )
@@ -59,7 +57,7 @@ _HEALTHY_AFTER = 30.0
 
 
 @attrs.define(eq=False, repr=False, slots=False)
-class Reflector(Generic[V]):
+class Reflector[V]:
     """A cache of the objects of one resource, or of those that selectors match.
 
     A private method that returns a float returns the seconds until the next `step`.

@@ -27,7 +27,7 @@ The result is a `CacheChange` for each key. There is no I/O, no clock and no cal
 import marshal
 import sys
 from collections.abc import Callable, Iterable
-from typing import Any, Generic, NamedTuple, TypeAlias, TypeVar
+from typing import Any, NamedTuple
 
 import attrs
 
@@ -35,15 +35,14 @@ from fivespot.adapters.kube.client.frames import WatchEvent
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.adapters.kube.runtime.index import ReverseIndex
 
-Key: TypeAlias = tuple[str, str]
+type Key = tuple[str, str]
 """Namespace and name; the namespace of a cluster-wide object is empty."""
 
-V = TypeVar("V")
-Read: TypeAlias = Callable[[Object, V | None], V]
+type Read[V] = Callable[[Object, V | None], V]
 """Returns what the cache keeps of an object, given its previous value, or None in a list. Must not raise."""
 
 
-IndexKeys: TypeAlias = Callable[[V], Iterable[str]]
+type IndexKeys[V] = Callable[[V], Iterable[str]]
 """Returns the index keys of an object: texts by which `by_index` finds it, such as a Node's provider id."""
 
 
@@ -61,7 +60,7 @@ def no_index_keys(_value: object) -> tuple[str, ...]:
 
 
 @attrs.frozen
-class CacheChange(Generic[V]):
+class CacheChange[V]:
     """The cached value of a key before and after a change; None if there is no object."""
 
     key: Key
@@ -84,7 +83,7 @@ class _Undelivered(NamedTuple):
     deletions: dict[Key, _Stamp]
 
 
-class Watching(Generic[V]):
+class Watching[V]:
     """The cache of one resource, and the version that it has reached.
 
     `labelled` says that the watch has a label selector.

@@ -5,7 +5,7 @@ import contextlib
 import logging
 import math
 from collections.abc import Callable, Collection, Iterable
-from typing import Any, Final, Generic, TypeAlias
+from typing import Any, Final
 
 import attrs
 
@@ -15,7 +15,7 @@ from fivespot.adapters.kube.client.errors import ApiError, Forbidden, KindNotSer
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Object, Resource
 from fivespot.adapters.kube.runtime.reflector import Reflector
-from fivespot.adapters.kube.runtime.watch_state import IndexKeys, Key, Read, V, no_index_keys
+from fivespot.adapters.kube.runtime.watch_state import IndexKeys, Key, Read, no_index_keys
 from fivespot.adapters.telemetry.health import Check
 from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.errors import FivespotError
@@ -35,7 +35,7 @@ _UNHEALTHY_AFTER: Final = 60.0
 
 
 @attrs.frozen(kw_only=True)
-class WatchSpec(Generic[V]):
+class WatchSpec[V]:
     """A kind to watch, and which of its objects. Two versions of one kind are one stream.
 
     Attributes:
@@ -62,9 +62,9 @@ class WatchSpec(Generic[V]):
     index_keys: IndexKeys[V] = attrs.field(default=no_index_keys, eq=False, repr=False)
 
 
-Changed: TypeAlias = Callable[[WatchSpec[Any], Key, Any, Any], None]
+type Changed = Callable[[WatchSpec[Any], Key, Any, Any], None]
 """Called with the stream, an object's key, and its old and new value in the cache. Must not block."""
-StateChanged: TypeAlias = Callable[[WatchSpec[Any], frozenset[str]], None]
+type StateChanged = Callable[[WatchSpec[Any], frozenset[str]], None]
 """Called with a stream and its users when it is synced or reliable again, or `served` or `denied` changes."""
 
 
@@ -114,7 +114,7 @@ class Watches:
         for stream in before - wanted:
             self._remove_user(user, stream)
 
-    def reflector(self, stream: WatchSpec[V]) -> Reflector[V] | None:
+    def reflector[V](self, stream: WatchSpec[V]) -> Reflector[V] | None:
         """Return the cache of a stream; None while its kind is not known to be served."""
         running = self._running.get(stream)
         return running.reflector if running is not None else None
@@ -274,7 +274,7 @@ class Watches:
                 )
             await self._clock.sleep_until(self._clock.monotonic() + _ERROR_RETRY_SECONDS)
 
-    def _new_reflector(
+    def _new_reflector[V](
         self, stream: WatchSpec[V], running: _Running, resource: Resource, unserved: asyncio.Event
     ) -> Reflector[V]:
         self._metrics.expect_watch(stream.kind)
@@ -317,7 +317,7 @@ class Watches:
         if has_perishable_recovered or is_denied != was_denied:
             self._report_state(stream, running)
 
-    def _report_change(self, stream: WatchSpec[V], key: Key, old: V | None, new: V | None) -> None:
+    def _report_change[V](self, stream: WatchSpec[V], key: Key, old: V | None, new: V | None) -> None:
         """Report a change. Log unexpected errors: one object must not stop the changes of the others."""
         try:
             self._on_change(stream, key, old, new)

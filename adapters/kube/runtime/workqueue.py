@@ -10,16 +10,15 @@ event loop.
 
 import asyncio
 from collections import defaultdict
-from collections.abc import Callable
+from collections.abc import Callable, Hashable
 from datetime import datetime
 from random import Random
-from typing import Generic
 
 import attrs
 
 from fivespot.adapters.clock import wait_for_event_or_time
 from fivespot.adapters.kube.client.backoff import JITTER, WORK_BACKOFF, Backoff
-from fivespot.adapters.kube.runtime.queue_state import K, Queue
+from fivespot.adapters.kube.runtime.queue_state import Queue
 from fivespot.core.ports import Clock
 from fivespot.core.reconcile.urgency import Urgency
 
@@ -33,7 +32,7 @@ def namespace_of(key: str) -> str:
 
 
 @attrs.define(eq=False, repr=False, slots=False)
-class WorkQueue(Generic[K]):
+class WorkQueue[K: Hashable]:
     """A queue of keys. Two workers never process the same key at once.
 
     Args:
@@ -170,7 +169,7 @@ class WorkQueue(Generic[K]):
             self._drained.set()
         return key
 
-    async def _wait_for_work(self, group: "_WorkerGroup") -> None:
+    async def _wait_for_work(self, group: _WorkerGroup) -> None:
         group.wake_up.clear()
         group.due_times = self._queue.next_due(), self._queue.next_due_wall_time()
         times = [when for when in group.due_times if when is not None]

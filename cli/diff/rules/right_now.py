@@ -1,7 +1,6 @@
 """Find the machines that leave at the instant of a change, even if manifests lack a provider's answer."""
 
 from collections.abc import Mapping
-from typing import TypeAlias
 
 import attrs
 
@@ -9,7 +8,7 @@ from fivespot.core.api.machine_status import Decider, SpotScheduleStatus
 from fivespot.core.library.explanation import Explanation
 from fivespot.core.library.fleet import Fleet, Machine
 
-Explained: TypeAlias = Mapping[str, Explanation]
+type Explained = Mapping[str, Explanation]
 """The explanation of each machine, by its `namespace/name`."""
 
 

@@ -1,7 +1,7 @@
 """The objects that a cluster has already, and how the manifests of `5spot init` differ from them."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 import attrs
 
@@ -19,8 +19,8 @@ from fivespot.core.library.switches import SWITCHES
 from fivespot.core.names import MACHINE_KIND
 from fivespot.core.provider.composite import read_composite
 
-Manifest: TypeAlias = Mapping[str, Any]
-Key: TypeAlias = tuple[str, str]
+type Manifest = Mapping[str, Any]
+type Key = tuple[str, str]
 """Kind and name."""
 MAX_NAMES_PER_NOTE: Final = 20
 """The number of objects that one note names."""

@@ -70,9 +70,10 @@ def retirement_notes(left_behind: Iterable[LeftOutMachine], kubectl_flags: Seque
     """
     notes = []
     groups = grouped(
-        left_behind, lambda it: (it.machine["metadata"]["namespace"], _is_switched_off(it.machine), *it.cells)
+        left_behind,
+        lambda it: (it.machine["metadata"]["namespace"], _is_switched_off(it.machine), tuple(it.cells)),
     )
-    for (namespace, is_switched_off, *headings), members in groups.items():
+    for (namespace, is_switched_off, headings), members in groups.items():
         names = _names(members)
         verb, stay, them = ("are", "stay", "them") if len(names) > 1 else ("is", "stays", "it")
         state = f"{stay} stored, although switched off" if is_switched_off else f"{stay} lent"

@@ -311,7 +311,7 @@ def _row_test(indexes: Mapping[str, int], width: int, kind: SheetKind) -> _RowTe
     def has_address(cells: Sequence[str], *, is_ditto: bool) -> bool:
         try:
             host = COLUMNS["address"].read(cells[indexes["address"]].strip(' "\n'))
-        except (IndexError, ValueError):
+        except IndexError, ValueError:
             return False
         if host.count(".") > 1 or ":" in host:  # an IP address, or a full domain name
             return True

@@ -40,7 +40,7 @@ class CertificateAuthority:
             encipher_only=False,
             decipher_only=False,
         )
-        # Python 3.13 refuses a chain without subject key identifier, authority key identifier and key usage.
+        # Python refuses a chain without subject key identifier, authority key identifier and key usage.
         certificate = (
             self._builder(self._name, self._key)
             .add_extension(x509.BasicConstraints(ca=True, path_length=None), critical=True)

@@ -1,12 +1,12 @@
 """The server's errors: Status bodies with the real messages, and two exceptions that are no Status."""
 
 from collections.abc import Mapping, Sequence
-from typing import Any, TypeAlias
+from typing import Any
 
-Object: TypeAlias = dict[str, Any]
+type Object = dict[str, Any]
 """One object as decoded JSON. Never change a stored object in place."""
 
-Cause: TypeAlias = tuple[str, str, str]
+type Cause = tuple[str, str, str]
 """Reason, field and message of an entry in a Status' `details.causes`."""
 
 

@@ -3,14 +3,14 @@
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Literal, TypeAlias
+from typing import Any, Literal
 
 from fivespot.cli.sandbox.apiserver.errors import NotServed, NotUnderstood, Object, label, no_such_path
 
-Path: TypeAlias = tuple[str, ...]
+type Path = tuple[str, ...]
 """Field names from the top of an object, without list indexes."""
 
-Merging: TypeAlias = Literal["set"] | tuple[str, ...]
+type Merging = Literal["set"] | tuple[str, ...]
 """How a strategic merge patch merges a list: as a set, or by the keys of its items."""
 
 

@@ -5,7 +5,7 @@ Formats are not checked, and only some rules in CEL are (`rules.py`).
 
 import re
 from collections.abc import Callable, Iterator, Sequence
-from typing import Any, TypeAlias
+from typing import Any
 
 from fivespot.cli.sandbox.apiserver.errors import Cause, Object, invalid
 from fivespot.cli.sandbox.apiserver.kinds import ApiKind
@@ -19,7 +19,7 @@ _TYPES: dict[str, tuple[type, ...]] = {
     "array": (list,),
     "object": (dict,),
 }
-_Holds: TypeAlias = Callable[[Any, Any], bool]
+type _Holds = Callable[[Any, Any], bool]
 _BOUNDS: tuple[tuple[str, _Holds, str], ...] = (
     ("minimum", lambda value, bound: value >= bound, "greater than or equal to"),
     ("maximum", lambda value, bound: value <= bound, "less than or equal to"),

@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Callable, Mapping
-from typing import Any, TypeAlias
+from typing import Any
 
 from fivespot.cli.sandbox.apiserver.errors import NotUnderstood, Object, Refused, bad_request
 from fivespot.cli.sandbox.apiserver.events import core_event
@@ -11,7 +11,7 @@ from fivespot.core.errors import InvalidSpec
 from fivespot.core.kubernetes.bodies import labels_of, value_at
 from fivespot.core.kubernetes.label_selectors import parse_selector, requirement_of
 
-Selector: TypeAlias = Callable[[Object], bool]
+type Selector = Callable[[Object], bool]
 
 
 def selector(kind: ApiKind, labels: str, fields: str) -> Selector:

@@ -2,11 +2,10 @@
 
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import TypeAlias
 
 from fivespot.cli.sandbox.apiserver.errors import Object, expired, too_old
 
-Key: TypeAlias = tuple[str, str]
+type Key = tuple[str, str]
 """Namespace and name. The namespace is empty for cluster-scoped objects."""
 
 _MIN_HISTORY_LENGTH = 10_000

@@ -4,13 +4,13 @@ import re
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Any, Final, NamedTuple, TypeAlias
+from typing import Any, Final, NamedTuple
 
 from fivespot.cli.sandbox.apiserver.errors import Object
 from fivespot.cli.sandbox.apiserver.kinds import ApiKind
 from fivespot.cli.sandbox.apiserver.world import ApiTarget
 
-Cell: TypeAlias = Callable[[Object, datetime], Any]
+type Cell = Callable[[Object, datetime], Any]
 """Returns the text, number or truth value of a cell, for an object and the current time."""
 _MINUTE = 60
 _HOUR = 3600
@@ -81,7 +81,7 @@ def age(since: str | None, now: datetime) -> str:
         return "<unknown>"
     try:
         seconds = int((now - datetime.fromisoformat(since)).total_seconds())
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return "<invalid>"
     if seconds < 0:
         # Clocks of machines differ a little.

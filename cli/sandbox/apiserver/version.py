@@ -4,7 +4,7 @@ from typing import Final
 
 from fivespot.cli.sandbox.apiserver.errors import Object
 
-KUBERNETES_VERSION: Final = "v1.37.2"
+KUBERNETES_VERSION: Final = "v1.37.3"
 
 VERSION: Object = {
     "major": "1",

@@ -121,7 +121,6 @@ class Stream:
             wake_at = min(deadline, bookmark_at) if self._bookmarks else deadline
             wait_seconds = wake_at - loop.time()
             try:
-                # Avoid `asyncio.wait_for`: in Python 3.11, it loses a cancellation that arrives with an item.
                 async with asyncio.timeout(None if wait_seconds == float("inf") else wait_seconds):
                     # `get` does not yield while the queue has items. Yield here, to let the time-out fire.
                     await asyncio.sleep(0)

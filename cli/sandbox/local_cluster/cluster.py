@@ -3,8 +3,6 @@
 One server is the management cluster and every child cluster, so one kubeconfig shows everything.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import secrets

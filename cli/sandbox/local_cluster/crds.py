@@ -1,8 +1,8 @@
 """CRDs of Cluster API and its providers. Their schemas accept any fields."""
 
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
-Kind: TypeAlias = tuple[str, str, str, str]
+type Kind = tuple[str, str, str, str]
 """Group, version, kind and plural."""
 
 CLUSTER_API: Final[tuple[Kind, ...]] = (

@@ -4,8 +4,6 @@ The clock pauses during a request or other work. Otherwise a second of work woul
 speed 600, and the controllers would give up. Only the clock is virtual: requests have real timeouts.
 """
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import ipaddress
@@ -16,7 +14,7 @@ import time
 from collections.abc import Callable, Coroutine
 from concurrent.futures import Future, ThreadPoolExecutor
 from datetime import datetime, timedelta
-from typing import Any, Final, ParamSpec, TypeVar
+from typing import Any, Final
 
 import anyio.to_thread
 from anyio import CapacityLimiter
@@ -24,8 +22,6 @@ from anyio import CapacityLimiter
 from fivespot.adapters.clock import seconds_until
 from fivespot.core.times.instant import require_aware
 
-P = ParamSpec("P")
-T = TypeVar("T")
 _MIN_ADVANCE_SECONDS: Final = 1e-5
 """The smallest step in seconds. Without it, rounding could make a step that reaches no deadline."""
 _THREAD_TIMEOUT: Final = 5.0
@@ -167,7 +163,7 @@ class IdleSelector(selectors.DefaultSelector):
 class _InlineExecutor(ThreadPoolExecutor):
     """An executor that runs each function in the caller's thread. The clock would not wait for another."""
 
-    def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
+    def submit[**P, T](self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
         done: Future[T] = Future()
         try:
             done.set_result(fn(*args, **kwargs))
@@ -195,7 +191,7 @@ class VirtualLoop(asyncio.SelectorEventLoop):
         await super().sock_connect(sock, address)
 
 
-def run(
+def run[T](
     work: Callable[[], Coroutine[Any, Any, T]],
     selector: IdleSelector,
     loop: Callable[[], VirtualLoop] | None = None,

@@ -3,7 +3,6 @@
 import asyncio
 from abc import ABC, abstractmethod
 from functools import partial
-from typing import TypeAlias
 
 from fivespot.adapters.kube.client.errors import ApiError
 from fivespot.adapters.kube.client.gateway import Gateway
@@ -13,7 +12,7 @@ from fivespot.adapters.kube.runtime.watch_state import whole
 from fivespot.adapters.kube.runtime.workqueue import WorkQueue
 from fivespot.core.ports import Clock
 
-Item: TypeAlias = tuple[Resource, str, str]
+type Item = tuple[Resource, str, str]
 """Kind, namespace and name of an object."""
 
 

@@ -3,8 +3,6 @@
 They change the store of the API server directly, because they exist only where that is in this process.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections import Counter, deque

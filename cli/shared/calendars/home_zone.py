@@ -4,6 +4,8 @@ from collections.abc import Sequence
 from datetime import datetime
 from typing import Any
 
+lazy from icalendar.timezone.windows_to_olson import WINDOWS_TO_OLSON
+
 from fivespot.core.times import zones
 
 
@@ -12,8 +14,6 @@ def iana_name(written: object) -> str | None:
 
     The file may have a name of IANA, one of Windows, or a path such as `/vendor/1/Europe/Berlin`.
     """
-    from icalendar.timezone.windows_to_olson import WINDOWS_TO_OLSON  # noqa: PLC0415 - an extra
-
     text = str(written).strip().strip('"')
     candidates = [text, WINDOWS_TO_OLSON.get(text)]
     if text.startswith("/"):

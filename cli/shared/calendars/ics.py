@@ -104,7 +104,7 @@ def event_file(
     """
     try:
         import icalendar  # noqa: PLC0415 - an extra
-        import recurring_ical_events  # type: ignore[import-untyped]  # noqa: PLC0415
+        import recurring_ical_events  # noqa: PLC0415
     except ImportError as error:
         raise NoICalendar(
             f"iCalendar files need the packages icalendar and recurring-ical-events; {how_to_install('ical')}"

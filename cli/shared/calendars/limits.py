@@ -5,6 +5,8 @@ from datetime import date, datetime, time
 from itertools import islice, takewhile
 from typing import Any, Final
 
+lazy from dateutil.rrule import rrulestr  # type: ignore[import-untyped]
+
 from fivespot.cli.shared.calendars.guesses import name_of
 from fivespot.cli.shared.calendars.properties import property_values
 
@@ -85,8 +87,6 @@ def _starts(rule: Any, first: datetime, end: datetime) -> Iterator[datetime]:
 
     Raise ValueError for a rule that names no day, or that dateutil could search for too long.
     """
-    from dateutil.rrule import rrulestr  # type: ignore[import-untyped]  # noqa: PLC0415 - of an extra
-
     _refuse_slow_rule(rule)
     # Without UNTIL and COUNT, the rule can be tried in any year. Both limits are applied further down.
     parts = rule.to_ical().decode().split(";")

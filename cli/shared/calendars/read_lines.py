@@ -8,6 +8,8 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, Final
 
 import attrs
+lazy from icalendar import Component
+lazy from icalendar.parser import Contentline
 
 from fivespot.cli.shared.calendars.home_zone import iana_name
 from fivespot.cli.shared.calendars.ics_lines import EVENT_PLACE_PROPERTY
@@ -77,8 +79,6 @@ def only_read_lines(text: str) -> str:
 
 
 def _split(text: str) -> Iterator[_Line]:
-    from icalendar.parser import Contentline  # noqa: PLC0415 - an extra
-
     outer: list[tuple[str, int | None]] = []
     component = ""
     zone = None
@@ -189,10 +189,8 @@ def _of_zone_rules(line: _Line, zone_name: str) -> str:
 
 
 def _is_readable(line: _Line) -> bool:
-    from icalendar import Component  # noqa: PLC0415 - an extra
-
     try:
         part = Component.from_ical(f"BEGIN:STANDARD\r\n{line.text}\r\nEND:STANDARD\r\n".encode())
-    except (ValueError, TypeError, OverflowError):
+    except ValueError, TypeError, OverflowError:
         return False
     return line.name != "RRULE" or "FREQ" in part.get("RRULE")

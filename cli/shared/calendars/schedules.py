@@ -5,7 +5,7 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from datetime import UTC, date, datetime, timedelta
 from pathlib import Path
-from typing import Any, Literal, TypeAlias
+from typing import Any, Literal
 
 import attrs
 
@@ -34,7 +34,7 @@ from fivespot.core.schedule.calendar_end import calendar_end
 from fivespot.core.texts.phrases import WARNING, WarningText, count_with_noun, one_line, warning
 from fivespot.core.times.instant import require_aware
 
-During: TypeAlias = Literal["open", "closed"]
+type During = Literal["open", "closed"]
 
 
 def exchange_schedule(

@@ -13,6 +13,9 @@ from datetime import datetime, tzinfo
 from pickle import PicklingError
 from typing import Any, Final
 
+lazy from icalendar.timezone import tzp
+lazy from icalendar.timezone.zoneinfo import ZONEINFO
+
 from fivespot.cli.shared.calendars.properties import WITH_ZONES, property_values, times_in
 from fivespot.core.times import zones
 
@@ -28,8 +31,6 @@ def zones_of_the_package() -> Iterator[None]:
 
     Its source of zones is global, and it has no way to ask for the present one. So its state is put back.
     """
-    from icalendar.timezone import tzp  # noqa: PLC0415 - an extra
-    from icalendar.timezone.zoneinfo import ZONEINFO  # noqa: PLC0415
 
     class PackageZones(ZONEINFO):
         def knows_timezone_id(self, tzid: str) -> bool:

@@ -8,7 +8,7 @@ import asyncio
 import sys
 from collections import Counter
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Any, Final, Literal, TextIO
+from typing import Any, Final, Literal, TextIO
 
 import attrs
 import click
@@ -32,9 +32,9 @@ from fivespot.core.library.remarks import grouped
 from fivespot.core.library.selection import Selection
 from fivespot.core.names import LEADER_LEASE
 from fivespot.core.texts.phrases import count_with_noun
-
-if TYPE_CHECKING:
-    from fivespot.adapters.kube.client.gateway import Gateway
+lazy from fivespot.adapters.kube.client.gateway import Gateway
+lazy from fivespot.cli.shared.fleets.in_cluster import get_by_patch, read_machines
+lazy from fivespot.cli.shared.health.outages import read_outages
 
 confirm_option: Final = click.option(
     "--yes",
@@ -104,7 +104,7 @@ def require_one_selector_kind(selection: Selection, *, everything: bool) -> None
 
 
 async def chosen_machines(
-    gateway: "Gateway", selection: Selection, *, by_patch: bool = False
+    gateway: Gateway, selection: Selection, *, by_patch: bool = False
 ) -> tuple[Fleet, dict[str, Mapping[str, Any]]]:
     """Return the selected machines, and their stored objects by `namespace/name`.
 
@@ -112,9 +112,6 @@ async def chosen_machines(
     users whose only permission is to patch them. If the cluster is a sandbox, the command uses its simulated
     time from here on.
     """
-    from fivespot.adapters.kube.client.gateway import Gateway  # noqa: PLC0415 - not for --help
-    from fivespot.cli.shared.fleets.in_cluster import get_by_patch, read_machines  # noqa: PLC0415
-
     stored: list[Mapping[str, Any]] = []
     get = get_by_patch if by_patch else Gateway.get
     fleet = await read_machines(gateway, selection, get=get, seen=stored.append)
@@ -131,7 +128,7 @@ async def change_selected_machines(
     cluster: ClusterAccess,
     selection: Selection,
     doing: str,
-    change: Callable[["Gateway", MachineView, Mapping[str, Any]], Awaitable[MachineResult]],
+    change: Callable[[Gateway, MachineView, Mapping[str, Any]], Awaitable[MachineResult]],
     lease: tuple[str, str | None],
     *,
     by_patch: bool = False,
@@ -149,7 +146,7 @@ async def change_selected_machines(
 
 
 async def change_each(
-    gateway: "Gateway",
+    gateway: Gateway,
     fleet: Fleet,
     change: Callable[[MachineView], Awaitable[MachineResult]],
     lease: tuple[str, str | None],
@@ -158,7 +155,6 @@ async def change_each(
 
     A failure of one machine does not stop the others.
     """
-    from fivespot.cli.shared.health.outages import read_outages  # noqa: PLC0415 - not for --help
 
     async def change_one(machine: MachineView) -> MachineResult:
         try:

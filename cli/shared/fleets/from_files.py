@@ -3,7 +3,7 @@
 import functools
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, Any, Final, cast
+from typing import Any, Final, cast
 
 import click
 
@@ -11,11 +11,13 @@ from fivespot.adapters.options import F
 from fivespot.cli.shared.printing.output import echo_remarks
 from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.texts.phrases import count_with_noun, join_first_names
-
-if TYPE_CHECKING:
-    from fivespot.adapters.files.paths import Text
-    from fivespot.core.api.allowed import AllowedGroups
-    from fivespot.core.library.fleet import Document, Fleet, Problem
+lazy from fivespot.adapters.files.collector import without_garbage_collection
+lazy from fivespot.adapters.files.fleet import read_contents
+lazy from fivespot.adapters.files.paths import Text
+lazy from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
+lazy from fivespot.core.library.fleet import Document, Fleet, Problem
+lazy from fivespot.core.library.provider_copies import differing_copy_notes
+lazy from fivespot.core.library.selection import missing_namespace_warnings
 
 PATH: Final = click.Path(allow_dash=True, readable=False)
 """The click type of a path, for shell completion. `load_documents` reports a path that cannot be read."""
@@ -122,16 +124,14 @@ def _echo_skip_note(text: str) -> None:
 
 
 def load_documents(
-    paths: Sequence[str], on_text: Callable[["Text"], None] | None = None
-) -> tuple[list["Document"], list["Problem"]]:
+    paths: Sequence[str], on_text: Callable[[Text], None] | None = None
+) -> tuple[list[Document], list[Problem]]:
     """Read manifests; return the objects of all kinds, and the problems with what cannot be read.
 
     Print warnings about files that were not read and kustomizations that were not applied, and keep them for
     `reader_warnings`. Print a note about files that are no manifests. `on_text` is called with the text of
     each file. If the command has got `-k`, folders are built with kustomize.
     """
-    from fivespot.adapters.files.fleet import read_contents  # noqa: PLC0415 - the YAML reader is only needed here
-
     ctx = click.get_current_context(silent=True)
     with progress("reading manifests"):
         contents = read_contents(
@@ -157,9 +157,7 @@ def reader_warnings() -> tuple[str, ...]:
     return tuple(click.get_current_context().meta.get(_READER_WARNINGS, ()))
 
 
-def load_fleet(
-    paths: Sequence[str], allowed: "AllowedGroups | None" = None, scope: str | None = None
-) -> "Fleet":
+def load_fleet(paths: Sequence[str], allowed: AllowedGroups | None = None, scope: str | None = None) -> Fleet:
     """Read manifests. Print on standard error how many objects of other kinds were skipped.
 
     Args:
@@ -168,11 +166,6 @@ def load_fleet(
         scope: the value of the command's `-n`, if any. It only serves to warn that `-n` does not select the
             objects that have no namespace.
     """
-    from fivespot.adapters.files.collector import without_garbage_collection  # noqa: PLC0415
-    from fivespot.core.api.allowed import DEFAULT_GROUPS  # noqa: PLC0415 - not for --help
-    from fivespot.core.library.fleet import Fleet  # noqa: PLC0415 - likewise
-    from fivespot.core.library.selection import missing_namespace_warnings  # noqa: PLC0415
-
     with progress("reading manifests"), without_garbage_collection():
         documents, problems = load_documents(paths)
         fleet = Fleet.from_documents(documents, problems, allowed or DEFAULT_GROUPS)
@@ -184,7 +177,7 @@ def load_fleet(
     return fleet
 
 
-def require_valid_fleet(fleet: "Fleet", paths: Sequence[str], done: str) -> None:
+def require_valid_fleet(fleet: Fleet, paths: Sequence[str], done: str) -> None:
     """Refuse a fleet that has a problem or is empty: a preview of a part of the fleet would mislead.
 
     `done` is as for `require_no_problems`.
@@ -196,14 +189,12 @@ def require_valid_fleet(fleet: "Fleet", paths: Sequence[str], done: str) -> None
     require_nonempty_fleet(fleet, paths)
 
 
-def require_no_fleet_problems(fleet: "Fleet", done: str) -> None:
+def require_no_fleet_problems(fleet: Fleet, done: str) -> None:
     """As `require_no_problems`, with the notes that need the rest of the fleet."""
-    from fivespot.core.library.provider_copies import differing_copy_notes  # noqa: PLC0415 - not for --help
-
     require_no_problems(fleet.problems, done, differing_copy_notes(fleet))
 
 
-def require_no_problems(problems: Sequence["Problem"], done: str, notes: Sequence[str] = ()) -> None:
+def require_no_problems(problems: Sequence[Problem], done: str, notes: Sequence[str] = ()) -> None:
     """Print the problems with the input and the notes on them, and end the command if there is one.
 
     `done` is a past participle such as `simulated`, for the message `nothing was simulated`.
@@ -215,7 +206,7 @@ def require_no_problems(problems: Sequence["Problem"], done: str, notes: Sequenc
         raise click.ClickException(f"{count_with_noun(len(problems), 'problem')}; nothing was {done}")
 
 
-def require_nonempty_fleet(fleet: "Fleet", paths: Sequence[str]) -> None:
+def require_nonempty_fleet(fleet: Fleet, paths: Sequence[str]) -> None:
     """Refuse an empty fleet. Otherwise, a wrong path would look like a fleet without problems.
 
     Raises:

@@ -211,7 +211,7 @@ async def _list_providers(
             resource = resource_of(ours.kind) if ours else await gateway.resolve(PROVIDER_GROUP, kind)
             listed = await gateway.list(resource, namespace)
             return kind, [_provider(resource, body) for body in listed.each()]
-        except (KindNotServed, NotFound):
+        except KindNotServed, NotFound:
             return kind, []
         except Forbidden as error:
             return kind, error

@@ -21,5 +21,5 @@ async def sandbox_time(gateway: Gateway) -> datetime | None:
         return None
     try:
         return parse_instant(str((await gateway.version()).get(TIME_FIELD)))
-    except (FivespotError, ValueError):
+    except FivespotError, ValueError:
         return None

@@ -31,5 +31,5 @@ async def _read_crd(gateway: Gateway, resource: Resource) -> Any:
     """Return the CRD of a kind; None if we may not read it, or if the kind has none."""
     try:
         return await gateway.get(CRDS, None, resource.label)
-    except (Forbidden, NotFound):
+    except Forbidden, NotFound:
         return None

@@ -7,7 +7,7 @@ import asyncio
 import contextlib
 from collections.abc import AsyncIterator, Collection, Sequence
 from datetime import UTC, datetime, timedelta
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import attrs
 
@@ -34,9 +34,8 @@ from fivespot.core.decision.reading.child_cluster import read_node
 from fivespot.core.library.remarks import grouped
 from fivespot.core.names import LEADER_LEASE, PROVIDER_LEASE
 from fivespot.core.texts.phrases import join_first_names, one_line
-
-if TYPE_CHECKING:
-    from fivespot.adapters.kube.control.machine.children import ChildKey
+lazy from fivespot.adapters.kube.control.machine.children import ChildKey, child_key
+lazy from fivespot.cli.shared.fleets.child_gateway import child_gateway
 
 _FEW_NODES: Final = 20
 """So many Nodes are read by name. A list would bring all Nodes of the cluster."""
@@ -100,7 +99,6 @@ async def with_waiting_owners(
     blocked = [each for each in machines if outages.hides_requests(each) and each.host_node_name]
     if not blocked:
         return outages
-    from fivespot.adapters.kube.control.machine.children import child_key  # noqa: PLC0415 - only in an outage
 
     reads = [
         _read_waiting_owners(gateway, cluster, members, allow_local=allow_local)
@@ -133,8 +131,6 @@ async def cluster_gateway(
     if machine.intent.in_own_cluster:
         yield gateway
         return
-    from fivespot.adapters.kube.control.machine.children import child_key  # noqa: PLC0415 - slow to import
-    from fivespot.cli.shared.fleets.child_gateway import child_gateway  # noqa: PLC0415
 
     async with (
         asyncio.timeout(seconds),
@@ -144,7 +140,7 @@ async def cluster_gateway(
 
 
 async def _read_waiting_owners(
-    gateway: Gateway, cluster: "ChildKey", machines: Sequence[MachineView], *, allow_local: bool
+    gateway: Gateway, cluster: ChildKey, machines: Sequence[MachineView], *, allow_local: bool
 ) -> list[WaitingOwner] | CheckResult:
     names = {each.host_node_name for each in machines}
     reached = gateway

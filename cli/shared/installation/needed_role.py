@@ -8,6 +8,7 @@ import click
 from fivespot.adapters.kube.client.denials import reported_denials
 from fivespot.cli.shared.installation.rules.roles import command_of, role_notes
 from fivespot.core.errors import FivespotError
+lazy from fivespot.adapters.files.installation import shipped_objects
 
 
 @contextlib.contextmanager
@@ -27,6 +28,4 @@ def noting_roles(arguments: Sequence[str], notes: list[str]) -> Iterator[None]:
             raise
         finally:
             if denials:
-                from fivespot.adapters.files.installation import shipped_objects  # noqa: PLC0415 - loads YAML
-
                 notes += role_notes(command, denials, shipped_objects("roles"), aborted=aborted)

@@ -1,16 +1,14 @@
 """The options that name a cluster and a user. `adapters/kube/client/config` reads the kubeconfig."""
 
 import functools
-from typing import TYPE_CHECKING, Any, Final, cast
+from typing import Any, Final, cast
 
 import attrs
 import click
 
 from fivespot.adapters.options import F, setting
 from fivespot.cli.shared.printing.terminal import without_progress
-
-if TYPE_CHECKING:
-    from fivespot.adapters.kube.client.gateway import Gateway
+lazy from fivespot.adapters.kube.client.gateway import Gateway
 
 
 @attrs.frozen
@@ -33,7 +31,7 @@ class ClusterAccess:
         flags = {"--kubeconfig": self.kubeconfig, "--context": self.context}
         return [word for flag, value in flags.items() if value for word in (flag, value)]
 
-    async def connect(self, *, announce: bool = False, restarts_login: bool = False) -> "Gateway":
+    async def connect(self, *, announce: bool = False, restarts_login: bool = False) -> Gateway:
         """Return a client for the cluster.
 
         Args:
@@ -43,8 +41,6 @@ class ClusterAccess:
         Raises:
             NoCluster: there is no kubeconfig, or it cannot be used.
         """
-        from fivespot.adapters.kube.client.gateway import Gateway  # noqa: PLC0415 - not for --help
-
         # An exec plugin may prompt.
         with without_progress():
             gateway = await Gateway.connect(

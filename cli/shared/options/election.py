@@ -2,7 +2,7 @@
 
 import functools
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import click
 
@@ -10,9 +10,8 @@ from fivespot.adapters.options import F, setting, with_options
 from fivespot.cli.shared.options.instants import SECONDS
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import SYSTEM_NAMESPACE
-
-if TYPE_CHECKING:
-    from fivespot.adapters.kube.runtime.election.election_state import Timing
+lazy from fivespot.adapters.kube.runtime.election.election_state import Timing
+lazy from fivespot.adapters.kube.runtime.manager import Election
 
 
 def lease_options(default_name: str) -> Callable[[F], F]:
@@ -106,8 +105,6 @@ def election_options(default_name: str) -> Callable[[F], F]:
             retry_period: float,
             **others: Any,
         ) -> Any:
-            from fivespot.adapters.kube.runtime.manager import Election  # noqa: PLC0415 - not for --help
-
             election = Election(
                 enabled=leader_elect,
                 name=lease_name,
@@ -134,9 +131,7 @@ def _refuse_several_instances(_context: click.Context, _option: click.Parameter,
         raise click.BadParameter(message, param_hint="'OPERATOR_INSTANCE_COUNT'")
 
 
-def _timing(lease_duration: float, renew_deadline: float, retry_period: float) -> "Timing":
-    from fivespot.adapters.kube.runtime.election.election_state import Timing  # noqa: PLC0415 - not for --help
-
+def _timing(lease_duration: float, renew_deadline: float, retry_period: float) -> Timing:
     try:
         return Timing(lease_duration=lease_duration, renew_deadline=renew_deadline, retry_period=retry_period)
     except InvalidSpec as error:

@@ -9,6 +9,7 @@ import click
 from fivespot.adapters.options import F, setting, with_options
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import BOOTSTRAP_GROUPS, INFRASTRUCTURE_GROUPS
+lazy from fivespot.core.api.allowed import AllowedGroups
 
 
 def _group_option(role: str, default: tuple[str, ...]) -> Callable[[F], F]:
@@ -34,8 +35,6 @@ def group_options(command: F) -> F:
     def gathered(
         *args: Any, bootstrap_groups: tuple[str, ...], infrastructure_groups: tuple[str, ...], **others: Any
     ) -> Any:
-        from fivespot.core.api.allowed import AllowedGroups  # noqa: PLC0415 - not for --help
-
         try:
             allowed = AllowedGroups(bootstrap=bootstrap_groups, infrastructure=infrastructure_groups)
         except InvalidSpec as error:

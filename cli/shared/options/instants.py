@@ -2,7 +2,7 @@
 
 from collections.abc import Callable
 from datetime import UTC, datetime
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import Final
 
 import click
 
@@ -12,16 +12,15 @@ from fivespot.core.times import typed_time
 from fivespot.core.times.instant import format_instant
 from fivespot.core.times.typed_time import TypedTime
 from fivespot.core.times.zones import DEFAULT_ZONE, zone
+lazy from fivespot.adapters.kube.client.gateway import Gateway
+lazy from fivespot.cli.shared.fleets.server_time import sandbox_time
+lazy from fivespot.core.library.fleet import Fleet
+lazy from fivespot.core.library.selection import zones_of
 
-if TYPE_CHECKING:
-    from fivespot.adapters.kube.client.gateway import Gateway
-    from fivespot.core.library.fleet import Fleet
-
-T = TypeVar("T")
 _SANDBOX_TIME: Final = "fivespot.sandbox_time"
 
 
-class Typed(click.ParamType[T]):
+class Typed[T](click.ParamType[T]):
     """A click parameter type whose text is parsed by a function of `core/times/typed_time.py`.
 
     `--help` calls the type `name`. `parse` raises InvalidSpec for an invalid text.
@@ -49,17 +48,15 @@ def current_time() -> datetime:
     return (of_sandbox or datetime.now(UTC)).replace(microsecond=0)
 
 
-async def use_sandbox_clock_if_any(gateway: "Gateway") -> None:
+async def use_sandbox_clock_if_any(gateway: Gateway) -> None:
     """If the cluster is a sandbox, make `current_time` return its simulated time from now on."""
-    from fivespot.cli.shared.fleets.server_time import sandbox_time  # noqa: PLC0415 - not for --help
-
     click.get_current_context().meta[_SANDBOX_TIME] = await sandbox_time(gateway)
 
 
 def instant_of(
     typed: TypedTime,
     flag: str,
-    fleet: "Fleet",
+    fleet: Fleet,
     *,
     after: datetime | None = None,
     display_tz: str | None = None,
@@ -76,8 +73,6 @@ def instant_of(
     Raises:
         click.BadParameter: the time is ambiguous, or does not exist.
     """
-    from fivespot.core.library.selection import zones_of  # noqa: PLC0415 - commands without a TIME do not need it
-
     zones = zones_of(fleet) if typed.needs_zone else set()
     if display_tz and len(zones) != 1:
         zones = {display_tz}

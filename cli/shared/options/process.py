@@ -3,7 +3,7 @@
 import functools
 import os
 from collections.abc import Callable, Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import attrs
 import click
@@ -11,9 +11,7 @@ from click.core import ParameterSource
 
 from fivespot.adapters.options import F, setting, with_options
 from fivespot.cli.shared.options.cluster import ClusterAccess, cluster_options
-
-if TYPE_CHECKING:
-    from fivespot.adapters.telemetry.logs import Format
+lazy from fivespot.adapters.telemetry.logs import Format
 
 _METRICS_PORT = 8080
 _HEALTH_PORT = 8081
@@ -39,7 +37,7 @@ class ProcessOptions:
 
     cluster: ClusterAccess
     log_level: str
-    log_format: "Format"
+    log_format: Format
     metrics_port: int | None
     health_port: int | None
     bind_address: str

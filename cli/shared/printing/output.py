@@ -9,11 +9,13 @@ from datetime import datetime, timedelta, tzinfo
 from typing import Any, Final
 
 import click
+lazy import yaml
 
 from fivespot.adapters.options import F
 from fivespot.cli.shared.printing.terminal import echo_warning, fold_lines
 from fivespot.core.texts.phrases import WarningText, warning
 from fivespot.core.times.instant import format_instant
+lazy from fivespot.adapters.files.scalars import Loader
 
 _DAYS: Final = ("Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun")
 _CLOCK_OR_DATE: Final = re.compile("[0-9]+[:-][0-9:/-]+")
@@ -101,9 +103,6 @@ def yaml_text(value: Any, *, bulk: bool = False) -> str:
 @functools.cache
 def _yaml_writer(*, bulk: bool) -> Callable[[Any], str]:
     """Return a function that dumps a value as YAML, and quotes each string that a reader could misread."""
-    import yaml  # noqa: PLC0415 - only where YAML is asked for
-
-    from fivespot.adapters.files.scalars import Loader  # noqa: PLC0415
 
     class Dumper(yaml.CSafeDumper if bulk and yaml.__with_libyaml__ else yaml.SafeDumper):  # type: ignore[misc]
         """Quotes times and dates, because some YAML readers do not read `09:30` and `2026-12-25` as text."""

@@ -5,16 +5,18 @@ import os
 import sys
 import threading
 from collections.abc import Iterable, Iterator
-from typing import TYPE_CHECKING, Any, Final, NamedTuple, TextIO
+from typing import Any, Final, NamedTuple, TextIO
 
 import click
+lazy from rich.console import Console
+lazy from rich.live import Live
+lazy from rich.segment import Segment
+lazy from rich.spinner import Spinner
+lazy from rich.text import Text
 
 from fivespot.adapters.streams import escaped_streams, lay_out, styled, unescaped
 from fivespot.core.texts.phrases import WARNING, without_controls
-
-if TYPE_CHECKING:
-    from rich.console import Console
-    from rich.text import Text
+lazy from fivespot.core.texts.folding import folded_comments, wrap_into_rows, wrapped_to_width
 
 _PROGRESS_AFTER_SECONDS: Final = 2.0
 
@@ -60,8 +62,6 @@ def fold_lines(stream: Any, output: str = "text") -> None:
     """
 
     def layout(text: str) -> str:
-        from fivespot.core.texts.folding import folded_comments, wrapped_to_width  # noqa: PLC0415 - not for --help
-
         fold = folded_comments if output == "yaml" else wrapped_to_width
         width = terminal_width(stream)
         return fold(text, width) if width else text
@@ -84,12 +84,8 @@ def echo_warning(text: str) -> None:
         click.echo(text, err=True)
 
 
-def folded_text(text: "Text", width: int) -> "Text":
+def folded_text(text: Text, width: int) -> Text:
     """Return a rich `Text`, wrapped at `width` as by `fold_lines`. With width 0, return it unchanged."""
-    from rich.text import Text  # noqa: PLC0415 - most commands do not need rich
-
-    from fivespot.core.texts.folding import wrap_into_rows  # noqa: PLC0415
-
     if not width:
         return text
     return Text("\n").join(
@@ -104,13 +100,11 @@ def _stop_spinner_before_write(stream: TextIO) -> None:
         _stop_spinner()
 
 
-def console(*, stderr: bool = False, **options: Any) -> "Console":
+def console(*, stderr: bool = False, **options: Any) -> Console:
     """Return a Console of rich that reads no markup, and drops control characters from text.
 
     Text from users and clusters then cannot restyle the output, or send commands to the terminal.
     """
-    from rich.console import Console  # noqa: PLC0415 - most commands do not need rich
-    from rich.segment import Segment  # noqa: PLC0415
 
     class Cleaning(Console):
         def render(self, renderable: Any, options: Any = None) -> Iterable[Segment]:
@@ -173,9 +167,6 @@ def _spin(doing: str, after_seconds: float, done: threading.Event) -> None:
     """Wait `after_seconds`, so that a quick command shows nothing; then spin until `done` is set."""
     if done.wait(after_seconds):
         return
-    from rich.live import Live  # noqa: PLC0415 - a quick command does not need rich
-    from rich.spinner import Spinner  # noqa: PLC0415
-    from rich.text import Text  # noqa: PLC0415
 
     spinner = Spinner("dots", Text(doing))
     stderr_console = console(stderr=True)

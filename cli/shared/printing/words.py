@@ -2,13 +2,11 @@
 
 from collections.abc import Collection, Iterable
 from datetime import date, datetime
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from fivespot.core.decision.want.messages import VERDICT_NAMES
 from fivespot.core.times.zones import zone
-
-if TYPE_CHECKING:
-    from fivespot.core.library.explanation import Answer, Explanation
+lazy from fivespot.core.library.explanation import Answer, Explanation
 
 _SHORTEST_RANGE: Final = 3
 
@@ -80,7 +78,7 @@ def _split(name: str) -> tuple[str, str]:
     return stem, name[len(stem) :]
 
 
-def verdict_text(subject: "Explanation | Answer") -> str:
+def verdict_text(subject: Explanation | Answer) -> str:
     """Return the provider's answer in one word; `Unresolved(reason)` if it has no answer."""
     verdict = subject.verdict
     name = VERDICT_NAMES[verdict.active]

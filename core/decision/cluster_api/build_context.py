@@ -9,7 +9,7 @@ from fivespot.core.decision.cluster_api import ownership
 from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.nodes import joined_node, node_of_our_machine
 from fivespot.core.decision.cluster_api.spec_check import current_check, next_dry_run_at
-from fivespot.core.decision.knowledge import Absent, Known, T, Unknown, value_of
+from fivespot.core.decision.knowledge import Absent, Known, Unknown, value_of
 from fivespot.core.decision.lending import may_lack_record
 from fivespot.core.decision.messages import PAUSED_ITSELF
 from fivespot.core.decision.node.waiting_replacements import without_waiting_replacements
@@ -98,9 +98,9 @@ def _accepted_and_stale(
     return request, None
 
 
-def _absent_if_unserved(
-    known: "Known[T]", *, recorded: ObjectReference | None, capi: Known[CapiMachineView] | None, wanted: bool
-) -> "Known[T]":
+def _absent_if_unserved[T](
+    known: Known[T], *, recorded: ObjectReference | None, capi: Known[CapiMachineView] | None, wanted: bool
+) -> Known[T]:
     """Turn Unknown into Absent if the object's kind is not served, and no such object can exist.
 
     `recorded` is its reference in status. `capi` is its Machine; None if the object is that Machine.

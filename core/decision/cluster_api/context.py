@@ -41,7 +41,7 @@ class CapiContext(ReconcileContext):
     check_at: datetime | None
 
     @property
-    def parts(self) -> tuple[tuple[Part, "Known[CapiMachineView] | Known[DependentView]"], ...]:
+    def parts(self) -> tuple[tuple[Part, Known[CapiMachineView] | Known[DependentView]], ...]:
         """The objects that can exist for a machine, in the order of their deletion."""
         return (
             (Part.MACHINE, self.capi),

@@ -94,5 +94,5 @@ def _digest(value: Any, label: str = "") -> str:
     content = _canonical_json(value).encode("utf-8", "backslashreplace")
     try:
         return label + hashlib.blake2b(content, digest_size=_BYTES).hexdigest()
-    except (AttributeError, TypeError, ValueError):  # it is not built in, takes no size, or is forbidden
+    except AttributeError, TypeError, ValueError:  # it is not built in, takes no size, or is forbidden
         return _SHA256 + label + hashlib.sha256(content).digest()[:_BYTES].hex()

@@ -124,7 +124,7 @@ def node_of_our_machine(obs: Observation, machine: Metadata, capi: Known[CapiMac
     return _node_if_same_provider_id(obs.node, capi.value)
 
 
-def _node_if_same_provider_id(observed: "Present[NodeView]", capi: CapiMachineView) -> Known[NodeView]:
+def _node_if_same_provider_id(observed: Present[NodeView], capi: CapiMachineView) -> Known[NodeView]:
     node = observed.value
     our_provider_id = capi.provider_id
     if not node.provider_id:

@@ -5,7 +5,7 @@ A Job's failure policy can ignore a pod with this condition.
 
 from collections.abc import Iterable, Sequence
 from datetime import datetime
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 import attrs
 
@@ -31,8 +31,6 @@ _POD_END_CAUSE_BY_DRAIN: Final = {
     REPLACEMENT: PodEndCause.REPLACEMENT,
 }
 
-A = TypeVar("A", EvictPod, DeletePod)
-
 
 def cause_of_drain(context: ReconcileContext) -> PodEndCause:
     """Return why a Node is drained. Without a removal in status, it has come back without its Machine."""
@@ -55,7 +53,7 @@ def cause_of_stop(context: ReconcileContext, node: NodeView) -> PodEndCause:
     return PodEndCause.KILL_SWITCH
 
 
-def with_disruption_cause(
+def with_disruption_cause[A: (EvictPod, DeletePod)](
     actions: Iterable[A], cause: PodEndCause, node: NodeView, pods: Sequence[PodView]
 ) -> list[A]:
     """Return the evictions or deletions with `why` set: the cause and the message for the pod's author."""

@@ -91,7 +91,7 @@ def applied_taints(annotations: Mapping[str, str]) -> tuple[Taint, ...]:
 def _parse_applied_taints(text: str) -> tuple[Taint, ...]:
     try:
         return tuple([_parse_taint(entry) for entry in json.loads(text)])
-    except (ValueError, TypeError, KeyError, AttributeError, RecursionError, InvalidSpec):
+    except ValueError, TypeError, KeyError, AttributeError, RecursionError, InvalidSpec:
         return ()
 
 

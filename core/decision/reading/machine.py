@@ -4,7 +4,7 @@ The fields that a removal needs are read even if the rest of an object is invali
 """
 
 from collections.abc import Mapping
-from typing import Any, TypeVar
+from typing import Any
 
 import attrs
 
@@ -30,7 +30,6 @@ from fivespot.core.decision.reading.managed_fields import edited_at, status_stor
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import group_of
 
-T = TypeVar("T")
 _DEFAULTS = Intent()
 
 
@@ -147,7 +146,7 @@ def _intent_of_invalid(raw: Any) -> Intent:
     """Read each field by itself; an invalid one gets its default."""
     fields = raw if isinstance(raw, Mapping) else {}
 
-    def read(name: str, model: type[T], default: T) -> T:
+    def read[T](name: str, model: type[T], default: T) -> T:
         return decode_or(fields[name], model, default) if fields.get(name) is not None else default
 
     default_timeout = _DEFAULTS.graceful_shutdown_timeout

@@ -66,7 +66,7 @@ def _parse_copy(text: str) -> _Copy:
     """Parse the JSON of a hold's annotation. Damaged text gives an empty copy, which is still a hold."""
     try:
         return decode(json.loads(text), _Copy)
-    except (ValueError, RecursionError, InvalidSpec):
+    except ValueError, RecursionError, InvalidSpec:
         return _Copy()
 
 

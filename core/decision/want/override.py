@@ -47,7 +47,7 @@ def override_of(annotations: Mapping[str, str]) -> Override | InvalidSpec | None
     state, has_end, end = text.partition(_UNTIL)
     try:
         return Override(active=_STATES[state], until=parse_instant(end) if has_end else None)
-    except (KeyError, ValueError):
+    except KeyError, ValueError:
         # Without quotes, YAML reads `on` and `off` as booleans.
         remedy = 'write "on", "off", or either with an end: "on until 2026-03-02T18:00:00Z"'
         return InvalidSpec(FIELD, text, remedy)

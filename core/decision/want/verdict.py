@@ -63,7 +63,7 @@ class Verdict:
         return self.active is not None
 
 
-def verdict_of(provider: "Known[ProviderView]", reference: ScheduleReference | None) -> Verdict:
+def verdict_of(provider: Known[ProviderView], reference: ScheduleReference | None) -> Verdict:
     """Read a provider's answer by the contract in docs/api.md.
 
     `reference` is `spec.schedule`; None if that is missing or invalid.

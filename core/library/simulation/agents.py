@@ -39,7 +39,7 @@ class SimulatedOwner:
     arrived_at: datetime | None = None
     left_at: datetime | None = None
 
-    def with_visit(self, visit_id: int, now: datetime, *, present: bool) -> "SimulatedOwner":
+    def with_visit(self, visit_id: int, now: datetime, *, present: bool) -> SimulatedOwner:
         """Return the owner after a visit has begun (`present`) or ended. The call is idempotent."""
         if present == (visit_id in self.ongoing_visit_ids):
             return self

@@ -7,7 +7,7 @@ and creating an object that exists changes nothing. Reads are never stale.
 from collections.abc import Mapping
 from datetime import datetime
 from operator import attrgetter
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 import attrs
 
@@ -49,7 +49,6 @@ _ATTRIBUTE_OF_ROLE: Final = {
     act.Role.INFRASTRUCTURE: "infrastructure",
 }
 _CONFIRMED_ABSENT = Absent(live=True)
-V = TypeVar("V", MachineView, CapiMachineView, DependentView)
 _CLUSTER = Present(ClusterView())
 _snapshot: Final = attrgetter("machine", *_ATTRIBUTE_OF_ROLE.values(), "node", "pods", "agent_config", "gone")
 
@@ -308,7 +307,7 @@ def _concerns_agent(action: act.Action) -> bool:
     return isinstance(action, act.ChangeNode | act.WriteAgentConfig)
 
 
-def _with_metadata(view: V, **changes: Any) -> V:
+def _with_metadata[V: (MachineView, CapiMachineView, DependentView)](view: V, **changes: Any) -> V:
     return attrs.evolve(view, metadata=attrs.evolve(view.metadata, **changes))
 
 

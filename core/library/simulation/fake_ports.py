@@ -2,7 +2,7 @@
 
 from collections.abc import Coroutine, Sequence
 from datetime import UTC, datetime, timedelta
-from typing import Any, TypeVar
+from typing import Any
 
 import attrs
 
@@ -19,10 +19,8 @@ from fivespot.core.reconcile.outcome import Outcome
 from fivespot.core.reconcile.reconciler import Reconciler, confirmed
 from fivespot.core.times.instant import add_clamped
 
-T = TypeVar("T")
 
-
-def run_without_event_loop(step: Coroutine[Any, Any, T]) -> T:
+def run_without_event_loop[T](step: Coroutine[Any, Any, T]) -> T:
     """Return the result of a coroutine of the reconciler. Raise RuntimeError if it suspends."""
     try:
         step.send(None)

@@ -11,7 +11,7 @@ import re
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping, Sequence
 from datetime import UTC, datetime
 from operator import attrgetter
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 import attrs
 
@@ -25,9 +25,6 @@ from fivespot.core.library.simulation.plain_nodes import lasting_conditions
 from fivespot.core.library.simulation.script.effects import edited_hosts
 from fivespot.core.library.simulation.script.events import ScriptEvent, Verb
 from fivespot.core.library.simulation.shortcuts import FIELDS_THAT_ALLOW_GROUPING, may_affect_decisions
-
-M = TypeVar("M")
-T = TypeVar("T")
 
 MESSAGE_PLACEHOLDER: Final = "{MESSAGE#}"
 _NODE_PLACEHOLDER: Final = "{NODE#}"
@@ -105,7 +102,7 @@ def fill_placeholders(text: str, words: Mapping[str, str]) -> str:
     return text
 
 
-def once_per_group(
+def once_per_group[M, T](
     members: Iterable[M], groups: Iterable[Sequence[M]], compute: Callable[[M], T]
 ) -> Iterator[tuple[M, T]]:
     """Yield each member with the result of `compute` for the first member of its group.

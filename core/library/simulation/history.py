@@ -6,7 +6,7 @@ are copied instead of simulated. A reaction is such an episode, with the in-memo
 """
 
 from datetime import datetime, timedelta
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 import attrs
 
@@ -116,7 +116,7 @@ def cause_of(status: ScheduledMachineStatus) -> tuple[str, str]:
     return f"{reason}: {status.message}", summary
 
 
-Steps: TypeAlias = list[tuple[datetime, Transition]]
+type Steps = list[tuple[datetime, Transition]]
 
 
 @attrs.frozen
@@ -143,9 +143,9 @@ class Shift:
         return shifted
 
 
-Episode: TypeAlias = tuple[tuple[timedelta, Transition], ...]
+type Episode = tuple[tuple[timedelta, Transition], ...]
 """Changes of phase, each with the time since the episode began."""
-Turn: TypeAlias = tuple[bool | None, bool | None]
+type Turn = tuple[bool | None, bool | None]
 """The provider's previous answer and its present one."""
 
 
@@ -176,7 +176,7 @@ class History:
     _episodes: list[tuple[datetime, Episode]] = attrs.field(factory=list)
     _reactions: dict[Turn, _CachedReaction] = attrs.field(factory=dict)
 
-    def copy(self) -> "History":
+    def copy(self) -> History:
         """Return an independent copy for a checkpoint, without the cached totals and reactions to answers."""
         return History(
             self.episode_began_at,

@@ -48,7 +48,7 @@ class Place:
     checkpoint_at: datetime | None = None
     _owner_wait_cause: str = ""
 
-    def checkpoint(self, now: datetime) -> "Place":
+    def checkpoint(self, now: datetime) -> Place:
         """Return a copy of this simulated machine, from which another simulation can resume after `now`.
 
         Call this only while no step of Cluster API is queued for the machine: the copy would lack it.

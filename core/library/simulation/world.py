@@ -77,7 +77,7 @@ class World:
     @classmethod
     def of(
         cls, fleet: Fleet, start: datetime, *, policy: Policy = DEFAULT_POLICY, delays: Delays | None = None
-    ) -> "World":
+    ) -> World:
         """Return the fleet at `start`, before the first reconcile."""
         providers = Providers(with_read_times(fleet).providers)
         places: dict[str, Place] = {}

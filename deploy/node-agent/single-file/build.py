@@ -93,9 +93,10 @@ def link(source: Path, folder: Path) -> None:
     subprocess.run(unpack, check=True)
     modules = folder / "Modules"
     include = sysconfig.get_path("include")
+    # gnu2x is C23, by the name that the compiler of Debian 12 knows, too.
     flags = (
-        f"-O2 -s -static -w -Wl,--no-warnings -DPy_BUILD_CORE_MODULE -I{include} -I{include}/internal "
-        f"-I{modules} -Wl,--wrap=dlopen,--wrap=__libc_dlopen_mode"
+        f"-std=gnu2x -O2 -s -static -w -Wl,--no-warnings -DPy_BUILD_CORE_MODULE "
+        f"-I{include} -I{include}/internal -I{modules} -Wl,--wrap=dlopen,--wrap=__libc_dlopen_mode"
     )
     files = [HERE / "launcher.c", modules / "_ssl.c"]
     libraries = f"-L{sysconfig.get_config_var('LIBPL')} -l{PYTHON} -lssl -lcrypto -lexpat -lz -lm"

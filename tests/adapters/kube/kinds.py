@@ -1,7 +1,5 @@
 """A loopback server whose kinds come and go. It counts open watches: a watch ends when its reader leaves."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter, defaultdict
 from collections.abc import AsyncIterator

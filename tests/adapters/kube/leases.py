@@ -1,7 +1,5 @@
 """A well-behaved server with the one kind Lease, for elections over real sockets."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Awaitable, Callable

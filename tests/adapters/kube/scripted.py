@@ -3,8 +3,6 @@
 A handler gets each request and a `Reply`. If it returns without ending the response, the connection is cut.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import ssl
@@ -114,7 +112,7 @@ class Scripted:
             while not writer.is_closing() and (request := await _read(reader)) is not None:
                 self.requests.append(request)
                 await self._handler(request, Reply(writer))
-        except (ConnectionError, asyncio.IncompleteReadError):
+        except ConnectionError, asyncio.IncompleteReadError:
             pass
         finally:
             self._open.discard(task)

@@ -1,7 +1,5 @@
 """The rules of an election, and candidates with drifting clocks, pauses and an unreliable network."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 from typing import Any
 

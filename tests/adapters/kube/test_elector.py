@@ -1,7 +1,5 @@
 """Elections over real sockets, with a faulty server and a clock that the test moves."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections.abc import AsyncIterator, Coroutine

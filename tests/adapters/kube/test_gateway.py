@@ -1,7 +1,5 @@
 """The gateway over real sockets, with a faulty server."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import time
@@ -55,7 +53,7 @@ async def watched(gateway: Gateway, events: list[WatchEvent] | None = None) -> l
     return events
 
 
-async def exhausted(stream: AsyncGenerator[list[bytes], None]) -> None:
+async def exhausted(stream: AsyncGenerator[list[bytes]]) -> None:
     async with aclosing(stream):
         async for _ in stream:
             pass

@@ -1,7 +1,5 @@
 """File descriptors, tasks and memory do not grow. The sockets are real, and pauses take no time."""
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import logging

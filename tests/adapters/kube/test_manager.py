@@ -1,7 +1,5 @@
 """How a process becomes the leader, works and ends, with a small server that stores a real Lease."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Coroutine
 from typing import Any

@@ -60,7 +60,7 @@ def kubeconfig(host: str, port: int) -> str:
 
 
 @asynccontextmanager
-async def asking(path: Path) -> AsyncIterator[tuple[Mute, Gateway, "asyncio.Task[object]"]]:
+async def asking(path: Path) -> AsyncIterator[tuple[Mute, Gateway, asyncio.Task[object]]]:
     """Yield a request in the middle of its TLS handshake."""
     async with mute() as server:
         file = path / "kubeconfig"

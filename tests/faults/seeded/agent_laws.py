@@ -1,7 +1,5 @@
 """Checks the laws of `tests/support/agent_host/` during an evening."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 

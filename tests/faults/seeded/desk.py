@@ -1,7 +1,5 @@
 """A desk with an owner, whose host runs the real decision of the agent on the virtual clock."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping
 from contextlib import suppress

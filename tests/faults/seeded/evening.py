@@ -1,7 +1,5 @@
 """An evening at one desk, whose events a seed chooses."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """What can happen to the host of an evening. During each fault, the owner does something."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable
 from typing import TYPE_CHECKING
 

@@ -3,8 +3,6 @@
 They hold for both ways of lending. `PlainNode` has the further invariants of `spec.node`.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """The mishaps that test when a loan begins, and that it ends. They happen to both ways of lending."""
 
-from __future__ import annotations
-
 import asyncio
 
 from fivespot.core.names import CAPI_PAUSED_ANNOTATION

@@ -3,8 +3,6 @@
 A mishap only acts, and records which faults are real. `night_laws.py` judges the controller.
 """
 
-from __future__ import annotations
-
 import copy
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The desks of a night, what their users can do, and the facts that only those users know."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable, Iterator

@@ -12,8 +12,6 @@
 They hold for both ways of lending, like those of `phase_laws.py`. `plain_node_laws.py` adds `spec.node`.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict
 

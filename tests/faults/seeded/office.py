@@ -1,7 +1,5 @@
 """Three desks of Cluster API and two with `spec.node`, their owners, and faults beyond an API server."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import dataclass, field
 from random import Random

@@ -14,8 +14,6 @@
 `phase_laws.py` and `agent_laws.py` have further laws.
 """
 
-from __future__ import annotations
-
 import asyncio
 from datetime import timedelta
 

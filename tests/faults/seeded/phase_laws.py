@@ -11,8 +11,6 @@ The spec waits during a pause and an urgent removal. A request spares the pods o
 Node it starts no hold, so a loan that begins replaces it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import datetime, timedelta
 

@@ -9,8 +9,6 @@
 | peace   | a controller that heeds a cordon loses its pod once; a stripped taint has its Warning |
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 

@@ -1,7 +1,5 @@
 """The mishaps of a desk with `spec.node`: those that any desk can have, and some of its own."""
 
-from __future__ import annotations
-
 import asyncio
 
 from fivespot.cli.sandbox.apiserver.deleting import delete

@@ -1,7 +1,5 @@
 """The other programs of a night: kubelets that sleep, a slow Cluster API, and rival controllers."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Callable, Mapping
 from contextlib import asynccontextmanager

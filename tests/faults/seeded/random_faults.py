@@ -1,7 +1,5 @@
 """Generate the faults of a day from a seed, and inject them."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """What the laws of a night share: their time, which counts only while the weather is calm, and their list."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from datetime import datetime

@@ -1,7 +1,5 @@
 """The replicas of the controller, as a Deployment keeps them running."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 from collections.abc import Mapping

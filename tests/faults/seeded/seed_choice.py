@@ -1,7 +1,5 @@
 """The seeds of a test: its usual ones, or the range in FIVESPOT_SEEDS."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable
 

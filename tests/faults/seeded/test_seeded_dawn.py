@@ -4,8 +4,6 @@ Budgets protect all pods, so one desk is in its drain and others are in the queu
 have random faults. `phase_laws.py` has the laws. FIVESPOT_SEEDS=100-299 runs these seeds instead.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from contextlib import aclosing, closing, suppress

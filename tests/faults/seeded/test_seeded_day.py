@@ -4,8 +4,6 @@ The faults come from a seed: lost answers, ended streams, unreachable servers, l
 over. The invariants are checked at every change, and the servers' audit logs at the end.
 """
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 from collections import Counter

@@ -7,8 +7,6 @@ All limits are in virtual time. The order of simultaneous requests may differ be
 FIVESPOT_SEEDS=100-2099 runs these seeds instead of the usual ones; only the first third has a night.
 """
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import aclosing, closing, suppress
 from random import Random

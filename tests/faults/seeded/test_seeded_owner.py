@@ -4,8 +4,6 @@ Half of the evenings have random faults. Each ends in the same way: the owner wo
 lent. `owner_laws.py` has the laws. FIVESPOT_SEEDS=100-299 runs these seeds instead of the usual ones.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 from contextlib import aclosing, closing, suppress

@@ -1,7 +1,5 @@
 """Nights with crashes, pauses, new leaders and outages. The records agree with a count from the Nodes."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from contextlib import aclosing

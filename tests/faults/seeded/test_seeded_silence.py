@@ -11,8 +11,6 @@ A seed chooses the pods, some mishaps, and what else happens while the desk then
 | not held | each such pod is given up when its toleration has ended                                       |
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from datetime import datetime

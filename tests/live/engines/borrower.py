@@ -1,7 +1,5 @@
 """A borrower who types the commands of docs/engines.md, in a namespace that admits only restricted pods."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 from collections import Counter

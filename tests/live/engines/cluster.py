@@ -1,7 +1,5 @@
 """A permanent Node and two desks with real kubelets, and the engines' images. Each desk lends one core."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager

@@ -1,7 +1,5 @@
 """The examples for Dask, Ray and Spark, with the real engines, kubelets, scheduler and CoreDNS."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterator
 

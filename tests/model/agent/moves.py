@@ -3,7 +3,7 @@
 import math
 from collections.abc import Callable
 from datetime import timedelta
-from typing import Final, TypeAlias
+from typing import Final
 
 import attrs
 
@@ -18,7 +18,7 @@ from tests.support.agent_host.host import Host
 from tests.support.agent_host.network import Link, mark_on
 from tests.support.agent_host.truth import CHECK_INTERVAL, Blindness, loan_on
 
-Move: TypeAlias = Callable[[Scene], bool]
+type Move = Callable[[Scene], bool]
 
 
 def _named(name: str, move: Move) -> Move:

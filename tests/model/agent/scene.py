@@ -31,7 +31,7 @@ class Scene:
     said: set[str] = attrs.Factory(set)
     _reconciled: object = None
 
-    def copy(self) -> "Scene":
+    def copy(self) -> Scene:
         life = self.life.copy()
         own_host(life)
         return attrs.evolve(self, life=life)

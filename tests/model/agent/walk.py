@@ -25,7 +25,7 @@ class Start:
     edits: tuple[str, ...]
     moves: tuple[Move, ...] = ()
 
-    def then(self, *more: Move) -> "Start":
+    def then(self, *more: Move) -> Start:
         return Start(self.edits, (*self.moves, *more))
 
 

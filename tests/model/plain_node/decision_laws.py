@@ -15,17 +15,17 @@ if TYPE_CHECKING:
     from tests.model.laws import Seen
 
 
-def the_node_is_never_deleted(seen: "Seen") -> str | None:
+def the_node_is_never_deleted(seen: Seen) -> str | None:
     """Its kubelet would not register again. Nothing of Cluster API is created or deleted either."""
     return repr(seen.actions) if seen.some(act.DeleteNode, act.Delete, act.Create) else None
 
 
-def only_a_node_that_consents_is_touched(seen: "Seen") -> str | None:
+def only_a_node_that_consents_is_touched(seen: Seen) -> str | None:
     touching = [action for action in seen.actions if not isinstance(action, act.ManagementAction)]
     return repr(touching) if touching and not states.may_touch(value_of(seen.obs.node)) else None
 
 
-def only_our_cordon_is_lifted_or_marked(seen: "Seen") -> str | None:
+def only_our_cordon_is_lifted_or_marked(seen: Seen) -> str | None:
     node = value_of(seen.obs.node)
     if node is None or not node.unschedulable or CORDONED_BY in node.annotations:
         return None
@@ -34,7 +34,7 @@ def only_our_cordon_is_lifted_or_marked(seen: "Seen") -> str | None:
     return repr(seen.actions) if touched or seen.some(act.Cordon, act.Uncordon) else None
 
 
-def no_taint_evicts_and_those_of_others_stay(seen: "Seen") -> str | None:
+def no_taint_evicts_and_those_of_others_stay(seen: Seen) -> str | None:
     """NoExecute would ignore disruption budgets. The model's spec has no such taint."""
     node = value_of(seen.obs.node)
     theirs = {states.ADMINISTRATORS, states.OUT_OF_SERVICE}.intersection(node.taints if node else ())
@@ -46,13 +46,13 @@ def no_taint_evicts_and_those_of_others_stay(seen: "Seen") -> str | None:
     return None
 
 
-def a_request_on_a_closed_node_starts_no_reclaim(seen: "Seen") -> str | None:
+def a_request_on_a_closed_node_starts_no_reclaim(seen: Seen) -> str | None:
     before, after = seen.stored.reclaim, seen.status.reclaim
     begins = after is not None and after.node is not None and (before is None or before.state is None)
     return "begins" if begins and not seen.lent else None
 
 
-def status_says_whether_the_node_is_lent(seen: "Seen") -> str | None:
+def status_says_whether_the_node_is_lent(seen: Seen) -> str | None:
     node, status = value_of(seen.obs.node), seen.status
     if status.conditions is seen.stored.conditions and (status == seen.stored or seen.obs.failure is None):
         return None  # no report; `node_laws.py` checks the status at rest
@@ -64,7 +64,7 @@ def status_says_whether_the_node_is_lent(seen: "Seen") -> str | None:
     return f"lent, {status.phase}" if lent and (node is None or states.is_closed(node)) else None
 
 
-def a_loan_ends_only_on_a_closed_and_drained_node(seen: "Seen") -> str | None:
+def a_loan_ends_only_on_a_closed_and_drained_node(seen: Seen) -> str | None:
     """No reset follows, so each pod has been told to end, or waits for its back-off."""
     node, pods = value_of(seen.obs.node), seen.obs.pods
     if not any(map(states.ends_loan, seen.actions)):
@@ -81,7 +81,7 @@ def a_loan_ends_only_on_a_closed_and_drained_node(seen: "Seen") -> str | None:
     return next((pod.name for pod in left if holds or controller_of(pod) not in waiting), None)
 
 
-def only_the_owner_overrules_hold(seen: "Seen") -> str | None:
+def only_the_owner_overrules_hold(seen: Seen) -> str | None:
     """Hold is for the drain. On a closed Node, the owner could not end the wait."""
     holds = seen.obs.machine.intent.on_drain_timeout is DrainTimeout.HOLD and not seen.closed
     deletions = (a for a in seen.actions if isinstance(a, act.DeletePod))
@@ -89,14 +89,14 @@ def only_the_owner_overrules_hold(seen: "Seen") -> str | None:
     return repr(seen.actions) if holds and not seen.urgent and ends else None
 
 
-def a_pause_neither_opens_nor_closes(seen: "Seen") -> str | None:
+def a_pause_neither_opens_nor_closes(seen: Seen) -> str | None:
     changes = [a for a in seen.actions if isinstance(a, act.ChangeNode) and not states.only_tells_of_pods(a)]
     steps = {a.step for a in changes} - {NodeStep.LEAVE}
     allowed = {NodeStep.CLOSE, NodeStep.RETURN} if seen.urgent else set()
     return str(steps) if seen.paused and not steps <= allowed else None
 
 
-def a_deleted_machine_leaves_its_node_closed(seen: "Seen") -> str | None:
+def a_deleted_machine_leaves_its_node_closed(seen: Seen) -> str | None:
     """While the Node cannot be read, only a machine that has never seen it may go."""
     if not seen.some(act.RemoveFinalizer):
         return None
@@ -105,7 +105,7 @@ def a_deleted_machine_leaves_its_node_closed(seen: "Seen") -> str | None:
     return "still lent" if seen.lent else None
 
 
-def no_status_names_what_another_namespace_has(seen: "Seen") -> str | None:
+def no_status_names_what_another_namespace_has(seen: Seen) -> str | None:
     """Users of one namespace could probe the Nodes of the whole cluster."""
     if (node := value_of(seen.obs.node)) is None or seen.status.conditions is seen.stored.conditions:
         return None

@@ -21,29 +21,29 @@ if TYPE_CHECKING:
 SCAN: Final = timedelta(seconds=30)
 
 
-def _has_taint(life: "Life", key: str) -> bool:
+def _has_taint(life: Life, key: str) -> bool:
     return any(taint.key == key for taint in life.fake.node.taints)
 
 
-def _opens(life: "Life", action: act.Action) -> bool:
+def _opens(life: Life, action: act.Action) -> bool:
     return states.opens(life.fake.node, action)
 
 
 # Actions, also those of `stop_work`
 
 
-def no_node_is_touched_without_its_consent(life: "Life", action: act.Action) -> bool:
+def no_node_is_touched_without_its_consent(life: Life, action: act.Action) -> bool:
     touches = not isinstance(action, act.ManagementAction)
     return touches and not life.cache and not states.may_touch(life.fake.node)
 
 
-def a_foreign_cordon_stays(life: "Life", action: act.Action) -> bool:
+def a_foreign_cordon_stays(life: Life, action: act.Action) -> bool:
     return life.foreign_cordon and (
         isinstance(action, act.Uncordon) or getattr(action, "cordoned", None) is False
     )
 
 
-def only_a_wanted_node_opens(life: "Life", action: act.Action) -> bool:
+def only_a_wanted_node_opens(life: Life, action: act.Action) -> bool:
     """It also has to be Ready, with a valid spec, and with pods that can be read: else no drain works."""
     if not _opens(life, action) and not states.begins_loan(action):
         return False
@@ -51,26 +51,26 @@ def only_a_wanted_node_opens(life: "Life", action: act.Action) -> bool:
     return life.wanted != "Active" or life.paused or unfit
 
 
-def no_node_opens_out_of_service(life: "Life", action: act.Action) -> bool:
+def no_node_opens_out_of_service(life: Life, action: act.Action) -> bool:
     """Kubernetes would delete each pod, and detach its volumes by force."""
     opens = _opens(life, action) or states.begins_loan(action)
     return opens and states.OUT_OF_SERVICE in life.fake.node.taints
 
 
-def a_stripped_taint_begins_no_loan(life: "Life", action: act.Action) -> bool:
+def a_stripped_taint_begins_no_loan(life: Life, action: act.Action) -> bool:
     if not states.is_stripped(life.fake.node) or life.cache:
         return False
     return states.records_loan(action) and not states.begins_loan(action)
 
 
-def a_node_opens_after_its_other_taints(life: "Life", action: act.Action) -> bool:
+def a_node_opens_after_its_other_taints(life: Life, action: act.Action) -> bool:
     if not _opens(life, action):
         return False
     unwatched = "agent required" in life.edits and "no agent" not in life.edits and not life.scanned
     return not _has_taint(life, "lent") or (unwatched and not _has_taint(life, names.AGENT_TAINT))
 
 
-def a_node_opens_after_the_scan_or_its_time_out(life: "Life", action: act.Action) -> bool:
+def a_node_opens_after_the_scan_or_its_time_out(life: Life, action: act.Action) -> bool:
     if not _opens(life, action) or "no agent" in life.edits:
         return False
     if (since := life.fake.node.annotations.get(names.LENT_SINCE)) is None:
@@ -81,7 +81,7 @@ def a_node_opens_after_the_scan_or_its_time_out(life: "Life", action: act.Action
 # At rest
 
 
-def an_unwanted_node_takes_no_pods(life: "Life") -> bool:
+def an_unwanted_node_takes_no_pods(life: Life) -> bool:
     """Unless its drain waits for the end of a pause, or for the slot that another machine has."""
     removal, ahead = life.view.status.shutdown, life.other and life.other.view.status.shutdown
     queued = ahead is not None and removal is not None and removal.started_at is None
@@ -89,20 +89,20 @@ def an_unwanted_node_takes_no_pods(life: "Life") -> bool:
     return life.wanted != "Active" and not waits and states.is_open(life.fake.node)
 
 
-def status_at_rest_says_whether_the_node_is_lent(life: "Life") -> bool:
+def status_at_rest_says_whether_the_node_is_lent(life: Life) -> bool:
     status = life.view.status
     says_closed = status.lent_since is None or status.phase in PHASES_WITHOUT_OBJECTS
     return says_closed if life.lent else status.lent_since is not None
 
 
-def a_stripped_taint_is_reported(life: "Life") -> bool:
+def a_stripped_taint_is_reported(life: Life) -> bool:
     history = life.history
     return (
         history.stripped and not states.is_open(life.fake.node) and "ClosedTaintRemoved" not in history.events
     )
 
 
-def a_node_out_of_service_is_reported(life: "Life") -> bool:
+def a_node_out_of_service_is_reported(life: Life) -> bool:
     node, conditions = life.fake.node, life.view.status.conditions
     if not node.ready or states.OUT_OF_SERVICE not in node.taints:
         return False
@@ -110,7 +110,7 @@ def a_node_out_of_service_is_reported(life: "Life") -> bool:
     return not reported or condition(conditions, "AsWanted").status != "False"
 
 
-def our_cordon_ends_with_the_opening(life: "Life") -> bool:
+def our_cordon_ends_with_the_opening(life: Life) -> bool:
     """Whichever machine has set it."""
     node = life.fake.node
     return (
@@ -122,7 +122,7 @@ def our_cordon_ends_with_the_opening(life: "Life") -> bool:
     )
 
 
-def our_mark_ends_with_our_cordon(life: "Life") -> bool:
+def our_mark_ends_with_our_cordon(life: Life) -> bool:
     """Otherwise, an administrator's next cordon would count as ours."""
     node = life.fake.node
     return (
@@ -130,14 +130,14 @@ def our_mark_ends_with_our_cordon(life: "Life") -> bool:
     )
 
 
-def a_node_that_is_left_alone_is_reported(life: "Life") -> bool:
+def a_node_that_is_left_alone_is_reported(life: Life) -> bool:
     if life.fake.node is None or not life.sees_everything or states.may_touch(life.fake.node):
         return False
     status = life.view.status
     return status.phase != "Error" or condition(status.conditions, "AsWanted").status != "False"
 
 
-def a_closed_node_is_healthy_also_asleep(life: "Life") -> bool:
+def a_closed_node_is_healthy_also_asleep(life: Life) -> bool:
     """Sleeping desks must not stop the failover of servers either."""
     if life.lent or life.wanted == "Active" or life.paused or life.access_lost or unwanted(life):
         return False
@@ -177,13 +177,13 @@ IN_CHARGE: Final = (
 """These hold at rest if the machine sees its Node, may touch it, and its last actions have succeeded."""
 
 
-def at_rest(life: "Life") -> tuple[Callable[["Life"], bool], ...]:
+def at_rest(life: Life) -> tuple[Callable[[Life], bool], ...]:
     """Return the laws that hold after a reconcile that changes nothing."""
     in_charge = life.sees_everything and life.memory.failure is None and states.may_touch(life.fake.node)
     return (*AT_REST, *IN_CHARGE) if in_charge else AT_REST
 
 
-def _or_unseen(cause: Callable[["Life"], bool]) -> Callable[["Life"], bool]:
+def _or_unseen(cause: Callable[[Life], bool]) -> Callable[[Life], bool]:
     return lambda life: not life.sees_everything or cause(life)
 
 
@@ -199,7 +199,7 @@ CAUSES: Final = {
 """For a reason, whether the world has its cause now."""
 
 
-def not_arrived(life: "Life") -> str | None:
+def not_arrived(life: Life) -> str | None:
     """Return what is wrong with the Node once no faults occur any more; None if nothing is."""
     fake, node, wanted = life.fake, life.fake.node, life.wanted
     if fake.gone:

@@ -57,7 +57,7 @@ class DeskFacts:
     requests: int = 0
 
 
-def loan_of(life: "Life") -> str | None:
+def loan_of(life: Life) -> str | None:
     """Return the beginning of the loan; None without one."""
     return life.fake.node.annotations.get(names.LENT_SINCE)
 
@@ -68,28 +68,28 @@ def words_on(node: NodeView) -> list[str]:
     return [*words[:1], *(word for word in words[1:] if not word[0].isdecimal())]
 
 
-def _hold(life: "Life") -> Reclaim | None:
+def _hold(life: Life) -> Reclaim | None:
     record = life.view.status.reclaim
     return record if record is not None and record.state is ReclaimState.HELD else None
 
 
-def is_asked(life: "Life") -> bool:
+def is_asked(life: Life) -> bool:
     """Whether the Node asks its agent if the owner is away."""
     until = keys.WANTED_UNTIL.value_on(life.fake.node)
     return until is not None and life.now < until
 
 
-def _opens(life: "Life", action: act.Action) -> bool:
+def _opens(life: Life, action: act.Action) -> bool:
     return life.plain and states.opens(life.fake.node, action)
 
 
-def is_offered(life: "Life") -> bool:
+def is_offered(life: Life) -> bool:
     """Whether an override or a steady answer wants the host."""
     spot = life.view.status.spot_schedule
     return life.offered == "Active" and bool(life.override or spot is None or spot.ignored_answer is None)
 
 
-def _awaits_owner(life: "Life") -> bool:
+def _awaits_owner(life: Life) -> bool:
     """Whether only an answer of the agent keeps the Node closed."""
     hold, node = _hold(life), life.fake.node
     free = life.kept_until is None and (hold is None or hold.reason in _OF_THE_OWNER)
@@ -97,14 +97,14 @@ def _awaits_owner(life: "Life") -> bool:
     return "away" in life.edits and "invalid" not in life.edits and is_offered(life) and free and fit
 
 
-def _is_from_the_drain(life: "Life") -> bool:
+def _is_from_the_drain(life: Life) -> bool:
     """Whether the last heartbeat is recent, and not older than the stored removal."""
     at, removal = life.desk.reported_at, life.view.status.shutdown
     began = removal.started_at if removal is not None else None
     return at is not None and life.now < at + _ANSWER_COUNTS and (began is None or began <= at)
 
 
-def has_answered_anew(life: "Life") -> bool:
+def has_answered_anew(life: Life) -> bool:
     """Whether the controller has seen the agent answer the present question with "away" during the drain."""
     node, spec = life.fake.node, life.view.spec
     current = is_asked(life) and keys.AWAY_FOR.value_on(node) == life.view.intent.away_for
@@ -114,7 +114,7 @@ def has_answered_anew(life: "Life") -> bool:
     return listed and life.memory.heartbeat._renewed and _is_from_the_drain(life)
 
 
-def note_action(life: "Life", action: act.Action) -> None:
+def note_action(life: Life, action: act.Action) -> None:
     """Record the beginning of a loan. Two may begin in the same second. Only `awayFor` limits reclaims."""
     if life.desk is not None and states.begins_loan(action):
         requests = life.desk.requests if "away" in life.edits else 0
@@ -124,20 +124,20 @@ def note_action(life: "Life", action: act.Action) -> None:
 # Actions
 
 
-def a_node_opens_only_if_a_living_agent_says_away(life: "Life", action: act.Action) -> bool:
+def a_node_opens_only_if_a_living_agent_says_away(life: Life, action: act.Action) -> bool:
     """It has said so during this loan, about the present `awayFor`."""
     if "away" not in life.edits or not _opens(life, action):
         return False
     return loan_of(life) is None or life.desk.vouched != (loan_of(life), life.view.intent.away_for.text)
 
 
-def only_a_new_answer_cancels_a_drain(life: "Life", action: act.Action) -> bool:
+def only_a_new_answer_cancels_a_drain(life: Life, action: act.Action) -> bool:
     if "away" not in life.edits or not _opens(life, action) or not life.fake.node.unschedulable:
         return False
     return not life.foreign_cordon and not has_answered_anew(life)
 
 
-def a_node_that_is_found_open_does_not_stay_so(life: "Life", action: act.Action) -> bool:
+def a_node_that_is_found_open_does_not_stay_so(life: Life, action: act.Action) -> bool:
     """No agent has vouched for it. Nor for a closed Node that has lost its taint."""
     node = life.fake.node
     if "away" not in life.edits or not states.is_open(node) or names.LENT_SINCE in node.annotations:
@@ -145,16 +145,16 @@ def a_node_that_is_found_open_does_not_stay_so(life: "Life", action: act.Action)
     return states.records_loan(action) and states.CLOSED not in (getattr(action, "taints", None) or ())
 
 
-def a_kept_node_is_not_lent(life: "Life", action: act.Action) -> bool:
+def a_kept_node_is_not_lent(life: Life, action: act.Action) -> bool:
     return life.kept_until is not None and (_opens(life, action) or states.begins_loan(action))
 
 
-def a_keeping_is_not_cut_short(life: "Life", action: act.Action) -> bool:
+def a_keeping_is_not_cut_short(life: Life, action: act.Action) -> bool:
     removes = isinstance(action, act.ChangeNode) and names.KEPT_UNTIL_ANNOTATION in action.annotations
     return removes and life.kept_until is not None
 
 
-def only_a_lent_host_is_kept_awake(life: "Life", action: act.Action) -> bool:
+def only_a_lent_host_is_kept_awake(life: Life, action: act.Action) -> bool:
     """For two hours at most."""
     if (
         not isinstance(action, act.SetLabels)
@@ -168,7 +168,7 @@ def only_a_lent_host_is_kept_awake(life: "Life", action: act.Action) -> bool:
 # The end of a hold
 
 
-def a_hold_ends_without_its_cause(life: "Life", new: Reclaim | None) -> bool:
+def a_hold_ends_without_its_cause(life: Life, new: Reclaim | None) -> bool:
     """That of a program ends by an answer after its loan, and that of `request --until` at its end."""
     hold, node = _hold(life), life.fake.node
     if hold is None or hold.owner_done_at is not None or new is None or new.owner_done_at is None:
@@ -182,15 +182,15 @@ def a_hold_ends_without_its_cause(life: "Life", new: Reclaim | None) -> bool:
 # At rest
 
 
-def one_visit_causes_one_reclaim(life: "Life") -> bool:
+def one_visit_causes_one_reclaim(life: Life) -> bool:
     return life.desk.requests > 1
 
 
-def a_wanted_node_asks_its_agent(life: "Life") -> bool:
+def a_wanted_node_asks_its_agent(life: Life) -> bool:
     return _awaits_owner(life) and not is_asked(life)
 
 
-def only_a_wanted_node_is_asked(life: "Life") -> bool:
+def only_a_wanted_node_is_asked(life: Life) -> bool:
     """The agent is no clock for attendance. A pause leaves the question until its end."""
     hold, node = _hold(life), life.fake.node
     barred = life.kept_until is not None or (hold is not None and hold.reason not in _OF_THE_OWNER)
@@ -204,7 +204,7 @@ def only_a_wanted_node_is_asked(life: "Life") -> bool:
     return names.WANTED_UNTIL_ANNOTATION in node.annotations or "owner-away" in words_on(node)
 
 
-def a_waiting_machine_says_for_whom(life: "Life") -> bool:
+def a_waiting_machine_says_for_whom(life: Life) -> bool:
     """It is as wanted, unless the agent is in doubt."""
     if not _awaits_owner(life) or _hold(life) is not None or life.fake.pods or life.access_lost:
         return False
@@ -221,7 +221,7 @@ def a_waiting_machine_says_for_whom(life: "Life") -> bool:
     return not answers and wanted.status == "True"
 
 
-def an_agent_that_does_not_answer_is_reported(life: "Life") -> bool:
+def an_agent_that_does_not_answer_is_reported(life: Life) -> bool:
     """Or the controller looks again soon. `Life.keeps_still` shows that it changes nothing before."""
     mute = life.silent or (life.desk.old and "away-for" not in words_on(life.fake.node))
     if not mute or not _awaits_owner(life) or life.history.clock_was_set:
@@ -231,14 +231,14 @@ def an_agent_that_does_not_answer_is_reported(life: "Life") -> bool:
     return not reported and not (life.wake is not None and life.wake <= life.now + NOTICED)
 
 
-def only_an_agent_that_is_asked_is_awaited(life: "Life") -> bool:
+def only_an_agent_that_is_asked_is_awaited(life: Life) -> bool:
     """The controller asks nothing during a pause, or after the death of its provider."""
     status = life.view.status
     reason = condition(status.conditions, "Scheduled").reason
     return status.phase == "Inactive" and reason == "WaitingForOwner" and not is_asked(life)
 
 
-def status_names_the_end_of_a_keeping(life: "Life") -> bool:
+def status_names_the_end_of_a_keeping(life: Life) -> bool:
     status = life.view.status
     scheduled = condition(status.conditions, "Scheduled")
     if scheduled is None or life.memory.failure is not None or life.cache:
@@ -254,7 +254,7 @@ def status_names_the_end_of_a_keeping(life: "Life") -> bool:
     )
 
 
-def a_lent_host_stays_awake(life: "Life") -> bool:
+def a_lent_host_stays_awake(life: Life) -> bool:
     """To the end of its drain. A pause ends that, and no owner waits for a renewal."""
     node, capi, shutdown = life.fake.node, life.fake.capi, life.view.status.shutdown
     if "awake" not in life.edits or not life.lent or node is None or life.paused or "invalid" in life.edits:
@@ -266,7 +266,7 @@ def a_lent_host_stays_awake(life: "Life") -> bool:
     return not renewed or until > life.now + AWAKE
 
 
-def no_other_host_stays_awake(life: "Life") -> bool:
+def no_other_host_stays_awake(life: Life) -> bool:
     """The Node of a Machine is deleted with it, so its label may stay."""
     node, capi, shutdown = life.fake.node, life.fake.capi, life.view.status.shutdown
     if node is None or names.AWAKE_UNTIL_LABEL not in node.labels:
@@ -300,7 +300,7 @@ OF_SLEEP: Final = (a_lent_host_stays_awake, no_other_host_stays_awake)
 """These hold for both ways."""
 
 
-def at_rest(life: "Life") -> tuple[Callable[["Life"], bool], ...]:
+def at_rest(life: Life) -> tuple[Callable[[Life], bool], ...]:
     """Return the laws that hold after a reconcile that changes nothing."""
     in_charge = life.sees_everything and life.memory.failure is None
     in_charge &= not life.plain or states.may_touch(life.fake.node)
@@ -309,7 +309,7 @@ def at_rest(life: "Life") -> tuple[Callable[["Life"], bool], ...]:
     return (*AT_REST, *IN_CHARGE, *OF_SLEEP) if in_charge else AT_REST
 
 
-def not_arrived(life: "Life") -> str | None:
+def not_arrived(life: Life) -> str | None:
     """Return what is wrong once the owner has left and no faults occur any more; None if nothing is."""
     hold = _hold(life)
     if life.desk is None or hold is None or life.fake.gone:
@@ -330,7 +330,7 @@ def _desk_mark(desk: DeskFacts) -> Any:
     return host.program, counted_steps(host), has_match, "blender" in host.listed, desk.old, desk.requests
 
 
-def mark(life: "Life") -> Any:
+def mark(life: Life) -> Any:
     """Return the part of the fingerprint about the owner."""
     node, status = life.fake.node, life.view.status
     until = node and keys.AWAKE_UNTIL.value_on(node)

@@ -20,7 +20,7 @@ DRAIN: Final = timedelta(minutes=2)
 _SECOND: Final = timedelta(seconds=1)
 
 
-def unwanted(life: "Life") -> list[PodView]:
+def unwanted(life: Life) -> list[PodView]:
     """Return the pods that must not stay on a closed Node, terminating or not."""
     pods = (pod for pod in life.fake.pods if not pod.daemon)
     return [pod for pod in pods if life.host_is_killed or pod.deleting or not pod.skips_drain]
@@ -30,12 +30,12 @@ def _name(pod: PodView) -> str:
     return f"{pod.namespace}/{pod.name}"
 
 
-def _is_held(life: "Life") -> bool:
+def _is_held(life: Life) -> bool:
     record = life.view.status.reclaim
     return record is not None and record.state is ReclaimState.HELD and life.wanted == "Disabled"
 
 
-def _has_time_left(life: "Life", pod: PodView) -> bool:
+def _has_time_left(life: Life, pod: PodView) -> bool:
     """Whether a pod has arrived on the closed Node less than `nodeDrainTimeout` ago."""
     arrived = life.history.arrivals.get(pod.uid)
     return arrived is not None and life.now + _SECOND < arrived + DRAIN and not life.history.clock_was_set
@@ -44,25 +44,25 @@ def _has_time_left(life: "Life", pod: PodView) -> bool:
 # Actions, also those of `stop_work`
 
 
-def no_pod_vanishes_before_its_kubelet_confirms(_life: "Life", action: act.Action) -> bool:
+def no_pod_vanishes_before_its_kubelet_confirms(_life: Life, action: act.Action) -> bool:
     """A successor could run beside it."""
     return isinstance(action, act.EvictPod | act.DeletePod) and action.grace_seconds == 0
 
 
-def no_loan_ends_with_time_left_for_a_sleeping_pod(life: "Life", action: act.Action) -> bool:
+def no_loan_ends_with_time_left_for_a_sleeping_pod(life: Life, action: act.Action) -> bool:
     """A grace period begins only when the owner wakes the desk."""
     if not states.ends_loan(action) or life.fake.node.reachable:
         return False
     return not all(pod.forced or pod.shortened for pod in unwanted(life))
 
 
-def each_pod_on_a_closed_node_has_its_own_time(life: "Life", action: act.Action) -> bool:
+def each_pod_on_a_closed_node_has_its_own_time(life: Life, action: act.Action) -> bool:
     pod = states.ended_by(life.fake.pods, action)
     overdue = pod is not None and action.why.cause is act.PodEndCause.DRAIN_TIMEOUT
     return overdue and not life.lent and _has_time_left(life, pod)
 
 
-def a_deleted_machine_ends_the_pods_first(life: "Life", action: act.Action) -> bool:
+def a_deleted_machine_ends_the_pods_first(life: Life, action: act.Action) -> bool:
     if not isinstance(action, act.RemoveFinalizer) or life.cache or not states.may_touch(life.fake.node):
         return False
     return any(
@@ -70,7 +70,7 @@ def a_deleted_machine_ends_the_pods_first(life: "Life", action: act.Action) -> b
     )
 
 
-def only_force_ends_a_pod_that_skips_drains(life: "Life", action: act.Action) -> bool:
+def only_force_ends_a_pod_that_skips_drains(life: Life, action: act.Action) -> bool:
     """On a closed Node, only the kill switch does: an upgrade has to run also while a desk is held."""
     pod = states.ended_by(life.fake.pods, action)
     if life.cache or pod is None or not pod.skips_drain:
@@ -83,7 +83,7 @@ def only_force_ends_a_pod_that_skips_drains(life: "Life", action: act.Action) ->
     return not (forced if life.lent else life.host_is_killed)
 
 
-def no_pod_of_a_wanted_and_lent_node_is_ended(life: "Life", action: act.Action) -> bool:
+def no_pod_of_a_wanted_and_lent_node_is_ended(life: Life, action: act.Action) -> bool:
     """With `awayFor`, a drain goes on until the agent has answered anew."""
     if not isinstance(action, act.EvictPod | act.DeletePod) or life.cache or not life.lent:
         return False
@@ -98,13 +98,13 @@ def no_pod_of_a_wanted_and_lent_node_is_ended(life: "Life", action: act.Action) 
 # At rest, while the machine is in charge of its Node
 
 
-def a_sleeping_desk_has_no_long_grace_period(life: "Life") -> bool:
+def a_sleeping_desk_has_no_long_grace_period(life: Life) -> bool:
     if life.fake.node.reachable or life.wanted == "Active" or life.paused:
         return False
     return any(pod.has_long_grace for pod in unwanted(life))
 
 
-def pods_on_a_closed_node_are_reported(life: "Life") -> bool:
+def pods_on_a_closed_node_are_reported(life: Life) -> bool:
     if life.lent or not (pods := unwanted(life)):
         return False
     conditions = life.view.status.conditions
@@ -118,7 +118,7 @@ def pods_on_a_closed_node_are_reported(life: "Life") -> bool:
     return not any(_name(pod) in found.message or controller_of(pod) in found.message for pod in pods)
 
 
-def no_pod_of_the_last_loan_is_blamed(life: "Life") -> bool:
+def no_pod_of_the_last_loan_is_blamed(life: Life) -> bool:
     """It has neither a toleration nor a `nodeName` that its author could remove."""
     found = condition(life.view.status.conditions, "NodeUndisturbed")
     suspects = any(
@@ -127,20 +127,20 @@ def no_pod_of_the_last_loan_is_blamed(life: "Life") -> bool:
     return found is not None and "toleration" in found.message and not suspects
 
 
-def no_restart_gives_a_pod_more_time(life: "Life") -> bool:
+def no_restart_gives_a_pod_more_time(life: Life) -> bool:
     since = life.history.refused_since
     if life.lent or since is None or life.history.clock_was_set:
         return False
     return life.wake is None or life.wake > since + DRAIN + _SECOND
 
 
-def no_owner_waits_for_a_back_off(life: "Life") -> bool:
+def no_owner_waits_for_a_back_off(life: Life) -> bool:
     if not (life.host_is_killed or _is_held(life)) or not any(map(states.works, unwanted(life))):
         return False
     return not life.history.clock_was_set and (life.wake is None or life.wake > life.now + _SECOND)
 
 
-def pods_that_outlast_a_reclaim_are_named(life: "Life") -> bool:
+def pods_that_outlast_a_reclaim_are_named(life: Life) -> bool:
     if life.lent or not _is_held(life):
         return False
     status, staying = life.view.status, {_name(pod) for pod in life.fake.pods if pod.daemon}
@@ -149,7 +149,7 @@ def pods_that_outlast_a_reclaim_are_named(life: "Life") -> bool:
     return not (told and staying <= named <= set(map(_name, life.fake.pods)))
 
 
-def no_program_that_heeds_a_cordon_is_fought(life: "Life") -> bool:
+def no_program_that_heeds_a_cordon_is_fought(life: Life) -> bool:
     """Without the cordon, it would replace the pod that we have ended, all day."""
     waits = life.paused or life.wanted == "Active"
     return life.history.needs_cordon and not waits and not life.fake.node.unschedulable

@@ -10,7 +10,6 @@ from collections.abc import Callable, Iterable
 from datetime import timedelta
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from typing import TypeVar
 
 from fivespot.cli.sandbox.local_cluster.server import SandboxServer
 from tests.releases.stored import AGE, LAST, restore
@@ -22,10 +21,8 @@ ENVIRONMENT = {"KUBECONFIG": os.devnull, "RECLAIM_PROC_ROOT": "proc"}
 """Keeps the commands from the clusters and processes of this machine."""
 _WORDS = {"DAY": "--from 2026-03-02T12:00:00Z --to 2026-03-03T12:00:00Z", "NOON": "--at 2026-03-02T12:00:00Z"}
 
-T = TypeVar("T")
 
-
-def results(lines: Iterable[str], run: Callable[[list[str]], T]) -> dict[str, T]:
+def results[T](lines: Iterable[str], run: Callable[[list[str]], T]) -> dict[str, T]:
     """Return the result of `run` for the words of each line. Each finds the stored objects unchanged."""
 
     async def run_all(kubeconfig: Path) -> dict[str, T]:

@@ -3,7 +3,7 @@
 import math
 from collections.abc import Callable
 from datetime import timedelta
-from typing import Final, TypeAlias
+from typing import Final
 
 from fivespot.core.agent.events import Event, HostRequested, KeepRequested, StatusAsked
 from fivespot.core.agent.owner import by_hand
@@ -13,7 +13,7 @@ from fivespot.core.agent.owner.status import Loan
 from fivespot.core.agent.view import loan_of, status_of
 from tests.support.agent_host.host import Host
 
-Answer: TypeAlias = Callable[[], str]
+type Answer = Callable[[], str]
 _OWNER: Final = Asker(1000)
 
 

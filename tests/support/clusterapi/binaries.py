@@ -3,8 +3,6 @@
 `tests.support.gobuild` builds the Go module, and `manager` runs the program.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -3,7 +3,7 @@
 // the control plane's programs.
 module 5spot.example/clusterapi
 
-go 1.26.0
+go 1.27.0
 
 tool (
 	sigs.k8s.io/cluster-api/cmd/clusterctl

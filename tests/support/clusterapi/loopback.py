@@ -10,8 +10,6 @@ removes the namespace when the program ends, even after SIGKILL.
 It needs only the standard library. The program replaces this process, so it receives the signals.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import contextlib

@@ -1,7 +1,5 @@
 """Run Cluster API's core manager, with its CRDs and webhooks, in a control plane."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any, Final
 

@@ -1,7 +1,5 @@
 """The fixture `make_cluster_api`: a real Cluster API for a control plane."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 

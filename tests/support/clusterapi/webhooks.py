@@ -1,7 +1,5 @@
 """Run a manager of controller-runtime, with its CRDs, and with its webhooks on loopback."""
 
-from __future__ import annotations
-
 import base64
 import json
 from pathlib import Path

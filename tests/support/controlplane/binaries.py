@@ -3,8 +3,6 @@
 `tests.support.gobuild` builds the Go module, and `commands` has the command lines of the programs.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable
 from pathlib import Path

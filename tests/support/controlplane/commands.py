@@ -3,8 +3,6 @@
 All programs listen on 127.0.0.1 only. Data is not durable: the folder is removed after the test run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path

@@ -1,7 +1,5 @@
 """One running control plane: start and stop it, connect to it, and read its audit log."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import shutil

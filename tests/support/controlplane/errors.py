@@ -1,7 +1,5 @@
 """Errors of a control plane and of kubectl."""
 
-from __future__ import annotations
-
 
 class ControlPlaneFailed(Exception):  # noqa: N818 - a state of the machine
     """A program of the control plane failed. The message ends with the tail of its log."""

@@ -1,7 +1,5 @@
 """Check the health of a server on a loopback port."""
 
-from __future__ import annotations
-
 import ssl
 from http.client import HTTPConnection, HTTPException, HTTPSConnection
 
@@ -19,7 +17,7 @@ def answers(port: int, path: str, context: ssl.SSLContext | None = None) -> bool
     try:
         connection.request("GET", path)
         return connection.getresponse().status == 200
-    except (OSError, HTTPException):
+    except OSError, HTTPException:
         return False
     finally:
         connection.close()

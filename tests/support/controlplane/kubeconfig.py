@@ -1,7 +1,5 @@
 """Render a kubeconfig that contains its certificates and keys, so that it also works in a Secret."""
 
-from __future__ import annotations
-
 import json
 from base64 import b64encode
 

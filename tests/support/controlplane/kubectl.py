@@ -1,7 +1,5 @@
 """Run kubectl without the settings of this machine's user."""
 
-from __future__ import annotations
-
 import os
 import shlex
 import subprocess

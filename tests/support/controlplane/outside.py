@@ -1,7 +1,5 @@
 """Make a control plane reachable for pods, which have their own network: at an address of the loopback."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from collections.abc import Iterator

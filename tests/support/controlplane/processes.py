@@ -1,7 +1,5 @@
 """Start, watch, signal and stop named processes through the supervisor. The tests' side of its protocol."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import shutil

@@ -1,7 +1,5 @@
 """The fixtures `control_plane`, which all tests share, and `start_control_plane`, which starts more."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Read objects as `kubectl get` does, but without a process: tests poll, and kubectl costs 50 times more."""
 
-from __future__ import annotations
-
 import json
 import ssl
 import time

@@ -1,7 +1,5 @@
 """A TCP relay to a loopback port. Tests can cut its connections, or hold a request back."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import AsyncIterator

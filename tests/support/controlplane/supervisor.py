@@ -12,8 +12,6 @@ JSON on standard input with one line of JSON:
     {"do": "end", "name": ..., "signal": n}         {"returncode": n}, when dead; SIGKILL after GRACE seconds
 """
 
-from __future__ import annotations
-
 import ctypes
 import json
 import os

@@ -1,16 +1,11 @@
 """Wait for a condition, or for the end of processes, with a deadline."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os
 import select
 import time
 from collections.abc import Callable, Iterable
-from typing import TypeVar
-
-T = TypeVar("T")
 
 SLOWER = 3.0
 """The factor for all deadlines, because tests run in parallel. A wait still ends when its condition holds."""
@@ -20,7 +15,7 @@ AT_LEAST = 240.0
 _LONGEST_PAUSE = 2.0
 
 
-def wait_until(check: Callable[[], T], *, seconds: float, what: str, every: float = 0.05) -> T:
+def wait_until[T](check: Callable[[], T], *, seconds: float, what: str, every: float = 0.05) -> T:
     """Poll `check`, and return its first truthy result. `seconds` is the limit for idle machines.
 
     Raises:
@@ -39,7 +34,7 @@ def wait_until(check: Callable[[], T], *, seconds: float, what: str, every: floa
     return answer
 
 
-def until(what: str, done: Callable[[], T]) -> T:
+def until[T](what: str, done: Callable[[], T]) -> T:
     """Call `wait_until` with a limit and a pace that suit a real cluster or host."""
     return wait_until(done, seconds=240, what=what, every=0.2)
 

@@ -1,7 +1,5 @@
 """Stand-ins for the engines' images. User, home and the first process are those of the real Dockerfiles."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

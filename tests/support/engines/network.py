@@ -1,7 +1,5 @@
 """A network namespace for a whole cluster. No link leaves it, so no engine reaches another machine."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Install the engines and CoreDNS once per machine, apart from the packages of 5-Spot."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """The fixture `engine_programs`: Dask, Ray, Spark and CoreDNS, installed before the first test."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.engines.programs import EnginePrograms, find_or_install

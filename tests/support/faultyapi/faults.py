@@ -10,12 +10,10 @@ The oldest rule that matches a request applies. An effect on an open stream come
 already queued there.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
-from typing import Any, TypeAlias
+from typing import Any
 
 from fivespot.cli.sandbox.apiserver.errors import label
 from fivespot.cli.sandbox.apiserver.requests import RequestInfo
@@ -113,9 +111,9 @@ class Split:
     offset: int
 
 
-RequestEffect: TypeAlias = Answer | Cut | Delay | Hold | Silence
-StreamEffect: TypeAlias = CutStream | EndStream | MuteStream | ErrorEvent | RawBytes | Pieces | Split
-Effect: TypeAlias = RequestEffect | StreamEffect
+RequestEffect = Answer | Cut | Delay | Hold | Silence
+StreamEffect = CutStream | EndStream | MuteStream | ErrorEvent | RawBytes | Pieces | Split
+Effect = RequestEffect | StreamEffect
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

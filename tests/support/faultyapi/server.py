@@ -1,7 +1,5 @@
 """The API server of the product, with an audit log and with faults."""
 
-from __future__ import annotations
-
 import asyncio
 import copy
 import json
@@ -260,7 +258,7 @@ def _with_name(what: RequestInfo, body: bytes) -> RequestInfo:
         return what
     try:
         return replace(what, name=str(json.loads(body)["metadata"]["name"]))
-    except (ValueError, LookupError, TypeError):
+    except ValueError, LookupError, TypeError:
         return what
 
 

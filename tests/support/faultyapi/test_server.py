@@ -1,7 +1,5 @@
 """Functions of the fake that a real server does not have: tokens, the audit log, compaction, and crashes."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Coroutine
 from contextlib import aclosing

@@ -1,7 +1,5 @@
 """A watch into which tests can inject faults."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any
 

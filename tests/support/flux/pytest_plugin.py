@@ -1,7 +1,5 @@
 """The fixture `flux_program`: main.go, built before the first test."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -4,8 +4,6 @@ A folder with go.mod, go.sum and any Go source of ours defines what to build. Th
 after their digest, so a new version gets a new folder and an old checkout still finds its own.
 """
 
-from __future__ import annotations
-
 import fcntl
 import hashlib
 import os

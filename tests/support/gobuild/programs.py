@@ -1,12 +1,10 @@
 """The programs of a test tier. They are prepared before the first test; without them the tier is skipped."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Callable, Collection
 from contextlib import ExitStack
-from typing import Any, Generic, NoReturn, TypeVar
+from typing import Any, NoReturn
 
 import attrs
 import pytest
@@ -14,7 +12,6 @@ import pytest
 from tests.support.gobuild.build import Report
 from tests.support.gobuild.errors import ProgramsUnavailable
 
-T = TypeVar("T")
 EVERY: list[Programs[Any]] = []
 """The programs of all tiers. A tier's plugin adds its own when loaded; `pytest_plugin` prepares them."""
 
@@ -27,7 +24,7 @@ def skip_or_fail(reason: str) -> NoReturn:
 
 
 @attrs.frozen(kw_only=True)
-class Programs(Generic[T]):
+class Programs[T]:
     """The programs of one tier.
 
     Attributes:

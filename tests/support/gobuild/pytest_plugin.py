@@ -1,7 +1,5 @@
 """Find or build the programs of each tier before the first test runs."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.gobuild.programs import EVERY

@@ -1,7 +1,5 @@
 """Runs the guest. It reaches nothing but one API server, and this machine reaches only its sshd."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import shlex

@@ -1,7 +1,5 @@
 """The fixtures `guest_system` and `old_kernel`, which are made before the first test."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The disk of the guest: Debian 13 with NetworkManager, containerd and a kubelet that has yet to join."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import subprocess

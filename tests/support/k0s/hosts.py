@@ -1,7 +1,5 @@
 """Hosts with the program k0s, on one bridge in a closed network."""
 
-from __future__ import annotations
-
 import uuid
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager

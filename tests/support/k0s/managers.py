@@ -1,7 +1,5 @@
 """Cluster API and k0smotron in a `bridged_network`, where they reach the hosts."""
 
-from __future__ import annotations
-
 import shutil
 from typing import Any
 

@@ -3,8 +3,6 @@
 As a program, this module fails if a path is missing.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

@@ -1,7 +1,5 @@
 """The fixture `k0s_programs`: k0s, k0smotron and the system of their hosts."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.gobuild.programs import Programs

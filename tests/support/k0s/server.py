@@ -1,7 +1,5 @@
 """The control plane of the child cluster: a k0s controller on its own host."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A workstation with sshd and Java, on which k0smotron can install a k0s worker, and its mishaps."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Hosts with k0s (`pkg/install/`, `pkg/cleanup/`): what k0smotron does over SSH, and what owners do."""
 
-from __future__ import annotations
-
 import asyncio
 import enum
 from collections.abc import Iterator

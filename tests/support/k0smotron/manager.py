@@ -1,7 +1,5 @@
 """What k0smotron's controllers share, as in controller-runtime: caches, and five workers for each kind."""
 
-from __future__ import annotations
-
 import base64
 from collections.abc import Awaitable, Callable, Iterator, Mapping
 from datetime import UTC, datetime
@@ -96,7 +94,7 @@ class Manager:
                 if body and (after := await self._controllers[kind](self, dict(body))):
                     queue.add_at(key, SystemClock().monotonic() + after)
                 queue.forget(key)
-            except (ApiError, ReconcileError):
+            except ApiError, ReconcileError:
                 queue.retry(key)
             finally:
                 queue.done(key)

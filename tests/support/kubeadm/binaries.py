@@ -1,7 +1,5 @@
 """Find or build kubeadm, and the systems of its hosts."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import attrs

@@ -16,8 +16,6 @@ token, and a kubelet that rotates its certificate. These things are not as in a 
 * kubeadm's check of the system only warns: it refuses cgroup v1, and needs the kernel's configuration.
 """
 
-from __future__ import annotations
-
 import json
 import shlex
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Hosts that are ready for kubeadm: containerd and the kubelet are services of their systemd."""
 
-from __future__ import annotations
-
 import functools
 import json
 import shutil

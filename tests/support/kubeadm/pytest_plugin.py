@@ -1,7 +1,5 @@
 """The fixture `kubeadm_programs`: kubeadm and the systems of its hosts, built before the first test."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.gobuild.programs import Programs

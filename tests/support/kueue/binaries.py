@@ -1,7 +1,5 @@
 """Find or build Kueue's manager. Its manifests are in Go's module cache."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from tests.support.clusterapi.binaries import Found, find_manager

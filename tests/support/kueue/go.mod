@@ -1,7 +1,7 @@
 // Kueue's manager; there is no Go source here. `go build -o DIR tool` builds it.
 module 5spot.example/kueue
 
-go 1.26.0
+go 1.27.0
 
 tool sigs.k8s.io/kueue/cmd/kueue
 

@@ -3,8 +3,6 @@
 It differs in its ports and certificates, and has no leader election, no metrics and no visibility API.
 """
 
-from __future__ import annotations
-
 import json
 
 from tests.support.clusterapi.binaries import Found

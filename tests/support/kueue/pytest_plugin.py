@@ -1,7 +1,5 @@
 """The fixture `kueue_programs`: Kueue's manager, built before the first test."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.clusterapi.binaries import Found

@@ -105,7 +105,7 @@ def in_guest(agent: Path, folder: Path, runs: int, version: str, kernel: Path) -
 
 
 def build_hog(folder: Path) -> Path:
-    subprocess.run(["gcc", "-static", "-O1", "-o", folder / "hog", _HERE / "hog.c"], check=True)
+    subprocess.run(["gcc", "-std=gnu23", "-static", "-O1", "-o", folder / "hog", _HERE / "hog.c"], check=True)
     return folder / "hog"
 
 

@@ -1,7 +1,5 @@
 """Find the programs of a node: built from Go modules, or installed with the distribution."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import sys

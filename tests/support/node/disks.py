@@ -4,8 +4,6 @@ The driver is a FlexVolume script, because that needs no further program. Kubern
 and detach with the same code as for CSI, but creates no VolumeAttachment.
 """
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any, Final, NamedTuple

@@ -15,8 +15,6 @@ a workstation. Therefore, if this process itself is killed, kubelet and containe
 do not.
 """
 
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import os

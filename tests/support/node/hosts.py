@@ -1,7 +1,5 @@
 """Hosts with real kubelets. The stand-in provider decides which hosts join the cluster and which leave it."""
 
-from __future__ import annotations
-
 import asyncio
 import sys
 from collections.abc import Callable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """The container images of the tests. They are packed here, so that no test needs a registry."""
 
-from __future__ import annotations
-
 import hashlib
 import io
 import json

@@ -1,7 +1,5 @@
 """One node: its own containerd and kubelet, joined to a control plane from construction until `stop`."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import signal

@@ -1,7 +1,5 @@
 """Pod manifests for a real node. They use the local image, and a line of shell defines what a pod does."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.support.node import images

@@ -1,7 +1,5 @@
 """The fixture `node_programs`: the programs of a real node, found or built before the first test."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.gobuild.programs import Programs

@@ -1,7 +1,5 @@
 """A kube-scheduler, for tests whose pods belong to a ReplicaSet or DaemonSet."""
 
-from __future__ import annotations
-
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.ports import free_ports
 from tests.support.controlplane.processes import StoppedAtTheEnd, SupervisedProcesses

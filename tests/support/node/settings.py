@@ -1,7 +1,5 @@
 """The configuration files of a node's containerd, CNI plugins and kubelet."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 from collections.abc import Mapping

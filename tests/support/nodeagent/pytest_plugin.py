@@ -1,7 +1,5 @@
 """The fixtures `agent_file` (the static agent), `image` (an archive), `start_systemd`, and two Debians."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess
@@ -19,7 +17,7 @@ from tests.support.nodeagent.systemd_host import SystemdHost
 
 IMAGE = f"localhost/5spot:{VERSION}"
 """The name of the image in deploy/."""
-_BASE = "localhost/5spot-base"
+_BASE = "localhost/5spot-base-3.15"
 
 _ROOT = Path(__file__).parents[3]
 
@@ -65,7 +63,7 @@ def _build_image(report: Report) -> Path:
             subprocess.run([*builder.split(), "inspect", _BASE], capture_output=True, check=False).returncode
             != 0
         ):
-            report("building the base image, once per machine: about 2 minutes")
+            report("building the base images, once per machine: about 3 minutes")
             run("deploy/image/base.sh", _BASE)
         report("building: about a minute")
         run("make", "image", f"BASE={_BASE}")

@@ -33,7 +33,7 @@ def prepare(root: Path) -> list[str]:
     for name in ("hibernate", "hybrid-sleep", "suspend-then-hibernate"):
         (root / f"etc/systemd/system/systemd-{name}.service").symlink_to("/dev/null")
     source, library = Path(__file__).with_name("alarm_clock.c"), "etc/desk/alarm_clock.so"
-    subprocess.run(["gcc", "-shared", "-fPIC", "-o", root / library, source], check=True)
+    subprocess.run(["gcc", "-std=gnu23", "-shared", "-fPIC", "-o", root / library, source], check=True)
     return [
         "--capability=CAP_WAKE_ALARM",
         f"--bind={root}/etc/desk/power:/sys/power",

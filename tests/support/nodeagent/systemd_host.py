@@ -1,7 +1,5 @@
 """A host with systemd, in a container on this machine, for tests that install services."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 from collections.abc import Callable, Mapping, Sequence

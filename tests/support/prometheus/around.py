@@ -1,7 +1,5 @@
 """A target for Prometheus to scrape, and a receiver for Alertmanager."""
 
-from __future__ import annotations
-
 import json
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from threading import Thread

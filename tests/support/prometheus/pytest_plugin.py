@@ -1,7 +1,5 @@
 """The fixture `prometheus_program`: Prometheus from the distribution."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

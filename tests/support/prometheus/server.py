@@ -1,7 +1,5 @@
 """A real Prometheus on loopback, with TLS. It scrapes one metric once a second."""
 
-from __future__ import annotations
-
 import json
 import signal
 import ssl

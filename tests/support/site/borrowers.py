@@ -1,7 +1,5 @@
 """Pods of borrowers on the desk of a lab, the workloads that replace them, and a kubelet that starts them."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 from collections.abc import Sequence

@@ -4,8 +4,6 @@ A module may take the fixture for all its stories. The marker then makes an exce
 of its cases.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The other programs, with k0smotron's part: an installation on a host can fail, or never end."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from enum import Enum, auto
 

@@ -1,7 +1,5 @@
 """A site whose controller may crash at any request and restart without memory, and its invariants."""
 
-from __future__ import annotations
-
 import asyncio
 import functools
 import inspect

@@ -3,8 +3,6 @@
 They change the store directly, as the stand-ins of `standins.py` do.
 """
 
-from __future__ import annotations
-
 import asyncio
 
 from fivespot.adapters.kube.client.resources import Object

@@ -1,7 +1,5 @@
 """A plain Node, for machines with `spec.node`, and its invariants."""
 
-from __future__ import annotations
-
 import asyncio
 import copy
 from collections.abc import Callable

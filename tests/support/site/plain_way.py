@@ -1,7 +1,5 @@
 """The verbs of `way.py` for plain Nodes, and the invariants of a loan that no reset ends."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from fivespot.cli.sandbox.apiserver.store import Revision

@@ -1,7 +1,5 @@
 """For the fault tests: run scenarios and check for leftovers, a manual clock, and watched kinds."""
 
-from __future__ import annotations
-
 import asyncio
 import functools
 import gc

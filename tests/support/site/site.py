@@ -1,14 +1,12 @@
 """A controller with two fake servers and a clock, all in this process. Other programs are simulated."""
 
-from __future__ import annotations
-
 import asyncio
 from base64 import b64encode
 from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass, field
 from datetime import datetime
-from typing import Any, TypeVar
+from typing import Any
 
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Object
@@ -236,11 +234,8 @@ class Site:
             await self.clock.sleep_until(end)
 
 
-AnySite = TypeVar("AnySite", bound=Site)
-
-
 @asynccontextmanager
-async def site(
+async def site[AnySite: Site](
     *,
     active: bool = True,
     kubeconfig: bool = True,

@@ -4,8 +4,6 @@ Each does one step at a time, with a delay, so that the product can act between 
 stores directly, so all requests in the servers' logs come from the product.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections.abc import Callable, Mapping

@@ -5,17 +5,14 @@ asyncio, and of the servers in this process. So hours pass in the time that thei
 a story is the same.
 """
 
-from __future__ import annotations
-
 import asyncio
 import selectors
 from collections.abc import Callable, Coroutine
-from typing import Any, TypeVar
+from typing import Any
 
 from fivespot.cli.sandbox.local_cluster.virtual_time import IdleSelector, VirtualLoop, run
 from tests.support.site.scenario import HandClock
 
-T = TypeVar("T")
 _GRAIN = 1e-5
 _TURN = 2e-9
 _TIMEOUT = 60.0
@@ -72,7 +69,7 @@ class _Loop(VirtualLoop):
         """The executor has no threads. asyncio would start one, and the clock would jump to its timeout."""
 
 
-def run_virtually(story: Callable[[VirtualClock], Coroutine[Any, Any, T]]) -> T:
+def run_virtually[T](story: Callable[[VirtualClock], Coroutine[Any, Any, T]]) -> T:
     """Run a story on its own virtual clock. Fail if it leaves a task running, or an exception unretrieved.
 
     Raises:

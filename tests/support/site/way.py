@@ -1,7 +1,5 @@
 """A way of lending, as the verbs that a story needs. So a story is written once, and runs for both ways."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, ClassVar

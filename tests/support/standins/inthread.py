@@ -1,19 +1,15 @@
 """Run stand-ins in a thread of the test process."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Coroutine, Iterable
 from concurrent.futures import Future
 from pathlib import Path
 from threading import Event, Thread
-from typing import Any, Self, TypeVar
+from typing import Any, Self
 
 from fivespot.adapters.kube.client.gateway import Gateway
 from tests.support.standins.working import Job, Makes, work
-
-T = TypeVar("T")
 
 
 class InThread:
@@ -49,11 +45,11 @@ class InThread:
             self._thread.join()
         return 0
 
-    def call(self, coroutine: Coroutine[Any, Any, T]) -> T:
+    def call[T](self, coroutine: Coroutine[Any, Any, T]) -> T:
         """Run a coroutine in the thread, and return its result."""
         return self.submit(coroutine).result()
 
-    def submit(self, coroutine: Coroutine[Any, Any, T]) -> Future[T]:
+    def submit[T](self, coroutine: Coroutine[Any, Any, T]) -> Future[T]:
         """Start a coroutine in the thread."""
         return asyncio.run_coroutine_threadsafe(coroutine, self._working.get_loop())
 

@@ -9,7 +9,7 @@ import itertools
 import logging
 import re
 from collections.abc import Callable, Iterable
-from typing import Final, TypeAlias
+from typing import Final
 
 import attrs
 
@@ -26,7 +26,7 @@ from fivespot.core.names import group_of
 from fivespot.core.ports import Clock
 
 _LOG: Final = logging.getLogger(__name__)
-_Ref: TypeAlias = tuple[str, OwnerReference]
+type _Ref = tuple[str, OwnerReference]
 
 
 @attrs.define(eq=False, repr=False)

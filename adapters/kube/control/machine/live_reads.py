@@ -1,7 +1,7 @@
 """The live reads that a decision asks for. Each response updates the cache."""
 
 import asyncio
-from typing import Any, TypeVar
+from typing import Any
 
 import attrs
 
@@ -21,8 +21,6 @@ from fivespot.core.decision.reading.volumes import attached_claims, attached_to,
 from fivespot.core.names import K0SMOTRON_POOLED_KIND, group_of
 from fivespot.core.ports import Clock
 from fivespot.core.reconcile.urgency import URGENT_TIMEOUT
-
-T = TypeVar("T")
 
 
 @attrs.define(eq=False, repr=False)
@@ -108,7 +106,7 @@ async def _list_pods(client: Operations, child: Child, node_name: str, *, machin
     return child.daemon_sets.with_daemon_flag_verified(pods)
 
 
-async def _get(
+async def _get[T](
     client: Operations, watches: Watches, stream: WatchSpec[Known[T]], namespace: str | None, name: str
 ) -> Known[T]:
     reflector = watches.reflector(stream)

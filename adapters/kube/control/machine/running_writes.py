@@ -7,7 +7,7 @@ would ever succeed. Each write ends at the client's own limits (`client/http.py`
 import asyncio
 import logging
 from collections.abc import Awaitable, Callable
-from typing import Final, TypeAlias
+from typing import Final
 
 import attrs
 
@@ -18,12 +18,12 @@ from fivespot.core.errors import FivespotError, Outdated
 from fivespot.core.reconcile.outcome import Outcome, step_of
 
 _LOG: Final = logging.getLogger(__name__)
-Send: TypeAlias = Callable[[Action, Outcome], Awaitable[None]]
+type Send = Callable[[Action, Outcome], Awaitable[None]]
 
 
 @attrs.define(eq=False)
 class _Write:
-    task: "asyncio.Task[Outcome]"
+    task: asyncio.Task[Outcome]
     waiters: int = 0
 
 

@@ -3,7 +3,7 @@
 import asyncio
 import logging
 from collections.abc import Awaitable, Callable, Iterable
-from typing import Final, TypeAlias
+from typing import Final
 
 import attrs
 
@@ -24,14 +24,14 @@ from fivespot.core.provider.query import (
 
 _LOG: Final = logging.getLogger(__name__)
 
-RunQuery: TypeAlias = Callable[[Query], Awaitable[bool]]
+type RunQuery = Callable[[Query], Awaitable[bool]]
 """Returns the truth of a PromQL query, or raises QueryError."""
 
 
 @attrs.define(eq=False)
 class _Poll:
     query: Query
-    task: "asyncio.Task[None]"
+    task: asyncio.Task[None]
     history: QueryHistory | None = None
 
 

@@ -21,7 +21,6 @@ No two processes ever have the same identity. So a Lease with our identity was w
 
 import math
 from datetime import datetime
-from typing import TypeAlias
 
 import attrs
 
@@ -92,7 +91,7 @@ class Wait:
     until: float
 
 
-Step: TypeAlias = Read | Write | Wait
+type Step = Read | Write | Wait
 
 
 class Electing:

@@ -187,7 +187,7 @@ class Elector:
         try:
             async with asyncio.timeout(self._request_timeout()):
                 answer = await self._create_or_update(write)
-        except (Conflict, AlreadyExists):
+        except Conflict, AlreadyExists:
             self._electing.require_read()
         except NotFound as error:
             # NotFound has three causes: the server serves no Leases, the namespace of a new Lease is missing,

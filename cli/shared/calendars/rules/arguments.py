@@ -1,7 +1,6 @@
 """Check the arguments of the library's calendar functions. Errors name the argument."""
 
 from datetime import date, datetime, timedelta
-from typing import TypeAlias
 
 from fivespot.cli.shared.calendars.rules.margins import Margins
 from fivespot.cli.shared.calendars.rules.origin import DURING_CHOICES, Days, read_days
@@ -9,7 +8,7 @@ from fivespot.core.errors import InvalidSpec
 from fivespot.core.library.fleet import third_party_problems
 from fivespot.core.public.arguments import require_type, wrong_type
 
-Years: TypeAlias = int | str | tuple[date, date]
+type Years = int | str | tuple[date, date]
 """2027, a text of `--years`, or the first and the last day."""
 
 

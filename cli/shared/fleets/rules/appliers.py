@@ -239,7 +239,7 @@ def _evidence_by_field(machine: Mapping[str, Any]) -> Mapping[str, Any]:
     """Return the records of `replaced_values_annotation`, by field and then by field manager."""
     try:
         evidence = json.loads(value_at(machine, "metadata", "annotations", REPLACED_VALUES))
-    except (TypeError, ValueError, RecursionError):
+    except TypeError, ValueError, RecursionError:
         return {}
     return evidence if isinstance(evidence, Mapping) else {}
 

@@ -20,7 +20,7 @@ def last_applied(stored: Mapping[str, Any]) -> Any:
     """Return the manifest of the last client-side apply; None after `kubectl create`, Flux or Helm."""
     try:
         return json.loads(stored["metadata"]["annotations"][LAST_APPLIED])
-    except (KeyError, TypeError, ValueError, RecursionError):
+    except KeyError, TypeError, ValueError, RecursionError:
         return None
 
 

@@ -8,7 +8,7 @@ from collections.abc import Iterator, Mapping
 from datetime import datetime, timedelta
 from enum import Enum
 from functools import lru_cache
-from typing import Final, TypeAlias
+from typing import Final
 
 import attrs
 
@@ -33,9 +33,9 @@ class Mark(Enum):
     HELD_OUT = "no answer: stays out"
 
 
-Cell: TypeAlias = Activity | Mark | None
+type Cell = Activity | Mark | None
 """None: outside the run, skipped by a clock change, or after the deletion of the machine."""
-_Piece: TypeAlias = tuple[Activity | None, timedelta, timedelta]
+type _Piece = tuple[Activity | None, timedelta, timedelta]
 """An activity, or None for a provider without an answer; its start and end after midnight."""
 
 

@@ -2,12 +2,12 @@
 
 from collections.abc import Hashable, Iterable, Mapping, Sequence
 from datetime import date, timedelta
-from typing import TYPE_CHECKING, ClassVar, Final, Literal, NotRequired, Protocol, TypeAlias, TypedDict
+from typing import TYPE_CHECKING, ClassVar, Final, Literal, NotRequired, Protocol, TypedDict
 
 from fivespot.core.library.simulation.script.events import ScriptEvent
 
-_Time: TypeAlias = str | date | timedelta
-_Names: TypeAlias = str | Sequence[str]
+type _Time = str | date | timedelta
+type _Names = str | Sequence[str]
 _End = TypedDict("_End", {"for": str | timedelta, "until": _Time}, total=False)
 
 
@@ -44,7 +44,7 @@ class _Present(_End):
     present: _Names
 
 
-ScriptEntry: TypeAlias = _Reclaim | _Release | _Edit | _Unreadable | _Answer | _Present
+type ScriptEntry = _Reclaim | _Release | _Edit | _Unreadable | _Answer | _Present
 """One entry of a script, such as `{"at": "tuesday 22:00", "reclaim": "desk-7"}`."""
 
 ENTRY_OF_VERB: Final[Mapping[str, type]] = {
@@ -55,7 +55,7 @@ ENTRY_OF_VERB: Final[Mapping[str, type]] = {
     "answer": _Answer,
     "present": _Present,
 }
-Field: TypeAlias = Literal[
+type Field = Literal[
     "at", "reclaim", "release", "edit", "unreadable", "answer", "present", "reason", "spec", "active", "for",
     "until",
 ]  # fmt: skip
@@ -79,7 +79,7 @@ if TYPE_CHECKING:
     class _AnyMapping(Protocol):
         def items(self) -> object: ...
 
-    _Item: TypeAlias = _DictLiteral | _AnyMapping | Hashable  # the type `object` is hashable
+    type _Item = _DictLiteral | _AnyMapping | Hashable  # the type `object` is hashable
 
     class _ListLiteral(Protocol):
         def pop(self) -> _Item: ...
@@ -93,7 +93,7 @@ if TYPE_CHECKING:
     class _AnyIterable(Protocol):
         def __iter__(self) -> object: ...
 
-    ScriptArgument: TypeAlias = (
+    type ScriptArgument = (
         _ListLiteral | _GeneratorLiteral | tuple[_Item, ...] | _DictLiteral | ScriptEvent | _AnyIterable
     )
 else:

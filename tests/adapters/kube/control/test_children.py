@@ -31,7 +31,7 @@ class World:
     management: FakeApi
     child: FakeApi
     clock: HandClock
-    told: "asyncio.Queue[tuple[ChildKey, frozenset[str]]]"
+    told: asyncio.Queue[tuple[ChildKey, frozenset[str]]]
     lent: set[str]
 
     def give(self, text: str | None = None, **more: str) -> None:

@@ -41,7 +41,7 @@ class Table:
 
     slots: Slots
     clock: FakeClock
-    woken: "asyncio.Queue[str]"
+    woken: asyncio.Queue[str]
 
     async def dealt(self) -> None:
         """Advance the clock past the short wait for other requests."""

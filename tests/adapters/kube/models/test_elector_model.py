@@ -12,8 +12,6 @@ If clocks are wrong by at most d in either direction, this means d < (lease - re
 for 15 s and 10 s. Real clocks are wrong by 0.05 % at most.
 """
 
-from __future__ import annotations
-
 import heapq
 import itertools
 from collections.abc import Callable

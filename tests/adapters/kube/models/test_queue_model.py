@@ -1,7 +1,5 @@
 """The work queue compared with sets and sorted lists; and workers, some of which are cancelled."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from datetime import UTC, datetime, timedelta

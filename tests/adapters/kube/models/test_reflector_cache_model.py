@@ -5,8 +5,6 @@ reached, and the last response to our own writes and reads. The cache must alway
 emitted changes must be the difference between two of its states.
 """
 
-from __future__ import annotations
-
 from collections import deque
 
 import attrs

@@ -4,8 +4,6 @@ The reference stores the server's responses with their times. It may ask only as
 for each group version, and one for each group.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Iterator, Sequence

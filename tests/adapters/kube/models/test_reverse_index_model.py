@@ -5,8 +5,6 @@ The index finds the machines to requeue, and each used kind has a watch.
 The watches use real sockets. The reference is a dictionary of what each machine refers to.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Callable

@@ -122,7 +122,7 @@ def test_wording_of_a_routine_message_changes_no_group() -> None:
 
 @pytest.mark.quick(0)
 def test_row_of_the_page_has_one_reclaim_reason() -> None:
-    machines = map(reclaimed, desks(6), ["java"] * 5 + ["disk is failing"])
+    machines = map(reclaimed, desks(6), ["java"] * 5 + ["disk is failing"], strict=False)
     many, one = of_cluster(Fleet.from_documents(stored([nights(), *machines])), EVENING).groups
     assert (len(many.names), one.names) == (5, ("desk-06",))
     assert "For example, desk-01: " in many.periods[0].cause

@@ -21,7 +21,7 @@ def test_each_phase_has_an_activity() -> None:
 
 
 def test_reclaims_for_different_reasons_are_not_merged() -> None:
-    found = overview_of(*map(reclaimed, desks(3), ("java", "excel", "java")))
+    found = overview_of(*map(reclaimed, desks(3), ("java", "excel", "java"), strict=False))
     assert [group.names for group in found.groups] == [("desk-01", "desk-03"), ("desk-02",)]
 
 

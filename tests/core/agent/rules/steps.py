@@ -43,17 +43,17 @@ class Steps:
         )
         self._actions = list(actions)
 
-    def send(self, *events: Event) -> "Steps":
+    def send(self, *events: Event) -> Steps:
         for event in events:
             self.state, actions = step(self.state, event, self.clock())
             self._actions += actions
         return self
 
-    def wait(self, seconds: float) -> "Steps":
+    def wait(self, seconds: float) -> Steps:
         self.clock.advance(seconds)
         return self.send(Tick())
 
-    def answer(self, *results: NodeState | Event) -> "Steps":
+    def answer(self, *results: NodeState | Event) -> Steps:
         """Give the next calls of the API server these results. Begin a sync if none is under way."""
         for result in results:
             if self.call is None:
@@ -63,7 +63,7 @@ class Steps:
             self.send(NodeRead("desk-7", result) if isinstance(result, NodeState) else result)
         return self
 
-    def scan(self, **readings) -> "Steps":
+    def scan(self, **readings) -> Steps:
         return self.send(HostChecked(**readings), ScanFinished())
 
     def take(self, kind) -> list[Action]:

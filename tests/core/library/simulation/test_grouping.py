@@ -38,7 +38,12 @@ def test_passed_dry_runs_and_node_names_split_no_group():
         for n in range(4)
     ]
     assert (
-        len(groups_of(Fleet.from_documents([schedule, *map(builders.changed, machines, edits)]), EVENING))
+        len(
+            groups_of(
+                Fleet.from_documents([schedule, *map(builders.changed, machines, edits, strict=False)]),
+                EVENING,
+            )
+        )
         == 1
     )
 
@@ -58,7 +63,7 @@ def test_each_state_has_a_group_of_its_own():
         {"status.phase": "Pending", "status.ready": False},
     ]
     schedule, *machines = stored([nights(), *desks(2 * len(edits))])
-    fleet = Fleet.from_documents([schedule, *map(builders.changed, machines, edits * 2)])
+    fleet = Fleet.from_documents([schedule, *map(builders.changed, machines, edits * 2, strict=False)])
     assert [len(group) for group in groups_of(fleet, EVENING)] == [2] * len(edits)
 
 
