@@ -60,7 +60,7 @@ from fivespot.cli.shared.printing.output import echo_in_order, echo_manifests, e
 from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.kubernetes.bodies import name_of
-from fivespot.core.library.linting.k0s_reset import k0s_reset_notes, k0s_reset_warnings
+from fivespot.core.library.linting.k0s_reset import harmful_reset_warnings, k0s_reset_notes
 from fivespot.core.library.linting.reservation import reserves_memory
 from fivespot.core.library.remarks import grouped
 from fivespot.core.texts.phrases import count_with_noun, join_first_names, warning
@@ -100,7 +100,7 @@ def print_rows(options: InitOptions, cluster: ClusterAccess, file: BinaryIO) -> 
         last_notes = _node_notes(output.machines, reading, options.pattern, cluster)
     else:
         views = [*map(read_machine, output.machines)]
-        last_notes = [*map(warning, k0s_reset_warnings(views)), *map(note, k0s_reset_notes(views))]
+        last_notes = [*map(warning, harmful_reset_warnings(views)), *map(note, k0s_reset_notes(views))]
     heading = count_with_noun(len(output.machines), "machine")
     with progress(f"writing {heading}"):
         echo_manifests([*output.providers, *output.machines], options.output)

@@ -249,6 +249,11 @@ class ScheduledMachineStatus:
     last_node: LastNode | None = prop(
         "The last Node of the machine. It shows whether a Node without a Machine is left over.", default=None
     )
+    last_host: str | None = prop(
+        "Address and port of the host that Cluster API has last installed for this machine. "
+        "After a failed installation, no other host is reset.",
+        default=None,
+    )
     provider_id: str | None = prop("The Machine's provider id.", default=None, wire="providerID")
     applied_node_taints: tuple[Taint, ...] = prop("Taints that 5-Spot has set on the Node.", default=())
     unready_taints: tuple[UnreadyTaint, ...] | None = prop(

@@ -89,7 +89,7 @@ SCHEDULED: Final = _type("Scheduled", "whether the machine should exist now, and
 SPOT_SCHEDULE_RESOLVED: Final = _type("SpotScheduleResolved", "whether the provider's answer can be read")
 MACHINE_READY: Final = _type("MachineReady", "how far the CAPI Machine and its Node are")
 REFERENCES_VALID: Final = _type("ReferencesValid",
-    "whether the spec is valid, and the objects that it refers to can be read")
+    "whether the spec is valid and safe, and the objects that it refers to can be read")
 NODE_TAINTED: Final = _type("NodeTainted",
     "whether the taints of `nodeTaints`, `notice` and `requireAgent` are on the Node; only if there are any")
 CHILD_CLUSTER_REACHABLE: Final = _type("ChildClusterReachable",
@@ -107,7 +107,7 @@ HOST_UNIQUE: Final = _type("HostUnique",
 SPEC_ACCEPTED: Final = _type("SpecAccepted",
     "whether the API server accepts the three objects of the machine in a strict dry run")
 HOST_RESET: Final = _type("HostReset",
-    "False if a removed host could not be reached, or has kept its kubelet, until it joins again")
+    "False if a host gets no reset, could not be reached, or has kept its kubelet, until it joins again")
 PROGRESSING: Final = _type("Progressing",
     "only during a wait: True for its first ten minutes, then False with the cause and a command")
 RETURNED_ON_TIME: Final = _type("ReturnedOnTime",
@@ -228,6 +228,10 @@ HOST_UNREACHABLE: Final = _reason("HostUnreachable", _WARNING,
 NODE_REGISTERED_AGAIN: Final = _reason("NodeRegisteredAgain", _WARNING,
     "the host has registered a new Node after its infrastructure object was gone, so its reset has failed",
     "look for the cause in the log of the infrastructure provider, such as k0smotron")
+HOST_NOT_RESET: Final = _reason("HostNotReset", _WARNING,
+    "the host gets no reset: its installation has failed and it may be another cluster's, "
+    "or k0smotron cannot stop its kubelet",
+    "check the address, and then run the message's command on the host")
 NODE_RETURNED: Final = _reason("NodeReturned", _WARNING,
     "a Node came back without its Machine; if it is provably ours, it is cordoned, drained and deleted",
     "if the Node stays and is not in use, delete it")
@@ -328,6 +332,9 @@ STALLED: Final = _reason("Stalled", _FAILURE,
 REFERENCES_INVALID: Final = _reason("ReferencesInvalid", _FAILURE,
     "the spec is invalid, or an object that it names is not served or could not be read",
     "correct the spec, or install what it names")
+HARMFUL_RESET: Final = _reason("HarmfulReset", _FAILURE,
+    "the reset would delete the owner's files, or leave the kubelet running, so no loan begins",
+    "correct the field that the message names")
 NODE_OUT_OF_SERVICE: Final = _reason("NodeOutOfService", _FAULT,
     "a plain Node is Ready again, but still has the taint `node.kubernetes.io/out-of-service`",
     "remove that taint; the message has the command")

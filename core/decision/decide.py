@@ -20,6 +20,7 @@ import attrs
 from fivespot.core.api.machine_status import Manner, ScheduledMachineStatus, Shutdown
 from fivespot.core.api.reasons import (
     CLOSED_TAINT_REMOVED,
+    HOST_NOT_RESET,
     HOST_UNREACHABLE,
     LENT_TOO_LONG,
     NODE_LEFT_CLOSED,
@@ -58,6 +59,7 @@ from fivespot.core.public.arguments import require_type
 from fivespot.core.times.instant import add_clamped, require_aware
 
 _LEFT_BEHIND_REASONS: Final = (
+    HOST_NOT_RESET,
     HOST_UNREACHABLE,
     NODE_REGISTERED_AGAIN,
     NODE_LEFT_CLOSED,
@@ -76,7 +78,8 @@ _RELIED_ON_FIELDS: Final = attrgetter(
     *attrs.fields_dict(ScheduledMachineStatus).keys() - {*_REPORTING_FIELDS, "shutdown"}
 )
 _UNRECOVERABLE_FIELDS: Final = attrgetter(
-    "machine_ref", "bootstrap_ref", "infrastructure_ref", "node_ref", "last_node", "provider_id", "reclaim",
+    "machine_ref", "bootstrap_ref", "infrastructure_ref", "node_ref", "last_node", "last_host", "provider_id",
+    "reclaim",
 )  # fmt: skip
 """Status fields that cannot be derived again once the Machine and its Node are gone."""
 

@@ -46,8 +46,8 @@ class Findings:
     A way leaves the fields that do not apply to it at their defaults.
 
     Attributes:
-        machine_ref, bootstrap_ref, infrastructure_ref, provider_id, lent_since, spec_check: the new values of
-            these fields of status.
+        machine_ref, bootstrap_ref, infrastructure_ref, provider_id, last_host, lent_since, spec_check: the
+            new values of these fields of status.
         check_at: when the spec needs a dry run.
         references_condition: the condition ReferencesValid, if an object that the spec names has a problem.
         host_shared_text: why another machine or object has the same host; empty if none has.
@@ -60,6 +60,7 @@ class Findings:
     bootstrap_ref: ObjectReference | None = None
     infrastructure_ref: ObjectReference | None = None
     provider_id: str | None = None
+    last_host: str | None = None
     lent_since: datetime | None = None
     spec_check: SpecCheck | None = None
     check_at: datetime | None = None

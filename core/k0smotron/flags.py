@@ -4,6 +4,7 @@ k0smotron gives `args` to a shell for the installation. For its own reset, it se
 bootstrap commands for the kubelet's folder, so the two can differ (`ssh_provisioner.go`, 1.10.9 and 2.1.0).
 """
 
+import functools
 import itertools
 import posixpath
 import re
@@ -20,8 +21,15 @@ DELETED_BY_FLAG: Final = {
     "--cri-socket": "all pods of that runtime",
 }
 """The flags of the installation that the reset needs, too, and what it deletes with each."""
+OWN_FOLDERS: Final = {"--data-dir": "/data/k0s", KUBELET_DIR: "/data/kubelet"}
+"""The flags that name a folder, each with an example of a folder that only k0s uses."""
 
 _DATA_DIR: Final = "/var/lib/k0s"
+_FOLDER_OF_K0S: Final = re.compile("k0s|kubelet", re.IGNORECASE)
+_EXPANDED_BY_SHELL: Final = re.compile("[$`]|^~")
+_SHARED_FOLDER: Final = re.compile(
+    r"(?s)[^/].*|/+(?:home(?:/[^/]+)?|data|mnt|opt|root|scratch|srv|var(?:/lib)?)?"
+)
 _COMMAND_FIELDS: Final = (
     "preK0sCommands",
     "preStartCommands",
@@ -55,7 +63,8 @@ def found_folder(bootstrap: Mapping[str, Any]) -> FoundFolder | None:
     return None
 
 
-def flags_in(command: str) -> dict[str, str]:
+@functools.lru_cache(maxsize=256)
+def flags_in(command: str) -> frozendict[str, str]:
     """Return the values that a shell reads for the flags of `DELETED_BY_FLAG`."""
     lexer = shlex.shlex(command, posix=True, punctuation_chars=True)
     lexer.whitespace_split = True
@@ -63,7 +72,7 @@ def flags_in(command: str) -> dict[str, str]:
     try:
         words = list(lexer)
     except ValueError:  # an open quote: the command fails
-        return {}
+        return frozendict()
     flags = {}
     for index, word in enumerate(words):
         flag, _, value = word.partition("=")
@@ -71,7 +80,7 @@ def flags_in(command: str) -> dict[str, str]:
             # A path that is cut at an unquoted blank would make the reset delete another folder.
             rest = itertools.takewhile(lambda each: not _ENDS_VALUE.match(each), words[index + 1 :])
             flags[flag] = " ".join(filter(None, [value, *rest]))
-    return {flag: value for flag, value in flags.items() if value}
+    return frozendict({flag: value for flag, value in flags.items() if value})
 
 
 def without_defaults(flags: Mapping[str, str]) -> dict[str, str]:
@@ -82,6 +91,27 @@ def without_defaults(flags: Mapping[str, str]) -> dict[str, str]:
         for flag, value in flags.items()
         if not (flag in defaults and is_same_folder(value, defaults[flag]))
     }
+
+
+def shared_folders(flags: Mapping[str, str]) -> dict[str, str]:
+    """Return the flags with a relative folder, or with one that probably has the owner's files."""
+    return {
+        flag: value
+        for flag, value in flags.items()
+        if flag in OWN_FOLDERS
+        and not is_expanded_by_shell(value)
+        and _SHARED_FOLDER.fullmatch(posixpath.normpath(value))
+    }
+
+
+def is_folder_of_k0s(path: str) -> bool:
+    """Whether a path says that it belongs to k0s or its kubelet."""
+    return bool(_FOLDER_OF_K0S.search(posixpath.normpath(path)))
+
+
+def is_expanded_by_shell(value: str) -> bool:
+    """Whether only the host knows what a flag's value stands for."""
+    return bool(_EXPANDED_BY_SHELL.search(value))
 
 
 def is_same_folder(one: str, other: str) -> bool:

@@ -42,6 +42,7 @@ def step_of(action: act.Action) -> tuple[StepKind, str]:  # noqa: C901, PLR0912 
         case (
             act.UnblockDeletion()
             | act.ForgetHost()
+            | act.SetCleanUpCommands()
             | act.AdoptOwner()
             | act.AnnotateMachine()
             | act.LabelMachine()

@@ -699,6 +699,9 @@ spec:
                   systemUUID:
                     description: status.nodeInfo.systemUUID.
                     type: string
+              lastHost:
+                description: Address and port of the host that Cluster API has last installed for this machine. After a failed installation, no other host is reset.
+                type: string
               providerID:
                 description: The Machine's provider id.
                 type: string

@@ -155,7 +155,6 @@ def test_folder_that_k0smotron_does_not_find_is_a_note(tmp_path, subtests):
 
 def test_reset_that_empties_a_shared_folder_is_a_note(tmp_path, subtests):
     for flag, commands in [
-        ("--kubelet-root-dir", None),
         ("--kubelet-root-dir", [STOP, f"{RESET} --kubelet-root-dir /scratch"]),
         ("--data-dir", [STOP, f"{RESET} --data-dir=/scratch || true"]),
         ("--data-dir", [f"{STOP}; {RESET} --data-dir /scratch 2>&1", RESET]),

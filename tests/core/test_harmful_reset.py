@@ -101,6 +101,13 @@ def test_empty_list_gets_the_commands(subtests):
             assert not warnings(changes | advised(warning))
 
 
+def test_shared_folder_needs_a_folder_of_its_own_or_commands():
+    shared = {f"{K0S}.args": [f"{FLAG}=/data"]}
+    (warning,) = warnings(shared)
+    assert "deletes all of /data, where the owner may have files" in warning.text
+    assert not warnings(shared | advised(warning))
+
+
 def test_other_resets_are_spared(subtests):
     for changes in [
         {},
@@ -110,7 +117,7 @@ def test_other_resets_are_spared(subtests):
         {f"{K0S}.args": [FLAG, "/var/lib/kubelet/", "--labels=a.b/c=d"]},
         {f"{K0S}.args": [f"{FLAG}=/data/k0s_1-a/."]},
         {f"{K0S}.args": [f'{FLAG}="/home/.k0s/kubelet"']},
-        {f"{K0S}.args": [f"{FLAG}=/scratch"]},
+        {f"{K0S}.args": [f"{FLAG}=/mnt/ssd"]},
         {f"{K0S}.postStartCommands": [f"echo '{FLAG}=/var/lib/kubelet' >> /etc/flags"]},
         {f"{K0S}.preStartCommands": [f"(k0s reset {FLAG}=/var/lib/kubelet)"]},
         CUT | {OLD: [STOP, f"{RESET} {FLAG}=/home/.k0s/kubelet"]},

@@ -5,8 +5,8 @@ import pytest
 from fivespot.core.names import MACHINE_API_VERSION, RECLAIM_HOLD
 from tests.crashes.stories import ask_for_the_host, up
 from tests.support.site.lab import lab
-from tests.support.site.scenario import DESK, machine
-from tests.support.site.site import CAPI, MACHINES
+from tests.support.site.scenario import DESK, NAMESPACE, machine
+from tests.support.site.site import CAPI, HOSTS, MACHINES
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 pytestmark = pytest.mark.usefixtures("way")
@@ -73,6 +73,29 @@ def test_other_namespace_neither_sees_nor_blocks() -> None:
             await up(here)
             assert not here.condition("HostUnique")
             assert "HostUnique" not in str(here.management.world.store.get(MACHINES, ("default", "theirs")))
+            await here.end()
+
+    run_virtually(story)
+
+
+@pytest.mark.one_way("only Cluster API resets a host")
+@pytest.mark.parametrize("is_installed", [True, False], ids=["installed", "not installed"])
+def test_failed_join_spares_only_what_another_namespace_has_installed(is_installed: bool) -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock) as here:
+            await here.start_controller()
+            await up(here)
+            store = here.management.world.store
+            ours = store.get(HOSTS, (NAMESPACE, DESK))
+            spec = {"address": ours["spec"]["address"]}
+            theirs = {"metadata": {"name": "theirs"}, "spec": spec | {"providerID": "x" * is_installed}}
+            here.management.create(ours["apiVersion"], "remotemachines", theirs, "default")
+            store.put(HOSTS, (NAMESPACE, DESK), ours | {"spec": spec, "status": {"failureReason": "Failed"}})
+            await here.rest()
+            here.schedule(active=False)
+            await here.until_phase("Inactive")
+            assert (here.condition("HostReset").get("reason") == "HostNotReset") == is_installed
+            assert "theirs" not in str(here.machine())
             await here.end()
 
     run_virtually(story)

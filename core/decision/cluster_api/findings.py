@@ -6,6 +6,7 @@ from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.host_reset import reset_condition
 from fivespot.core.decision.cluster_api.host_users import kind_of_user, other_object_using_host
+from fivespot.core.decision.cluster_api.known_host import last_host
 from fivespot.core.decision.cluster_api.leftovers.orphaned_node import settle_orphaned_node
 from fivespot.core.decision.cluster_api.ownership import reference
 from fivespot.core.decision.cluster_api.spec_check import spec_condition
@@ -25,6 +26,7 @@ def findings_of(context: CapiContext, plan: Plan) -> Findings:
             plan, value_of(context.infrastructure), stored.infrastructure_ref
         ),
         provider_id=_provider_id(plan, capi_machine, stored.provider_id),
+        last_host=last_host(context),
         spec_check=context.spec_check,
         check_at=context.check_at,
         references_condition=_references_condition(context),

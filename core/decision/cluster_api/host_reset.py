@@ -3,7 +3,8 @@
 Cluster API's infrastructure provider tries the reset once, when the Machine is deleted, and reports no error.
 So the condition appears when a Machine is deleted while its Node is unreachable, or with the proof of
 `reset_proof.py`. It stays until the host has joined again. The next join resets the host, but a deleted
-ScheduledMachine has no next join, and gets another message.
+ScheduledMachine has no next join, and gets another message. The condition also names the command for a host
+that gets no reset at all.
 """
 
 from datetime import datetime, timedelta
@@ -11,16 +12,19 @@ from typing import Final
 
 from fivespot.core.api import reasons
 from fivespot.core.api.common import Condition, condition
-from fivespot.core.decision.actions import Delete, actions_in
+from fivespot.core.decision.actions import Delete, ForgetHost, actions_in
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.context import CapiContext
+from fivespot.core.decision.cluster_api.host_users import UNKNOWN_USER
 from fivespot.core.decision.cluster_api.leftovers.orphaned_node import is_left_behind
 from fivespot.core.decision.cluster_api.reset_proof import node_registered_after_reset
+from fivespot.core.decision.cluster_api.safe_reset import uncorrectable_harm
 from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.lending import must_leave_now
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.phase import Existence, Phase
 from fivespot.core.decision.plan import ConditionState, Plan
+from fivespot.core.names import HOST_IN_USE
 from fivespot.core.times.instant import add_clamped
 
 _UNREACHABLE_AFTER: Final = timedelta(seconds=40)
@@ -29,6 +33,8 @@ _UNREACHABLE_AFTER: Final = timedelta(seconds=40)
 
 def reset_condition(context: CapiContext, plan: Plan) -> ConditionState | None:
     """Return the condition HostReset; None if there is nothing to warn of."""
+    if text := _why_no_reset(context, plan):
+        return ConditionState("False", reasons.HOST_NOT_RESET, text)
     if (new_node := node_registered_after_reset(context)) is not None:
         return _reset_missed(context, new_node.name, reasons.NODE_REGISTERED_AGAIN)
     node = context.joined_node
@@ -47,6 +53,23 @@ def reset_condition(context: CapiContext, plan: Plan) -> ConditionState | None:
     return None
 
 
+def _why_no_reset(context: CapiContext, plan: Plan) -> str:
+    """Return the message for a reset that we withhold, or cannot correct; else empty."""
+    ours = value_of(context.infrastructure)
+    if ours is None:
+        return ""
+    bootstrap = value_of(context.bootstrap)
+    kind = bootstrap.kind if bootstrap is not None else _bootstrap_kind(context)
+    if any(isinstance(it, ForgetHost) and it.user == UNKNOWN_USER for it in actions_in(plan.groups)):
+        return messages.reset_withheld(ours.host, kind)
+    if ours.metadata.annotations.get(HOST_IN_USE) == UNKNOWN_USER:
+        stored = condition(context.status.conditions, reasons.HOST_RESET)
+        is_stored = stored is not None and stored.reason == reasons.HOST_NOT_RESET
+        return "" if is_stored else messages.reset_withheld("its host", kind)
+    harm = uncorrectable_harm(context)
+    return messages.no_reset(harm.effect, kind) if harm is not None else ""
+
+
 def _last_warning(context: CapiContext, plan: Plan, *, plan_deletes: bool) -> ConditionState | None:
     """Return HostReset for a ScheduledMachine that is being deleted, and so cannot warn later; else None.
 
@@ -63,7 +86,11 @@ def _last_warning(context: CapiContext, plan: Plan, *, plan_deletes: bool) -> Co
 
 def _carried_over(context: CapiContext, stored: Condition) -> ConditionState:
     """Keep the stored condition, but do not promise a next join to a deleted ScheduledMachine."""
-    if context.machine.metadata.deleting and stored.status == "False":
+    if (
+        context.machine.metadata.deleting
+        and stored.status == "False"
+        and stored.reason != reasons.HOST_NOT_RESET
+    ):
         last = context.status.last_node
         return _reset_missed(
             context, last.name if last is not None else context.machine.metadata.name, stored.reason

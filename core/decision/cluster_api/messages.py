@@ -75,6 +75,10 @@ def replacing_displaced(machine: str, user: str) -> str:
     return f"deleting Machine {machine} without a reset: its host belongs to RemoteMachine {user}"
 
 
+def replacing_without_reset(machine: str) -> str:
+    return f"deleting Machine {machine} without a reset: its installation has failed on an unknown host"
+
+
 def health_check_failed(machine: str, why: str) -> str:
     return f"Machine {machine} has failed its MachineHealthCheck before its Node was Ready: {why}"
 
@@ -275,6 +279,21 @@ def _reset_step(bootstrap_kind: str) -> str:
 def host_unreachable(node: str, bootstrap_kind: str) -> str:
     effect = "its kubelet may start again until the next join resets the host"
     return f"Node {node} was unreachable at its removal, so {effect}, or you {_how_to_reset(bootstrap_kind)}"
+
+
+def reset_withheld(host: str, bootstrap_kind: str) -> str:
+    return (
+        f"the installation on {host} has failed, and is not undone: that host may be another cluster's. "
+        f"If it is yours, and its next join fails too, {_how_to_reset(bootstrap_kind)}"
+    )
+
+
+def no_reset(effect: str, bootstrap_kind: str) -> str:
+    return f"{effect}. Once the Machine is gone, {_how_to_reset(bootstrap_kind)}"
+
+
+def reset_unchecked(effect: str, why: str) -> str:
+    return f"keeping the Machine until its reset can be corrected: {why}. Uncorrected, {effect}"
 
 
 def registered_again(node: str, bootstrap_kind: str) -> str:

@@ -15,6 +15,7 @@ from fivespot.core.decision.reading.fields import (
     mapping_field,
     text_of,
 )
+from fivespot.core.k0smotron.reset import clean_up_of, installation_of
 from fivespot.core.names import K0SMOTRON_FINALIZER
 from fivespot.core.texts.phrases import one_line
 
@@ -112,16 +113,20 @@ def read_dependent(document: Mapping[str, Any]) -> DependentView:
     spec = mapping_field(document, "spec")
     status = mapping_field(document, "status")
     waits_for_k0smotron = metadata.deleting and K0SMOTRON_FINALIZER in metadata.finalizers
+    api_version = text_of(document, "apiVersion")
+    kind = text_of(document, "kind")
     return DependentView(
         metadata=metadata,
-        api_version=text_of(document, "apiVersion"),
-        kind=text_of(document, "kind"),
+        api_version=api_version,
+        kind=kind,
         # An infrastructure object is done once it has a provider id, a bootstrap object once it has a Secret.
         done=bool(spec.get("providerID") or status.get("dataSecretName")),
         failure=_failure(status),
         warning=_warning(status),
         host=host_in(spec),
         access=read_access(spec) if waits_for_k0smotron else None,
+        installation=installation_of(kind, spec),
+        clean_up=clean_up_of(api_version, kind, spec),
     )
 
 

@@ -28,6 +28,8 @@ from fivespot.core.decision.observation import Intent, MachineView, ProviderView
 from fivespot.core.decision.reading.fields import mapping_field
 from fivespot.core.decision.reading.managed_fields import edited_at, status_stored_at
 from fivespot.core.errors import InvalidSpec
+from fivespot.core.k0smotron.harm import harm_of
+from fivespot.core.k0smotron.reset import CleanUp, Installation, clean_up_of, installation_of
 from fivespot.core.names import group_of
 
 _DEFAULTS = Intent()
@@ -75,7 +77,17 @@ def read_machine(
         made_of=field_digests,
         digest=spec_digest(spec, field_digests) if spec is not None else "",
         host=host_of(spec) if spec is not None else "",
+        harm=harm_of(*reset_in(spec)) if spec is not None and spec.node is None else None,
     )
+
+
+def reset_in(spec: ScheduledMachineSpec) -> tuple[Installation, CleanUp | None]:
+    """Return what determines the reset of a loan that begins with this spec."""
+    bootstrap = spec.bootstrap_spec
+    host = spec.infrastructure_spec
+    # A pool replaces the address and the commands of the spec.
+    fields = {**host.spec, "address": None} if host.spec.get("pool") else host.spec
+    return installation_of(bootstrap.kind, bootstrap.spec), clean_up_of(host.api_version, host.kind, fields)
 
 
 def _spec_version(metadata: Metadata) -> tuple[str, int]:

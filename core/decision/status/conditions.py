@@ -217,6 +217,8 @@ def _references_valid(sources: Sources) -> ConditionState:
     obs = sources.context.obs
     if context.machine.problems:
         return ConditionState("False", reasons.REFERENCES_INVALID, str(context.machine.problems[0]))
+    if context.machine.harm is not None:
+        return ConditionState("False", reasons.HARMFUL_RESET, context.machine.harm.refusal)
     if obs.failure is not None and obs.failure.reason == reasons.REFERENCES_INVALID:
         return ConditionState("False", reasons.REFERENCES_INVALID, obs.failure.message)
     return sources.findings.references_condition or _SPEC_VALID

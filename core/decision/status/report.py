@@ -84,6 +84,7 @@ def report(context: ReconcileContext, plan: Plan, findings: Findings) -> Report:
         node_ref=plan.node_ref,
         lent_since=findings.lent_since,
         last_node=plan.last_node,
+        last_host=findings.last_host,
         provider_id=findings.provider_id,
         applied_node_taints=_applied_taints(plan, stored),
         unready_taints=unready_taints(context) or None,

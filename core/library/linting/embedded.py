@@ -43,7 +43,6 @@ def pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
     # k0smotron replaces the fields of a machine from a pool with those of the PooledRemoteMachine.
     if infrastructure.kind == "RemoteMachine" and not infrastructure.spec.get("pool"):
         yield from _login_pitfalls(spec)
-        yield from _clean_up_pitfalls(spec)
     elif infrastructure.kind == "RemoteMachine" and spec.accepts_reclaims:
         yield Pitfall(
             f"{_HOST}.pool",
@@ -95,31 +94,4 @@ def _login_pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
             None,
             "without a key, k0smotron cannot log in, so the host never joins",
             "set sshKeyRef.name to a Secret that has the private key in `value`",
-        )
-
-
-def clean_up_field(spec: ScheduledMachineSpec) -> str:
-    """Return the name of the clean-up commands in the API version of the machine's RemoteMachine."""
-    is_old = spec.infrastructure_spec.api_version.endswith("/v1beta1")
-    return "customCleanUpCommands" if is_old else "cleanUpCommands"
-
-
-def _clean_up_pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
-    infrastructure = spec.infrastructure_spec
-    bootstrap = spec.bootstrap_spec.kind
-    commands = clean_up_field(spec)
-    if infrastructure.spec.get("provisionJob"):
-        yield Pitfall(
-            f"{_HOST}.provisionJob",
-            None,
-            "k0smotron never cleans up a host that a job has installed, "
-            "so the kubelet keeps running after the window",
-            "remove provisionJob, and set sshKeyRef",
-        )
-    elif bootstrap not in _K0S and not infrastructure.spec.get(commands):
-        yield Pitfall(
-            f"{_HOST}.{commands}",
-            None,
-            f"k0smotron stops only k0s, so with {bootstrap} the kubelet keeps running after the window",
-            f"add {commands} that stop the kubelet and its containers, and reset the Node",
         )

@@ -17,7 +17,6 @@ from fivespot.core.library.fleet import Fleet, Machine, Problem, Provider, locat
 from fivespot.core.library.linting.composites import composite_pitfalls
 from fivespot.core.library.linting.embedded import pitfalls
 from fivespot.core.library.linting.hours_left import unknown_hours
-from fivespot.core.library.linting.k0s_reset import harmful_reset
 from fivespot.core.library.linting.queries import query_advice
 from fivespot.core.library.linting.reservation import load_advice, memory_advice
 from fivespot.core.library.linting.services import service_advice
@@ -282,10 +281,10 @@ def _lint_host_setup(fleet: Fleet) -> Iterator[Finding]:
         if (spec := machine.view.spec) is None:
             continue
         if spec.node is None:  # a machine of Cluster API
-            for pitfall in filter(
-                None, (*pitfalls(spec), harmful_reset(spec), *startup_taint_pitfalls(spec))
-            ):
+            for pitfall in (*pitfalls(spec), *startup_taint_pitfalls(spec)):
                 yield _finding(machine, pitfall.field, pitfall.value, f"{pitfall.effect}; {pitfall.remedy}")
+        if (harm := machine.view.harm) is not None:
+            yield _finding(machine, harm.field, harm.value, harm.explanation)
         if text := closed_taint_advice(spec):
             yield _finding(machine, "spec.reclaim.requireAgent", None, text, Level.NOTE)
         yield from _lint_load(machine)

@@ -102,10 +102,8 @@ class FakeCluster:
             case act.CopyHold():
                 annotations = _merged(self.machine.metadata.annotations, {RECLAIM_HOLD: action.text})
                 self.machine = _with_metadata(self.machine, annotations=annotations)
-            case act.ForgetHost() if (remote := self.infrastructure) is not None:
-                # Clear the RemoteMachine's address, and record which other object uses that host.
-                annotations = _merged(remote.metadata.annotations, {HOST_IN_USE: action.user})
-                self.infrastructure = attrs.evolve(_with_metadata(remote, annotations=annotations), host="")
+            case act.ForgetHost() | act.SetCleanUpCommands() if self.infrastructure is not None:
+                self.infrastructure = _patched_remote_machine(self.infrastructure, action)
             case act.Create():
                 self._create(action, now)
             case act.Delete():
@@ -298,6 +296,16 @@ def cluster_from_status(machine: MachineView, cluster: ClusterView | None, now: 
         if status.ready:
             fake.join(uid)
     return fake
+
+
+def _patched_remote_machine(
+    remote: DependentView, action: act.ForgetHost | act.SetCleanUpCommands
+) -> DependentView:
+    if isinstance(action, act.ForgetHost):
+        annotations = _merged(remote.metadata.annotations, {HOST_IN_USE: action.user})
+        return attrs.evolve(_with_metadata(remote, annotations=annotations), host="")
+    clean_up = remote.clean_up and attrs.evolve(remote.clean_up, commands=action.commands)
+    return attrs.evolve(remote, clean_up=clean_up)
 
 
 def _concerns_agent(action: act.Action) -> bool:

@@ -31,13 +31,13 @@ _NODE_PLACEHOLDER: Final = "{NODE#}"
 _SAFE_WORD: Final = re.compile(r"[\w.:-]*", re.ASCII)
 """A word that can replace a placeholder in a table, in JSON and in YAML, without quotes or escapes."""
 _FOR_CLUSTER_API: Final = ("bootstrap_spec", "infrastructure_spec", "machine_template")
-"""Addresses, versions and labels. Decisions depend only on the kinds of the embedded objects."""
+"""Addresses, versions and labels. Of the embedded objects, only the kinds and `harm` affect decisions."""
 _DECIDING_FIELDS: Final = attrgetter(
     *(name for name in attrs.fields_dict(ScheduledMachineSpec) if name not in (*_FOR_CLUSTER_API, "node")),
     *(f"{embedded}.{field}" for embedded in _FOR_CLUSTER_API[:2] for field in ("api_version", "kind")),
 )
 _STATUS_FIELDS_OF_THE_PAST: Final = (
-    "last_node", "last_join", "last_scheduled_time", "failed_joins", "provider_id", "spec_check",
+    "last_node", "last_host", "last_join", "last_scheduled_time", "failed_joins", "provider_id", "spec_check",
     "observed_generation", "return_deadline", "record",
 )  # fmt: skip
 """Fields of status that differ from machine to machine, but change no phase of a simulated one."""
@@ -288,7 +288,7 @@ def _fingerprint(machine: Machine, events: Sequence[ScriptEvent]) -> Hashable:
         *[(_COMPARED_EVENT_FIELDS(event), repr(event.spec)) for event in events],
     )
     return (
-        (meta.namespace, meta.finalizers, annotations, machine.cluster, bool(view.host)),
+        (meta.namespace, meta.finalizers, annotations, machine.cluster, bool(view.host), view.harm),
         (
             _DECIDING_FIELDS(view.spec),
             _anonymous_status(view, name="", reclaim=None),

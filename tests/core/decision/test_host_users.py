@@ -27,6 +27,7 @@ from tests.model.observations import (
     standing,
     warnings,
     with_spec,
+    with_status,
     young_capi,
 )
 
@@ -103,7 +104,11 @@ def _elsewhere():
 
 @pytest.mark.parametrize(
     "obs",
-    [_failing(done=True), _failing(Present(()), found=node(provider_id="")), _failing(_users(done=False))],
+    [
+        _failing(done=True),
+        _failing(Present(()), found=node(provider_id="")),
+        with_status(_failing(_users(done=False)), last_host=HOST),
+    ],
     ids=["ours is installed", "our join has failed", "theirs is not installed"],
 )
 def test_our_own_host_keeps_its_reset(obs):

@@ -21,6 +21,7 @@ from tests.model.observations import (
     down,
     follow,
     infrastructure,
+    kinds,
     look,
     node,
     pod,
@@ -28,25 +29,27 @@ from tests.model.observations import (
     reporting,
     standing,
     warnings,
+    with_status,
     young_capi,
 )
 
 _SOON = NOW + 5 * SECOND
+_HOST = "192.0.2.42:22"
 _DIRECT = HostAccess(ssh_key="ssh", addressed=True)
 _WRONG_KEY = HostAccess(address="192.0.2.42", ssh_key="shh", addressed=True)
 _POOLED = HostAccess(pooled=True)
 _THEIRS = young_capi(ours=False, bootstrap=None, infrastructure=None)
 
 
-def _stuck(access=_DIRECT, *, bootstrapped=True, taken=True, done=False, **parts):
+def _stuck(access=_DIRECT, *, bootstrapped=True, taken=True, done=False, last_host=_HOST, **parts):
     host = infrastructure(deleting=True, taken=taken, finalizers=("other", K0SMOTRON_FINALIZER))
     found = {
         "capi_machine": young_capi(deleting=True, bootstrapped=bootstrapped),
-        "infrastructure": reporting(host, access=access, done=done),
+        "infrastructure": reporting(host, access=access, done=done, host=_HOST),
         "node": GONE,
         "machine_confirmed": True,
     }
-    return at_rest(standing(**found | parts))
+    return at_rest(with_status(standing(**found | parts), last_host=last_host))
 
 
 def _changes(obs, now=_SOON):
@@ -99,6 +102,10 @@ def test_corrected_ssh_key_is_copied_from_spec_or_pool():
     assert _changes(attrs.evolve(pooled, pooled_host=Present(attrs.evolve(_WRONG_KEY, ssh_key="pool")))) == [
         "pool"
     ]
+
+
+def test_host_that_was_never_installed_loses_its_address_and_gets_no_key():
+    assert kinds(look(_stuck(_WRONG_KEY, last_host=None), _SOON)) == ["ForgetHost"]
 
 
 def test_wrong_address_never_gets_a_working_key():

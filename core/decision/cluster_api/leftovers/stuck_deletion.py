@@ -14,6 +14,8 @@ from fivespot.core.decision import messages as shared
 from fivespot.core.decision.actions import Part, UnblockDeletion
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.context import CapiContext
+from fivespot.core.decision.cluster_api.host_users import forget_host
+from fivespot.core.decision.cluster_api.known_host import is_known_host
 from fivespot.core.decision.cluster_api.ownership import has_capi_owner, reference
 from fivespot.core.decision.cluster_api.provider_errors import with_provider_error
 from fivespot.core.decision.knowledge import gone, value_of
@@ -77,6 +79,9 @@ def _unblock(context: CapiContext, plan: Plan, remote_machine: DependentView, ac
         )
         action = attrs.evolve(action, finalizers=other_finalizers)
     elif (key := _wanted_ssh_secret(context, access)) and key != access.ssh_key:
+        if not remote_machine.done and not is_known_host(context, remote_machine.host):
+            # With a key that works, k0smotron would reset a host that it has never installed.
+            return attrs.evolve(plan, groups=(*plan.groups, best_effort(forget_host(remote_machine))))
         action = attrs.evolve(action, ssh_key=key)
     else:
         return plan

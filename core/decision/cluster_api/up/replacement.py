@@ -11,7 +11,7 @@ from fivespot.core.decision.actions import Delete, Role
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.digests import changed_spec_fields
-from fivespot.core.decision.cluster_api.host_users import other_installer_name
+from fivespot.core.decision.cluster_api.host_users import UNKNOWN_USER, other_installer_name
 from fivespot.core.decision.cluster_api.ownership import reference
 from fivespot.core.decision.cluster_api.provider_errors import failure_of, with_provider_error
 from fivespot.core.decision.cluster_api.up.existing import had_node, keep_machine
@@ -31,8 +31,12 @@ def replace_displaced(context: CapiContext, capi: CapiMachineView) -> Plan | Non
     """
     if not (other_remote_machine := other_installer_name(context)):
         return None
-    text = messages.replacing_displaced(capi.metadata.name, other_remote_machine)
-    return _replace(context, capi, _keep_and_report(context, capi, reasons.HOST_SHARED, text), at_once=True)
+    name = capi.metadata.name
+    if other_remote_machine == UNKNOWN_USER:
+        reason, text = reasons.MACHINE_CREATION_FAILED, messages.replacing_without_reset(name)
+    else:
+        reason, text = reasons.HOST_SHARED, messages.replacing_displaced(name, other_remote_machine)
+    return _replace(context, capi, _keep_and_report(context, capi, reason, text), at_once=True)
 
 
 def replace_outdated(context: CapiContext, capi: CapiMachineView) -> Plan | None:
@@ -95,7 +99,7 @@ def replace_failed(context: CapiContext, capi: CapiMachineView) -> Plan | None:
     """Report a failing Machine. If its host never joined, replace it.
 
     A replacement can help: k0smotron cannot install a host that still has an earlier installation, and it
-    removes that installation only when the Machine is deleted.
+    removes that installation only when the Machine is deleted. `host_users.py` spares an unknown host.
     """
     failure = failure_of(context, capi)
     if not failure or isinstance(context.obs.node, Unknown):

@@ -26,6 +26,13 @@ def test_exported_machines_share_a_simulation():
     assert ["desk-11", "pc-11"] in groups_of(Fleet.from_documents([*bodies, *twins]))
 
 
+def test_only_the_machine_with_a_harmful_reset_is_not_lent():
+    first, *others = desks(3)
+    harmful = builders.changed(first, {"spec.bootstrapSpec.spec.args": ["--kubelet-root-dir=/data"]})
+    run = checked(Fleet.from_documents([nights(), harmful, *others]))
+    assert [story.hours_active > 0 for story in run.machines] == [False, True, True]
+
+
 @pytest.mark.quick(0)
 def test_passed_dry_runs_and_node_names_split_no_group():
     schedule, *machines = stored([nights(), *desks(4)])

@@ -1,4 +1,4 @@
-"""A wrong address names the host of a permanent worker."""
+"""A wrong address names the host of a permanent worker, which a RemoteMachine may or may not show."""
 
 from typing import Final
 
@@ -49,4 +49,20 @@ def failed_join_resets_no_worker(at: Workstation) -> None:
     assert (worker.host.running, worker.host.is_reset) == (True, False)
 
 
-CASES: Final = named(host_of_a_worker_is_in_use, failed_join_resets_no_worker)
+def failed_join_resets_no_unknown_host(at: Workstation) -> None:
+    """The machine has joined before, and then its address is mistyped. No object shows the other host."""
+    worker = _permanent_worker(at)
+    _patch_host(worker, {"spec": {"address": f"hidden{DOMAIN}"}})
+    at.join()
+    at.leave()
+    at.describe(infrastructure(address=worker.name + DOMAIN))
+    at.open_window()
+    at.wait_for_message(COMMAND_FAILED)
+    at.join()
+    at.wait_for_warning(f"HostNotReset: the installation on {worker.name}{DOMAIN}:22 has failed")
+    assert (worker.host.running, worker.host.is_reset) == (True, False)
+
+
+CASES: Final = named(
+    host_of_a_worker_is_in_use, failed_join_resets_no_worker, failed_join_resets_no_unknown_host
+)

@@ -1,0 +1,135 @@
+"""The resets that are known to destroy data, or to leave the kubelet running. No loan begins with one.
+
+Only what follows from the manifests counts. Clean-up commands that a user has written are that user's
+decision, and another provider than k0smotron cleans up by itself.
+"""
+
+import functools
+import json
+from typing import Final
+
+import attrs
+
+from fivespot.core.k0smotron.flags import (
+    DELETED_BY_FLAG,
+    KUBELET_DIR,
+    OWN_FOLDERS,
+    is_expanded_by_shell,
+    is_folder_of_k0s,
+    is_same_folder,
+    shared_folders,
+)
+from fivespot.core.k0smotron.reset import CleanUp, Installation
+
+HOST_SPEC: Final = "spec.infrastructureSpec.spec"
+
+
+@attrs.frozen
+class Harm:
+    """A harmful reset, in terms of the ScheduledMachine.
+
+    Attributes:
+        field, value: the cause; the value is None if it says nothing.
+        correction: clean-up commands that end the harm, and delete only what k0s has made; empty if we know
+            of none.
+        deletes_data: False if the reset only leaves the kubelet running.
+    """
+
+    field: str
+    value: str | None
+    effect: str
+    remedy: str
+    correction: tuple[str, ...] = ()
+    deletes_data: bool = False
+
+    @property
+    def explanation(self) -> str:
+        """The effect, what the controller does about it, and the remedy."""
+        return f"{self.effect}; for that reason, no loan begins: {self.remedy}"
+
+    @property
+    def refusal(self) -> str:
+        """The same with the field."""
+        return f"{self.field}: {self.explanation}"
+
+
+@functools.lru_cache(maxsize=256)
+def harm_of(installation: Installation, clean_up: CleanUp | None) -> Harm | None:
+    """Return the harm that the reset would do; None if none is known."""
+    if clean_up is None:
+        return None
+    if clean_up.has_job:
+        effect = (
+            "k0smotron never cleans up a host that a job has installed, so the kubelet runs on after the loan"
+        )
+        return Harm(f"{HOST_SPEC}.provisionJob", None, effect, "remove provisionJob, and set sshKeyRef")
+    if clean_up.commands:
+        return None
+    field = f"{HOST_SPEC}.{clean_up.field}"
+    if not installation.is_k0s:
+        effect = f"k0smotron stops only k0s, so with {installation.kind} the kubelet runs on after the loan"
+        remedy = f"add {clean_up.field} that stop the kubelet and its containers, and reset the Node"
+        return Harm(field, None, effect, remedy)
+    if clean_up.commands is None:
+        return _harm_to_folder(installation, clean_up)
+    effect = "with an empty list, k0smotron neither stops nor resets k0s, so it runs on after the loan"
+    return Harm(field, None, effect, advice_on_commands(installation, clean_up), _correction(installation))
+
+
+def _harm_to_folder(installation: Installation, clean_up: CleanUp) -> Harm | None:
+    if (found := installation.found) is None:
+        return None
+    meant = installation.written_flags.get(KUBELET_DIR, found.written)
+    installation = attrs.evolve(installation, written_flags=installation.written_flags | {KUBELET_DIR: meant})
+    effect = f"each reset deletes all of {found.path}"
+    if not is_same_folder(found.path, meant):
+        effect += f"; k0smotron reads only the first {KUBELET_DIR}"
+        if found.path != found.written or meant.startswith(found.path):
+            effect += ", as far as it has ASCII letters, digits, /, _ and -"
+        remedy = advice_on_commands(installation, clean_up)
+    elif shared_folders({KUBELET_DIR: meant}):
+        effect += ", where the owner may have files"
+        commands = installation.stop_and_reset({KUBELET_DIR: meant})
+        remedy = (
+            f"give {KUBELET_DIR} a folder that only k0s uses, such as {OWN_FOLDERS[KUBELET_DIR]}; "
+            f"if only k0s uses {found.path}, write `{clean_up.line(commands)}` in {HOST_SPEC}"
+        )
+    else:
+        return None
+    field = f"spec.bootstrapSpec.spec.{found.field}"
+    return Harm(field, meant, effect, remedy, _correction(installation), deletes_data=True)
+
+
+def _correction(installation: Installation) -> tuple[str, ...]:
+    """No person checks these commands, so they name a folder only if its path says whose it is."""
+    folder = _advisable_flags(installation).get(KUBELET_DIR, "")
+    return tuple(installation.stop_and_reset({KUBELET_DIR: folder} if is_folder_of_k0s(folder) else {}))
+
+
+def _advisable_flags(installation: Installation) -> dict[str, str]:
+    shared = shared_folders(installation.flags)
+    return {
+        flag: value
+        for flag, value in installation.flags.items()
+        if flag not in shared and not is_expanded_by_shell(value)
+    }
+
+
+def advice_on_commands(installation: Installation, clean_up: CleanUp) -> str:
+    """Name commands that stop and reset k0s. They leave out a flag whose folder is shared or unknown."""
+    flags = _advisable_flags(installation)
+    commands = installation.stop_and_reset(flags)
+    advice = (
+        begin_with(commands) if clean_up.commands else f"write `{clean_up.line(commands)}` in {HOST_SPEC}"
+    )
+    return advice + "".join(
+        f"; with {flag}, k0s deletes {DELETED_BY_FLAG[flag]}"
+        if flag in flags
+        else f"; that leaves out {flag}, so then follow the note of lint"
+        for flag in installation.flags
+    )
+
+
+def begin_with(commands: list[str]) -> str:
+    """Advise commands for the beginning of a user's clean-up commands."""
+    return f"begin that list with `{', '.join(map(json.dumps, commands))}`"

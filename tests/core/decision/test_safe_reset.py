@@ -1,0 +1,171 @@
+"""No loan begins with a harmful reset, and that of a running loan is corrected before its Machine goes."""
+
+import attrs
+import pytest
+
+from fivespot.core.decision.actions import SetCleanUpCommands, actions_in
+from fivespot.core.decision.reading import read_dependent
+from tests.model.observations import (
+    UNREADABLE,
+    at_rest,
+    bootstrap,
+    cluster,
+    condition,
+    deleted,
+    down,
+    infrastructure,
+    kinds,
+    look,
+    machine,
+    provider,
+    reason,
+    reporting,
+    standing,
+    with_spec,
+)
+
+FLAG = "--kubelet-root-dir"
+CUT = {"args": [f"{FLAG}=/home/.k0s/kubelet"]}
+JOB = {"provisionJob": {"sshCommand": "ssh"}}
+STOP = "systemctl stop k0sworker"
+RESET = "/usr/local/bin/k0s reset"
+COMMANDS = "customCleanUpCommands"
+
+
+def spec(installation=None, host=None, *, kind="K0sWorkerConfig", provider_kind="RemoteMachine"):
+    return {
+        "bootstrapSpec": {
+            "apiVersion": "bootstrap.cluster.x-k8s.io/v1beta1",
+            "kind": kind,
+            "spec": installation or {},
+        },
+        "infrastructureSpec": {
+            "apiVersion": "infrastructure.cluster.x-k8s.io/v1beta1",
+            "kind": provider_kind,
+            "spec": {"address": "192.0.2.7", **(host or {})},
+        },
+    }
+
+
+def lent(began_with, edited_to=None):
+    """Return a running loan whose objects were created from a spec."""
+    k0s, remote = (read_dependent({**each, "metadata": {"name": "x"}}) for each in began_with.values())
+    return at_rest(
+        standing(
+            machine(**(edited_to or began_with)),
+            bootstrap=reporting(bootstrap(kind=k0s.kind), installation=k0s.installation),
+            infrastructure=reporting(infrastructure(), host=remote.host, clean_up=remote.clean_up, done=True),
+        )
+    )
+
+
+def corrections(obs):
+    return [it.commands for it in actions_in(look(obs).groups) if isinstance(it, SetCleanUpCommands)]
+
+
+HARMFUL = {
+    "cut folder": (spec(CUT), "spec.bootstrapSpec.spec.args"),
+    "shared folder": (spec({"args": [f"{FLAG}=/data"]}), "spec.bootstrapSpec.spec.args"),
+    "empty list": (spec(host={COMMANDS: []}), COMMANDS),
+    "job": (spec(host=JOB), "provisionJob"),
+    "kubeadm": (spec(kind="KubeadmConfig"), COMMANDS),
+}
+HARMLESS = {
+    "default": spec(),
+    "own folder": spec({"args": [f"{FLAG}=/data/kubelet"]}),
+    "own commands": spec({"args": [f"{FLAG}=/data"]}, {COMMANDS: [STOP, f"{RESET} {FLAG}=/data"]}),
+    "kubeadm with commands": spec(host={COMMANDS: ["kubeadm reset -f"]}, kind="KubeadmConfig"),
+    "another provider": spec(kind="KubeadmConfig", provider_kind="DockerMachine"),
+}
+
+
+@pytest.mark.parametrize("name", HARMFUL)
+def test_harmful_reset_begins_no_loan(name):
+    made = look(at_rest(down(machine(**HARMFUL[name][0]), provider=provider())))
+    assert (kinds(made), reason(made)) == ([], "HarmfulReset")
+
+
+@pytest.mark.parametrize("name", HARMFUL)
+def test_status_names_the_field_by_day(name):
+    fields, field = HARMFUL[name]
+    summary = condition(look(down(machine(**fields))).status, "AsWanted")
+    assert (summary.status, summary.reason) == ("False", "HarmfulReset")
+    assert f"{field}: " in summary.message
+
+
+@pytest.mark.parametrize(
+    "fields", [*HARMLESS.values(), spec(CUT, {"pool": "desks"})], ids=[*HARMLESS, "pool"]
+)
+def test_other_resets_begin_a_loan(fields):
+    assert "Create machine" in kinds(look(down(machine(**fields), provider=provider())))
+
+
+@pytest.mark.parametrize("name", HARMLESS)
+def test_other_resets_are_not_corrected(name):
+    assert corrections(lent(HARMLESS[name])) == []
+
+
+@pytest.mark.parametrize(
+    ("began_with", "flags"),
+    [
+        (spec(CUT), f" {FLAG}=/home/.k0s/kubelet"),
+        (spec(CUT, {"pool": "desks"}), f" {FLAG}=/home/.k0s/kubelet"),
+        (spec({"args": [f"{FLAG}=/data"]}), ""),
+        (spec({"args": [f"{FLAG}=/home/ann/.work"]}), ""),
+        (spec({"args": [f"{FLAG}=/mnt/ssd", "--data-dir=/mnt/k0s", "--cri-socket=x"]}, {COMMANDS: []}), ""),
+    ],
+)
+def test_correction_deletes_only_a_folder_of_the_kubelet(began_with, flags):
+    assert corrections(lent(began_with)) == [(STOP, RESET + flags)]
+
+
+def test_mended_spec_does_not_hide_the_running_reset():
+    assert corrections(lent(spec(CUT), edited_to=spec())) == [(STOP, f"{RESET} {FLAG}=/home/.k0s/kubelet")]
+
+
+def test_harmful_edit_does_not_touch_the_running_reset():
+    obs = lent(spec(), edited_to=spec(CUT))
+    assert (corrections(obs), obs.machine.status.phase) == ([], "Active")
+
+
+@pytest.mark.parametrize(
+    "end",
+    [
+        lambda obs: attrs.evolve(obs, provider=provider(active=False)),
+        lambda obs: with_spec(obs, killSwitch=True),
+        lambda obs: with_spec(attrs.evolve(obs, cluster=cluster(paused=True)), killSwitch=True),
+        deleted,
+    ],
+    ids=["morning", "killed", "killed in a pause", "deleted"],
+)
+def test_correction_is_required_before_the_deletion(end):
+    obs = end(attrs.evolve(lent(spec(CUT)), node=down().node))
+    later = look(at_rest(obs)).wake_at
+    groups = next(
+        made.groups
+        for made in (look(at_rest(obs)), look(at_rest(obs), later))
+        if "Delete machine" in kinds(made)
+    )
+    required = [type(group.actions[0]).__name__ for group in groups if group.required]
+    assert required == ["SetCleanUpCommands", "Delete"]
+
+
+@pytest.mark.parametrize(
+    ("fields", "is_deleted"), [(spec(CUT), False), (spec(), True)], ids=["harmful", "safe"]
+)
+def test_unreadable_reset_keeps_the_machine_only_if_the_spec_deletes_data(fields, is_deleted):
+    obs = with_spec(attrs.evolve(lent(fields), infrastructure=UNREADABLE), **fields, killSwitch=True)
+    assert ("Delete machine" in kinds(look(at_rest(obs)))) == is_deleted
+
+
+def test_other_bootstrap_gets_the_commands_of_its_mended_spec():
+    obs = lent(spec(kind="KubeadmConfig"), edited_to=HARMLESS["kubeadm with commands"])
+    assert corrections(obs) == [("kubeadm reset -f",)]
+
+
+@pytest.mark.parametrize(("name", "command"), [("job", RESET), ("kubeadm", 'kubeadm)" reset')])
+def test_reset_without_a_correction_leaves_its_command_in_the_status(name, command):
+    obs = lent(HARMFUL[name][0])
+    after_loan = condition(at_rest(down(obs.machine)).machine.status, "HostReset")
+    assert (corrections(obs), after_loan.reason) == ([], "HostNotReset")
+    assert command in after_loan.message
