@@ -54,7 +54,7 @@ from fivespot.core.decision.want import verdict as verdicts
 from fivespot.core.decision.want.fail_safe import steady_at
 from fivespot.core.decision.want.override import Override
 from fivespot.core.decision.ways import Way, way_of
-from fivespot.core.names import FINALIZER, ORPHAN_FINALIZER
+from fivespot.core.names import FINALIZER, FOREGROUND_FINALIZER, ORPHAN_FINALIZER
 from fivespot.core.public.arguments import require_type
 from fivespot.core.times.instant import add_clamped, require_aware
 
@@ -66,7 +66,7 @@ _LEFT_BEHIND_REASONS: Final = (
     NODE_LEFT_OPEN,
     PODS_WAIT_FOR_HOST,
 )
-_SHORT_LIVED_FINALIZERS: Final = frozenset({FINALIZER, ORPHAN_FINALIZER, "foregroundDeletion"})
+_SHORT_LIVED_FINALIZERS: Final = frozenset({FINALIZER, ORPHAN_FINALIZER, FOREGROUND_FINALIZER})
 """Our finalizer, and those of the garbage collector."""
 _REPORTING_FIELDS: Final = frozenset(
     {"phase", "ready", "in_schedule", "message", "observed_generation", "conditions"}

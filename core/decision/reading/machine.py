@@ -30,7 +30,7 @@ from fivespot.core.decision.reading.managed_fields import edited_at, status_stor
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.k0smotron.harm import harm_of
 from fivespot.core.k0smotron.reset import CleanUp, Installation, clean_up_of, installation_of
-from fivespot.core.names import group_of
+from fivespot.core.names import FOREGROUND_FINALIZER, ORPHAN_FINALIZER, group_of
 
 _DEFAULTS = Intent()
 
@@ -57,10 +57,16 @@ def read_machine(
     status = _with_allowed_kinds(status, kind.allowed)
     last_edit = edited_at(mapping_field(document, "metadata"))
     stored_at = status_stored_at(mapping_field(document, "metadata"))
+    collector_finalizer = _collector_finalizer(metadata, before)
     has_generation = bool(metadata.generation)  # a manifest from a file has none
     if before is not None and _spec_version(before.metadata) == _spec_version(metadata) and has_generation:
         return attrs.evolve(
-            before, metadata=metadata, status=status, edited_at=last_edit, status_stored_at=stored_at
+            before,
+            metadata=metadata,
+            status=status,
+            edited_at=last_edit,
+            status_stored_at=stored_at,
+            collector_finalizer=collector_finalizer,
         )
     raw_spec = document.get("spec")
     problems = () if admitted else problems_of(kind.schema.properties["spec"], raw_spec, "spec")
@@ -73,6 +79,7 @@ def read_machine(
         status=status,
         edited_at=last_edit,
         status_stored_at=stored_at,
+        collector_finalizer=collector_finalizer,
         problems=problems,
         made_of=field_digests,
         digest=spec_digest(spec, field_digests) if spec is not None else "",
@@ -88,6 +95,16 @@ def reset_in(spec: ScheduledMachineSpec) -> tuple[Installation, CleanUp | None]:
     # A pool replaces the address and the commands of the spec.
     fields = {**host.spec, "address": None} if host.spec.get("pool") else host.spec
     return installation_of(bootstrap.kind, bootstrap.spec), clean_up_of(host.api_version, host.kind, fields)
+
+
+def _collector_finalizer(metadata: Metadata, before: MachineView | None) -> str:
+    """The collector removes its finalizer within milliseconds, so a reconcile usually comes too late for it."""
+    if not metadata.deleting:
+        return ""
+    for finalizer in (ORPHAN_FINALIZER, FOREGROUND_FINALIZER):
+        if finalizer in metadata.finalizers:
+            return finalizer
+    return before.collector_finalizer if before is not None and before.metadata.uid == metadata.uid else ""
 
 
 def _spec_version(metadata: Metadata) -> tuple[str, int]:
