@@ -98,7 +98,7 @@ def reset_in(spec: ScheduledMachineSpec) -> tuple[Installation, CleanUp | None]:
 
 
 def _collector_finalizer(metadata: Metadata, before: MachineView | None) -> str:
-    """The collector removes its finalizer within milliseconds, so a reconcile usually comes too late for it."""
+    """The collector removes its finalizer within milliseconds, usually before the next reconcile."""
     if not metadata.deleting:
         return ""
     for finalizer in (ORPHAN_FINALIZER, FOREGROUND_FINALIZER):
