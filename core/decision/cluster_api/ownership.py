@@ -1,6 +1,6 @@
 """Which CAPI Machine, bootstrap and infrastructure object belong to a machine."""
 
-from fivespot.core.api.common import Metadata, ObjectReference
+from fivespot.core.api.common import Metadata, ObjectReference, OwnerReference
 from fivespot.core.decision.actions import AdoptOwner, Role
 from fivespot.core.decision.knowledge import Known, Present, value_of
 from fivespot.core.decision.observation import (
@@ -10,7 +10,7 @@ from fivespot.core.decision.observation import (
     Observation,
     owner_reference_to,
 )
-from fivespot.core.names import CAPI_MACHINE_KIND, CLUSTER_LABEL, MACHINE_LABEL
+from fivespot.core.names import CAPI_MACHINE_KIND, CLUSTER_LABEL, MACHINE_LABEL, ORPHAN_FINALIZER
 
 
 def reference(view: CapiMachineView | DependentView) -> ObjectReference:
@@ -39,6 +39,29 @@ def is_ours(meta: Metadata, machine: Metadata, recorded: ObjectReference | None)
 def has_no_controller(meta: Metadata) -> bool:
     """Whether no controller owns an object, so that we may adopt it."""
     return not any(owner.controller for owner in meta.owners)
+
+
+def is_deleted_as_orphan(machine: MachineView, capi: CapiMachineView | None) -> bool:
+    """Whether the ScheduledMachine was deleted with `--cascade=orphan`. `capi` is its Machine, if known.
+
+    Kubernetes then adds the finalizer `orphan`, removes the owner references from the dependents, and removes
+    that finalizer again. A foreground deletion removes our reference, too, if the Machine has another owner.
+    So if no finalizer was seen, a missing reference counts only without another owner (ADR/0037).
+    """
+    if not machine.metadata.deleting:
+        return False
+    if ORPHAN_FINALIZER in machine.metadata.finalizers:
+        return True
+    if capi is None or owner_reference_to(capi.metadata, machine.metadata) is not None:
+        return False
+    if machine.collector_finalizer:
+        return machine.collector_finalizer == ORPHAN_FINALIZER
+    return all(map(_is_cluster, capi.metadata.owners))
+
+
+def _is_cluster(owner: OwnerReference) -> bool:
+    """Cluster API makes the Cluster the owner of an orphan. `adoptions` removes that reference again."""
+    return owner.kind == "Cluster"
 
 
 def has_capi_owner(view: DependentView) -> bool:
@@ -119,4 +142,7 @@ def _needs_owner(metadata: Metadata, machine: Metadata) -> bool:
         # If the ScheduledMachine is being deleted, `--cascade=orphan` has removed the reference. Adding it
         # again would make Kubernetes delete the object.
         return has_no_controller(metadata) and not machine.deleting
-    return owner.uid != machine.uid and bool(machine.uid)
+    has_old_uid = owner.uid != machine.uid and bool(machine.uid)
+    # With the Cluster as its second owner, a foreground deletion would look like `--cascade=orphan`.
+    is_shared_with_cluster = owner.controller and any(map(_is_cluster, metadata.owners))
+    return has_old_uid or (is_shared_with_cluster and not machine.deleting)

@@ -14,13 +14,12 @@ from fivespot.core.decision.cluster_api.leftovers.orphaned_node import (
     settle_orphaned_node,
 )
 from fivespot.core.decision.cluster_api.machine_annotations import removal_annotations
-from fivespot.core.decision.cluster_api.ownership import adoptions, reference
+from fivespot.core.decision.cluster_api.ownership import adoptions, is_deleted_as_orphan, reference
 from fivespot.core.decision.knowledge import Unknown, gone, value_of
 from fivespot.core.decision.node.agent_setup import withdraw_agent_config
 from fivespot.core.decision.node.cordon import uncordon
 from fivespot.core.decision.node.labels import withdraw_labels
 from fivespot.core.decision.node.notice import withdraw_notice
-from fivespot.core.decision.observation import owner_reference_to
 from fivespot.core.decision.phase import Existence, Phase
 from fivespot.core.decision.plan import (
     ConditionState,
@@ -32,7 +31,6 @@ from fivespot.core.decision.plan import (
 )
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.returned import awaits_finalizer, drop_finalizer, hold_after_reclaim, why_not_lent
-from fivespot.core.names import ORPHAN_FINALIZER
 
 
 def finish_removal(context: CapiContext) -> Plan:
@@ -130,18 +128,14 @@ def _undo_removal(context: CapiContext) -> Group:
 
 
 def is_orphaning_machine(context: CapiContext) -> bool:
-    """Whether the ScheduledMachine was deleted with `--cascade=orphan`, as people do to uninstall 5-Spot.
+    """Whether the CAPI Machine stays, because its ScheduledMachine was deleted with `--cascade=orphan`.
 
-    Kubernetes then adds the finalizer `orphan`, removes the owner references from the dependents, and removes
-    that finalizer again. So either the finalizer or a CAPI Machine without our owner reference shows such a
-    deletion. The result is False during a kill switch or a reclaim (`Manner.NOW`), and if the Machine is
-    already being deleted.
+    The result is False during a kill switch or a reclaim (`Manner.NOW`), and if the Machine is already being
+    deleted.
     """
-    meta = context.machine.metadata
     capi = value_of(context.capi)
-    has_lost_owner = capi is not None and owner_reference_to(capi.metadata, meta) is None
     is_capi_machine_deleted = capi is not None and capi.metadata.deleting
-    is_orphaned = ORPHAN_FINALIZER in meta.finalizers or has_lost_owner
+    is_orphaned = is_deleted_as_orphan(context.machine, capi)
     return _is_scheduled_machine_deleted_gracefully(context) and is_orphaned and not is_capi_machine_deleted
 
 
