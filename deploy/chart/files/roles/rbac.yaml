@@ -83,6 +83,7 @@ rules:
   resources: [machines]
   verbs: [create]
 # Not k0smotron.io: its kinds can name the clusters and Secrets of other namespaces.
+# `5spot uninstall` reads these objects to check the reset of a host.
 - apiGroups: [bootstrap.cluster.x-k8s.io, infrastructure.cluster.x-k8s.io]
   resources: ["*"]
-  verbs: [create]
+  verbs: [get, create]
