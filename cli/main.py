@@ -60,7 +60,7 @@ JOBS = {
         systemd="Print the files for a controller on a server.",
         controller="Run the machine controller.",
         provider="Run the controllers of the schedule kinds.",
-        uninstall="Delete all ScheduledMachines, and keep their Nodes.",
+        uninstall="Delete all ScheduledMachines, and give hosts back.",
     ),
 }
 """To add a command, add a line here and a module to `fivespot.cli.commands`."""

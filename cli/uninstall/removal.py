@@ -13,7 +13,13 @@ from fivespot.adapters.kube.client.resources import CONFIG_MAPS, NODES, Object, 
 from fivespot.adapters.kube.control.machine.children import OWN_CLUSTER, ChildKey, child_key
 from fivespot.adapters.kube.runtime.deletion import disown
 from fivespot.cli.shared.fleets.child_gateway import child_gateway
-from fivespot.cli.uninstall.rules.machine_deletion import finalizer_patch, kinds_that_stay, propagation
+from fivespot.cli.uninstall.rules.deletions import Deletion
+from fivespot.cli.uninstall.rules.machine_deletion import (
+    annotations_patch,
+    finalizer_patch,
+    has_changed,
+    kinds_that_stay,
+)
 from fivespot.cli.uninstall.rules.node_cleanup import Cleanup, cleanup_of
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.errors import InvalidSpec
@@ -22,37 +28,48 @@ from fivespot.core.names import POOL_CONFIG_MAP, SYSTEM_NAMESPACE
 _POOL_TIMEOUT = 10.0
 
 
-async def release(gateway: Gateway, resource: Resource, machine: Object, warn: Callable[[str], None]) -> None:
-    """Delete a ScheduledMachine, but orphan its dependents that have to stay.
+async def release(
+    gateway: Gateway, resource: Resource, deletion: Deletion, warn: Callable[[str], None]
+) -> bool:
+    """Delete a ScheduledMachine, and return whether the controller has to finish that deletion.
 
-    Also remove our finalizer, unless the machine lends a plain Node or the controller has removed it first.
-    `warn` gets a sentence for each dependent that the user has no permission to orphan.
+    If it need not, also orphan the dependents that stay, and remove our finalizer. `warn` gets a sentence for
+    each dependent that the user has no permission to orphan.
     """
 
-    async def drop_finalizer(body: Object) -> None:
+    async def drop_finalizer(body: Object) -> bool:
+        """Return whether our finalizer is gone."""
         if patch := finalizer_patch(body):
-            await gateway.merge_patch(resource, namespace, name, patch)
+            if has_changed(deletion, body):
+                return False
+            await gateway.merge_patch(resource, meta.namespace, meta.name, patch)
+        return True
 
-    meta = machine["metadata"]
-    namespace = meta["namespace"]
-    name = meta["name"]
+    meta = deletion.view.metadata
     try:
         terminating = await gateway.delete(
-            resource, namespace, name, meta["uid"], propagation=propagation(machine)
+            resource,
+            meta.namespace,
+            meta.name,
+            meta.uid,
+            propagation="Orphan" if deletion.orphans else "Background",
         )
+        if deletion.needs_controller:
+            return True
         # Never orphan before the deletion: the controller would adopt the CAPI Machine again. If that write
         # arrived late, it would name an owner that is gone, and the garbage collector would end the loan.
-        for problem in await _orphan_dependents(gateway, machine):
+        for problem in await _orphan_dependents(gateway, deletion):
             warn(problem)
         if terminating is not None:  # a finalizer still keeps the ScheduledMachine
-            await despite_conflicts(gateway, resource, terminating, drop_finalizer)
+            return not await despite_conflicts(gateway, resource, terminating, drop_finalizer)
     except NotFound as error:
         # A machine that is gone needs nothing more. A missing CRD is an error.
         if error.kind_not_served:
             raise
+    return False
 
 
-async def _orphan_dependents(gateway: Gateway, machine: Object) -> list[str]:
+async def _orphan_dependents(gateway: Gateway, deletion: Deletion) -> list[str]:
     """Remove the owner reference to a ScheduledMachine from the objects that have to outlive it.
 
     Kubernetes' garbage collector would orphan them too, but it misses kinds that it has not discovered yet.
@@ -61,11 +78,13 @@ async def _orphan_dependents(gateway: Gateway, machine: Object) -> list[str]:
         A sentence for each object that the user may not change.
     """
     problems = []
-    meta = machine["metadata"]
-    for group, kind in kinds_that_stay(machine):
+    meta = deletion.view.metadata
+    for group, kind in kinds_that_stay(deletion):
         try:
             resource = await gateway.resolve(group, kind)
-            await unless_gone(disown(gateway, resource, meta["namespace"], meta["name"], meta["uid"]))
+            kept = await unless_gone(disown(gateway, resource, meta.namespace, meta.name, meta.uid))
+            if kept is not None and (patch := annotations_patch(kept)):
+                await unless_gone(gateway.merge_patch(resource, meta.namespace, meta.name, patch))
         except KindNotServed:
             continue
         except Forbidden as error:
@@ -77,11 +96,11 @@ async def wait_until_gone(
     gateway: Gateway,
     resource: Resource,
     namespace: str | None,
-    machines: Sequence[Object],
+    deletions: Sequence[Deletion],
     seconds: float,
 ) -> list[Object]:
-    """Wait about `seconds` at most until the `machines` are gone, and return those that still exist."""
-    uids = {each["metadata"]["uid"] for each in machines}
+    """Wait about `seconds` at most until these machines are gone, and return those that still exist."""
+    uids = {each.view.metadata.uid for each in deletions}
     for waited_seconds in itertools.count():
         listed = await gateway.list(resource, namespace)
         remaining = [each for each in listed.each() if each["metadata"]["uid"] in uids]

@@ -131,7 +131,7 @@ spec:
       resources: [machines]
       scope: "*"
   matchConditions:
-  # Not our label: it stays on a Machine after `5spot uninstall`.
+  # Not our label: it stays on a Machine after `5spot uninstall --keep-machines`.
   - name: belongs-to-a-scheduled-machine
     expression: >-
       oldObject.metadata.?ownerReferences.orValue([]).exists(owner,

@@ -48,7 +48,7 @@ def test_uninstall_without_a_controller_fails(floors: Floors) -> None:
     failed = floors.run("uninstall --yes --timeout 0s")
     assert (failed.status, failed.out) == (1, "")
     assert one_line(failed.err, "may still be open: desk-7", "desk-8")
-    assert one_line(failed.err, "Only the controller closes them", "5spot controller run")
+    assert one_line(failed.err, "Only the controller gives them back", "5spot controller run")
     left = floors.server.world.store.items(MACHINES)
     assert [body["metadata"]["finalizers"] for _, body in left] == [[FINALIZER]] * 2
 

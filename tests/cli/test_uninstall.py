@@ -17,6 +17,7 @@ from tests.support.faultyapi import FakeApi
 from tests.support.site.scenario import NAMESPACE, install
 from tests.support.site.site import BOOTSTRAPS, CAPI, HOSTS, MACHINES
 
+KEEP = ("uninstall", "--yes", "--keep-machines")
 _OTHER_OWNER = {"apiVersion": "cluster.x-k8s.io/v1beta2", "kind": "Machine", "name": "other", "uid": "other"}
 
 
@@ -36,16 +37,16 @@ def _machine(server: FakeApi, name: str) -> None:
         server.create(f"{group}/v1beta1", plural, {"metadata": meta, "spec": {}}, NAMESPACE)
 
 
-def test_uninstall_leaves_machines_and_asks_first(tmp_path: Path) -> None:
+def test_uninstall_keeps_machines_and_asks_first(tmp_path: Path) -> None:
     kubeconfig = tmp_path / "kubeconfig"
     with command_server(kubeconfig) as server:
         install(server)
         for name in ("desk-1", "desk-2"):
             _machine(server, name)
-        shown = run("uninstall", "--kubeconfig", kubeconfig)
+        shown = run("uninstall", "--keep-machines", "--kubeconfig", kubeconfig)
         assert (shown.status, len(server.writes)) == (0, 0)
         assert f"{NAMESPACE}/desk-1  Active  Machine desk-1 with Node node-desk-1" in shown.out
-        done = run("uninstall", "--yes", "--kubeconfig", kubeconfig)
+        done = run(*KEEP, "--kubeconfig", kubeconfig)
         assert (done.status, "2 ScheduledMachines deleted" in done.out) == (0, True)
         assert "kubectl delete -k" in done.out
         assert server.world.store.items(MACHINES) == []
@@ -65,7 +66,7 @@ def test_crds_must_stay_for_other_namespaces(tmp_path: Path, tenant: bool, said:
         server.create(MACHINE_API_VERSION, SCHEDULED_MACHINE.plural, builders.scheduled_machine(), "lab")
         if tenant:
             server.authorizer = lambda _, asked: asked.is_document or asked.namespace == NAMESPACE
-        done = run("uninstall", "--yes", "-n", NAMESPACE, "--kubeconfig", kubeconfig)
+        done = run(*KEEP, "-n", NAMESPACE, "--kubeconfig", kubeconfig)
         assert done.status == 0, done.err
         assert said in done.out
         assert "kubectl delete" not in done.out
@@ -78,11 +79,12 @@ def test_missed_reset_is_printed_on_standard_error(tmp_path: Path) -> None:
     missed = {"type": "HostReset", "status": "False", "reason": "HostUnreachable", "message": message}
     schedule, first, second = stored([nights(), *desks(2)])
     kubeconfig = tmp_path / "kubeconfig"
-    with serving([schedule, builders.changed(first, {"status.conditions": [missed]}), second], kubeconfig):
+    out = builders.changed(first, {"status.conditions": [missed], "status.machineRef": None})
+    with serving([schedule, out, second], kubeconfig):
         listed = json.loads(run("uninstall", "-o", "json", "--kubeconfig", kubeconfig).out)
         assert [each["warning"] for each in listed["machines"]] == [warning, ""]
         for options in ((), ("--yes",)):
-            done = run("uninstall", *options, "--kubeconfig", kubeconfig)
+            done = run("uninstall", "--keep-machines", *options, "--kubeconfig", kubeconfig)
             assert (done.status, "k0s" in done.out) == (0, False)
             assert one_line(done.err, "Warning") == f"Warning: default/desk-01: {warning}"
 
@@ -99,7 +101,7 @@ def test_refused_deletion_orphans_nothing(tmp_path: Path) -> None:
         _machine(server, "desk-1")
         before = _owners(server)
         server.authorizer = lambda _, asked: asked.verb != "delete"
-        assert run("uninstall", "--yes", "--kubeconfig", kubeconfig).status == 1
+        assert run(*KEEP, "--kubeconfig", kubeconfig).status == 1
         assert _owners(server) == before
 
 
@@ -109,7 +111,7 @@ def test_user_who_may_not_read_machines_needs_the_collector(tmp_path: Path) -> N
         install(server)
         _machine(server, "desk-1")
         server.authorizer = lambda _, asked: asked.is_document or asked.resource == SCHEDULED_MACHINE.plural
-        done = run("uninstall", "--yes", "--kubeconfig", kubeconfig)
+        done = run(*KEEP, "--kubeconfig", kubeconfig)
         assert (done.status, done.err.count("Warning: the garbage collector has to orphan")) == (0, 3)
         assert server.world.store.items(MACHINES) == []
         assert _owners(server) == [[], [_OTHER_OWNER], [_OTHER_OWNER]]

@@ -1,13 +1,17 @@
-"""`5spot uninstall` and `--cascade=orphan`: a host of Cluster API stays, with its pods."""
+"""A host of Cluster API stays with its pods only after `uninstall --keep-machines` or `--cascade=orphan`."""
 
 import asyncio
 
 import pytest
 
 from fivespot.cli.uninstall.removal import release
+from fivespot.cli.uninstall.rules.deletions import Deletion, deletion_of
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
-from fivespot.core.names import FINALIZER, ORPHAN_FINALIZER
+from fivespot.core.decision.knowledge import Present
+from fivespot.core.decision.reading.cluster_api import read_capi_machine
+from fivespot.core.names import FINALIZER, FOREGROUND_FINALIZER, ORPHAN_FINALIZER
 from tests.crashes.stories import up
+from tests.support.builders import changed
 from tests.support.faultyapi.faults import Answer, Delay, MuteStream
 from tests.support.site.lab import Lab, lab, story_of_a_lab
 from tests.support.site.scenario import DESK, NAMESPACE, gateway_to
@@ -26,10 +30,14 @@ async def lend(here: Lab) -> None:
     await here.rest(5)
 
 
-async def uninstall(here: Lab) -> None:
+def keeping(here: Lab) -> Deletion:
+    return deletion_of(here.machine(), Present(read_capi_machine(here.get(CAPI))), keep=True)
+
+
+async def uninstall(here: Lab, deletion: Deletion | None = None) -> None:
     async with gateway_to(here.management) as gateway:
         resource = await gateway.resolve(SCHEDULED_MACHINE.group, SCHEDULED_MACHINE.name)
-        await release(gateway, resource, here.machine(), warn=pytest.fail)
+        await release(gateway, resource, deletion or keeping(here), warn=pytest.fail)
 
 
 async def assert_host_stays(here: Lab) -> None:
@@ -88,3 +96,71 @@ async def test_ordinary_deletion_drains_although_the_live_read_fails(here: Lab) 
     here.delete_machine()
     await here.rest(60)
     assert (here.evicted(), here.made()) == (["web-0"], [])
+
+
+@story_of_a_lab
+async def test_kill_switch_after_the_checks_is_not_cancelled(here: Lab) -> None:
+    await lend(here)
+    await here.kill_controller()
+    planned = keeping(here)
+    here.edit(killSwitch=True)
+    await uninstall(here, planned)
+    await here.start_controller()
+    await here.rest(60)
+    assert (here.there(MACHINES), here.made()) == ([], [])
+
+
+def change(here: Lab, label: str, changes: dict[str, object]) -> None:
+    here.management.world.store.put(label, (NAMESPACE, DESK), changed(here.get(label), changes))
+
+
+async def add_second_owner(here: Lab, kind: str) -> dict[str, str]:
+    here.others.collects = False  # the lab's collector knows no such owner
+    owner = {"apiVersion": "example.com/v1", "kind": kind, "name": "second", "uid": "second"}
+    change(here, CAPI, {"metadata.ownerReferences": [*here.get(CAPI)["metadata"]["ownerReferences"], owner]})
+    await here.rest(5)
+    return owner
+
+
+@pytest.mark.parametrize("is_watched", [True, False])
+@story_of_a_lab
+async def test_foreground_deletion_with_a_second_owner_drains(here: Lab, is_watched: bool) -> None:
+    await lend(here)
+    owner = await add_second_owner(here, "Application")
+    if not is_watched:
+        await here.kill_controller()
+    # The steps of the real garbage collector.
+    deleted = {"metadata.deletionTimestamp": here.management.world.now()}
+    change(here, MACHINES, deleted | {"metadata.finalizers": [FINALIZER, FOREGROUND_FINALIZER]})
+    change(here, CAPI, {"metadata.ownerReferences": [owner]})
+    change(here, MACHINES, {"metadata.finalizers": [FINALIZER]})
+    if not is_watched:
+        await here.start_controller()
+    await here.rest(60)
+    assert (here.evicted(), here.made()) == (["web-0"], [])
+
+
+@story_of_orphaning
+async def test_orphaning_with_a_second_owner_keeps_the_host(here: Lab) -> None:
+    await lend(here)
+    await add_second_owner(here, "Application")
+    here.delete_machine(propagationPolicy="Orphan")
+    await assert_host_stays(here)
+
+
+@story_of_orphaning
+async def test_unwatched_orphan_of_its_cluster_stays(here: Lab) -> None:
+    await lend(here)
+    await here.kill_controller()
+    here.delete_machine(propagationPolicy="Orphan")
+    await add_second_owner(here, "Cluster")
+    await here.start_controller()
+    await assert_host_stays(here)
+
+
+@pytest.mark.parametrize(("kind", "left"), [("Cluster", []), ("Application", ["Application"])])
+@story_of_a_lab
+async def test_only_the_cluster_is_dropped_as_second_owner(here: Lab, kind: str, left: list[str]) -> None:
+    await lend(here)
+    await add_second_owner(here, kind)
+    assert [it["kind"] for it in here.get(CAPI)["metadata"]["ownerReferences"]] == ["ScheduledMachine", *left]

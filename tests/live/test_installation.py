@@ -68,8 +68,7 @@ def test_rack_is_lent_for_a_day(world: World) -> None:
 
     command(world, "uninstall", "--yes")
     world.plane.kubectl("delete", "-k", str(ROOT / "deploy"), "--timeout=300s")
-    assert world.get(RACK, "machines.cluster.x-k8s.io", out), "it stays in its cluster"
-    assert world.in_child.get(RACK, "node", out)
+    assert world.get(RACK, "machines.cluster.x-k8s.io") == [], "each host is back with its owner"
     assert "5spot" not in world.plane.kubectl("get", "crd,clusterrole,clusterrolebinding", "-o", "name")
     for plane, user, heading in (
         (world.plane, ACCOUNTS[0], "Controller"),

@@ -107,7 +107,9 @@ def test_machine_of_v1alpha1_keeps_its_objects(
         exported = plane.kubectl("get", "sm", "-A", "-o", "yaml")
         migrated = process("migrate", "-", stdin=exported)
         assert migrated.status == 0, migrated.err
-        assert run("uninstall", "--yes", "--kubeconfig", plane.admin_kubeconfig).status == 0
+        assert (
+            run("uninstall", "--yes", "--keep-machines", "--kubeconfig", plane.admin_kubeconfig).status == 0
+        )
         plane.kubectl("delete", "crd", "scheduledmachines.5spot.finos.org")
         before = {
             kind: plane.kubectl("get", kind, NAME, "-n", NAMESPACE, "-o", "jsonpath={.metadata.uid}")

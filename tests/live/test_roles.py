@@ -281,6 +281,11 @@ def test_no_role_has_a_right_of_an_administrator(world: World) -> None:
 @pytest.mark.ci(0)
 def test_uninstall_works_or_names_its_role(world: World, subtests: pytest.Subtests) -> None:
     world.controller.start()
+    wait_until(
+        lambda: "would refuse" not in _run(world, ADMIN.group, f"uninstall -n {NAMESPACE}").out,
+        seconds=240,
+        what="a leader",
+    )
     for command, user in itertools.product(REMOVALS, USERS):
         if not world.phases(NAMESPACE):
             _apply_as_team(world)

@@ -1,4 +1,4 @@
-"""Uninstall 5-Spot on a real server with its garbage collector. The machines must stay in their cluster."""
+"""Uninstall 5-Spot on a real server with its garbage collector. Only kept Machines stay in their cluster."""
 
 import json
 import re
@@ -57,23 +57,23 @@ def test_machines_outlive_their_uninstallation(world: World) -> None:
             world.plane.kubectl(*orphan, NAMES[1])
             world.controller.start()
             wait_until(lambda: is_released(NAMES[1]), seconds=60, what="the release by a new controller")
-            world.controller.stop()
             for name in DELETED:
                 world.plane.kubectl(
                     "delete", "sm", name, "-n", NAMESPACE, f"--cascade={name}", "--wait=false"
                 )
+            wait_until(
+                lambda: len(world.get(NAMESPACE, KINDS[0])) <= len(NAMES),
+                seconds=60,
+                what="the end of the deleted Machines",
+            )
+            world.controller.stop()
             kubeconfig = world.plane.kubeconfig("test:uninstaller", product.ADMINS)
-            command = pool.submit(run, "uninstall", "--yes", "--kubeconfig", kubeconfig)
+            command = pool.submit(run, "uninstall", "--yes", "--keep-machines", "--kubeconfig", kubeconfig)
             wait_until(lambda: is_released(NAMES[2]), seconds=60, what="the release by the command")
         finally:
             world.plane.restart("kube-controller-manager")
         assert command.result().status == 0
     wait_until(lambda: world.get(NAMESPACE, "sm") == [], seconds=60, what="the end of all machines")
-    wait_until(
-        lambda: len(world.get(NAMESPACE, "machines.cluster.x-k8s.io")) <= len(NAMES),
-        seconds=60,
-        what="the end of the deleted Machines",
-    )
     left = world.get(NAMESPACE, "machines.cluster.x-k8s.io")
     assert {item["metadata"]["name"] for item in left} == {*NAMES}
     for item in left:
@@ -103,8 +103,9 @@ def marks(world: World, name: str) -> str:
 
 
 @pytest.mark.ci(0)
+@pytest.mark.parametrize("keeps", [False, True], ids=["given back", "kept"])
 def test_page_uninstalls_both_ways_in_its_order(
-    start_control_plane: StartControlPlane, control_plane_programs: Path, tmp_path: Path
+    start_control_plane: StartControlPlane, control_plane_programs: Path, tmp_path: Path, keeps: bool
 ) -> None:
     def shell(line: str) -> str:
         environment = sections.environment_with(control_plane_programs.resolve())
@@ -131,13 +132,20 @@ def test_page_uninstalls_both_ways_in_its_order(
         with product.processes(plane, tmp_path) as world:
             lend_both_ways(world)
             follow(decide)
-            wait_until(lambda: "reclaim-agent" not in marks(world, "desk-8"), seconds=60, what="no agent")
-            shell("\n".join(re.findall("kubectl .* desk-8.*", follow(delete))))
+            if keeps:
+                disable_agent, uninstall = sections.commands("uninstalling.md", "Keep the Machines")
+                shell(disable_agent)
+                wait_until(lambda: "reclaim-agent" not in marks(world, "desk-8"), seconds=60, what="no agent")
+                shell("\n".join(re.findall("kubectl .* desk-8.*", shell(uninstall))))
+            else:
+                follow(delete)
             assert names.CLOSED_TAINT in marks(world, "desk-7")
             follow(open_nodes)
             follow(check)
         assert "deleted" in follow("Remove with kustomize", "installing.md")
         left = shell("kubectl get crd,namespace,clusterrole,clusterrolebinding,validatingadmissionpolicy")
-        assert not re.search("5spot|unschedulable", left + marks(world, "desk-7") + marks(world, "desk-8"))
+        kept_marks = marks(world, "desk-8") if keeps else ""
+        assert not re.search("5spot|unschedulable", left + marks(world, "desk-7") + kept_marks)
         for kind in KINDS:
-            assert "deletionTimestamp" not in world.get(NAMESPACE, kind, "desk-8")["metadata"]
+            deletions = [each["metadata"].get("deletionTimestamp") for each in world.get(NAMESPACE, kind)]
+            assert deletions == ([None] if keeps else [])

@@ -73,6 +73,21 @@ async def read_outages(
     )
 
 
+async def why_no_leader(gateway: Gateway, lease_namespace: str, lease: str | None) -> str:
+    """Return why no controller is known to lead; empty if a Lease proves that one does, or in a sandbox."""
+    if await sandbox_time(gateway):
+        return ""
+    lease = lease or LEADER_LEASE
+    try:
+        leases = await _leases_named(gateway, lease_namespace, lease)
+    except ApiError as error:
+        return f"Lease {lease_namespace}/{lease} could not be read: {error}"
+    if not leases:
+        return f"Lease {lease_namespace}/{lease} does not exist"
+    results = [check_lease(each, "controller", datetime.now(UTC)) for each in leases]
+    return f"{results[0].subject}: {results[0].message}" if missing_leader(results) else ""
+
+
 async def _read_provider_outages(
     gateway: Gateway, machines: Sequence[MachineView], namespaces: Collection[str]
 ) -> Outages:

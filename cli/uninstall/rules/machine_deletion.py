@@ -1,14 +1,17 @@
-"""How `uninstall` deletes a machine, and what stays of it.
+"""What stays of a machine that `uninstall` deletes, and the patches that let it go.
 
 The functions take the raw stored object, because a machine that cannot be decoded must be deleted, too.
 """
 
 import shlex
 from collections.abc import Mapping, Sequence
-from typing import Any, Final, Literal
+from typing import Any, Final
 
+from fivespot.cli.uninstall.rules.deletions import Deletion
 from fivespot.core.api import reasons
+from fivespot.core.api.common import ObjectReference
 from fivespot.core.decision.cluster_api import messages
+from fivespot.core.decision.cluster_api.machine_annotations import REMOVAL_ANNOTATIONS
 from fivespot.core.decision.node.labels import LOAN_LABELS_REMOVAL
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plain_node.consent import NODE_LEFT_ALONE_REASONS
@@ -20,8 +23,8 @@ from fivespot.core.names import (
     CAPI_GROUP,
     CAPI_MACHINE_KIND,
     CLAIMED_BY_ANNOTATION,
+    FIELD_MANAGER,
     FINALIZER,
-    ORPHAN_FINALIZER,
     group_of,
 )
 from fivespot.core.protocol.keys import KeyLocation, NodeStep, removed_by
@@ -100,48 +103,52 @@ def _will_close_node(machine: Mapping[str, Any]) -> bool:
     )
 
 
-def propagation(machine: Mapping[str, Any]) -> Literal["Background", "Orphan"]:
-    """Return the propagation policy with which `uninstall` deletes this ScheduledMachine.
+def embedded_references(machine: Mapping[str, Any]) -> tuple[ObjectReference, ObjectReference]:
+    """Return the bootstrap and the infrastructure object: as in the status, else as in the spec."""
 
-    Usually the policy is Orphan, so that the Machine of Cluster API stays. It is Background for a plain Node,
-    which has no Machine. It is also Background if the machine is already being deleted with its dependents:
-    Orphan would override that deletion's policy, and keep the Machine.
+    def reference(part: str) -> ObjectReference:
+        recorded = mapping_field(mapping_field(machine, "status"), f"{part}Ref")
+        fields = recorded or mapping_field(mapping_field(machine, "spec"), f"{part}Spec")
+        return ObjectReference(
+            api_version=text_of(fields, "apiVersion"),
+            kind=text_of(fields, "kind"),
+            name=text_of(recorded, "name") or machine["metadata"]["name"],
+        )
+
+    return reference("bootstrap"), reference("infrastructure")
+
+
+def kinds_that_stay(deletion: Deletion) -> list[tuple[str, str]]:
+    """Return group and kind of each object that is orphaned, so that the host stays in its cluster.
+
+    These objects have the machine's name. They are its Machine, bootstrap and infrastructure objects.
     """
-    meta = machine["metadata"]
-    deletes_dependents = meta.get("deletionTimestamp") and ORPHAN_FINALIZER not in meta.get("finalizers", ())
-    return "Background" if deletes_dependents or plain_node_name(machine) else "Orphan"
-
-
-def kinds_that_stay(machine: Mapping[str, Any]) -> list[tuple[str, str]]:
-    """Return group and kind of each object that stays after `uninstall` has deleted the machine.
-
-    These objects have the machine's name. They are its Machine, bootstrap and infrastructure objects, which
-    are orphaned so that the host stays in its cluster. The list is empty for a plain Node, and for a machine
-    that is leaving already.
-    """
-    if propagation(machine) != "Orphan":
+    if not deletion.orphans:
         return []
-    spec = mapping_field(machine, "spec")
-    status = mapping_field(machine, "status")
-    refs = [
-        mapping_field(status, "bootstrapRef") or mapping_field(spec, "bootstrapSpec"),
-        mapping_field(status, "infrastructureRef") or mapping_field(spec, "infrastructureSpec"),
+    kinds = [
+        (group_of(ref.api_version), ref.kind) for ref in embedded_references(deletion.machine) if ref.kind
     ]
-    kinds = [(group_of(text_of(ref, "apiVersion")), text_of(ref, "kind")) for ref in refs if ref.get("kind")]
     # The Machine comes first, because its owner references tell the controller that the host stays.
     return [(CAPI_GROUP, CAPI_MACHINE_KIND), *kinds]
 
 
-def node_cleanup_notes(machines: Sequence[Mapping[str, Any]]) -> list[str]:
-    """Return a note for each Cluster, with the kubectl commands that clean its Nodes after `uninstall`.
+def annotations_patch(kept: Mapping[str, Any]) -> dict[str, Any] | None:
+    """Return the merge patch that removes our annotations of a removal from a kept object; None without any.
+
+    With them, no health check would repair the Machine, and its deletion would skip the drain.
+    """
+    annotations = mapping_field(kept["metadata"], "annotations")
+    ours = [key for key in REMOVAL_ANNOTATIONS if annotations.get(key) == FIELD_MANAGER]
+    return {"metadata": {"annotations": dict.fromkeys(ours)}} if ours else None
+
+
+def node_cleanup_notes(deletions: Sequence[Deletion]) -> list[str]:
+    """Return a note for each Cluster, with the kubectl commands that clean the Nodes of its kept Machines.
 
     They remove the taints, cordons and labels that otherwise only the controller would remove.
     """
     by_cluster: dict[str, dict[str, list[str]]] = {}
-    for machine in machines:
-        stays_in_cluster = bool(kinds_that_stay(machine))
-        if not stays_in_cluster:
-            continue
+    for machine in (each.machine for each in deletions if each.keeps_host):
         status = mapping_field(machine, "status")
         cluster = (
             f"{machine['metadata']['namespace']}/{text_of(mapping_field(machine, 'spec'), 'clusterName')}"
@@ -174,13 +181,18 @@ def _cleanup_commands(status: Mapping[str, Any]) -> list[str]:
     return commands
 
 
-def finalizer_patch(machine: Mapping[str, Any]) -> dict[str, Any] | None:
-    """Return the merge patch that removes our finalizer; None if the machine does not have it.
+def has_changed(deletion: Deletion, stored: Mapping[str, Any]) -> bool:
+    """Whether the `stored` machine has another spec or status than the deletion was decided on.
 
-    A machine with `spec.node` keeps it: without the finalizer, its Node would be lent for ever.
+    A loan or a reclaim may have begun since, so the controller has to finish this deletion.
     """
+    return any(stored.get(part) != deletion.machine.get(part) for part in ("spec", "status"))
+
+
+def finalizer_patch(machine: Mapping[str, Any]) -> dict[str, Any] | None:
+    """Return the merge patch that removes our finalizer; None if the machine does not have it."""
     meta = machine["metadata"]
-    if FINALIZER not in (meta.get("finalizers") or ()) or plain_node_name(machine):
+    if FINALIZER not in (meta.get("finalizers") or ()):
         return None
     # Keep all other finalizers. Kubernetes needs `orphan` until it has removed the owner references.
     others = [entry for entry in meta["finalizers"] if entry != FINALIZER]
@@ -200,13 +212,16 @@ def node_warning(machine: Mapping[str, Any]) -> str:
     )
 
 
-def reset_warning(machine: Mapping[str, Any]) -> str:
+def reset_warning(deletion: Deletion) -> str:
     """Return a warning for `uninstall` if a host has missed its reset, or may miss it; else "".
 
     Cluster API's provider resets a host when its Machine is deleted, which stops the kubelet. A host that is
     off misses the reset. Usually a condition reports that, and the next join resets the host. Neither happens
-    once `uninstall` has deleted the ScheduledMachine.
+    once `uninstall` has deleted the ScheduledMachine. A host that stays needs no reset.
     """
+    if deletion.keeps_host:
+        return ""
+    machine = deletion.machine
     spec = mapping_field(machine, "spec")
     status = mapping_field(machine, "status")
     kind = text_of(mapping_field(spec, "bootstrapSpec"), "kind")
@@ -214,8 +229,8 @@ def reset_warning(machine: Mapping[str, Any]) -> str:
     ready = condition_in(status, reasons.READY)
     if reset.get("status") == "False":
         return messages.reset_missed(text_of(reset, "message") or "the host has missed its reset", kind)
-    if not status.get("machineRef"):
-        return ""  # the host has no Machine, so no reset is pending
+    if not deletion.has_machine:
+        return ""  # no reset is pending
     if ready.get("reason") == reasons.NODE_NOT_READY:
         return messages.reset_at_risk("its Node is not Ready", kind)
     is_leaving = (
@@ -224,21 +239,20 @@ def reset_warning(machine: Mapping[str, Any]) -> str:
     return messages.reset_at_risk("its removal has not finished", kind) if is_leaving else ""
 
 
-def what_stays(machine: Mapping[str, Any], *, open_nodes: bool = False) -> str:
+def what_stays(deletion: Deletion, *, open_nodes: bool = False) -> str:
     """Return in words what is left of a machine after `uninstall`, for that command's table.
 
     `open_nodes` is the option `--open-nodes`, which opens the plain Nodes of this cluster after their drain.
     """
+    machine = deletion.machine
     if name := plain_node_name(machine):
         is_drained = _will_close_node(machine)
         if open_nodes and not secret_of(machine):
             return f"Node {name}, drained and then opened" if is_drained else f"Node {name}"
         return f"Node {name}, drained and closed" if is_drained else f"Node {name}, as it is, and maybe open"
-    status = machine.get("status") or {}
-    machine_ref = status.get("machineRef")
-    node_ref = status.get("nodeRef")
-    if machine["metadata"].get("deletionTimestamp"):
-        return "nothing, unless its earlier deletion had --cascade=orphan"
-    if not machine_ref:
+    if not deletion.has_machine:
         return "nothing: it is not in a cluster"
-    return f"Machine {machine_ref['name']}" + (f" with Node {node_ref['name']}" if node_ref else "")
+    if deletion.returns_host:
+        return "nothing: its host goes back to its owner"
+    node = f" with Node {deletion.node_name}" if deletion.node_name else ""
+    return f"Machine {deletion.view.metadata.name}{node}"

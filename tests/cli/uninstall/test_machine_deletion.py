@@ -1,25 +1,26 @@
-"""How `uninstall` deletes a machine, and what stays of it."""
+"""What stays of a machine that `uninstall` deletes."""
 
+from typing import Any
+
+from fivespot.cli.uninstall.rules.deletions import Deletion, deletion_of
 from fivespot.cli.uninstall.rules.machine_deletion import (
     finalizer_patch,
     kinds_that_stay,
     node_cleanup_notes,
-    propagation,
     what_stays,
 )
 from fivespot.core.names import AGENT_LABEL, FINALIZER, MEMORY_TAINT, ORPHAN_FINALIZER
 from fivespot.core.protocol.keys import KeyLocation, NodeStep, removed_by
 from tests.cli.stored_machines import machine
+from tests.model.observations import UNREADABLE
 
 NOON = "2026-03-02T12:00:00Z"
-JOINING = {"machineRef": {"name": "desk"}}
+JOINING = {"machineRef": {"name": "desk-042"}}
 JOINED = JOINING | {"nodeRef": {"name": "node"}}
 
 
-def test_uninstall_does_not_keep_a_leaving_machine() -> None:
-    assert propagation(machine()) == "Orphan"
-    assert propagation(machine(deletionTimestamp=NOON, finalizers=[FINALIZER])) == "Background"
-    assert propagation(machine(deletionTimestamp=NOON, finalizers=[FINALIZER, ORPHAN_FINALIZER])) == "Orphan"
+def kept(stored: dict[str, Any]) -> Deletion:
+    return deletion_of(stored, UNREADABLE, keep=True)
 
 
 def test_uninstall_removes_only_our_finalizer() -> None:
@@ -29,24 +30,31 @@ def test_uninstall_removes_only_our_finalizer() -> None:
 
 
 def test_uninstall_names_what_stays() -> None:
-    assert what_stays(machine(JOINED)) == "Machine desk with Node node"
-    assert what_stays(machine(JOINING)) == "Machine desk"
-    assert what_stays(machine()) == "nothing: it is not in a cluster"
-    assert what_stays(machine(JOINED, deletionTimestamp=NOON)).startswith("nothing, unless")
+    assert what_stays(kept(machine(JOINED))) == "Machine desk-042 with Node node"
+    assert what_stays(kept(machine(JOINING))) == "Machine desk-042"
+    assert what_stays(kept(machine())) == "nothing: it is not in a cluster"
+    assert what_stays(kept(machine(JOINED, deletionTimestamp=NOON))).endswith("goes back to its owner")
 
 
 def test_uninstall_orphans_only_the_objects_that_stay() -> None:
     edited = machine({"infrastructureRef": {"apiVersion": "example.com/v1", "kind": "Host"}})
-    assert [kind for _, kind in kinds_that_stay(edited)] == ["Machine", "K0sWorkerConfig", "Host"]
-    assert kinds_that_stay(machine(JOINED, deletionTimestamp=NOON)) == []
-    assert kinds_that_stay(machine(JOINED) | {"spec": {"node": {"name": "node"}}}) == []
+    assert [kind for _, kind in kinds_that_stay(kept(edited))] == ["Machine", "K0sWorkerConfig", "Host"]
+    assert kinds_that_stay(kept(machine(JOINED, deletionTimestamp=NOON))) == []
+    assert kinds_that_stay(kept(machine(JOINED) | {"spec": {"node": {"name": "node"}}})) == []
 
 
 def test_uninstall_names_the_temporary_marks_of_nodes() -> None:
-    marks = {"appliedNodeTaints": [{"key": "gpu"}, {"key": MEMORY_TAINT}], "shutdown": {"cordoned": True}}
-    statuses = (JOINED | marks, {"nodeRef": {"name": "calm"}}, JOINING)
-    leaving = machine({"nodeRef": {"name": "leaving"}}, namespace="ns", deletionTimestamp=NOON)
-    (note,) = node_cleanup_notes([*(machine(each, namespace="ns") for each in statuses), leaving])
+    marks = {
+        "appliedNodeTaints": [{"key": "gpu"}, {"key": MEMORY_TAINT}],
+        "shutdown": {"cause": "Provider", "cordoned": True},
+    }
+    machines = (
+        machine(JOINED | marks, namespace="ns", deletionTimestamp=NOON, finalizers=[ORPHAN_FINALIZER]),
+        machine(JOINING | {"nodeRef": {"name": "calm"}}, namespace="ns"),
+        machine(JOINING, namespace="ns"),
+        machine(JOINING | {"nodeRef": {"name": "leaving"}}, namespace="ns", deletionTimestamp=NOON),
+    )
+    (note,) = node_cleanup_notes([*map(kept, machines)])
     taints, cordon, labels = (line.split()[1:] for line in note.splitlines()[1:])
     assert (taints, cordon) == (["taint", "node", "node", f"{MEMORY_TAINT}-"], ["uncordon", "node"])
     assert labels[:4] == ["label", "node", "node", "calm"]

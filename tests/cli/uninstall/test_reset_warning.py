@@ -4,14 +4,20 @@ from typing import Any
 
 import pytest
 
+from fivespot.cli.uninstall.rules.deletions import deletion_of
 from fivespot.cli.uninstall.rules.machine_deletion import reset_warning
 from fivespot.core.decision.cluster_api.messages import host_unreachable
+from tests.model.observations import UNREADABLE
 from tests.support.builders import changed
 from tests.support.desks import desks, nights, stored
 
 _, LENT = stored([nights(), *desks(1)])
 OUT = {"status.phase": "Inactive", "status.machineRef": None}
 WITHOUT_CHECK = "you run `sudo systemctl stop k0sworker && sudo /usr/local/bin/k0s reset` on the host"
+
+
+def warning(changes: dict[str, Any], *, keep: bool = False) -> str:
+    return reset_warning(deletion_of(changed(LENT, changes), UNREADABLE, keep=keep))
 
 
 def false(of_type: str, reason: str, message: str = "") -> dict[str, Any]:
@@ -30,11 +36,15 @@ def test_host_that_may_keep_its_kubelet_gets_the_command(subtests: pytest.Subtes
     ]
     for changes, words in rows:
         with subtests.test(str(changes)):
-            found = reset_warning(changed(LENT, changes))
+            found = warning(changes)
             assert (found.startswith(words), found.count("k0s reset")) == (True, 1)
             assert found.count("check its address first") == 1
 
 
 def test_other_hosts_get_no_warning() -> None:
     for changes in ({}, OUT | {"spec.killSwitch": True}, {"status": None}, {"status.conditions": "broken"}):
-        assert reset_warning(changed(LENT, changes)) == ""
+        assert warning(changes) == ""
+
+
+def test_host_that_stays_gets_no_command_that_wipes_it() -> None:
+    assert warning(false("Ready", "NodeNotReady"), keep=True) == ""

@@ -1,0 +1,124 @@
+"""The reads by which `5spot uninstall` decides on each deletion, before it deletes anything."""
+
+import asyncio
+from collections.abc import Callable, Sequence
+from typing import Final
+
+import attrs
+
+from fivespot.adapters.kube.client.denials import reported_denials
+from fivespot.adapters.kube.client.errors import ApiError, KindNotServed, NotFound
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import Object
+from fivespot.adapters.kube.control.machine.children import child_key
+from fivespot.cli.shared.health.outages import cluster_gateway, nodes_named, why_no_leader
+from fivespot.cli.shared.health.rules.outages import node_outage
+from fivespot.cli.uninstall.rules import refusals
+from fivespot.cli.uninstall.rules.deletions import Deletion, deletion_of, killed_hosts, unless_due_back
+from fivespot.cli.uninstall.rules.machine_deletion import embedded_references
+from fivespot.core.api.common import ObjectReference
+from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown
+from fivespot.core.decision.observation import CapiMachineView, NodeView
+from fivespot.core.decision.reading.cluster_api import read_capi_machine
+from fivespot.core.kubernetes.bodies import name_of
+from fivespot.core.library.remarks import grouped
+from fivespot.core.names import CAPI_GROUP, CAPI_MACHINE_KIND
+
+_CHILD_TIMEOUT: Final = 10.0
+
+
+async def plan_deletions(
+    gateway: Gateway,
+    namespace: str | None,
+    machines: Sequence[Object],
+    lease: tuple[str, str | None],
+    *,
+    keep: bool,
+    allow_local: bool,
+) -> tuple[list[Deletion], str]:
+    """Return the deletion of each machine, and the remedy if one is refused for lack of a leader.
+
+    `lease` is the namespace and name of the controller's Lease. `keep` is the option `--keep-machines`.
+    """
+    capi_machine = await read_capi_machines(gateway, namespace)
+    deletions = [deletion_of(each, capi_machine(name_of(each)), keep=keep) for each in machines]
+    if not any(each.has_machine for each in deletions):
+        return deletions, ""
+    no_leader = await why_no_leader(gateway, *lease)
+    nodes = await _nodes_with_possible_requests(gateway, deletions, allow_local=allow_local)
+    killed = killed_hosts(deletions)
+
+    async def checked(deletion: Deletion) -> Deletion:
+        node = nodes.get(deletion.view.metadata.key)
+        deletion = unless_due_back(deletion, node if isinstance(node, NodeView) else None, killed)
+        refusal = ""
+        if deletion.returns_host:
+            refusal = await _refusal_of_reset(gateway, deletion)
+            refusal = refusal or (refusals.without_leader(deletion) if no_leader else "")
+        elif isinstance(node, str) and (no_leader or node_outage(deletion.view)):
+            # A leader that reaches the Node would have stored a request in the status.
+            refusal = refusals.request_unread(deletion, node)
+        return attrs.evolve(deletion, refusal=refusal)
+
+    deletions = await asyncio.gather(*map(checked, deletions))
+    lacks_leader = no_leader and any(each.returns_host for each in deletions)
+    return deletions, refusals.leader_remedy(no_leader) if lacks_leader else ""
+
+
+async def read_capi_machines(
+    gateway: Gateway, namespace: str | None
+) -> Callable[[str], Known[CapiMachineView]]:
+    """List the Machines of Cluster API, and return a lookup by `namespace/name`."""
+    try:
+        listed = await gateway.list(await gateway.resolve(CAPI_GROUP, CAPI_MACHINE_KIND), namespace)
+    except (ApiError, KindNotServed) as error:
+        unknown = Unknown(type(error).__name__)
+        return lambda _: unknown
+    found = {name_of(body): read_capi_machine(body) for body in listed.each()}
+    return lambda key: Present(found[key]) if key in found else Absent(live=True)
+
+
+async def _nodes_with_possible_requests(
+    gateway: Gateway, deletions: Sequence[Deletion], *, allow_local: bool
+) -> dict[str, NodeView | str | None]:
+    """Return the Node of each kept host that accepts requests, by machine; or the error, as a text."""
+
+    async def read(members: Sequence[Deletion]) -> dict[str, NodeView | str | None]:
+        try:
+            async with cluster_gateway(
+                gateway, members[0].view, _CHILD_TIMEOUT, allow_local=allow_local
+            ) as cluster:
+                nodes = await nodes_named(cluster, {each.node_name for each in members})
+        except Exception as error:  # noqa: BLE001 - anything may be in a Secret
+            with reported_denials():
+                why = str(error) or f"no answer within {_CHILD_TIMEOUT:g} s"
+            return {each.view.metadata.key: why for each in members}
+        return {each.view.metadata.key: nodes.get(each.node_name) for each in members}
+
+    kept = [
+        each for each in deletions if each.keeps_host and each.node_name and each.view.intent.reclaim_enabled
+    ]
+    by_cluster = grouped(kept, lambda each: child_key(each.view))
+    results = await asyncio.gather(*map(read, by_cluster.values()))
+    return {key: node for result in results for key, node in result.items()}
+
+
+async def _refusal_of_reset(gateway: Gateway, deletion: Deletion) -> str:
+    """Judge the live objects: an edit of the ScheduledMachine does not change the reset of its loan."""
+
+    async def get(reference: ObjectReference) -> Object:
+        group, _, version = reference.api_version.rpartition("/")
+        resource = await gateway.resolve(group, reference.kind, version)
+        return await gateway.get(resource, deletion.view.metadata.namespace, reference.name)
+
+    bootstrap, infrastructure = embedded_references(deletion.machine)
+    try:
+        try:
+            host = await get(infrastructure)
+        except NotFound as error:
+            if error.kind_not_served:
+                raise
+            return ""  # only the deletion of this object resets a host
+        return refusals.harmful_reset(deletion, await get(bootstrap), host)
+    except (ApiError, KindNotServed) as error:
+        return refusals.reset_unread(deletion, str(error))
