@@ -8,8 +8,9 @@ from typing import Final, NamedTuple
 
 from fivespot.core.api.schedules import TimeBasedSpec
 from fivespot.core.schedule import grammar
-from fivespot.core.schedule.dates import Days, days_of, format_clock, format_day
+from fivespot.core.schedule.dates import Days, days_of, format_clock, format_day, index_containing
 from fivespot.core.schedule.line import DAY_SECONDS, Line
+from fivespot.core.schedule.precedence import days_with_own_windows
 from fivespot.core.schedule.spec import ScheduleSpec
 
 _WHOLE_DAY: Final = (0, DAY_SECONDS)
@@ -57,17 +58,15 @@ def _closures_still_open(
 
 
 def _holiday_closures(spec: ScheduleSpec) -> Iterator[_Closure]:
-    """Yield the first and the last day of each holiday, unless an override gives that day its own windows.
+    """Yield the first and the last day of each holiday, unless the windows of an override apply then.
 
     A holiday may be a range of days. The windows of other days can reach only into its two ends.
     """
-    reopened = [
-        days_of(text) for entry in spec.overrides if entry.windows is not None for text in entry.dates
-    ]
+    reopened = [days for days, _ in days_with_own_windows(spec)]
     for index, text in enumerate(spec.holidays):
         days = days_of(text)
         for day in dict.fromkeys((days.first, days.last)):
-            if not any(other.first <= day <= other.last for other in reopened):
+            if index_containing(reopened, day) is None:
                 yield _Closure(f"holidays[{index}]", text, Days(day, day), _WHOLE_DAY)
 
 

@@ -3,6 +3,8 @@
 A day number is not an instant. Day `n` is the local seconds `n * 86400` to `(n + 1) * 86400`.
 """
 
+from bisect import bisect_right
+from collections.abc import Iterable, Iterator, Sequence
 from datetime import date
 
 from attrs import frozen
@@ -19,12 +21,34 @@ class Days:
     first: int
     last: int
 
+    @property
+    def count(self) -> int:
+        """The number of days."""
+        return self.last - self.first + 1
+
 
 def common_days(one: Days, other: Days) -> Days | None:
     """Return the days that are in both ranges; None if there are none."""
     first = max(one.first, other.first)
     last = min(one.last, other.last)
     return Days(first, last) if first <= last else None
+
+
+def without_days(days: Days, removed: Iterable[Days]) -> Iterator[Days]:
+    """Yield the rest of `days`, ascending. Each removed range overlaps `days`, and may overlap others."""
+    first = days.first
+    for gap in sorted(removed):
+        if first < gap.first:
+            yield Days(first, gap.first - 1)
+        first = max(first, gap.last + 1)
+    if first <= days.last:
+        yield Days(first, days.last)
+
+
+def index_containing(ranges: Sequence[Days], day: int) -> int | None:
+    """Return the index of the range that contains `day`, or None. `ranges` ascend and do not overlap."""
+    index = bisect_right(ranges, day, key=lambda days: days.first) - 1
+    return index if index >= 0 and day <= ranges[index].last else None
 
 
 def weekday(day: int) -> int:

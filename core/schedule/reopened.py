@@ -1,9 +1,11 @@
-"""Holidays that have no effect, because an override gives their dates windows."""
+"""Holidays that have no effect, because an override with windows outranks them (`precedence.py`)."""
 
 from collections.abc import Iterator
 from typing import Final
 
+from fivespot.core.api.schedules import TimeBasedSpec
 from fivespot.core.schedule.dates import Days, common_days, days_of, format_days
+from fivespot.core.schedule.precedence import days_with_own_windows
 from fivespot.core.schedule.spec import ScheduleSpec
 
 _MAX_NAMED: Final = 5
@@ -11,7 +13,9 @@ _MAX_NAMED: Final = 5
 
 def reopened_holidays(spec: ScheduleSpec, within: Days) -> Iterator[tuple[str, str, str]]:
     """Yield field, value and advice for each holiday that an override reopens on a day in `within`."""
-    opened = sorted(days_of(text) for entry in spec.overrides if entry.windows for text in entry.dates)
+    opened = [days for days, override in days_with_own_windows(spec) if override.windows]
+    is_time_based = isinstance(spec, TimeBasedSpec)
+    why = "its entry has no more days than the holiday" if is_time_based else "goes before holidays"
     for index, text in enumerate(spec.holidays):
         holiday = common_days(days_of(text), within)
         if holiday is None:
@@ -24,8 +28,8 @@ def reopened_holidays(spec: ScheduleSpec, within: Days) -> Iterator[tuple[str, s
         if len(reopened) > _MAX_NAMED:
             dates += f" and {len(reopened) - _MAX_NAMED} more"
         advice = (
-            f"no effect on {dates}: an override has windows then, "
-            "and goes before holidays; to close these dates, put them into a schedule of their own, "
+            f"no effect on {dates}: an override has windows then, and {why}; "
+            "to close these dates, put them into a schedule of their own, "
             "as in docs/everyday.md#an-exam-week"
         )
         yield f"holidays[{index}]", text, advice

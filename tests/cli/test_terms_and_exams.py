@@ -8,9 +8,12 @@ from pathlib import Path
 import pytest
 import yaml
 
+from fivespot import load
+from fivespot.core import verdicts
 from fivespot.core.names import CALENDAR_DAYS
 from fivespot.core.texts.folding import wrapped_to_width
 from tests.cli.calendar_runs import event
+from tests.cli.floors import provider, reference
 from tests.cli.running import Ended, lines, one_line, run, written
 from tests.support.desks import plain_desk
 
@@ -123,3 +126,19 @@ def test_holiday_that_a_class_cancels_is_named(tmp_path: Path) -> None:
     }.items():
         said = lines(run("simulate", fleet, *when.split()).err, "Warning: ", "no effect on")
         assert [line.split("no effect on ")[1].partition(":")[0] for line in said] == dates
+
+
+@pytest.mark.parametrize(
+    ("holiday", "working", "is_lent"),
+    [("2026-06-01/2026-06-30", "2026-06-10", False), ("2026-06-10", "2026-06-01/2026-06-30", True)],
+)
+def test_fewer_days_also_win_under_not(tmp_path: Path, holiday: str, working: str, is_lent: bool) -> None:
+    override = {"dates": [working], "windows": [{"start": "09:00", "end": "17:00"}]}
+    in_use = provider("TimeBasedSpotSchedule", "in-use", windows=[], holidays=[holiday], overrides=[override])
+    free = provider("CompositeSpotSchedule", "free", **{"not": [reference(in_use["kind"], "in-use")]})
+    machine = plain_desk("desk-1")
+    machine["spec"]["schedule"] = reference(free["kind"], "free")
+    (verdict,) = verdicts(
+        load(written(tmp_path, in_use, free, machine)), datetime(2026, 6, 10, 12, tzinfo=UTC)
+    )
+    assert verdict.target.up is is_lent

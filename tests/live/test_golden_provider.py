@@ -149,7 +149,11 @@ def _right(walk: Walk, moment: Moment, before: dict[str, Any], status: dict[str,
     if due is not None and moment.row is None:
         # There is no vector for this instant. Ask the oracle about the transition and the second before it.
         at = parse_instant(due)
-        assert oracle.active(walk.spec, at - SECOND) is moment.active is not oracle.active(walk.spec, at), why
+        assert (
+            oracle.active(walk.kind, walk.spec, at - SECOND)
+            is moment.active
+            is not oracle.active(walk.kind, walk.spec, at)
+        ), why
     assert status["observedGeneration"] == 1
     assert status["effectiveTimezone"] == walk.spec.get("timezone", "UTC")
     (ready,) = status["conditions"]

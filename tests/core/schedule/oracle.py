@@ -12,7 +12,7 @@ from fivespot.core.times import zones
 _NAMES = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"]
 
 
-def active(spec: dict[str, Any], at: datetime) -> bool:
+def active(kind: str, spec: dict[str, Any], at: datetime) -> bool:
     """Whether the local time at `at` lies in a window of yesterday, today or tomorrow."""
     if spec.get("enabled") is False:
         return False
@@ -21,15 +21,18 @@ def active(spec: dict[str, Any], at: datetime) -> bool:
     return any(
         start <= reading < end
         for day in (today - timedelta(days=1), today, today + timedelta(days=1))
-        for start, end in _windows(spec, day)
+        for start, end in _windows(kind, spec, day)
     )
 
 
-def _windows(spec: dict[str, Any], day: date) -> Iterator[tuple[datetime, datetime]]:
+def _windows(kind: str, spec: dict[str, Any], day: date) -> Iterator[tuple[datetime, datetime]]:
     if str(day) < spec.get("validFrom", "0000") or str(day) > spec.get("validThrough", "9999-99"):
         return
     override = next((entry for entry in spec.get("overrides", []) if _named(entry["dates"], day)), {})
     if "windows" in override:
+        holiday = _fewest_days(spec.get("holidays", []), day)
+        if kind == "TimeBasedSpotSchedule" and holiday < _fewest_days(override["dates"], day):
+            return
         found = [_window(window, day) for window in override["windows"]]
     elif _named(spec.get("holidays", []), day):
         return
@@ -82,6 +85,12 @@ def _named(ranges: list[str], day: date) -> bool:
     return any(
         first <= str(day) <= (last or first) for first, _, last in (text.partition("/") for text in ranges)
     )
+
+
+def _fewest_days(ranges: list[str], day: date) -> timedelta:
+    around = (text for text in ranges if _named([text], day))
+    lengths = (date.fromisoformat(text[-10:]) - date.fromisoformat(text[:10]) for text in around)
+    return min(lengths, default=timedelta.max)
 
 
 def _clock(day: date, text: str) -> datetime:

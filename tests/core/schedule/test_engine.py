@@ -297,8 +297,8 @@ def test_evening_window_may_last_two_days():
     assert opened(compiled(windows=[window]), at(8), at(12)) == [(at(9), at(11))]
 
 
-def test_validity_beats_overrides_which_beat_holidays():
-    spec = {**OFFICE, "holidays": ["2026-06-10"], "validThrough": "2026-06-10"}
+def test_validity_beats_overrides():
+    spec = {**OFFICE, "validThrough": "2026-06-10"}
     reopened = {"dates": ["2026-06-10/2026-06-11"], "windows": [{"start": "12:00", "end": "13:00"}]}
     assert opened(compiled(**spec, overrides=[reopened]), at(10), at(13)) == [(at(10, 12), at(10, 13))]
 

@@ -63,7 +63,7 @@ def _check_transitions(row):
     assert backwards == forwards
     for edge in forwards:
         assert schedule.active(edge) is not schedule.active(edge - SECOND)
-        assert schedule.active(edge) is oracle.active(row["spec"], edge)
+        assert schedule.active(edge) is oracle.active(kind_of(row["spec"]), row["spec"], edge)
 
 
 @pytest.mark.parametrize("row", rows("year_totals"), ids=lambda row: row["spec"].get("timezone", "UTC"))

@@ -29,7 +29,7 @@ def test_answer_matches_the_local_clock(schedule, instants):
     kind, spec = schedule
     compiled = compile_schedule(kind, spec)
     for at in instants:
-        assert compiled.active(at) is oracle.active(spec, at)
+        assert compiled.active(at) is oracle.active(kind, spec, at)
 
 
 @pytest.mark.quick(0)
@@ -38,17 +38,17 @@ def test_answer_matches_the_local_clock(schedule, instants):
 def test_answer_changes_exactly_at_the_next_transition(asked):
     kind, spec, at = asked
     compiled = compile_schedule(kind, spec)
-    now = oracle.active(spec, at)
+    now = oracle.active(kind, spec, at)
     after = compiled.next_transition(at)
     if after is not None:
         assert after > at
-        assert oracle.active(spec, after - SECOND) is now
-        assert oracle.active(spec, after) is not now
+        assert oracle.active(kind, spec, after - SECOND) is now
+        assert oracle.active(kind, spec, after) is not now
     # In 2026, quarters of a local hour are quarters of a UTC hour in every zone.
     probe = at.replace(minute=at.minute // 15 * 15, second=0) + QUARTER
     limit = min(after or probe + timedelta(days=9), probe + timedelta(days=9))
     while probe < limit:
-        assert oracle.active(spec, probe) is now
+        assert oracle.active(kind, spec, probe) is now
         probe += QUARTER
 
 
@@ -59,18 +59,18 @@ def test_answer_holds_up_to_the_next_transition_in_any_century(schedule, at, cha
     for name in ("validFrom", "validThrough"):
         spec.pop(name, None)
     compiled = compile_schedule(kind, spec)
-    now = oracle.active(spec, at)
+    now = oracle.active(kind, spec, at)
     after = compiled.next_transition(at)
     before = compiled.prev_transition(at)
     assert compiled.active(at) is now
     for edge, inside, outside in ((after, -SECOND, 0 * SECOND), (before, 0 * SECOND, -SECOND)):
         if edge is not None:
-            assert oracle.active(spec, edge + inside) is now
-            assert oracle.active(spec, edge + outside) is not now
+            assert oracle.active(kind, spec, edge + inside) is now
+            assert oracle.active(kind, spec, edge + outside) is not now
     first = max(before or at, at - timedelta(days=9))
     seconds = (min(after or at, at + timedelta(days=9)) - first) // SECOND
     for _ in range(100):
-        assert oracle.active(spec, first + chance.randrange(seconds or 1) * SECOND) is now
+        assert oracle.active(kind, spec, first + chance.randrange(seconds or 1) * SECOND) is now
 
 
 @pytest.mark.quick(0)
@@ -126,7 +126,7 @@ def test_earlier_calls_do_not_change_an_answer(asked, quarters):
     for step in quarters:
         at = middle + step * QUARTER
         fresh = compile_schedule(kind, spec)
-        assert compiled.active(at) is oracle.active(spec, at)
+        assert compiled.active(at) is oracle.active(kind, spec, at)
         assert compiled.next_transition(at) == fresh.next_transition(at)
         assert compiled.active_s(int(at.timestamp())) is compiled.active(at)
 
