@@ -131,6 +131,34 @@ def test_off_for_many_never_shortens_an_off(floors: Floors) -> None:
 
 @pytest.mark.quick(0)
 @on_floors
+def test_selector_spares_a_hosts_own_endless_off(floors: Floors) -> None:
+    floors.run("override -n tokyo desk-1 off")
+    for line, neighbour in (
+        ("-l row=a on", "on"),
+        ("--all --clear --dry-run", "on"),
+        ("--all --clear", None),
+    ):
+        done = floors.run(f"override -n tokyo {line}")
+        (spared,) = lines(done.err, "keeps its own override")
+        overrides = floors.annotated(OVERRIDE)
+        assert ("sm/desk-1 " in spared, done.status) == (True, 0)
+        assert (overrides["tokyo/desk-1"], overrides.get("tokyo/desk-2")) == ("off", neighbour)
+
+
+@on_floors
+def test_clear_removes_an_off_that_is_no_hosts_own(floors: Floors) -> None:
+    for first, second in (
+        ("-l row=a off", "-l row=a"),
+        ("desk-1 off --until 2999-01-01T00:00:00Z", "-l row=a"),
+        ("desk-1 off", "desk-1 desk-2"),
+    ):
+        floors.run(f"override -n tokyo {first}")
+        floors.run(f"override -n tokyo {second} --clear")
+        assert floors.annotated(OVERRIDE) == {}, first
+
+
+@pytest.mark.quick(0)
+@on_floors
 def test_repeated_option_is_not_dropped_silently(floors: Floors) -> None:
     add_leader(floors.server)
     assert floors.run("override -n tokyo -l row -l", "", "on").status == 2
