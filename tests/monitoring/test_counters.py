@@ -12,12 +12,9 @@ from fivespot.core.names import RECLAIM_REQUESTED
 from tests.faults.publishing import publishing
 from tests.support.builders import reference
 from tests.support.faultyapi.faults import Answer
-from tests.support.prometheus.shipped import RULE_FILE, panel_queries
 from tests.support.site.lab import Lab, story_of_a_lab
 from tests.support.site.scenario import DESK, NAMESPACE
 from tests.support.site.site import MACHINES
-
-BY_MACHINE = {"fivespot_emergency_reclaims", "fivespot_rapid_re_reclaims"}
 
 
 def _series(metrics: Metrics) -> dict[str, set[str]]:
@@ -37,8 +34,7 @@ async def test_standby_has_each_series_that_it_will_count(here: Lab) -> None:
     running = asyncio.create_task(controller.run(won.wait))
     await here.rest(10)
     before = _series(metrics)
-    assert {name for name, series in before.items() if not series} == BY_MACHINE
-    assert DESK not in str(before)
+    assert all(before.values())
 
     won.set()
     await here.until_phase("Active")
@@ -57,9 +53,13 @@ async def test_standby_has_each_series_that_it_will_count(here: Lab) -> None:
 
     new = {name for name, series in _series(metrics).items() if series != before[name]}
     # The watch of a kind starts when a reconcile first needs it.
-    assert new - {"fivespot_watch_restarts"} == BY_MACHINE
+    assert new <= {"fivespot_watch_restarts"}
     labels = {"namespace": NAMESPACE, "rapid": "false"}
     assert metrics.registry.get_sample_value("fivespot_reclaims_total", labels) == 1
+    assert (
+        metrics.registry.get_sample_value("fivespot_emergency_reclaims_total", {"namespace": NAMESPACE}) == 1
+    )
+    assert DESK not in str([family.samples for family in metrics.registry.collect()])
 
 
 def test_first_change_of_a_schedule_adds_no_series() -> None:
@@ -81,7 +81,3 @@ def test_counters_of_the_agent_start_at_zero() -> None:
         if it.type == "counter"
     ]
     assert {tuple(sample.value for sample in counter.samples) for counter in counters} == {(0,)}
-
-
-def test_no_query_reads_a_counter_that_starts_at_one() -> None:
-    assert not [name for name in BY_MACHINE if name in RULE_FILE + str(panel_queries("7d"))]
