@@ -99,7 +99,7 @@ def command() -> None:
     default=True,
     envvar="FIVESPOT_HISTORY",
     help="Keep the last windows and months of each machine in its status, for `5spot history`. "
-    "--no-history also deletes the existing records.",
+    "--no-history also deletes the existing records, and forgets past reclaims.",
 )
 @cap_option("--max-provisioning", "How many machines may join at the same time, in all clusters together.")
 @cap_option("--max-provisioning-per-cluster", "How many machines may join one cluster at the same time.")

@@ -197,6 +197,13 @@ def hold_until(machine: MachineView) -> datetime | None:
     return _hold_end(stored.history[-1], timedelta(seconds=after.seconds))
 
 
+def back_off_ends_at(machine: MachineView, last: ReclaimRecord) -> datetime | None:
+    """Return from when a new reclaim is no repeat of the `last` one; None without `rejoinAfter`."""
+    after = machine.intent.rejoin_after
+    hold_end = _hold_end(last, timedelta(seconds=after.seconds)) if after is not None else None
+    return add_clamped(hold_end, _REPEATED_WITHIN) if hold_end is not None else None
+
+
 def hold_doublings(reclaim: Reclaim) -> int | None:
     """Return how often `rejoinAfter` is doubled for the present hold; None if it is not."""
     return reclaim.history[-1].repeats if held(reclaim) and reclaim.history else None

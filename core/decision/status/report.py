@@ -21,6 +21,7 @@ from fivespot.core.decision.observation import Failure, StepKind
 from fivespot.core.decision.owner.need import loan_after_keep
 from fivespot.core.decision.phase import Existence, Phase, phase_of
 from fivespot.core.decision.plan import ConditionState, Findings, Plan
+from fivespot.core.decision.reclaim.forgetting import kept_reclaim
 from fivespot.core.decision.record.keeping import next_record
 from fivespot.core.decision.status.conditions import Sources, conditions_of
 from fivespot.core.decision.status.progress import stalls_at
@@ -70,6 +71,7 @@ def report(context: ReconcileContext, plan: Plan, findings: Findings) -> Report:
     conditions, condition_events = conditions_of(sources, phase)
     loan_began = context.loan_began_at
     last_join, failed_joins = _join_history(context, loan_began, ready=ready)
+    reclaim, reclaim_expires_at = kept_reclaim(context, plan)
     status = ScheduledMachineStatus(
         phase=phase,
         ready=ready,
@@ -100,7 +102,7 @@ def report(context: ReconcileContext, plan: Plan, findings: Findings) -> Report:
         spot_schedule=context.schedule_status,
         spec_check=findings.spec_check,
         shutdown=plan.shutdown,
-        reclaim=plan.reclaim,
+        reclaim=reclaim,
         provisioning=plan.provisioning,
         record=_stored_record_unless_disabled(context),
         last_size=stored.last_size,
@@ -125,6 +127,7 @@ def report(context: ReconcileContext, plan: Plan, findings: Findings) -> Report:
             pressure_recheck_at,
             error_at,
             throttled_until,
+            reclaim_expires_at,
             stalls_at(context, plan),
             verdicts.stale_until(context.verdict, context.now),
         ),

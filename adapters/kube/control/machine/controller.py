@@ -59,7 +59,7 @@ class MachineController:
         workers: the number of ordinary workers. Urgent machines have more of their own.
         caps: the limits on machines that join, or drain, at the same time.
         resync: see `WorkerLoop`.
-        keeps_records: whether to keep `status.record`, the data of `5spot history`.
+        keeps_records: whether to keep `status.record`, the data of `5spot history`, and past reclaims.
     """
 
     def __init__(
