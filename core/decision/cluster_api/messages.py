@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from fivespot.core.decision.messages import paused
-from fivespot.core.texts.phrases import join_first_names
+from fivespot.core.texts.phrases import join_first_names, one_line
 
 # Creating the machine
 
@@ -131,7 +131,7 @@ def waiting_for_ready(node: str) -> str:
 
 
 def no_node(machine: str, minutes: int, provider_id: str) -> str:
-    which = f"the provider id {provider_id}" if provider_id else "a provider id"
+    which = f"the provider id {one_line(provider_id)}" if provider_id else "a provider id"
     return (
         f"Machine {machine} has no Node after {minutes} minutes: is the host switched on and reachable, "
         f"and does its Node have {which}?"
