@@ -13,6 +13,7 @@ import attrs
 
 from fivespot.core.errors import FivespotError, Outdated, RequestFailed
 from fivespot.core.kubernetes.rbac import Denial
+from fivespot.core.texts.phrases import escape_controls
 
 T = TypeVar("T")
 denial_listeners: list[Callable[[Denial], None]] = []
@@ -284,7 +285,8 @@ def error_of(
         request,
         status=code,
         reason=reason,
-        message=message,
+        # The server quotes webhooks, such as a provider's, and the text reaches conditions and Events.
+        message=escape_controls(message),
         details=details,
         retry_after=_retry_seconds(retry_after) or _retry_seconds(details.get("retryAfterSeconds")),
     )

@@ -13,6 +13,7 @@ import attrs
 
 from fivespot.core.api.common import Condition
 from fivespot.core.decision.want import messages
+from fivespot.core.texts.phrases import one_line
 from fivespot.core.times.instant import instant_or_none
 
 ANSWER_CONFIRMED: Final = "AnswerConfirmed"
@@ -92,5 +93,6 @@ def overdue_members_in(status: Mapping[str, Any]) -> OverdueMembers:
         if entry.get("type") == ANSWER_CONFIRMED:
             found = attrs.evolve(found, unconfirmed_since=since, has_other_fault=reason != MEMBER_OVERDUE)
         elif since is not None:
-            found = attrs.evolve(found, due_at=(*found.due_at, (str(entry.get("type")), since)))
+            label = one_line(str(entry.get("type")), _MAX_TYPE_LENGTH)
+            found = attrs.evolve(found, due_at=(*found.due_at, (label, since)))
     return found

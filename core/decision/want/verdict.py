@@ -11,7 +11,6 @@ from typing import Any, Final
 import attrs
 
 from fivespot.core.api import reasons
-from fivespot.core.api.common import in_brief
 from fivespot.core.api.kinds import KINDS
 from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.api.machine_status import ScheduledMachineStatus
@@ -20,6 +19,7 @@ from fivespot.core.decision.observation import ProviderView
 from fivespot.core.decision.want import messages
 from fivespot.core.decision.want.overdue_members import NONE_OVERDUE, OverdueMembers, overdue_members_in
 from fivespot.core.public.values import short_repr
+from fivespot.core.texts.phrases import one_line
 from fivespot.core.times.instant import add_clamped, instant_or_none
 
 STALE_GRACE: Final = timedelta(seconds=30)
@@ -128,7 +128,7 @@ def _why_not_ready(status: Mapping[str, Any]) -> str | None:
     for entry in conditions:
         if isinstance(entry, Mapping) and entry.get("type") == "Ready" and entry.get("status") != "True":
             detail = " ".join(str(entry[key]) for key in ("reason", "message") if entry.get(key))
-            return in_brief(detail, _MAX_QUOTED_CHARACTERS)
+            return one_line(detail, _MAX_QUOTED_CHARACTERS)
     return None
 
 

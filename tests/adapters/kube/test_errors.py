@@ -150,3 +150,9 @@ def test_malformed_details_are_ignored(details: object) -> None:
     error = error_of(GET, 429, status("TooManyRequests", details=details))
     assert isinstance(error, Throttled)
     assert error.cause == ""
+
+
+def test_refusal_of_a_webhook_is_escaped() -> None:
+    status = {"kind": "Status", "message": "webhook denied the request: \x1b[31m\x9b2J"}
+    error = error_of(ApiRequest("create", "remotemachines"), 400, status)
+    assert error.message == r"webhook denied the request: \u001b[31m\u009b2J"
