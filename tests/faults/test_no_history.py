@@ -7,6 +7,7 @@ import pytest
 from fivespot.adapters.kube.control.machine.controller import MachineController
 from fivespot.core import names
 from fivespot.core.protocol.request import request_annotations
+from tests.support.faultyapi.faults import Answer
 from tests.support.site.lab import Lab, story_of_a_lab
 
 pytestmark = pytest.mark.usefixtures("way")
@@ -70,11 +71,12 @@ async def test_back_off_still_doubles_the_hold(here: Lab) -> None:
 
 @story_of_a_lab
 async def test_copies_do_not_restore_a_forgotten_hold(here: Lab) -> None:
-    await lend(here)
+    await lend(here, rejoin="NextWindow")
     await reclaim(here)
+    here.schedule(active=False)
     await here.rest(7200)
-    here.edit(enabled=False)
+    # The hold ends, but its copy stays on a plain Node until the next attempt.
+    here.child.faults.add(Answer(500, "InternalError"), verb="patch", resource="nodes")
+    here.schedule(active=True)
     await here.rest(60)
-    assert "reclaim" not in here.status()
-    here.edit(enabled=True)
-    await here.until_phase("Active")
+    assert (here.status()["phase"], "reclaim" in here.status()) == ("Active", False)
