@@ -9,12 +9,12 @@ from tests.k0s.page import NAMESPACE
 from tests.live.k0smotron.workstation import bootstrap, infrastructure
 from tests.support.standins.cache import condition_of
 
-FOLDER = "/home/.k0s/kubelet"
+FOLDER = "/srv/.k0s/kubelet"
 CUT = bootstrap(args=[f"--kubelet-root-dir={FOLDER}"])
 
 
 def test_file_beside_the_kubelets_folder_survives_a_loan(desk: K0sDesk) -> None:
-    desk.host.shell("touch /home/thesis")
+    desk.host.shell("touch /srv/thesis")
     desk.describe(CUT)
     desk.open_window()
     desk.wait("is refused", lambda: condition_of(desk.get(SM), "Ready").get("reason") == "HarmfulReset")
@@ -30,7 +30,7 @@ def test_file_beside_the_kubelets_folder_survives_a_loan(desk: K0sDesk) -> None:
     desk.close_window()
     desk.wait_until_out("Inactive")
     desk.require_reset()
-    assert desk.host.shell("find /home/thesis /home/.k0s").split() == ["/home/thesis", "/home/.k0s"]
+    assert desk.host.shell("find /srv/thesis /srv/.k0s").split() == ["/srv/thesis", "/srv/.k0s"]
 
 
 def test_k0s_that_was_there_first_survives_a_failed_join(desk: K0sDesk) -> None:
