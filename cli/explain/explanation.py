@@ -160,16 +160,14 @@ def _next_change(explained: Explanation, rule_end: str | None) -> str:
             return "when spec.killSwitch is set to false"
         case Decider.RECLAIM:
             return _ways_to_release(explained, rule_end)
+        case Decider.NO_CONSENT:
+            return "when the Node has the opt-in label for this namespace again"
         case Decider.DISABLED:
             return "when spec.enabled is set to true"
         case Decider.CLUSTER_DELETING:
             return "nothing: its Cluster is being deleted"
         case Decider.OWNER:
-            if rule_end:
-                return f"the owner's request ends {rule_end}"
-            away = "when the node agent reports that the owner is away"
-            agent_has_problem = bool(explained.agent_report)
-            return away if agent_has_problem else f"{away}; that needs no command"
+            return _next_by_owner(explained, rule_end)
         case Decider.OVERRIDE:
             removed = f"when the annotation {OVERRIDE} is removed"
             return f"{provider} decides again {rule_end}" if rule_end else removed
@@ -188,6 +186,14 @@ def _next_after_held_answer(explained: Explanation, provider: str) -> str:
         return f"when the overdue member of {provider} answers"
     ends = "stops changing its answer" if explained.verdict.resolved else "can be read again"
     return f"when {provider} {ends}"
+
+
+def _next_by_owner(explained: Explanation, rule_end: str | None) -> str:
+    if rule_end:
+        return f"the owner's request ends {rule_end}"
+    away = "when the node agent reports that the owner is away"
+    agent_has_problem = bool(explained.agent_report)
+    return away if agent_has_problem else f"{away}; that needs no command"
 
 
 def _next_by_provider(explained: Explanation, provider: str, when: str | None) -> str:

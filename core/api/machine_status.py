@@ -201,6 +201,7 @@ class Decider(TextEnum):
     DELETED = "Deleted"
     KILL_SWITCH = "KillSwitch"
     RECLAIM = "Reclaim"
+    NO_CONSENT = "NoConsent"
     DISABLED = "Disabled"
     CLUSTER_DELETING = "ClusterDeleting"
     OVERRIDE = "Override"

@@ -252,7 +252,7 @@ PODS_WAIT_FOR_HOST: Final = _reason("PodsWaitForHost", _WARNING,
     "evicted pods cannot end, because the host of the closed Node is off or asleep",
     "wake the host; if it stays off, run the command in the message")
 NODE_LEFT_OPEN: Final = _reason("NodeLeftOpen", _WARNING,
-    "a machine with `spec.node` is deleted after its lent Node has lost the consent, so nothing closes it",
+    "a machine with `spec.node` is deleted while it may not touch its lent Node, so nothing closes that",
     "if the owner needs the host, taint and drain the Node by hand")
 FOREIGN_CORDON: Final = _reason("ForeignCordon", _WARNING,
     "the Node is lent, but has a cordon that 5-Spot did not set",
@@ -339,8 +339,9 @@ NODE_OUT_OF_SERVICE: Final = _reason("NodeOutOfService", _FAULT,
     "a plain Node is Ready again, but still has the taint `node.kubernetes.io/out-of-service`",
     "remove that taint; the message has the command")
 NO_CONSENT: Final = _reason("NoConsent", _FAILURE,
-    "the Node of `spec.node` lacks the label that names this namespace, so 5-Spot does not touch it",
-    "run the command in the message")
+    "the Node of `spec.node` lacks the label that names this namespace; 5-Spot finishes a loan that it has "
+    "begun, and otherwise does not touch the Node",
+    "to lend the Node, run the command in the message; otherwise delete the machine")
 NODE_REFUSED: Final = _reason("NodeRefused", _FAILURE,
     "the Node of `spec.node` belongs to the control plane, to Cluster API or to another ScheduledMachine",
     "delete this machine, and lend another Node")

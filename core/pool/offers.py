@@ -12,7 +12,7 @@ from fivespot.core.decision.owner.need import loan_after_keep, stored_need
 from fivespot.core.decision.want.override import in_force, offer_changes_at, override_of
 from fivespot.core.times.instant import NO_END
 
-_WITHDRAWING_DECIDERS = (Decider.KILL_SWITCH.value, Decider.CLUSTER_DELETING.value)
+_WITHDRAWING_DECIDERS = (Decider.KILL_SWITCH.value, Decider.NO_CONSENT.value, Decider.CLUSTER_DELETING.value)
 
 
 class Offer(NamedTuple):

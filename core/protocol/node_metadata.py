@@ -45,8 +45,10 @@ def is_managed(labels: Mapping[str, str], annotations: Mapping[str, str], *, clo
 
     The agent cannot read ScheduledMachines, so it concludes this from its Node. `closed` says whether the
     Node is closed by our taint. A plain Node needs the claim of a machine in the namespace that its consent
-    label names.
+    label names. During a loan, any claim counts: the machine finishes its loan even without the consent.
     """
+    if LENT_SINCE in annotations and CLAIMED_BY_ANNOTATION in annotations:
+        return True
     is_plain_node = closed or LENT_SINCE in annotations or CLAIMED_BY_ANNOTATION in annotations
     if is_plain_node:
         return CONSENT_LABEL in labels and annotations.get(CLAIMED_BY_ANNOTATION, "").startswith(

@@ -561,7 +561,7 @@ def test_plain_node_from_trial_to_installation(
             plane.kubectl("patch", "node", "desk-7", "--subresource=status", "-p", awake)
             assert wait_for("ReconcileSucceeded") == {"machines_active"}
             plane.kubectl("label", "node", "desk-7", f"{CONSENT_LABEL}-")
-            assert "machines_out_of_reach" in wait_for("NoConsent")
+            assert "machines_out_of_reach" not in wait_for("NoConsent")
             plane.kubectl("label", "node", "desk-7", f"{CONSENT_LABEL}=default")
             wait_for("ReconcileSucceeded")
             kubectl = (control_plane_programs / "kubectl", f"--kubeconfig={admin}", f"--cache-dir={tmp_path}")

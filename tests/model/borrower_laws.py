@@ -17,7 +17,6 @@ from fivespot.core.names import (
 )
 from tests.model import model
 from tests.model.effects import node_of
-from tests.model.plain_node import states
 
 if TYPE_CHECKING:
     from tests.model.life import Life
@@ -82,7 +81,7 @@ def no_node_promises_more_hours_than_it_has(life: Life) -> bool:
         return False
     if not life.sees_everything or life.memory.failure is not None:
         return False
-    if life.plain and not states.may_touch(node):
+    if life.plain and not life.may_touch_node:
         return False
     if capi is not None and capi.metadata.deleting and not life.paused:
         return False  # Cluster API is about to cordon or delete the Node

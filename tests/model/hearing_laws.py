@@ -36,7 +36,7 @@ def _has_node(life: Life) -> bool:
     """Whether the machine may touch a Node. That of a deleted Machine is deleted with it."""
     node, capi = life.fake.node, life.fake.capi
     if life.plain:
-        return states.may_touch(node)
+        return life.may_touch_node
     ours = node is not None and capi is not None and capi.provider_id and node.provider_id == capi.provider_id
     return bool(ours) and not capi.metadata.deleting
 

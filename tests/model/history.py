@@ -224,6 +224,7 @@ def _causes(life: Life) -> set[act.PodEndCause]:
         life.fake.machine.metadata.deleting,
         override is not None and not override.active,
         cluster is not None and cluster.deleting,
+        life.plain and states.must_finish(life.fake.node, life.view.status),
     )
     node = life.fake.node
     faulty = capi is not None and (

@@ -233,7 +233,14 @@ class Life:
     @property
     def lent(self) -> bool:
         """Whether the host is lent, and the controller may take it back."""
-        return states.is_lent(self.fake.node) if self.plain else self.fake.capi is not None
+        if self.plain:
+            return states.is_lent(self.fake.node, self.view.status)
+        return self.fake.capi is not None
+
+    @property
+    def may_touch_node(self) -> bool:
+        """Whether the plain Node consents, or has a loan that the machine has to finish."""
+        return states.may_touch(self.fake.node, self.view.status)
 
     @property
     def is_let_go(self) -> bool:
@@ -524,6 +531,8 @@ class Life:
             return "Terminated"
         if "disabled" in self.edits:
             return "Disabled"
+        if self.plain and states.must_finish(node, status):
+            return "Inactive"
         if isinstance(cluster, Present) and cluster.value.deleting:
             return "Inactive"
         if (override := self.override) is not None:

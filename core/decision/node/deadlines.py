@@ -11,7 +11,14 @@ from fivespot.core.decision.observation import Intent, Slot
 from fivespot.core.times.instant import add_clamped
 
 _NEVER_WAITS = frozenset(
-    {Decider.DELETED, Decider.KILL_SWITCH, Decider.RECLAIM, Decider.OWNER, Decider.CLUSTER_DELETING}
+    {
+        Decider.DELETED,
+        Decider.KILL_SWITCH,
+        Decider.RECLAIM,
+        Decider.NO_CONSENT,
+        Decider.OWNER,
+        Decider.CLUSTER_DELETING,
+    }
 )
 """A drain with one of these causes needs no slot."""
 

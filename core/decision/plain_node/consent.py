@@ -1,11 +1,12 @@
-"""Whether a machine may touch the Node that it names."""
+"""Whether a machine may touch the Node that it names: with the Node's consent, or to finish a loan."""
 
 from typing import Final, NamedTuple
 
 from fivespot.core import names
 from fivespot.core.api import reasons
 from fivespot.core.api.common import Metadata
-from fivespot.core.decision.observation import NodeView
+from fivespot.core.api.machine_status import Decider
+from fivespot.core.decision.observation import MachineView, NodeView
 from fivespot.core.decision.plain_node import messages
 from fivespot.core.kubernetes.distributions import CONTROL_PLANE_LABELS
 from fivespot.core.protocol.node_metadata import has_capi_metadata
@@ -36,7 +37,7 @@ def why_never_lent(node: NodeView) -> str:
 
 
 def refusal(machine: Metadata, node: NodeView) -> Refusal | None:
-    """Return why the machine must leave the Node alone; None if it may open and close it."""
+    """Return why the machine may not lend the Node; None if it may open and close it."""
     if why := why_never_lent(node):
         return Refusal(reasons.NODE_REFUSED, why)
     consent = node.labels.get(names.CONSENT_LABEL)
@@ -50,3 +51,30 @@ def refusal(machine: Metadata, node: NodeView) -> Refusal | None:
     if claimed_by != machine.key and claimed_by.startswith(f"{consent}/"):
         return Refusal(reasons.NODE_REFUSED, messages.claimed(node.name, claimed_by))
     return None
+
+
+def must_finish_loan(machine: MachineView, node: NodeView) -> bool:
+    """Whether the Node has withdrawn its consent from the machine's namespace during the machine's loan.
+
+    A kubelet may be able to write the claim, so that alone proves nothing. The proof is the uid in
+    `status.lastNode`: the controller writes it only for a Node that consents, before a loan begins.
+    """
+    recorded = machine.status.last_node
+    return (
+        node.labels.get(names.CONSENT_LABEL) != machine.metadata.namespace
+        and recorded is not None
+        and recorded.uid == node.uid
+        and node.annotations.get(names.CLAIMED_BY_ANNOTATION) == machine.metadata.key
+        and names.LENT_SINCE in node.annotations
+        and not why_never_lent(node)
+    )
+
+
+def is_finishing_loan(machine: MachineView) -> bool:
+    """Whether the stored status says that the loan ends because the Node has withdrawn its consent."""
+    return machine.status.decided_by == Decider.NO_CONSENT.value
+
+
+def may_touch(machine: MachineView, node: NodeView) -> bool:
+    """Whether the machine may change the Node, and end its pods."""
+    return refusal(machine.metadata, node) is None or must_finish_loan(machine, node)

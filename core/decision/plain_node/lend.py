@@ -178,7 +178,12 @@ def _report_missing_or_refused_node(context: PlainContext) -> Plan:
         plan = _report_only(context, Existence.FAILING, reason, still_open + message)
     # `drop_finalizer` acts only on a deleted machine. `nothing_exists` drops the Node from status.
     plan = attrs.evolve(plan, groups=groups_of(drop_finalizer(context)), nothing_exists=True)
-    return plan if context.loan_goes_on else _with_hold(context, plan)
+    if context.loan_goes_on:
+        return plan
+    if refused:
+        # `lastNode` permits the end of a loan. If it stayed, a forged claim could get the Node drained later.
+        plan = attrs.evolve(plan, last_node=None)
+    return _with_hold(context, plan)
 
 
 def _clean_up_for_deletion(context: PlainContext, node: NodeView) -> Plan:

@@ -44,6 +44,13 @@ def no_consent(node: str, namespace: str, *, other: bool) -> str:
     )
 
 
+def consent_withdrawn(node: str, namespace: str) -> str:
+    return (
+        f"Node {node} no longer consents to be lent by this namespace, so 5-Spot ends its loan, and leaves "
+        f"it closed; to consent again: {consent_command([node], namespace)}"
+    )
+
+
 def of_control_plane(node: str, label: str) -> str:
     return f"Node {node} has the label {label}, and a Node of the control plane is never lent"
 

@@ -37,6 +37,7 @@ _NOT_SCHEDULED: Final = {
     Decider.DELETED: reasons.MACHINE_DELETED,
     Decider.KILL_SWITCH: reasons.KILL_SWITCH_ACTIVATED,
     Decider.RECLAIM: reasons.EMERGENCY_RECLAIM,
+    Decider.NO_CONSENT: reasons.NO_CONSENT,
     Decider.DISABLED: reasons.SCHEDULE_DISABLED,
     Decider.NEVER_RESOLVED: reasons.AWAITING_SCHEDULE,
 }

@@ -36,6 +36,7 @@ class Facts:
         requested: a request that starts a reclaim now.
         override: the annotation's override, even if it has ended. An InvalidSpec says why it is ignored.
         owner_need: why the owner has the host.
+        lost_consent: the message for a plain Node that has withdrawn its consent during the loan; else empty.
     """
 
     obs: Observation
@@ -44,6 +45,7 @@ class Facts:
     override: Override | InvalidSpec | None
     now: datetime
     owner_need: OwnerNeed
+    lost_consent: str = ""
 
 
 @attrs.frozen
@@ -122,6 +124,7 @@ def facts_of(
     begun: bool,
     lent: bool,
     host: HostReport = EMPTY_HOST_REPORT,
+    lost_consent: str = "",
 ) -> tuple[Verdict, SpotScheduleStatus, Facts]:
     """Return the provider's verdict, the new `status.spotSchedule`, and the Facts that decide the target.
 
@@ -149,7 +152,13 @@ def facts_of(
     override = override_of(obs.machine.metadata.annotations)
     need = need_of(obs.machine, host, requested, now)
     facts = Facts(
-        obs=obs, schedule=schedule, requested=requested, override=override, now=now, owner_need=need
+        obs=obs,
+        schedule=schedule,
+        requested=requested,
+        override=override,
+        now=now,
+        owner_need=need,
+        lost_consent=lost_consent,
     )
     return verdict, schedule_status, facts
 
@@ -200,6 +209,7 @@ _CHAIN: Final = (
         _kill_switch_text,
     ),
     _Link(Decider.RECLAIM, lambda facts: facts.owner_need.reclaim is not None, _reclaim_text),
+    _Link(Decider.NO_CONSENT, lambda facts: bool(facts.lost_consent), lambda facts: facts.lost_consent),
     _Link(
         Decider.DISABLED,
         lambda facts: not facts.obs.machine.intent.enabled,
@@ -221,14 +231,18 @@ _CHAIN: Final = (
 _CHAIN_WITHOUT_OWNER: Final = tuple(
     link for link in _CHAIN if link.decider not in {Decider.RECLAIM, Decider.OWNER}
 )
+_LISTED_ONLY_IF_APPLYING: Final = frozenset({Decider.NO_CONSENT, Decider.OWNER})
 
 
 def chain(facts: Facts) -> tuple[Step, ...]:
-    """Return all rules with their results, and last the schedule. `Owner` is listed only if it applies."""
+    """Return all rules with their results, and last the schedule.
+
+    `NoConsent` and `Owner` are listed only if they apply.
+    """
     steps = tuple(
         Step(decider=rule.decider, decides=rule.decides(facts), up=rule.up(facts), text=rule.text(facts))
         for rule in _CHAIN
-        if rule.decider is not Decider.OWNER or rule.decides(facts)
+        if rule.decider not in _LISTED_ONLY_IF_APPLYING or rule.decides(facts)
     )
     schedule = facts.schedule
     schedule_step = Step(decider=schedule.decider, decides=True, up=schedule.active, text=schedule.text)

@@ -19,6 +19,7 @@ from fivespot.core.api.machine_spec import ScheduledMachineSpec
 from fivespot.core.api.machine_status import ScheduledMachineStatus, reason_of
 from fivespot.core.decision.cluster_api.spec_check import blocks_creation
 from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.plain_node.consent import is_finishing_loan
 from fivespot.core.library.fleet import Machine
 from fivespot.core.library.remarks import grouped
 from fivespot.core.library.simulation.plain_nodes import lasting_conditions
@@ -267,6 +268,7 @@ def _needs_own_simulation(view: MachineView, events: Sequence[ScriptEvent]) -> b
         or not FIELDS_THAT_ALLOW_GROUPING.covers(view.spec)
         or not all(FIELDS_THAT_ALLOW_GROUPING.covers_edit(it.spec) for it in events)
         or view.metadata.deleting
+        or is_finishing_loan(view)  # depends on `lastNode`, which a group's status lacks
         or (status.reclaim and status.reclaim.state)  # a reclaim or its hold
         or (status.provisioning and status.provisioning.not_before)  # a failed Machine awaits replacement
         or (status.spot_schedule and status.spot_schedule.ignored_answer is not None)  # a provider that flaps

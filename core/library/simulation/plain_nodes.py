@@ -18,7 +18,7 @@ from fivespot.core.decision.observation import FoundTaint, MachineView, NodeView
 from fivespot.core.decision.owner.ends import ends_of_hold
 from fivespot.core.decision.owner.host import stored_kept_until
 from fivespot.core.decision.phase import Phase
-from fivespot.core.decision.plain_node.consent import NODE_LEFT_ALONE_REASONS
+from fivespot.core.decision.plain_node.consent import NODE_LEFT_ALONE_REASONS, is_finishing_loan
 from fivespot.core.decision.plain_node.steps import TAINT
 from fivespot.core.decision.reclaim.manual import reclaimed
 from fivespot.core.library.fleet import Machine
@@ -157,15 +157,18 @@ def node_of(machine: MachineView) -> NodeView | None:
     taints = [] if is_open else [TAINT]
     if reason_of(machine.status, reasons.NODE_UNDISTURBED) == reasons.NODE_OUT_OF_SERVICE:
         taints.append(FoundTaint(key=names.OUT_OF_SERVICE, effect="NoExecute"))
+    # Without the consent, only the Node that status records is drained.
+    recorded = status.last_node if is_finishing_loan(machine) else None
+    lacks_consent = is_left_alone(machine) or is_finishing_loan(machine)
     return NodeView(
         name=name,
-        uid=f"node-{name}",
+        uid=recorded.uid if recorded is not None else f"node-{name}",
         resource_version="1",
         system_uuid=f"system-{name}",
         ready=True,
         taints=tuple(taints),
         # If the machine may not touch its Node, for any reason, simulate that by a missing consent label.
         # The phases are the same.
-        labels={} if is_left_alone(machine) else {names.CONSENT_LABEL: meta.namespace},
+        labels={} if lacks_consent else {names.CONSENT_LABEL: meta.namespace},
         annotations=annotations,
     )

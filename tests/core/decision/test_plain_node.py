@@ -17,7 +17,7 @@ from fivespot.core.kubernetes.distributions import CONTROL_PLANE_LABELS
 from fivespot.core.library.simulation.fake_cluster import FakeCluster
 from fivespot.core.reconcile.memory import Memory
 from tests.model import mishaps, model, moves
-from tests.model.life import DAEMON, Life, edited
+from tests.model.life import DAEMON, POD, Life, edited
 from tests.model.moves import ACTIVE, INACTIVE, NOT_FOUND, UNREADABLE, Move, time_passes
 from tests.model.plain_node import moves as desk
 from tests.model.plain_node import states
@@ -129,21 +129,106 @@ def test_claim_of_a_namespace_without_consent_is_void() -> None:
     assert fake.node.annotations[names.CLAIMED_BY_ANNOTATION] == "desks/desk"
 
 
-def test_loan_without_consent_is_reported_and_ends_with_it() -> None:
-    told = at("busy", desk.toggle_consent, INACTIVE, moves.an_hour_passes)
-    life = told.life
-    assert life.view.status.message.startswith("the host is still lent")
-    assert (state(life, "AsWanted"), len(working(life))) == (("False", "LentTooLong"), 1)
-    happens(desk.toggle_consent, moves.pods_end)(told)
-    assert (states.is_closed(life.fake.node), state(life, "AsWanted")[0]) == (True, "True")
-
-
 def test_node_that_registers_again_waits_for_its_consent() -> None:
     told = at("open", desk.node_registers_closed)
     assert (state(told.life, "Ready")[1], told.life.view.status.lent_since) == ("NoConsent", None)
     happens(desk.toggle_consent, desk.agent_scans)(told)
     assert told.life.view.status.node_ref.uid == told.life.fake.node.uid
     assert told.life.view.status.ready
+
+
+# A loan that loses its consent
+
+WITHDRAWALS = pytest.mark.parametrize("withdrawal", [desk.toggle_consent, desk.consent_moves_away])
+FORGED = {names.CLAIMED_BY_ANNOTATION: model.MARK, names.LENT_SINCE: "2026-03-02T18:30:00Z"}
+
+
+@WITHDRAWALS
+def test_loan_without_consent_is_drained_in_its_window(withdrawal: Move) -> None:
+    told = at("busy", moves.toggle_budget, withdrawal)
+    life = told.life
+    assert (states.is_open(life.fake.node), len(working(life))) == (False, 1)
+    assert (life.view.status.phase, state(life, "AsWanted")) == ("ShuttingDown", ("False", "NoConsent"))
+    assert found(life, "Scheduled").message.endswith(CONSENT_COMMAND)
+    happens(moves.toggle_budget)(told)
+    goes_on(told)
+    assert (states.is_closed(life.fake.node), life.fake.node.unschedulable, working(life)) == (
+        True,
+        False,
+        [],
+    )
+    assert (life.view.status.lent_since, state(life, "Ready")) == (None, ("False", "NoConsent"))
+
+
+def test_drain_without_consent_needs_no_slot() -> None:
+    assert not states.is_open(at("queued", desk.toggle_consent).life.fake.node)
+
+
+@WITHDRAWALS
+@pytest.mark.parametrize("urgency", [desk.owner_asks, moves.toggle_kill])
+def test_drain_without_consent_yields_to_the_owner(withdrawal: Move, urgency: Move) -> None:
+    assert working(at("draining", withdrawal, urgency).life) == []
+
+
+def test_reclaim_without_consent_holds_the_host() -> None:
+    told = at("draining", desk.toggle_consent, desk.owner_asks)
+    goes_on(told)
+    happens(desk.toggle_consent, ACTIVE)(told)
+    assert (told.life.view.status.phase, states.is_closed(told.life.fake.node)) == ("Disabled", True)
+
+
+def test_consent_that_returns_cancels_the_drain() -> None:
+    life = at("busy", moves.toggle_budget, desk.toggle_consent, desk.toggle_consent).life
+    assert (life.view.status.ready, life.fake.node.unschedulable, len(working(life))) == (True, False, 1)
+
+
+@WITHDRAWALS
+def test_deleted_machine_finishes_its_loan_without_consent(withdrawal: Move) -> None:
+    told = at("draining", withdrawal, moves.delete_object)
+    assert not told.life.fake.gone
+    goes_on(told)
+    life = told.life
+    assert (life.fake.gone, states.is_closed(life.fake.node), working(life)) == (True, True, [])
+
+
+def test_drain_without_consent_outlasts_an_unreadable_node() -> None:
+    machine = at("busy", moves.toggle_budget, desk.toggle_consent).life.fake.machine
+    obs = Observation(machine=machine, provider=model.VERDICTS["active"], node=model.OUT_OF_REACH)
+    status = decide(obs, model.NOW).status
+    assert (status.decided_by, status.shutdown) == ("NoConsent", machine.status.shutdown)
+
+
+def test_loan_that_status_has_missed_is_finished() -> None:
+    """The controller has stopped between the patch that opens the Node and the next write of status."""
+    closed, node = at("closed").life.fake, at("open", desk.NO_AGENT).life.fake.node
+    fake = FakeCluster(machine=closed.machine, node=attrs.evolve(node, labels={}))
+    settled(fake)
+    assert states.is_closed(fake.node)
+
+
+def test_machine_of_the_next_namespace_keeps_the_loan() -> None:
+    fake = at("busy").life.fake
+    claim = {**fake.node.annotations, names.CLAIMED_BY_ANNOTATION: f"{states.OTHERS}/desk"}
+    fake.node = node = attrs.evolve(fake.node, labels={names.CONSENT_LABEL: states.OTHERS}, annotations=claim)
+    pods = fake.pods
+    settled(fake)
+    assert (fake.node, fake.pods, fake.machine.status.lent_since) == (node, pods, None)
+
+
+@pytest.mark.parametrize(
+    ("start", "events", "uid"),
+    [
+        pytest.param("new", (desk.toggle_consent,), "uid-node", id="never opted in"),
+        pytest.param("open", (), "uid-other", id="another Node with the name of a lent one"),
+        pytest.param("closed", (desk.toggle_consent,), "uid-node", id="opted out between loans"),
+        pytest.param("open", (desk.toggle_consent,), "uid-node", id="after the end of the loan"),
+    ],
+)
+def test_forged_claim_gets_no_node_touched(start: str, events: tuple[Move, ...], uid: str) -> None:
+    node = attrs.evolve(states.registered(uid, closed=False, consent=False), annotations=FORGED)
+    fake = FakeCluster(machine=at(start, *events).life.fake.machine, node=node, pods=(POD,))
+    settled(fake)
+    assert (fake.node, fake.pods) == (node, (POD,))
 
 
 # Opening
@@ -512,8 +597,8 @@ def test_deleted_machine_spares_what_an_administrator_has_set() -> None:
     )
 
 
-def test_deletion_warns_of_a_lent_node_without_consent() -> None:
-    life = at("busy", desk.toggle_consent, moves.delete_object).life
+def test_deletion_warns_of_a_lent_node_that_is_refused() -> None:
+    life = at("busy", desk.toggle_control_plane, moves.delete_object).life
     assert (life.fake.gone, states.is_open(life.fake.node)) == (True, True)
     assert "NodeLeftOpen" in life.history.events
 

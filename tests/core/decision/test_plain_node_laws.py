@@ -39,6 +39,7 @@ _NODES = (
     attrs.evolve(_OPEN, annotations={names.NODE_MACHINE_ANNOTATION: "worker-1"}),
     attrs.evolve(_OPEN, annotations={names.CLAIMED_BY_ANNOTATION: model.MARK}),
     attrs.evolve(_OPEN, labels={names.CONSENT_LABEL: states.OTHERS}),
+    attrs.evolve(_OPEN, labels={}, annotations=_LENT),
     attrs.evolve(_CLOSED, taints=(*_CLOSED.taints, states.OUT_OF_SERVICE)),
     attrs.evolve(_OPEN, labels={**_OPEN.labels, states.CONTROL_PLANE: ""}),
 )

@@ -40,12 +40,12 @@ async def consent_comes_late(night: Night, name: str) -> None:
 
 
 async def consent_is_withdrawn(night: Night, name: str) -> None:
-    """A lent Node loses its consent before the morning, and gets it back."""
+    """A lent Node loses its consent before the morning, is closed, and gets the consent back."""
     await night.lend(name, reclaim={})
     await night.until_calm()
     with night.fault_of(name):
         night.plain[name].consent(None)
-        await night.pause(5, 20)
+        await night.until(f"{name} closes", lambda: not night.plain[name].is_open)
         night.answer(name, active=False)
         await night.pause(100, 200)
         night.plain[name].consent()

@@ -9,7 +9,6 @@ import attrs
 from tests.model.agent.cluster import own_host
 from tests.model.laws import LawBroken
 from tests.model.life import PASSES, Life
-from tests.model.plain_node import states
 from tests.support.agent_host import commands, laws, word_laws
 from tests.support.agent_host.host import Host
 from tests.support.agent_host.truth import CHECK_INTERVAL
@@ -46,7 +45,7 @@ class Scene:
         pods = [pod for pod in life.fake.pods if not pod.daemon]
         # The Node of a deleted Machine is left to Cluster API.
         has_machine = life.fake.capi is not None and not life.fake.capi.metadata.deleting
-        has_node = states.may_touch(life.fake.node) if life.plain else has_machine
+        has_node = life.may_touch_node if life.plain else has_machine
         return laws.Facts(
             node=self.host.cluster.body(),
             is_plain=life.plain,

@@ -21,8 +21,21 @@ def the_node_is_never_deleted(seen: Seen) -> str | None:
 
 
 def only_a_node_that_consents_is_touched(seen: Seen) -> str | None:
+    """Or one whose loan the machine has to finish."""
     touching = [action for action in seen.actions if not isinstance(action, act.ManagementAction)]
-    return repr(touching) if touching and not states.may_touch(value_of(seen.obs.node)) else None
+    return repr(touching) if touching and not states.may_touch(value_of(seen.obs.node), seen.stored) else None
+
+
+def only_a_node_that_consents_is_opened(seen: Seen) -> str | None:
+    node = value_of(seen.obs.node)
+    opening = [action for action in seen.actions if states.opens(node, action) or states.begins_loan(action)]
+    return repr(opening) if opening and not states.may_lend(node) else None
+
+
+def only_a_node_that_consents_enters_the_status(seen: Seen) -> str | None:
+    """The uid in `lastNode` permits the end of a loan without consent."""
+    before, after = (status.last_node and status.last_node.uid for status in (seen.stored, seen.status))
+    return after if after != before and not states.may_lend(value_of(seen.obs.node)) else None
 
 
 def only_our_cordon_is_lifted_or_marked(seen: Seen) -> str | None:
@@ -121,6 +134,8 @@ def no_status_names_what_another_namespace_has(seen: Seen) -> str | None:
 LAWS: Final = (
     the_node_is_never_deleted,
     only_a_node_that_consents_is_touched,
+    only_a_node_that_consents_is_opened,
+    only_a_node_that_consents_enters_the_status,
     only_our_cordon_is_lifted_or_marked,
     no_taint_evicts_and_those_of_others_stay,
     a_request_on_a_closed_node_starts_no_reclaim,

@@ -59,9 +59,7 @@ def toggle_consent(life: Life) -> bool:
 
 def consent_moves_away(life: Life) -> bool:
     node = life.fake.node
-    return states.may_touch(node) and _change(
-        life, labels={**node.labels, names.CONSENT_LABEL: states.OTHERS}
-    )
+    return states.may_lend(node) and _change(life, labels={**node.labels, names.CONSENT_LABEL: states.OTHERS})
 
 
 def _begin_again(life: Life) -> bool:
@@ -81,7 +79,7 @@ def _begin_again(life: Life) -> bool:
 def consent_moves_here(life: Life) -> bool:
     """Turn the past into that of another namespace's machine, from which the consent moves to a new one."""
     node = life.fake.node
-    if not states.may_touch(node) or not node.annotations.get(names.CLAIMED_BY_ANNOTATION, "").startswith(
+    if not states.may_lend(node) or not node.annotations.get(names.CLAIMED_BY_ANNOTATION, "").startswith(
         states.NAMESPACE
     ):
         return False
@@ -91,7 +89,7 @@ def consent_moves_here(life: Life) -> bool:
 
 
 def machine_is_created_again(life: Life) -> bool:
-    return life.is_let_go and states.may_touch(life.fake.node) and _begin_again(life)
+    return life.is_let_go and states.may_lend(life.fake.node) and _begin_again(life)
 
 
 def toggle_control_plane(life: Life) -> bool:

@@ -34,7 +34,7 @@ def _opens(life: Life, action: act.Action) -> bool:
 
 def no_node_is_touched_without_its_consent(life: Life, action: act.Action) -> bool:
     touches = not isinstance(action, act.ManagementAction)
-    return touches and not life.cache and not states.may_touch(life.fake.node)
+    return touches and not life.cache and not life.may_touch_node
 
 
 def a_foreign_cordon_stays(life: Life, action: act.Action) -> bool:
@@ -131,7 +131,7 @@ def our_mark_ends_with_our_cordon(life: Life) -> bool:
 
 
 def a_node_that_is_left_alone_is_reported(life: Life) -> bool:
-    if life.fake.node is None or not life.sees_everything or states.may_touch(life.fake.node):
+    if life.fake.node is None or not life.sees_everything or life.may_touch_node:
         return False
     status = life.view.status
     return status.phase != "Error" or condition(status.conditions, "AsWanted").status != "False"
@@ -179,7 +179,7 @@ IN_CHARGE: Final = (
 
 def at_rest(life: Life) -> tuple[Callable[[Life], bool], ...]:
     """Return the laws that hold after a reconcile that changes nothing."""
-    in_charge = life.sees_everything and life.memory.failure is None and states.may_touch(life.fake.node)
+    in_charge = life.sees_everything and life.memory.failure is None and life.may_touch_node
     return (*AT_REST, *IN_CHARGE) if in_charge else AT_REST
 
 
@@ -188,8 +188,8 @@ def _or_unseen(cause: Callable[[Life], bool]) -> Callable[[Life], bool]:
 
 
 CAUSES: Final = {
-    "NoConsent": _or_unseen(lambda life: not states.may_touch(life.fake.node)),
-    "NodeRefused": _or_unseen(lambda life: not states.may_touch(life.fake.node)),
+    "NoConsent": _or_unseen(lambda life: not states.may_lend(life.fake.node)),
+    "NodeRefused": _or_unseen(lambda life: not life.may_touch_node),
     "ForeignCordon": _or_unseen(lambda life: life.foreign_cordon),
     "PodsOnClosedNode": _or_unseen(lambda life: not life.lent and bool(unwanted(life))),
     "PodsEnding": _or_unseen(lambda life: not life.lent and bool(unwanted(life))),

@@ -170,12 +170,12 @@ def only_a_lent_host_is_kept_awake(life: Life, action: act.Action) -> bool:
 
 def a_hold_ends_without_its_cause(life: Life, new: Reclaim | None) -> bool:
     """That of a program ends by an answer after its loan, and that of `request --until` at its end."""
-    hold, node = _hold(life), life.fake.node
+    hold = _hold(life)
     if hold is None or hold.owner_done_at is not None or new is None or new.owner_done_at is None:
         return False
     if hold.reason == KEEP_REASON:
         return life.kept_until is not None
-    answered = life.desk.vouched is not None and life.desk.vouched[0] is None and not states.is_lent(node)
+    answered = life.desk.vouched is not None and life.desk.vouched[0] is None and not life.lent
     return hold.reason not in _OF_THE_OWNER or not answered
 
 
@@ -249,7 +249,7 @@ def status_names_the_end_of_a_keeping(life: Life) -> bool:
     return (
         decides
         and life.sees_everything
-        and states.may_touch(life.fake.node)
+        and life.may_touch_node
         and format_instant(life.kept_until) not in scheduled.message
     )
 
@@ -303,7 +303,7 @@ OF_SLEEP: Final = (a_lent_host_stays_awake, no_other_host_stays_awake)
 def at_rest(life: Life) -> tuple[Callable[[Life], bool], ...]:
     """Return the laws that hold after a reconcile that changes nothing."""
     in_charge = life.sees_everything and life.memory.failure is None
-    in_charge &= not life.plain or states.may_touch(life.fake.node)
+    in_charge &= not life.plain or life.may_touch_node
     if life.desk is None or not life.plain:
         return OF_SLEEP if in_charge else ()
     return (*AT_REST, *IN_CHARGE, *OF_SLEEP) if in_charge else AT_REST

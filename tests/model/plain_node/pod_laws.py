@@ -63,7 +63,7 @@ def each_pod_on_a_closed_node_has_its_own_time(life: Life, action: act.Action) -
 
 
 def a_deleted_machine_ends_the_pods_first(life: Life, action: act.Action) -> bool:
-    if not isinstance(action, act.RemoveFinalizer) or life.cache or not states.may_touch(life.fake.node):
+    if not isinstance(action, act.RemoveFinalizer) or life.cache or not life.may_touch_node:
         return False
     return any(
         not pod.deleting or (pod.has_long_grace and _has_time_left(life, pod)) for pod in unwanted(life)

@@ -4,6 +4,7 @@ from collections.abc import Iterable
 from typing import Final
 
 from fivespot.core import names
+from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.observation import FoundTaint, NodeView, PodView
 from fivespot.core.protocol.keys import NodeStep
@@ -54,9 +55,13 @@ def is_asked_back(node: NodeView) -> bool:
     return names.RECLAIM_REQUESTED in node.annotations
 
 
-def may_touch(node: NodeView | None) -> bool:
+def _is_out_of_bounds(node: NodeView | None) -> bool:
+    return node is None or CONTROL_PLANE in node.labels or names.NODE_MACHINE_ANNOTATION in node.annotations
+
+
+def may_lend(node: NodeView | None) -> bool:
     """Whether the Node exists, consents, and belongs to nothing else."""
-    if node is None or CONTROL_PLANE in node.labels or names.NODE_MACHINE_ANNOTATION in node.annotations:
+    if _is_out_of_bounds(node):
         return False
     return (
         node.labels.get(names.CONSENT_LABEL) == NAMESPACE
@@ -64,8 +69,22 @@ def may_touch(node: NodeView | None) -> bool:
     )
 
 
-def is_lent(node: NodeView | None) -> bool:
-    return may_touch(node) and not is_closed(node) and not is_stripped(node)
+def must_finish(node: NodeView | None, status: ScheduledMachineStatus) -> bool:
+    """Whether the Node that status records has lost its consent during a loan of this namespace."""
+    if _is_out_of_bounds(node) or node.labels.get(names.CONSENT_LABEL) == NAMESPACE:
+        return False
+    claim = node.annotations.get(names.CLAIMED_BY_ANNOTATION, "")
+    is_ours = claim.startswith(f"{NAMESPACE}/") and claim != RIVAL
+    is_recorded = status.last_node is not None and status.last_node.uid == node.uid
+    return is_ours and is_recorded and names.LENT_SINCE in node.annotations
+
+
+def may_touch(node: NodeView | None, status: ScheduledMachineStatus) -> bool:
+    return may_lend(node) or must_finish(node, status)
+
+
+def is_lent(node: NodeView | None, status: ScheduledMachineStatus) -> bool:
+    return may_touch(node, status) and not is_closed(node) and not is_stripped(node)
 
 
 def works(pod: PodView) -> bool:

@@ -72,6 +72,12 @@ WORLDS = {
         *(desk.toggle_consent, desk.toggle_control_plane, desk.toggle_rival),
         *(ACTIVE, INACTIVE, moves.delete_object),
     ),
+    "loans that lose their consent": _world(
+        ("scanning", "busy", "draining", "queued", "asleep"),
+        *(desk.toggle_consent, desk.consent_moves_away, desk.owner_asks, moves.toggle_kill),
+        *(moves.toggle_pause, moves.delete_object),
+        crashes=True,
+    ),
     "Nodes that register again": _world(
         ("closed", "busy", "stopping"),
         *(desk.node_is_deleted, desk.node_registers_open, desk.node_registers_closed, desk.toggle_consent),

@@ -63,8 +63,11 @@ def delivered_means_on_the_node(text: str, _host: Host, facts: Facts) -> bool:
 
 
 def no_stop_is_promised_without_consent(text: str, host: Host, facts: Facts) -> bool:
-    """From when the agent has read such a Node."""
-    is_unmanaged = all(loan_on(it) and not mark_on(it, names.CONSENT_LABEL) for it in (facts.node, host.seen))
+    """From when the agent has read such a Node. A loan that has begun is finished without the consent."""
+    permits = (names.CONSENT_LABEL, names.LENT_SINCE)
+    is_unmanaged = all(
+        loan_on(it) and not any(mark_on(it, key) for key in permits) for it in (facts.node, host.seen)
+    )
     return facts.is_plain and is_unmanaged and any(it in text for it in _PROMISES)
 
 

@@ -229,7 +229,11 @@ class PlainNode:
         claim = _annotations(new).get(names.CLAIMED_BY_ANNOTATION) or _annotations(old).get(
             names.CLAIMED_BY_ANNOTATION, ""
         )
-        if consent != NAMESPACE and not claim.startswith(f"{consent}/"):
+        # Without the consent, the machine of a loan may still finish it, but must not open the Node.
+        was_claimed = _annotations(old).get(names.CLAIMED_BY_ANNOTATION) == claim
+        opens = _is_open(new) and not _is_open(old)
+        finishes = was_claimed and names.LENT_SINCE in _annotations(old) and not opens
+        if consent != NAMESPACE and not claim.startswith(f"{consent}/") and not finishes:
             self.report(f"consent: Node {self.name} is changed without consent")
         if self.foreign_cordon and old["spec"].get("unschedulable") and not new["spec"].get("unschedulable"):
             self.report(f"cordon stays: the foreign cordon of Node {self.name} is lifted")

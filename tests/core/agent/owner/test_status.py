@@ -269,12 +269,11 @@ def test_work_that_no_request_ends_is_named(pods: ClosedPods, said: str) -> None
     [
         ({}, {}, False),
         ({names.CONSENT_LABEL: "lab"}, {}, False),
-        (
-            {names.AGENT_LABEL: "enabled"},
-            {names.CLAIMED_BY_ANNOTATION: "lab/a", names.LENT_SINCE: "x"},
-            False,
-        ),
-        ({names.CONSENT_LABEL: "la"}, {names.CLAIMED_BY_ANNOTATION: "lab/a", names.LENT_SINCE: "x"}, False),
+        ({names.AGENT_LABEL: "enabled"}, {names.CLAIMED_BY_ANNOTATION: "lab/a"}, False),
+        ({names.AGENT_LABEL: "enabled"}, {names.LENT_SINCE: "x"}, False),
+        ({names.CONSENT_LABEL: "la"}, {names.CLAIMED_BY_ANNOTATION: "lab/a"}, False),
+        ({}, {names.CLAIMED_BY_ANNOTATION: "lab/a", names.LENT_SINCE: "x"}, True),
+        ({names.CONSENT_LABEL: "la"}, {names.CLAIMED_BY_ANNOTATION: "lab/a", names.LENT_SINCE: "x"}, True),
         ({names.CONSENT_LABEL: "lab"}, {names.CLAIMED_BY_ANNOTATION: "lab/a", names.LENT_SINCE: "x"}, True),
         ({}, {names.NODE_MACHINE_ANNOTATION: "a"}, True),
         ({names.AGENT_LABEL: "enabled"}, {}, True),
