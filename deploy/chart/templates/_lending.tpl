@@ -12,6 +12,10 @@
         {{- if and (not $lends) .spec.node (not .spec.kubeconfigSecretRef) -}}
           {{- $node := lookup "v1" "Node" "" .spec.node.name -}}
           {{- $lends = eq (dig "metadata" "labels" "node-restriction.kubernetes.io/5spot-namespace" "" $node) .metadata.namespace -}}
+          {{- /* The controller finishes a loan without the consent. Only it can write the status, which names the Node by uid. */ -}}
+          {{- if and $node (dig "status" "lentSince" "" .) (eq (dig "status" "lastNode" "uid" "" .) (dig "metadata" "uid" "" $node)) -}}
+            {{- $lends = true -}}
+          {{- end -}}
         {{- end -}}
       {{- end -}}
     {{- end -}}

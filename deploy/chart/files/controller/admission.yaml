@@ -168,10 +168,11 @@ spec:
       resources: [scheduledmachines]
       scope: "*"
   validations:
-  # Without lastNode, the controller has never touched the Node. With these reasons, it no longer does.
+  # Without lastNode, the controller has never touched the Node. With these reasons of Ready, it no longer does.
   - expression: >-
       !has(oldObject.spec.node) || !oldObject.?status.?lastNode.hasValue()
-        || oldObject.status.?conditions.orValue([]).exists(each, each.reason in ['NoConsent', 'NodeRefused', 'NodeNotFound'])
+        || oldObject.status.?conditions.orValue([]).exists(each,
+          each.type == 'Ready' && each.reason in ['NoConsent', 'NodeRefused', 'NodeNotFound'])
     messageExpression: >-
       'Node ' + oldObject.spec.node.name + ' stays closed; to open it for good: kubectl taint node ' + oldObject.spec.node.name
         + ' 5spot.finos.org/closed:NoSchedule-'
