@@ -3,7 +3,6 @@
 import json
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from os.path import commonprefix
 from typing import Final, NamedTuple
 
 from fivespot.cli.diff.rules.difference import Difference
@@ -127,7 +126,8 @@ def _old_and_new(edit: Edit) -> str:
                 f"{old} -> {new} (and "
                 f"{count_with_noun(len(unchanged), 'unchanged entry', 'unchanged entries')})"
             )
-    start = max(0, len(commonprefix([old, new])) - _CONTEXT)  # noqa: RUF071 - these are no paths
+    differences = (index for index, (one, other) in enumerate(zip(old, new, strict=False)) if one != other)
+    start = max(0, next(differences, min(len(old), len(new))) - _CONTEXT)
     end = start + _LONGEST_VALUE
     return f"{_excerpt(old, start, end)} -> {_excerpt(new, start, end)} (cut; see -o json)"
 
