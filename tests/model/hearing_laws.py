@@ -128,8 +128,11 @@ def has_pods_tells_the_truth(life: Life) -> bool:
 
 
 def no_loan_ends_without_a_word_of_its_pods(life: Life, action: act.Action) -> bool:
-    """In the same patch, or the agent could read a closed Node that seems empty."""
-    if not states.ends_loan(action) or not _of_borrowers(life):
+    """In the same patch, or the agent could read a closed Node that seems empty.
+
+    A Node that has opted out gets no such word, because nothing could remove it.
+    """
+    if not states.ends_loan(action) or not _of_borrowers(life) or not states.may_lend(life.fake.node):
         return False
     return action.annotations.get(names.HAS_PODS_ANNOTATION, _told(life)) is None
 

@@ -78,6 +78,8 @@ def pod_annotations(context: PlainContext, node: NodeView) -> Mapping[str, str |
 
     The value None removes an annotation. Nothing changes until the controller has listed the pods.
     """
+    if context.facts.lost_consent:
+        return {HAS_PODS_ANNOTATION: None}  # after this loan, the machine could never remove it
     if not isinstance(context.obs.pods, Present):
         return {}
     has_pods = _has_pods_value(context, node)

@@ -170,6 +170,12 @@ def test_drain_without_consent_yields_to_the_owner(withdrawal: Move, urgency: Mo
     assert working(at("draining", withdrawal, urgency).life) == []
 
 
+def test_loan_without_consent_leaves_no_report_of_pods() -> None:
+    told = at("draining", desk.toggle_consent, moves.toggle_kill)
+    goes_on(told)
+    assert names.HAS_PODS_ANNOTATION not in told.life.fake.node.annotations
+
+
 def test_reclaim_without_consent_holds_the_host() -> None:
     told = at("draining", desk.toggle_consent, desk.owner_asks)
     goes_on(told)
