@@ -24,6 +24,7 @@ from fivespot.cli.sandbox.screen import Screen
 from fivespot.cli.sandbox.story import Story, names_by_kind
 from fivespot.cli.shared.printing.output import echo_remarks, hours
 from fivespot.core.library.fleet import Fleet
+from fivespot.core.library.linting.k0s_reset import harmful_reset_warnings
 from fivespot.core.library.simulation.delays import Delays
 from fivespot.core.library.simulation.deviations import deviations
 from fivespot.core.library.simulation.results import Run
@@ -118,7 +119,7 @@ async def _run_with_log(
         raise KeyboardInterrupt
     click.echo(_totals(expected, phases, time.monotonic() - started_at))
     # With --speed, a user has time to change objects, so a deviation is no failure.
-    return _report_deviations(expected, phases) if options.speed is None else 0
+    return _report_deviations(manifests.fleet, expected, phases) if options.speed is None else 0
 
 
 def _print_introduction(running: Sandbox, options: SandboxOptions, fleet: Fleet) -> None:
@@ -195,14 +196,18 @@ def _totals(expected: Run, phases: Phases, seconds: float) -> str:
     )
 
 
-def _report_deviations(expected: Run, phases: Phases) -> int:
+def _report_deviations(fleet: Fleet, expected: Run, phases: Phases) -> int:
     """Print the machines that did not do what their schedules say. Return the exit status.
 
     Phases are compared only after the first join, because a simulation begins with joined machines.
     """
     settled = add_clamped(expected.start, _DELAYS.provision + _DELAYS.join + _TOLERANCE)
     deviating = deviations(expected, phases.phases_by_machine, settled=settled, tolerance=_TOLERANCE)
-    if not deviating:
+    # The simulation refuses these machines, too, so they do not deviate from it.
+    refusals = harmful_reset_warnings(machine.view for machine in fleet.machines)
+    for refusal in refusals:
+        click.echo(refusal, err=True)
+    if not deviating and not refusals:
         click.echo("Every machine did what its schedule says.")
         return 0
     for deviation in deviating[:_MAX_DEVIATIONS]:

@@ -7,6 +7,7 @@ import attrs
 
 from fivespot.core.api.machine_spec import NodeTaint
 from fivespot.core.api.machine_status import Decider, HostSize
+from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.observation import MachineView, NodeView
 from fivespot.core.decision.owner.need import loan_after_keep, stored_need
 from fivespot.core.decision.want.override import in_force, offer_changes_at, override_of
@@ -64,6 +65,7 @@ def stored_offer(machine: MachineView, node: NodeView | None, now: datetime) -> 
 def _is_withdrawn(machine: MachineView) -> bool:
     return (
         machine.spec is None
+        or (machine.harm is not None and not is_lent(machine.status))
         or machine.metadata.deleting
         or machine.intent.kill_switch
         or not machine.intent.enabled

@@ -3,7 +3,7 @@
 import yaml
 
 from tests.cli.running import EXAMPLES, one_line, run, written
-from tests.support.builders import ABSENT, changed, scheduled_machine
+from tests.support.builders import ABSENT, changed, scheduled_machine, time_based
 
 HOST = "spec.infrastructureSpec.spec"
 K0S = "spec.bootstrapSpec.spec"
@@ -242,6 +242,17 @@ def test_commands_that_stop_k0s_get_no_such_note(tmp_path, subtests):
     ):
         with subtests.test(str(commands)):
             assert "unless a script" not in lint(tmp_path, {f"{HOST}.{OLD}": commands}).err
+
+
+def test_diff_and_sandbox_name_a_refused_reset(tmp_path):
+    harmful = changed(scheduled_machine(), {f"{K0S}.args": ["--kubelet-root-dir=/data"]})
+    for folder in ("old", "new"):
+        (tmp_path / folder).mkdir()
+    old = written(tmp_path / "old", time_based(), scheduled_machine())
+    new = written(tmp_path / "new", time_based(), harmful)
+    assert "no loan begins" in " ".join(run("diff", old, new).out.split())
+    done = run("sandbox", new, "--for", "1m")
+    assert (done.status, "Every machine did" in done.out) == (1, False)
 
 
 def test_init_warns_of_a_harmful_reset_in_its_pattern(tmp_path):

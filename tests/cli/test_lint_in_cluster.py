@@ -112,6 +112,12 @@ def test_invalid_schedule_is_left_to_its_condition() -> None:
     assert not list(lint_warnings(fleet, NOW))
 
 
+def test_harmful_reset_that_no_status_reports_yet_is_a_warning() -> None:
+    harmful = builders.changed(desks(1)[0], {"spec.bootstrapSpec.spec.args": ["--kubelet-root-dir=/data"]})
+    (result,) = lint_warnings(Fleet.from_documents([nights(), harmful]), NOW)
+    assert "deletes all of /data" in result.message
+
+
 @pytest.mark.quick(0)
 @pytest.mark.parametrize("command", ["status", "doctor"])
 def test_harmful_reset_needs_attention(command: str, tmp_path: Path, monkeypatch) -> None:
@@ -121,6 +127,8 @@ def test_harmful_reset_needs_attention(command: str, tmp_path: Path, monkeypatch
     with cluster(nights(), tmp_path, monkeypatch, machines):
         piped, as_json = run(command), run(command, "-o", "json")
     assert "Nothing needs attention" not in piped.out
-    for said, names in [("deletes all of /home/", "desk-01, default/desk-02"), ("an empty list", "desk-03")]:
-        assert re.search(f"warn ScheduledMachine default/{names}: ((?! fix: ).)*{said}", words(piped.out))
+    assert not re.search(r"\d (join|leave) ", piped.out), "only desk-04 has changes"
+    for said, name in [("deletes all of /home/", "desk-01"), ("an empty list", "desk-03")]:
+        assert re.search(f"FAIL HarmfulReset: default/{name}: ((?! fix: ).)*{said}", words(piped.out))
+        assert words(piped.out).count(said) == 1
         assert said in as_json.out

@@ -82,6 +82,13 @@ def test_unreadable_provider_announces_nothing(active):
     assert offered(obs) == (active, None)
 
 
+def test_machine_with_a_harmful_reset_offers_only_its_running_loan():
+    kubeadm = {"apiVersion": "bootstrap.cluster.x-k8s.io/v1beta1", "kind": "KubeadmConfig", "spec": {}}
+    machine = o.machine(bootstrapSpec=kubeadm)
+    assert offered(o.at_rest(o.down(machine))) is None
+    assert offered(o.up(machine)) == (True, None)
+
+
 def test_machine_that_cannot_be_lent_offers_nothing():
     obs = announcing(False, 5)
     without_consent = attrs.evolve(obs.machine, intent=attrs.evolve(obs.machine.intent, node_name="server"))

@@ -17,6 +17,7 @@ from fivespot.cli.shared.views.rules.activity import JOINING_OR_LENT, Activity, 
 from fivespot.cli.shared.views.rules.caveats import forecast_caveats
 from fivespot.cli.shared.views.rules.timelines import Timeline, timelines
 from fivespot.core.api.machine_status import reason_of
+from fivespot.core.decision.lending import is_lent
 from fivespot.core.library.explanation import Explanation, verdicts
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.library.remarks import grouped, statements, summarized_message
@@ -86,8 +87,13 @@ class Overview:
         return list(zip(instants, accumulate(change_in_lent[at] for at in instants), strict=True))
 
     def next_changes(self) -> Iterator[NextChange]:
-        """Yield the joins and removals after `start`, in order of time. A paused machine has none."""
+        """Yield the joins and removals after `start`, in order of time. A paused machine has none.
+
+        Nor has a machine with a harmful reset, except for the end of a loan that is running.
+        """
         paused = {each.key for each in self.fleet.machines if each.paused_by}
+        refused = {each.key for each in self.fleet.machines if each.view.harm}
+        idle = {each.key for each in self.fleet.machines if each.view.harm and not is_lent(each.view.status)}
         groups_by_change: dict[tuple[datetime, bool, str], list[Timeline]] = {}
         for group in self.groups:
             if not group.names:
@@ -98,7 +104,8 @@ class Overview:
                     if self.start < at < self.end:
                         groups_by_change.setdefault((at, joins, group.namespace), []).append(group)
         for (at, joins, _), groups in sorted(groups_by_change.items()):
-            if machines := sorted({key for group in groups for key in group.machines} - paused):
+            unchanged = paused | (refused if joins else idle)
+            if machines := sorted({key for group in groups for key in group.machines} - unchanged):
                 yield NextChange(at=at, joins=joins, machines=tuple(machines))
 
 
