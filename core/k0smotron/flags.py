@@ -28,7 +28,8 @@ _DATA_DIR: Final = "/var/lib/k0s"
 _FOLDER_OF_K0S: Final = re.compile("k0s|kubelet", re.IGNORECASE)
 _EXPANDED_BY_SHELL: Final = re.compile("[$`]|^~")
 _SHARED_FOLDER: Final = re.compile(
-    r"(?s)[^/].*|/+(?:home(?:/[^/]+)?|data|mnt|opt|root|scratch|srv|var(?:/lib)?)?"
+    r"(?s)[^/].*|/+(?:(?:var/)?home(?:/[^/]+)?|usr(?:/local)?|var(?:/lib|/log)?"
+    r"|boot|data|etc|media|mnt|opt|root|scratch|srv|tmp)?"
 )
 _COMMAND_FIELDS: Final = (
     "preK0sCommands",
@@ -110,7 +111,7 @@ def is_folder_of_k0s(path: str) -> bool:
 
 
 def is_expanded_by_shell(value: str) -> bool:
-    """Whether only the host knows what a flag's value stands for."""
+    """Whether the host's shell changes a flag's value, so that the folder is unknown here."""
     return bool(_EXPANDED_BY_SHELL.search(value))
 
 

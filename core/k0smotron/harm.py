@@ -32,7 +32,6 @@ class Harm:
         field, value: the cause; the value is None if it says nothing.
         correction: clean-up commands that end the harm, and delete only what k0s has made; empty if we know
             of none.
-        deletes_data: False if the reset only leaves the kubelet running.
     """
 
     field: str
@@ -40,7 +39,6 @@ class Harm:
     effect: str
     remedy: str
     correction: tuple[str, ...] = ()
-    deletes_data: bool = False
 
     @property
     def explanation(self) -> str:
@@ -63,7 +61,7 @@ def harm_of(installation: Installation, clean_up: CleanUp | None) -> Harm | None
             "k0smotron never cleans up a host that a job has installed, so the kubelet runs on after the loan"
         )
         return Harm(f"{HOST_SPEC}.provisionJob", None, effect, "remove provisionJob, and set sshKeyRef")
-    if clean_up.commands:
+    if clean_up.commands or clean_up.awaits_pool:
         return None
     field = f"{HOST_SPEC}.{clean_up.field}"
     if not installation.is_k0s:
@@ -74,6 +72,11 @@ def harm_of(installation: Installation, clean_up: CleanUp | None) -> Harm | None
         return _harm_to_folder(installation, clean_up)
     effect = "with an empty list, k0smotron neither stops nor resets k0s, so it runs on after the loan"
     return Harm(field, None, effect, advice_on_commands(installation, clean_up), _correction(installation))
+
+
+def deletes_data(installation: Installation) -> bool:
+    """Whether k0smotron's own reset of this installation would destroy data."""
+    return _harm_to_folder(installation, CleanUp(field="cleanUpCommands")) is not None
 
 
 def _harm_to_folder(installation: Installation, clean_up: CleanUp) -> Harm | None:
@@ -97,7 +100,7 @@ def _harm_to_folder(installation: Installation, clean_up: CleanUp) -> Harm | Non
     else:
         return None
     field = f"spec.bootstrapSpec.spec.{found.field}"
-    return Harm(field, meant, effect, remedy, _correction(installation), deletes_data=True)
+    return Harm(field, meant, effect, remedy, _correction(installation))
 
 
 def _correction(installation: Installation) -> tuple[str, ...]:

@@ -73,12 +73,15 @@ class CleanUp:
         field: the name of the clean-up commands in its API version.
         commands: their value; None if k0smotron runs its own reset.
         has_job: whether a `provisionJob` installs the host. k0smotron then cleans up nothing.
+        awaits_pool: whether k0smotron will replace the commands with those of a pooled host. It copies them
+            together with the address.
     """
 
     field: str
-    commands: tuple[str, ...] | None
-    uses_sudo: bool
-    has_job: bool
+    commands: tuple[str, ...] | None = None
+    uses_sudo: bool = False
+    has_job: bool = False
+    awaits_pool: bool = False
 
     def line(self, commands: list[str]) -> str:
         """Return the line of YAML that sets these commands."""
@@ -100,13 +103,8 @@ def installation_of(kind: str, spec: Mapping[str, Any]) -> Installation:
 
 
 def clean_up_of(api_version: str, kind: str, spec: Mapping[str, Any]) -> CleanUp | None:
-    """Read the spec of an infrastructure object; None if it is no RemoteMachine, or its clean-up is unknown.
-
-    k0smotron copies the commands of a pooled host to the RemoteMachine when it copies the address.
-    """
-    has_job = spec.get("provisionJob") is not None
-    awaits_pooled_host = spec.get("pool") and not spec.get("address")
-    if kind != K0SMOTRON_KIND or (awaits_pooled_host and not has_job):
+    """Read the spec of an infrastructure object; None if it is no RemoteMachine."""
+    if kind != K0SMOTRON_KIND:
         return None
     field = "customCleanUpCommands" if api_version.endswith("/v1beta1") else "cleanUpCommands"
     commands = spec.get(field)
@@ -116,7 +114,8 @@ def clean_up_of(api_version: str, kind: str, spec: Mapping[str, Any]) -> CleanUp
             commands=tuple(texts_of(commands)) if isinstance(commands, list | tuple) else None,
             # For root, k0smotron leaves sudo out despite `useSudo`.
             uses_sudo=bool(spec.get("useSudo")) and (spec.get("user") or "root") != "root",
-            has_job=has_job,
+            has_job=spec.get("provisionJob") is not None,
+            awaits_pool=bool(spec.get("pool")) and not spec.get("address"),
         )
     )
 

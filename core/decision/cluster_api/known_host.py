@@ -1,7 +1,7 @@
 """`status.lastHost`: the host that has been a Node of this machine, and may therefore be reset.
 
 An installation fails on a host that has k0s already. On the known host, that is our own k0s, which has missed
-its reset, and the next reset repairs it. On any other host it may be somebody else's.
+its reset, and the next reset repairs it. On any other host it may belong to another cluster.
 """
 
 from fivespot.core.decision.cluster_api.context import CapiContext
@@ -35,4 +35,5 @@ def _has_new_node(context: CapiContext) -> bool:
     if node is None or capi is None:
         return False
     last = context.status.last_node
-    return bool(capi.provider_id) or last is None or last.system_uuid != node.system_uuid
+    is_other_host = last is None or (bool(node.system_uuid) and node.system_uuid != last.system_uuid)
+    return bool(capi.provider_id) or is_other_host

@@ -11,6 +11,7 @@ from fivespot.core.decision.cluster_api.host_users import without_host_reset
 from fivespot.core.decision.cluster_api.leftovers import orphaned_node
 from fivespot.core.decision.cluster_api.leftovers.stray_nodes import with_stray_nodes_cordoned
 from fivespot.core.decision.cluster_api.safe_reset import with_safe_reset
+from fivespot.core.decision.cluster_api.unread_reset import without_blind_reset
 from fivespot.core.decision.cluster_api.up.provisioning import plan_up
 from fivespot.core.decision.knowledge import Absent, Present, value_of
 from fivespot.core.decision.lending import is_lent
@@ -36,6 +37,9 @@ def plan_for(context: CapiContext) -> Plan | Decision:
     plan = with_unmounts_limited(context, plan)
     plan = with_stray_nodes_cordoned(context, plan)
     plan = _with_hours_labels_removed(context, plan)
+    plan = without_blind_reset(context, plan)
+    if plan.parts_to_read:
+        return plan
     return with_safe_reset(context, without_host_reset(context, plan))
 
 

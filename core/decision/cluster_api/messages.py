@@ -292,8 +292,8 @@ def no_reset(effect: str, bootstrap_kind: str) -> str:
     return f"{effect}. Once the Machine is gone, {_how_to_reset(bootstrap_kind)}"
 
 
-def reset_unchecked(effect: str, why: str) -> str:
-    return f"keeping the Machine until its reset can be corrected: {why}. Uncorrected, {effect}"
+def reset_unchecked(why: str) -> str:
+    return f"keeping the Machine until its reset is known to destroy no data: {why}"
 
 
 def registered_again(node: str, bootstrap_kind: str) -> str:

@@ -6,12 +6,11 @@ without that rule. So the live objects are judged: an edit of the spec does not 
 
 import attrs
 
-from fivespot.core.decision import messages as shared
-from fivespot.core.decision.actions import Delete, ForgetHost, Group, SetCleanUpCommands, actions_in
-from fivespot.core.decision.cluster_api import messages
+from fivespot.core.decision.actions import Delete, ForgetHost, Group, Role, SetCleanUpCommands, actions_in
 from fivespot.core.decision.cluster_api.context import CapiContext
+from fivespot.core.decision.cluster_api.digests import BOOTSTRAP, changed_spec_fields
 from fivespot.core.decision.cluster_api.ownership import reference
-from fivespot.core.decision.knowledge import Unknown, value_of
+from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.plan import Plan, best_effort, required
 from fivespot.core.decision.reading.machine import reset_in
 from fivespot.core.k0smotron.harm import Harm, harm_of
@@ -20,12 +19,11 @@ from fivespot.core.k0smotron.reset import Installation
 
 def with_safe_reset(context: CapiContext, plan: Plan) -> Plan:
     """Extend a plan by the correction of a harmful reset. No deletion begins unless that has been stored."""
-    if isinstance(context.infrastructure, Unknown):
-        return _without_blind_deletion(context, plan, context.infrastructure)
-    correction = _correction(context)
+    index = machine_deletion_index(plan.groups)
+    correction = _correction(context, is_last_chance=index is not None)
     if correction is None or any(isinstance(action, ForgetHost) for action in actions_in(plan.groups)):
         return plan
-    if (index := _first_deletion(plan.groups)) is not None:
+    if index is not None:
         return attrs.evolve(plan, groups=(*plan.groups[:index], required(correction), *plan.groups[index:]))
     if context.paused_by is not None:
         return plan
@@ -38,26 +36,44 @@ def uncorrectable_harm(context: CapiContext) -> Harm | None:
     return harm if harm is not None and not _safe_commands(context, harm) else None
 
 
-def _live_harm(context: CapiContext) -> Harm | None:
-    ours = value_of(context.infrastructure)
-    installation = _installation(context)
-    if ours is None or ours.clean_up is None or installation is None:
-        return None
-    reaches_host = bool(ours.host) or ours.clean_up.has_job
-    return harm_of(installation, ours.clean_up) if reaches_host else None
+def machine_deletion_index(groups: tuple[Group, ...]) -> int | None:
+    """Return the index of the group that deletes the Machine; None if none does."""
+    for index, group in enumerate(groups):
+        if any(isinstance(action, Delete) and action.role is Role.MACHINE for action in group.actions):
+            return index
+    return None
 
 
-def _installation(context: CapiContext) -> Installation | None:
-    """Return what the bootstrap object installs. If that cannot be read, the spec is the best evidence."""
+def installation_of_loan(context: CapiContext) -> Installation | None:
+    """Return what the bootstrap object installs; None if that is unknown.
+
+    The spec replaces an unread object, unless the Machine shows that the spec was edited since.
+    """
     if (bootstrap := value_of(context.bootstrap)) is not None:
-        return bootstrap.installation
-    spec = context.machine.spec
-    return reset_in(spec)[0] if spec is not None else None
+        return bootstrap.installation or Installation(kind=bootstrap.kind)
+    machine = context.machine
+    capi = value_of(context.capi)
+    is_edited = capi is not None and BOOTSTRAP in changed_spec_fields(
+        machine.made_of, capi.metadata.annotations
+    )
+    return None if machine.spec is None or is_edited else reset_in(machine.spec)[0]
 
 
-def _correction(context: CapiContext) -> SetCleanUpCommands | None:
+def _live_harm(context: CapiContext, *, is_last_chance: bool = False) -> Harm | None:
+    """With `is_last_chance`, assume that a pooled host whose commands are not known yet has none."""
     ours = value_of(context.infrastructure)
-    harm = _live_harm(context)
+    if ours is None or (clean_up := ours.clean_up) is None:
+        return None
+    if not ours.host and not clean_up.has_job and not clean_up.awaits_pool:
+        return None  # k0smotron reaches no host
+    if (installation := installation_of_loan(context)) is None:
+        return None
+    return harm_of(installation, attrs.evolve(clean_up, awaits_pool=False) if is_last_chance else clean_up)
+
+
+def _correction(context: CapiContext, *, is_last_chance: bool) -> SetCleanUpCommands | None:
+    ours = value_of(context.infrastructure)
+    harm = _live_harm(context, is_last_chance=is_last_chance)
     if ours is None or ours.clean_up is None or harm is None:
         return None
     if not (commands := _safe_commands(context, harm)):
@@ -77,24 +93,6 @@ def _safe_commands(context: CapiContext, harm: Harm) -> tuple[str, ...]:
     if harm.correction or spec is None or ours is None or ours.clean_up is None or ours.clean_up.has_job:
         return harm.correction
     installation, clean_up = reset_in(spec)
-    return (
-        (clean_up.commands or ()) if clean_up is not None and installation == _installation(context) else ()
-    )
-
-
-def _without_blind_deletion(context: CapiContext, plan: Plan, unknown: Unknown) -> Plan:
-    """If the spec's reset deletes data, keep the Machine until its RemoteMachine can be read."""
-    harm = context.machine.harm
-    if harm is None or not harm.deletes_data or (index := _first_deletion(plan.groups)) is None:
-        return plan
-    return attrs.evolve(
-        plan,
-        groups=plan.groups[:index],
-        message=messages.reset_unchecked(harm.effect, unknown.why),
-        remedy_if_stalled=shared.RUN_DOCTOR,
-    )
-
-
-def _first_deletion(groups: tuple[Group, ...]) -> int | None:
-    deletions = (i for i, group in enumerate(groups) if any(isinstance(it, Delete) for it in group.actions))
-    return next(deletions, None)
+    if clean_up is None or installation != installation_of_loan(context):
+        return ()
+    return clean_up.commands or ()

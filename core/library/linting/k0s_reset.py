@@ -104,7 +104,7 @@ def _notes(machine: MachineView) -> list[str]:
     if machine.spec is None or machine.harm is not None:
         return []
     installation, clean_up = reset_in(machine.spec)
-    if not installation.is_k0s or clean_up is None:
+    if not installation.is_k0s or clean_up is None or clean_up.awaits_pool:
         return []
     return [note(_Reset(installation, clean_up)) for note in (_stop_note, _edit_note, _folder_note)]
 

@@ -3,9 +3,11 @@
 import attrs
 import pytest
 
-from fivespot.core.decision.actions import SetCleanUpCommands, actions_in
+from fivespot.core.decision.actions import Part, SetCleanUpCommands, actions_in
 from fivespot.core.decision.reading import read_dependent
 from tests.model.observations import (
+    CACHED,
+    GONE,
     UNREADABLE,
     at_rest,
     bootstrap,
@@ -22,6 +24,7 @@ from tests.model.observations import (
     reporting,
     standing,
     with_spec,
+    young_capi,
 )
 
 FLAG = "--kubelet-root-dir"
@@ -150,12 +153,34 @@ def test_correction_is_required_before_the_deletion(end):
     assert required == ["SetCleanUpCommands", "Delete"]
 
 
-@pytest.mark.parametrize(
-    ("fields", "is_deleted"), [(spec(CUT), False), (spec(), True)], ids=["harmful", "safe"]
-)
-def test_unreadable_reset_keeps_the_machine_only_if_the_spec_deletes_data(fields, is_deleted):
-    obs = with_spec(attrs.evolve(lent(fields), infrastructure=UNREADABLE), **fields, killSwitch=True)
-    assert ("Delete machine" in kinds(look(at_rest(obs)))) == is_deleted
+def killed(began_with, edited_to, **parts):
+    obs = with_spec(attrs.evolve(lent(began_with), **parts), **edited_to, killSwitch=True)
+    return look(at_rest(obs))
+
+
+@pytest.mark.parametrize("unread", ["bootstrap", "infrastructure"])
+def test_unread_object_keeps_the_machine_of_a_mended_spec(unread):
+    assert "Delete machine" not in kinds(killed(spec(CUT), spec(), **{unread: UNREADABLE}))
+
+
+@pytest.mark.parametrize("unread", [["bootstrap"], ["infrastructure"], ["bootstrap", "infrastructure"]])
+def test_unread_objects_do_not_keep_a_machine_with_a_safe_reset(unread):
+    assert "Delete machine" in kinds(killed(spec(), spec(), **dict.fromkeys(unread, UNREADABLE)))
+
+
+def test_unread_remote_machine_keeps_a_machine_that_has_not_joined():
+    made = killed(spec(), spec(), infrastructure=UNREADABLE, capi_machine=young_capi(), node=GONE)
+    assert "Delete machine" not in kinds(made)
+
+
+def test_remote_machine_that_the_cache_lacks_is_read_before_the_deletion():
+    assert killed(spec(CUT), spec(), infrastructure=CACHED).confirm == (Part.INFRASTRUCTURE,)
+
+
+def test_pooled_host_that_is_still_being_installed_is_corrected_only_before_its_deletion():
+    pooled = spec(CUT, {"pool": "desks", "address": None})
+    assert corrections(lent(pooled)) == []
+    assert "SetCleanUpCommands" in kinds(killed(pooled, pooled))
 
 
 def test_other_bootstrap_gets_the_commands_of_its_mended_spec():
