@@ -145,7 +145,7 @@ class Reclaim:
         default=None,
     )
     node: ReclaimedNode | None = prop("The Node.", default=None)
-    history: tuple[ReclaimRecord, ...] = prop("The last ten reclaims.", default=())
+    history: tuple[ReclaimRecord, ...] = prop("The last ten reclaims; fewer with --no-history.", default=())
     hold_until: datetime | None = prop("When the machine may join again without a release.", default=None)
     inactive_since: datetime | None = prop(
         "For `rejoin: NextWindow`: since when the schedule is inactive.", default=None

@@ -186,7 +186,9 @@ class _DatedSpec:
         bounds=_at_most(MAX_ENTRIES, _DATES),
     )
     overrides: tuple[DateOverride, ...] = prop(
-        "Dates with other windows.", default=(), bounds=_at_most(MAX_ENTRIES)
+        "Dates with other windows. On a holiday, the entry with fewer days wins; in a tie, the override.",
+        default=(),
+        bounds=_at_most(MAX_ENTRIES),
     )
     valid_from: str | None = prop("First date whose windows count.", default=None, bounds=_DATE)
     valid_through: str | None = prop(

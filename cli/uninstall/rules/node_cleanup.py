@@ -69,7 +69,7 @@ def cleanup_of(
     cleanup = _full_cleanup(document, node)
     if not cleanup.removed:
         return None
-    # Spare a Node that a machine still names. The cleanup removes the consent label, and without that label
+    # Spare a Node that a machine still names. The cleanup removes the claim, and without the claim
     # the machine could no longer give the host back. A machine with a kubeconfig Secret names a Node of
     # another cluster, so it does not count.
     lenders = [

@@ -954,7 +954,7 @@ spec:
                         description: Unique id.
                         type: string
                   history:
-                    description: The last ten reclaims.
+                    description: The last ten reclaims; fewer with --no-history.
                     type: array
                     items:
                       description: One reclaim that is over.
