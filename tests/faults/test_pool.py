@@ -4,6 +4,7 @@ from datetime import timedelta
 
 import pytest
 
+from fivespot.adapters.kube.client.errors import LeadershipLost
 from fivespot.core import names
 from tests.support import pools
 from tests.support.faultyapi.faults import Answer, Silence
@@ -121,6 +122,26 @@ async def test_refused_pool_changes_no_loan(here: Lab, verb) -> None:
     here.child.authorizer = lambda *_: True
     await here.rest(310)
     assert summary(here)[:-1] == ["Now: no host is lent."]
+
+
+@pytest.mark.parametrize("is_lease_lost", [False, True])
+@story_of_a_lab
+async def test_refused_pool_warns_unless_the_lease_is_lost(here: Lab, is_lease_lost, caplog) -> None:
+    leads = True
+
+    def fence() -> float:
+        if not leads:
+            raise LeadershipLost
+        return float("inf")
+
+    here.gateway.fence = fence
+    await lend_two(here)
+    leads = not is_lease_lost
+    here.child.faults.add(Answer(403), times=None, verb="create", resource="configmaps")
+    here.child.world.store.remove("configmaps", pools.KEY)
+    await here.rest(10)
+    assert not summary(here)
+    assert ("`5spot doctor` has the remedy" in caplog.text) is not is_lease_lost
 
 
 @story_of_a_lab

@@ -12,6 +12,7 @@ from fivespot.adapters.kube.client.backoff import JITTER, REQUEST_BACKOFF, Backo
 from fivespot.adapters.kube.client.errors import (
     AlreadyExists,
     Forbidden,
+    LeadershipLost,
     NotFound,
     Throttled,
     Unavailable,
@@ -125,8 +126,8 @@ class PoolConfigMap:
             written = await self._write(pool)
         except FivespotError as error:
             self.failures += 1
-            # With AlreadyExists, another connection to this cluster was first.
-            if self.failures == 1 and not isinstance(error, AlreadyExists):
+            # After these errors, another connection to this cluster or the next leader publishes the pool.
+            if self.failures == 1 and not isinstance(error, AlreadyExists | LeadershipLost):
                 self._warn("the pool for borrowers is not published; `5spot doctor` has the remedy", error)
             if isinstance(error, NotFound) and error.request.verb == "create" and self._namespace is None:
                 # Many child clusters never get the namespace. Unlike retries, a watch lets them rest.
