@@ -2,6 +2,7 @@
 
 import asyncio
 import time
+from collections.abc import Awaitable, Callable
 from datetime import UTC, datetime, timedelta
 from typing import Any, Final
 
@@ -94,3 +95,20 @@ async def cancel_and_wait(*tasks: asyncio.Future[Any]) -> None:
     for task in tasks:
         task.cancel()
     await asyncio.gather(*tasks, return_exceptions=True)
+
+
+async def close_despite_cancellation(*closers: Callable[[], Awaitable[None]]) -> None:
+    """Await the closers in order. A cancellation takes effect after the last; a second one, at once.
+
+    A task that has failed by itself may be cancelled during its `finally`, which would leave the rest open.
+    """
+
+    async def close_all() -> None:
+        for close in closers:
+            await close()
+
+    closing = asyncio.create_task(close_all())
+    try:
+        await asyncio.wait([closing])
+    finally:
+        await closing

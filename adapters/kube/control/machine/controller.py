@@ -5,6 +5,7 @@ from collections.abc import Awaitable, Callable, Mapping
 from datetime import timedelta
 from typing import Final
 
+from fivespot.adapters.clock import close_despite_cancellation
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Resource
 from fivespot.adapters.kube.control.machine.idle_work import IdleWork
@@ -184,8 +185,7 @@ class MachineController:
                 lambda: self._stop_work_loop.run(stop_work),
             )
         finally:
-            await self._watches.close()
-            await self._children.close()
+            await close_despite_cancellation(self._watches.close, self._children.close)
 
     def stop(self) -> None:
         """Start no new reconcile. `run` returns when those in progress have ended."""

@@ -11,7 +11,7 @@ from typing import Final
 
 import attrs
 
-from fivespot.adapters.clock import ClockRollback
+from fivespot.adapters.clock import ClockRollback, close_despite_cancellation
 from fivespot.adapters.kube.client.errors import Conflict, NotFound, Unavailable
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Object, Resource
@@ -155,9 +155,7 @@ class ProviderController:
                 lambda key, **_: self._publish(resource, key), self._requeue_after_clock_changes
             )
         finally:
-            await self._watches.close()
-            await self._members.close()
-            await self._queries.close()
+            await close_despite_cancellation(self._watches.close, self._members.close, self._queries.close)
 
     def checks(self) -> list[Check]:
         """Return the readiness checks."""
