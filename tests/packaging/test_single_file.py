@@ -33,7 +33,8 @@ def test_single_file_names_the_packages_it_lacks(agent_file: Path, tmp_path: Pat
             [agent_file, "match", "--config", config], capture_output=True, text=True, check=True
         )
     assert name in shown.stdout
-    assert re.search(r"EXECUTABLE +REMARK\n +\S+ +[1-9]\d* MiB", shown.stdout)
+    # The first row may be a tiny program of another test.
+    assert re.search(r" [1-9]\d* MiB ", shown.stdout.partition("REMARK\n")[2])
     assert "psutil is not installed" in shown.stdout
     command = [agent_file, "run", "--dry-run", "--detector", "pyroute2", "--config", config]
     refused = subprocess.run(command, capture_output=True, text=True, check=False)
