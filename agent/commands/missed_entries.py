@@ -63,6 +63,6 @@ def _table(suggestions: Sequence[Suggestion]) -> Iterable[str]:
             remarks.append("has a version, so an upgrade will break it")
         if each.is_of_system_account:
             remarks.append("system account")
-        memory = f"{each.usage.resident_bytes // MIB} MiB"
+        memory = f"{each.usage.resident_bytes // MIB} MiB" if each.usage.resident_bytes else "unknown"
         rows.append((each.entry, memory, printable(each.executable), "; ".join(remarks)))
     return aligned_lines(rows, indent="  ")

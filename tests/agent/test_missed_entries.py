@@ -41,6 +41,11 @@ def test_missed_entry_is_named_beside_the_programs(proc):
     ]
 
 
+def test_program_of_unknown_size_comes_last(proc):
+    (proc / "6" / "status").unlink()  # as if the process had just ended
+    assert notes(proc, "stata").splitlines()[-1].split() == ["xstata-mp", "unknown", "/opt/\\x1b/xstata-mp"]
+
+
 def test_entries_that_fire_for_one_process_get_no_note(proc):
     assert notes(proc, "java", "ij.ImageJ", "exact:java", "except:GradleDaemon") == ""
 

@@ -83,9 +83,16 @@ def names_program(firing_entries: Iterable[Pattern]) -> bool:
 
 
 def largest(suggestions: Iterable[Suggestion]) -> list[Suggestion]:
-    """Return the first entries, each once: by their largest process, and system accounts last."""
+    """Return the first entries, each once, by their largest process.
+
+    System accounts come after people. A process of unknown size, which may just have ended, comes last.
+    """
+
+    def rank(it: Suggestion) -> tuple[bool, bool, int]:
+        return not it.usage.resident_bytes, it.is_of_system_account, -it.usage.resident_bytes
+
     by_entry: dict[str, Suggestion] = {}
-    for each in sorted(suggestions, key=lambda it: (it.is_of_system_account, -it.usage.resident_bytes)):
+    for each in sorted(suggestions, key=rank):
         by_entry.setdefault(each.entry, each)
     return [*by_entry.values()][:_MAX_SUGGESTIONS]
 
