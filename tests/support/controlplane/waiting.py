@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import ctypes
 import os
 import select
 import time
@@ -13,6 +14,7 @@ SLOWER = 3.0
 AT_LEAST = 240.0
 """The shortest deadline in seconds. On a slow machine, a process may get no processor time for minutes."""
 _LONGEST_PAUSE = 2.0
+_SYS_PIDFD_OPEN = 434
 
 
 def wait_until[T](check: Callable[[], T], *, seconds: float, what: str, every: float = 0.05) -> T:
@@ -53,5 +55,13 @@ async def eventually(
 def wait_for_exits(pids: Iterable[int]) -> None:
     """Wait until these processes have ended. Polling would take the processor from them."""
     for pid in pids:
-        with contextlib.suppress(ProcessLookupError), os.fdopen(os.pidfd_open(pid)) as process:
+        with contextlib.suppress(ProcessLookupError), os.fdopen(_pidfd_open(pid)) as process:
             assert select.select([process], [], [], AT_LEAST)[0], f"process {pid} still runs"
+
+
+def _pidfd_open(pid: int) -> int:
+    """Do what `os.pidfd_open` does. A Python that was built with old kernel headers lacks that function."""
+    descriptor = ctypes.CDLL(None, use_errno=True).syscall(_SYS_PIDFD_OPEN, pid, 0)
+    if descriptor < 0:
+        raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
+    return descriptor
