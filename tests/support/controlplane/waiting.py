@@ -60,7 +60,7 @@ def wait_for_exits(pids: Iterable[int]) -> None:
 
 
 def _pidfd_open(pid: int) -> int:
-    """Do what `os.pidfd_open` does. A Python that was built with old kernel headers lacks that function."""
+    """Return a file descriptor of the process. Pythons built with old kernel headers lack `os.pidfd_open`."""
     descriptor = ctypes.CDLL(None, use_errno=True).syscall(_SYS_PIDFD_OPEN, pid, 0)
     if descriptor < 0:
         raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
