@@ -186,6 +186,9 @@ class KataFile:
     restart_service: str | None = prop("A unit of systemd.", default=None)
 
 
+IMPLIED_AWAY_FOR: Final = Duration.parse("5m")
+
+
 class Rejoin(TextEnum):
     """The event that ends a hold."""
 
@@ -483,6 +486,24 @@ class ScheduledMachineSpec:
     def has_agent(self) -> bool:
         """Whether the host gets a node agent."""
         return bool(self.kill_if_commands) or bool(self.triggers)
+
+    @property
+    def requires_agent(self) -> bool:
+        """`reclaim.requireAgent`. If it is absent, it is true for a machine with an agent."""
+        return self.has_agent and (self.reclaim is None or self.reclaim.require_agent is not False)
+
+    @property
+    def puts_owner_first(self) -> bool:
+        """`reclaim.ownerFirst`. If it is absent, it is true for a machine with an agent."""
+        return self.has_agent and (self.reclaim is None or self.reclaim.owner_first is not False)
+
+    @property
+    def away_for(self) -> Duration | None:
+        """`reclaim.awayFor`. `onUnlock` implies it on a plain Node, so no loan begins at an unlocked desk."""
+        if self.reclaim is None:
+            return None
+        is_implied = self.node is not None and self.reclaim.on_unlock
+        return self.reclaim.away_for or (IMPLIED_AWAY_FOR if is_implied else None)
 
     @property
     def accepts_reclaims(self) -> bool:
