@@ -235,13 +235,14 @@ class ReclaimPolicy:
     )
     owner_first: bool | None = prop(
         "true: while the host is lent, its own processes get processor time, disk and memory before the "
-        "pods. Needs killIfCommands, onUnlock or onLoad.",
+        "pods. Needs killIfCommands, onUnlock or onLoad. Default: true with any of these.",
         default=None,
     )
     require_agent: bool | None = prop(
         "true: the Node takes no new pods while the condition AgentReady is not True. "
-        "Needs killIfCommands, onUnlock or onLoad. "
-        "The kubelet has to register with the taint 5spot.finos.org/agent-not-ready:NoSchedule.",
+        "Needs killIfCommands, onUnlock or onLoad. Default: true with any of these, but a failure of "
+        "keepAwake then keeps no pods away. With Cluster API, "
+        "the kubelet has to register with the taint 5spot.finos.org/agent-not-ready:NoSchedule.",
         default=None,
     )
     on_unlock: bool | None = prop(
@@ -258,7 +259,9 @@ class ReclaimPolicy:
     away_for: Duration | None = prop(
         "The Node opens only when the owner has been away for this long: no program of killIfCommands has "
         "run, with onUnlock no desktop was unlocked, and with onLoad the load was low. That also ends the "
-        "hold of such a reclaim. Less than 10s counts as 10s. Needs spec.node, and one of these three.",
+        "hold of such a reclaim. Less than 10s counts as 10s. Needs spec.node, and one of these three. "
+        f"Default: {IMPLIED_AWAY_FOR.text} with onUnlock on a plain Node; that ends a hold only without rejoin "
+        "and rejoinAfter.",
         default=None,
     )
     keep_awake: bool | None = prop(
@@ -504,6 +507,12 @@ class ScheduledMachineSpec:
             return None
         is_implied = self.node is not None and self.reclaim.on_unlock
         return self.reclaim.away_for or (IMPLIED_AWAY_FOR if is_implied else None)
+
+    @property
+    def absence_ends_hold(self) -> bool:
+        """Whether `away_for` may end a hold. An implied one leaves that to `rejoin` or `rejoinAfter`."""
+        reclaim = self.reclaim
+        return reclaim is None or reclaim.away_for is not None or not (reclaim.rejoin or reclaim.rejoin_after)
 
     @property
     def accepts_reclaims(self) -> bool:

@@ -164,7 +164,7 @@ TABLE: Final[tuple[Key[Any], ...]] = (
     Key(names.LEAVING_TAINT, _TAINT, _CONTROLLER, str, _LEAVE,
         "with `spec.notice`, the Node leaves soon"),
     Key(names.AGENT_TAINT, _TAINT, _CONTROLLER, str, _LEAVE,
-        "the agent watches for nothing; with `requireAgent`, it is not ready for any reason"),
+        "the agent of a lent Node does not watch for the spec; with `requireAgent: false`, for nothing"),
     Key(names.MEMORY_TAINT, _TAINT, _CONTROLLER, str, _LEAVE,
         "with `ownerFirst`, the owner needs the memory"),
 )

@@ -63,20 +63,29 @@ def _longer_loans(old: ScheduledMachineSpec, new: ScheduledMachineSpec) -> Itera
     if old.accepts_reclaims and not new.accepts_reclaims:
         yield Loss("spec.reclaim", "without this field or a program, a reclaim request has no effect")
     if old.accepts_reclaims:
+        yield from _shorter_absence(old, new)
         yield from _weaker_limits(old.reclaim or _NO_POLICY, new.reclaim or _NO_POLICY)
     if (old.on_drain_timeout, new.on_drain_timeout) == (DrainTimeout.FORCE, DrainTimeout.HOLD):
         yield Loss("spec.onDrainTimeout", "pods may keep the host after the drain has timed out")
+
+
+def _shorter_absence(old: ScheduledMachineSpec, new: ScheduledMachineSpec) -> Iterator[Loss]:
+    if old.away_for is None:
+        return
+    if new.away_for is None:
+        yield Loss("spec.reclaim.awayFor", "a loan no longer waits until the owner is away")
+    elif new.away_for.seconds < old.away_for.seconds:
+        why = f"a loan begins after an absence of {new.away_for.text} instead of {old.away_for.text}"
+        yield Loss("spec.reclaim.awayFor", why)
+    if new.away_for and new.absence_ends_hold and not old.absence_ends_hold:
+        why = f"a hold ends after an absence of {new.away_for.text}"
+        yield Loss("spec.reclaim.awayFor", why)
 
 
 def _weaker_limits(old: ReclaimPolicy, new: ReclaimPolicy) -> Iterator[Loss]:
     """Yield the edits of `spec.reclaim` that make a reclaim need more load, or let a loan begin sooner."""
     if old.on_load and new.on_load and (cores_in(new.on_load) or 0) > (cores_in(old.on_load) or 0):
         yield Loss("spec.reclaim.onLoad", f"a reclaim needs a load of {new.on_load} instead of {old.on_load}")
-    if old.away_for and not new.away_for:
-        yield Loss("spec.reclaim.awayFor", "a loan no longer waits until the owner is away")
-    if old.away_for and new.away_for and new.away_for.seconds < old.away_for.seconds:
-        why = f"a loan begins after an absence of {new.away_for.text} instead of {old.away_for.text}"
-        yield Loss("spec.reclaim.awayFor", why)
     # `rejoinAfter` is the time limit of a hold. Adding the field shortens a hold, as lowering it does.
     if new.rejoin_after and (not old.rejoin_after or new.rejoin_after.seconds < old.rejoin_after.seconds):
         yield Loss("spec.reclaim.rejoinAfter", f"a hold ends after only {new.rejoin_after.text}")
@@ -91,11 +100,9 @@ def _weaker_limits(old: ReclaimPolicy, new: ReclaimPolicy) -> Iterator[Loss]:
 
 def _other_losses(old: ScheduledMachineSpec, new: ScheduledMachineSpec) -> Iterator[Loss]:
     """Yield the edits that protect the owner less, but do not change the hours of a loan."""
-    before = old.reclaim or _NO_POLICY
-    after = new.reclaim or _NO_POLICY
-    if before.owner_first and not after.owner_first:
+    if old.puts_owner_first and not new.puts_owner_first:
         yield Loss("spec.reclaim.ownerFirst", "the owner's programs no longer come before the pods")
-    if before.require_agent and not after.require_agent:
+    if old.requires_agent and not new.requires_agent:
         yield Loss("spec.reclaim.requireAgent", "the Node takes pods even if no agent watches for the owner")
     if old.bootstrap_spec.spec != new.bootstrap_spec.spec:
         yield from _kubelet_losses(old.bootstrap_spec.spec, new.bootstrap_spec.spec)

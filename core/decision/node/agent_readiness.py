@@ -1,6 +1,6 @@
-"""The condition AgentReady, and the taint of `spec.reclaim.requireAgent` (ADR/0048)."""
+"""The condition AgentReady: whether an agent watches for everything that the spec names (ADR/0048)."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from datetime import datetime, timedelta
 from typing import Final
 
@@ -8,8 +8,8 @@ import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.api.common import Condition, condition
-from fivespot.core.api.machine_spec import NodeTaint, ScheduledMachineSpec, TaintEffect
-from fivespot.core.api.machine_status import Manner, Taint
+from fivespot.core.api.machine_spec import ScheduledMachineSpec
+from fivespot.core.api.machine_status import Manner
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Unknown
 from fivespot.core.decision.node import messages
@@ -22,7 +22,6 @@ from fivespot.core.decision.node.agent_features import (
 )
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plan import ConditionState
-from fivespot.core.names import AGENT_TAINT
 from fivespot.core.protocol import keys
 from fivespot.core.protocol.features import KEEP_AWAKE, LOAD, UNLOCK, AgentFeature
 from fivespot.core.protocol.heartbeat import Heartbeat, OwnerReport
@@ -47,26 +46,27 @@ _UNREADABLE_NODE_GRACE: Final = timedelta(minutes=2)
 """How long the condition stays True while the Node cannot be read, as after the start of a controller."""
 _FIRST_LOCK_TIMEOUT: Final = timedelta(hours=4)
 """How long a desktop that has reported no lock may keep its Node closed without a Warning."""
-_TAINT: Final = NodeTaint(key=AGENT_TAINT, effect=TaintEffect.NO_SCHEDULE)
 
 
 @attrs.frozen
 class Readiness:
     """The conditions AgentReady and OwnerFirst; None stands for no condition.
 
-    `until` is when AgentReady may change through time alone.
+    `until` is when AgentReady may change through time alone. `watches_for_owner` says that a living agent has
+    confirmed the spec's programs and triggers. AgentReady needs more, such as the sleep lock of `keepAwake`.
     """
 
     condition: ConditionState | None = None
     until: datetime | None = None
     owner_first: ConditionState | None = None
+    watches_for_owner: bool = False
 
 
 _NO_AGENT: Final = Readiness()
 
 
 def agent_readiness(context: ReconcileContext) -> Readiness:
-    """Return the condition AgentReady: whether an agent watches for everything that the spec names.
+    """Return the condition AgentReady.
 
     While the Node cannot be read, a stored problem stays, and any other stored state stays for a short time.
     The result is empty if no agent is needed now.
@@ -77,7 +77,9 @@ def agent_readiness(context: ReconcileContext) -> Readiness:
     stored = condition(context.status.conditions, reasons.AGENT_READY)
     if context.joined_node is not None:
         readiness = _readiness_from_heartbeat(context, context.joined_node, spec, stored)
-        return _with_taint_in_message(readiness) if _is_unwatched(context) else readiness
+        if _watches_for_owner(context, context.joined_node, spec, readiness):
+            return attrs.evolve(readiness, watches_for_owner=True)
+        return _with_taint_in_message(readiness) if is_unwatched(context) else readiness
     if stored is None or not isinstance(context.node, Unknown):
         return _NO_AGENT
     until = _heartbeat_expiry(context, _UNREADABLE_NODE_GRACE)
@@ -86,33 +88,20 @@ def agent_readiness(context: ReconcileContext) -> Readiness:
     return Readiness(ConditionState("Unknown", context.node.reason, context.node.why))
 
 
-def agent_taints(context: ReconcileContext) -> tuple[NodeTaint, ...]:
-    """Return the NoSchedule taint for `requireAgent`, or for an agent that watches nothing; else none.
-
-    It keeps new pods away while AgentReady is not True: the owner may be unable to get the host back then.
-    """
-    spec = context.machine.spec
-    required = spec is not None and spec.reclaim is not None and spec.reclaim.require_agent
-    if not required and not _is_unwatched(context):
-        return ()
-    state = agent_readiness(context).condition
-    return () if state is not None and state.status == "True" else (_TAINT,)
-
-
-def with_startup_taint(recorded: Sequence[Taint], node: NodeView) -> Sequence[Taint]:
-    """Return the `recorded` taints plus the Node's taint `agent-not-ready`, if it has one.
-
-    That taint counts as ours even if the kubelet has set it at start-up.
-    """
-    startup = [
-        Taint(key=taint.key, value=taint.value, effect=taint.effect)
-        for taint in node.taints
-        if taint.key == AGENT_TAINT
-    ]
-    return [*(taint for taint in recorded if taint.key != AGENT_TAINT), *startup] if startup else recorded
+def _watches_for_owner(
+    context: ReconcileContext, node: NodeView, spec: ScheduledMachineSpec, readiness: Readiness
+) -> bool:
+    beat = keys.HEARTBEAT.value_on(node)
+    reason = readiness.condition.reason if readiness.condition is not None else ""
+    if beat is None or beat.host_stops or reason == reasons.AGENT_SILENT:
+        return False
+    if reason == reasons.AGENT_STARTING and _may_heartbeat_be_old(context):
+        return False
+    return watches_programs_of_spec(spec, beat) and beat.fulfilled.issuperset(spec.triggers)
 
 
-def _is_unwatched(context: ReconcileContext) -> bool:
+def is_unwatched(context: ReconcileContext) -> bool:
+    """Whether the agent of a lent host reports that it watches for nothing, or that the host stops."""
     spec = context.machine.spec
     node = context.joined_node
     return (

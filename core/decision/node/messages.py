@@ -130,7 +130,7 @@ def agent_fails(node: str, feature: AgentFeature) -> str:
 def lock_not_reported(node: str) -> str:
     return (
         f"the desktop on Node {node} has reported no lock since its agent started; if it never does, "
-        "spec.reclaim.awayFor keeps the Node closed until its owner logs out; to try it, lock the screen, "
+        "the Node stays closed until its owner logs out; to try it, lock the screen, "
         f"and run over SSH: sudo {AGENT_PROGRAM} check"
     )
 
@@ -141,9 +141,10 @@ def _join_watched(spec: ScheduledMachineSpec, programs: str, triggers: Sequence[
 
 def _effect_of_missing_agent(spec: ScheduledMachineSpec, *, lent: bool) -> str:
     triggers = _join_watched(spec, "the owner's programs", events_of(spec.triggers))
-    opening_needs_agent = not lent and spec.reclaim is not None and spec.reclaim.away_for is not None
     risk = f"{triggers} may not give the host back"
-    return f"the Node does not open, and {risk}" if opening_needs_agent else risk
+    if not lent and spec.away_for is not None:
+        return f"the Node does not open, and {risk}"
+    return f"the Node takes no new pods, and {risk}" if spec.requires_agent else risk
 
 
 def setting_up_agent(part: str, *, wanted: bool) -> str:

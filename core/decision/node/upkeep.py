@@ -31,8 +31,8 @@ from fivespot.core.decision.actions import (
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Unknown
 from fivespot.core.decision.node import messages
-from fivespot.core.decision.node.agent_readiness import agent_taints, with_startup_taint
 from fivespot.core.decision.node.agent_setup import set_up_agent
+from fivespot.core.decision.node.agent_taint import agent_taints, with_startup_taint
 from fivespot.core.decision.node.awake import awake_upkeep
 from fivespot.core.decision.node.cordon import lifted_cordon_events, uncordon
 from fivespot.core.decision.node.labels import label_upkeep, withdraw_labels

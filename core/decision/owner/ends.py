@@ -77,10 +77,11 @@ def ends_of_hold(machine: MachineView, reason: str | None) -> Ends:
     intent = machine.intent
     cause = cause_in(reason)
     is_plain_node = bool(intent.node_name)
+    is_ended_by_absence = cause is RequestCause.PRESENCE and intent.absence_ends_hold
     return Ends(
         at=hold_until(machine),
         at_next_window=intent.rejoin is Rejoin.NEXT_WINDOW,
-        after_owner_away_for=intent.away_for if cause is RequestCause.PRESENCE else None,
+        after_owner_away_for=intent.away_for if is_ended_by_absence else None,
         when_keep_expires=is_plain_node and cause is RequestCause.KEEPING,
     )
 

@@ -8,6 +8,7 @@ from fivespot.core.api import reasons
 from fivespot.core.decision import messages as shared
 from fivespot.core.decision.gate import Obstacle, obstacle_to_loan
 from fivespot.core.decision.knowledge import Unknown
+from fivespot.core.decision.node.agent_taint import lacks_required_agent
 from fivespot.core.decision.node.cordon import cordon_lifted
 from fivespot.core.decision.node.upkeep import lacks_taints
 from fivespot.core.decision.observation import NodeView
@@ -80,10 +81,12 @@ def _open_when_ready(context: PlainContext, node: NodeView) -> Plan:
     if (obstacle := _obstacle(context, node)) is not None:
         plan = keep(context, node, Existence.JOINING, obstacle.reason, obstacle.message)
         return attrs.evolve(plan, remedy_if_stalled=obstacle.remedy_if_stalled)
+    if lacks_required_agent(context):
+        text = messages.awaits_first_scan(node.name, opens_anyway_after=None)
+        return keep(context, node, Existence.JOINING, reasons.PROVISIONING, text)
     if (until := _first_heartbeat_deadline(context, node)) is not None:
-        text = messages.awaits_first_scan(
-            node.name, None if _needs_report(context) else context.policy.scan_wait
-        )
+        needs_report = context.machine.intent.away_for is not None
+        text = messages.awaits_first_scan(node.name, None if needs_report else context.policy.scan_wait)
         plan = keep(context, node, Existence.JOINING, reasons.PROVISIONING, text)
         return attrs.evolve(plan, requeue_times=(*plan.requeue_times, until))
     plan = keep(context, node, Existence.JOINING, reasons.PROVISIONING, messages.opening(node.name))
@@ -93,16 +96,8 @@ def _open_when_ready(context: PlainContext, node: NodeView) -> Plan:
     return attrs.evolve(plan, groups=(required(*steps.open_(context, node)),))
 
 
-def _needs_report(context: PlainContext) -> bool:
-    reclaim = context.machine.spec.reclaim if context.machine.spec else None
-    return reclaim is not None and bool(reclaim.require_agent or reclaim.away_for)
-
-
 def _first_heartbeat_deadline(context: PlainContext, node: NodeView) -> datetime | None:
-    """Return until when the opening waits for the agent's first heartbeat; None for no wait.
-
-    The unlimited wait of `requireAgent` is separate, and uses a taint of its own.
-    """
+    """Return until when the opening waits for an agent that is not required; None for no wait."""
     since = context.lent_since
     if since is None or not _has_agent(context) or AGENT_HEARTBEAT in node.annotations:
         return None

@@ -165,7 +165,8 @@ def _intent(spec: ScheduledMachineSpec) -> Intent:
         reclaim_enabled=spec.accepts_reclaims,
         rejoin=spec.reclaim.rejoin if spec.reclaim is not None else None,
         rejoin_after=spec.reclaim.rejoin_after if spec.reclaim is not None else None,
-        away_for=spec.reclaim.away_for if spec.reclaim is not None else None,
+        away_for=spec.away_for,
+        absence_ends_hold=spec.absence_ends_hold,
         kubeconfig_secret_ref=spec.kubeconfig_secret_ref,
         node_name=spec.node.name if spec.node is not None else "",
     )

@@ -370,10 +370,10 @@ spec:
                     enum:
                     - NextWindow
                   ownerFirst:
-                    description: 'true: while the host is lent, its own processes get processor time, disk and memory before the pods. Needs killIfCommands, onUnlock or onLoad.'
+                    description: 'true: while the host is lent, its own processes get processor time, disk and memory before the pods. Needs killIfCommands, onUnlock or onLoad. Default: true with any of these.'
                     type: boolean
                   requireAgent:
-                    description: 'true: the Node takes no new pods while the condition AgentReady is not True. Needs killIfCommands, onUnlock or onLoad. The kubelet has to register with the taint 5spot.finos.org/agent-not-ready:NoSchedule.'
+                    description: 'true: the Node takes no new pods while the condition AgentReady is not True. Needs killIfCommands, onUnlock or onLoad. Default: true with any of these, but a failure of keepAwake then keeps no pods away. With Cluster API, the kubelet has to register with the taint 5spot.finos.org/agent-not-ready:NoSchedule.'
                     type: boolean
                   onUnlock:
                     description: 'true: when a person unlocks the screen or logs in at a desktop session, the machine leaves the cluster at once. The host needs logind. Like killIfCommands, this installs the node agent.'
@@ -384,7 +384,7 @@ spec:
                     pattern: ^([1-9][0-9]{0,5}m|[1-9][0-9]{0,2}([.][0-9]{1,3})?|0[.]0{0,2}[1-9][0-9]{0,2})$
                     maxLength: 8
                   awayFor:
-                    description: 'The Node opens only when the owner has been away for this long: no program of killIfCommands has run, with onUnlock no desktop was unlocked, and with onLoad the load was low. That also ends the hold of such a reclaim. Less than 10s counts as 10s. Needs spec.node, and one of these three.'
+                    description: 'The Node opens only when the owner has been away for this long: no program of killIfCommands has run, with onUnlock no desktop was unlocked, and with onLoad the load was low. That also ends the hold of such a reclaim. Less than 10s counts as 10s. Needs spec.node, and one of these three. Default: 5m with onUnlock on a plain Node; that ends a hold only without rejoin and rejoinAfter.'
                     type: string
                     pattern: ^[0-9]{1,8}[smh]$
                     maxLength: 9
