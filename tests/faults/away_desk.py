@@ -20,7 +20,8 @@ def run(story: Callable[[Lab, PlainNode], Awaitable[None]], *, closed: bool = Tr
         async with lab(clock) as here:
             desk = PlainNode(here, closed=closed)
             await here.start_controller()
-            desk.add_machine(killIfCommands=[PROGRAM], reclaim={"awayFor": "10m"} | reclaim)
+            fields = {name: it for name, it in ({"awayFor": "10m"} | reclaim).items() if it is not None}
+            desk.add_machine(killIfCommands=[PROGRAM], reclaim=fields)
             await here.rest(5)
             await story(here, desk)
             await here.end()
@@ -43,10 +44,10 @@ async def say(desk: PlainNode, *words: str, then: float = 2) -> None:
     await desk.here.rest(then)
 
 
-async def lend(desk: PlainNode) -> None:
-    await say(desk, *AWAY)
+async def lend(desk: PlainNode, *words: str) -> None:
+    await say(desk, *words, *AWAY)
     assert (desk.is_lent, desk.is_open) == (True, False)
-    await say(desk, *AWAY)
+    await say(desk, *words, *AWAY)
     assert desk.is_open
 
 

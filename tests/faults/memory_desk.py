@@ -10,7 +10,7 @@ async def lend(here: Lab) -> None:
     here.add_agent_namespace()
     await here.start_controller()
     here.add_machine(killIfCommands=["java"], reclaim={"ownerFirst": True})
-    await here.until_phase("Active")
+    await here.until_lent("java", "owner-first")
 
 
 async def beat(here: Lab, *named: str, short: bool) -> None:

@@ -28,7 +28,7 @@ async def lend(here: Lab) -> None:
     here.add_agent_namespace()
     await here.start_controller()
     here.add_machine(killIfCommands=["java"], nodeDrainTimeout="30m", gracefulShutdownTimeout="40m")
-    await here.until_phase("Active")
+    await here.until_lent("java")
     await say(here)
     here.pod("plugin", owner="DaemonSet")
 

@@ -14,9 +14,9 @@ from fivespot.cli.shared.health.rules.fleet_health import problems
 from fivespot.core.agent.config.node_list import config_in_annotation
 from fivespot.core.agent.node import is_labelled
 from fivespot.core.decision.reading import read_machine
-from fivespot.core.names import AGENT_CONFIG_ANNOTATION, AGENT_TAINT
+from fivespot.core.names import AGENT_CONFIG_ANNOTATION, AGENT_TAINT, WANTED_UNTIL_ANNOTATION
 from tests.support.faultyapi.faults import Answer, CutStream
-from tests.support.heartbeats import heartbeat
+from tests.support.heartbeats import AWAY, heartbeat
 from tests.support.site.lab import Lab, lab
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
@@ -27,7 +27,9 @@ STARTING = ("Unknown", "AgentStarting", [AGENT_TAINT])
 SILENT = ("False", "AgentSilent", [AGENT_TAINT])
 
 
-def run(story: Callable[[Lab], Awaitable[None]], metrics: Metrics | None = None) -> None:
+def run(
+    story: Callable[[Lab], Awaitable[None]], metrics: Metrics | None = None, *, lent: bool = True
+) -> None:
     async def whole(clock: VirtualClock) -> None:
         async with lab(clock) as here:
             here.controller = MachineController(
@@ -35,8 +37,9 @@ def run(story: Callable[[Lab], Awaitable[None]], metrics: Metrics | None = None)
             )
             here.add_agent_namespace()
             await here.start_controller()
-            here.add_machine(killIfCommands=["java"], reclaim={"requireAgent": True})
-            await here.until_phase("Active")
+            here.add_machine(killIfCommands=["java"])
+            if lent:
+                await here.until_lent("java", "owner-first")
             await story(here)
             await here.end()
 
@@ -48,6 +51,8 @@ async def beat(
 ) -> None:
     at = datetime(1999, 1, 1, tzinfo=UTC) - timedelta(seconds=here.clock.monotonic())
     words = () if logind is None else ("logind" if logind else "no-logind",)
+    if logind is not None and WANTED_UNTIL_ANNOTATION in here.node()["metadata"]["annotations"]:
+        words += AWAY  # on a plain Node, onUnlock implies awayFor
     here.change_node(annotations=heartbeat(program, at, *words, *["owner-first"] * owner_first))
     await here.rest(then)
 
@@ -144,9 +149,9 @@ def test_each_problem_shows_within_five_minutes() -> None:
             return found
 
         await here.rest(200)
-        assert (state(here), reported()) == (STARTING, [])
+        assert (state(here)[:2], reported()) == (STARTING[:2], [])
         await here.rest(90)
-        assert (state(here), reported()) == (("Unknown", "AgentNotSeen", [AGENT_TAINT]), ["AgentNotSeen"])
+        assert (state(here)[:2], reported()) == (("Unknown", "AgentNotSeen"), ["AgentNotSeen"])
         await beat(here, 130)
         assert (state(here), reported()) == (WATCHING, [])
         await here.rest(160)
@@ -164,7 +169,7 @@ def test_each_problem_shows_within_five_minutes() -> None:
         assert not here.condition("AgentReady")
         assert warned(here) == ["AgentNotSeen", "AgentSilent", "AgentOutdated"]
 
-    run(story, metrics)
+    run(story, metrics, lent=False)
 
 
 @pytest.mark.quick(0)

@@ -146,7 +146,7 @@ def test_kept_desk_is_lent_only_after_the_owners_time(lent: bool) -> None:
         await here.rest(140)
         assert (desk.is_open, names.KEPT_UNTIL_ANNOTATION in marks(desk.body)) == (True, False)
 
-    run(story, awayFor=None)
+    run(story, awayFor=None, requireAgent=False)
 
 
 @pytest.mark.quick(0)
@@ -161,7 +161,7 @@ def test_host_stays_awake_to_the_end_of_its_drain() -> None:
             here.add_agent_namespace()
             await here.start_controller()
             here.add_machine(killIfCommands=[PROGRAM], reclaim={"keepAwake": True}, onDrainTimeout="Hold")
-            await here.until_phase("Active")
+            await here.until_lent(PROGRAM)
             for words, reason in (((), "AgentStarting"), ((KEEP_AWAKE.heartbeat_word,), "AgentWatching")):
                 here.change_node(annotations=beat(here, here.node(), *words))
                 await here.rest(5)
@@ -202,3 +202,31 @@ def test_hold_does_not_hide_a_desk_that_is_switched_off() -> None:
         assert here.condition("AsWanted")["status"] == "True"
 
     run(story)
+
+
+@plain_only
+def test_on_unlock_alone_waits_for_the_owner_and_ends_the_hold() -> None:
+    async def story(here: Lab, desk: PlainNode) -> None:
+        assert marks(desk.body)[names.AWAY_FOR_ANNOTATION] == "5m"
+        await say(desk, UNLOCK.heartbeat_word, *THERE, then=100)
+        assert (state(here), desk.is_lent) == (WAITING, False)
+        for _ in range(2):
+            await lend(desk, UNLOCK.heartbeat_word)
+            await request(desk, f"process-match: {PROGRAM}")
+        assert "awayFor" not in here.machine()["spec"]["reclaim"]
+
+    run(story, awayFor=None, onUnlock=True)
+
+
+@plain_only
+@pytest.mark.parametrize("rejoin", [{"rejoin": "NextWindow"}, {"rejoinAfter": "1h"}])
+@pytest.mark.parametrize(("away_for", "is_released"), [(None, False), ("5m", True)])
+def test_explicit_rejoin_outranks_the_implied_away_for(rejoin, away_for, is_released) -> None:
+    async def story(here: Lab, desk: PlainNode) -> None:
+        await lend(desk, UNLOCK.heartbeat_word)
+        await request(desk, f"process-match: {PROGRAM}")
+        for _ in range(2):
+            await say(desk, UNLOCK.heartbeat_word, *AWAY)
+        assert desk.is_open is is_released
+
+    run(story, awayFor=away_for, onUnlock=True, **rejoin)

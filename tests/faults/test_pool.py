@@ -19,7 +19,7 @@ async def lend_two(here: Lab, **second) -> None:
     here.add_agent_namespace()
     here.schedule(active=True, until=NOON + timedelta(hours=1))
     await here.start_controller()
-    here.add_machine("desk-1", killIfCommands=["solitaire"])
+    here.add_machine("desk-1", killIfCommands=["solitaire"], reclaim={"requireAgent": False})
     here.add_machine("desk-22", **second)
     await here.until(lambda: here.phase("desk-1") == here.phase("desk-22") == "Active")
     await here.rest(10)

@@ -33,6 +33,7 @@ from fivespot.core.library.simulation.fake_cluster import FakeCluster
 from fivespot.core.library.simulation.fake_ports import run_without_event_loop
 from fivespot.core.names import (
     AGENT_HEARTBEAT,
+    AGENT_TAINT,
     CAPI_PAUSED_ANNOTATION,
     CORDONED_BY,
     EXCLUDE_NODE_DRAINING,
@@ -73,6 +74,7 @@ _EDITS: Final[Mapping[str, Mapping[str, Any]]] = {
     "hold": {"onDrainTimeout": "Hold"},
     "invalid": {"priority": 999},
     "agent required": {"reclaim": {"requireAgent": True}},
+    "agent optional": {"reclaim": {"requireAgent": False}},
     "more programs": {"killIfCommands": ["java", "blender"]},
     "more taints": {"nodeTaints": [_LENT, {**_LENT, "key": "gpu"}]},
     "no agent": {"killIfCommands": [], "reclaim": {}},
@@ -564,7 +566,7 @@ class Life:
                 return None if status.phase == "Pending" else f"{status.phase} instead of Pending"
             if status.phase != "Active" or not status.ready:
                 return f"{status.phase} instead of Active"
-            return _unkempt(fake)
+            return _unkempt(fake, is_unwatched=self.silent)
         if status.phase != wanted or Phase(wanted) not in PHASES_WITHOUT_OBJECTS:
             return f"{status.phase} instead of {wanted}"
         if not is_empty(fake):
@@ -572,7 +574,7 @@ class Life:
         return None if fake.node is None or self.theirs or self.unrecorded else "a Node is left"
 
 
-def _unkempt(fake: FakeCluster) -> str | None:
+def _unkempt(fake: FakeCluster, *, is_unwatched: bool) -> str | None:
     """Return what a cancelled removal, or a missing update, has left on an Active machine."""
     capi, node = fake.capi, fake.node
     if capi is None or node is None:
@@ -584,9 +586,8 @@ def _unkempt(fake: FakeCluster) -> str | None:
     # A provider that cannot be read keeps the end that it has last announced.
     notice = LEAVING_TAINT if fake.machine.status.next_cleanup is not None else None
     keys = sorted(taint.key for taint in node.taints if taint.key != notice)
-    return (
-        None if keys == sorted(it.key for it in fake.machine.spec.node_taints) else f"tainted {node.taints}"
-    )
+    wanted = [it.key for it in fake.machine.spec.node_taints] + [AGENT_TAINT] * is_unwatched
+    return None if keys == sorted(wanted) else f"tainted {node.taints}"
 
 
 def is_empty(fake: FakeCluster) -> bool:

@@ -247,14 +247,24 @@ def test_node_opens_when_its_agent_has_scanned() -> None:
     assert states.is_open(told.life.fake.node)
 
 
-@pytest.mark.parametrize("required", [False, True])
-def test_node_waits_30_seconds_for_a_silent_agent(required: bool) -> None:
-    told = at("closed", moves.toggle_agent, *[desk.AGENT_REQUIRED] * required, ACTIVE)
+def test_node_waits_30_seconds_for_an_optional_agent() -> None:
+    told = at("closed", moves.toggle_agent, desk.AGENT_OPTIONAL, ACTIVE)
     life, began = told.life, told.life.now
-    assert ("or after 30 s if no agent reports" in life.view.status.message) != required
+    assert "or after 30 s if no agent reports" in life.view.status.message
     happens(time_passes)(told)
     assert (states.is_open(life.fake.node), life.now - began) == (True, timedelta(seconds=30))
-    assert any(taint.key == names.AGENT_TAINT for taint in life.fake.node.taints) == required
+    assert all(taint.key != names.AGENT_TAINT for taint in life.fake.node.taints)
+
+
+@pytest.mark.parametrize("edits", [(), (desk.AGENT_REQUIRED,)], ids=["default", "explicit"])
+def test_node_stays_closed_until_its_agent_confirms(edits: tuple[Move, ...]) -> None:
+    told = at("closed", moves.toggle_agent, *edits, ACTIVE, time_passes)
+    life = told.life
+    assert (life.view.status.phase, state(life, "AsWanted")) == ("Pending", ("False", "AgentNotSeen"))
+    assert {it.key for it in life.fake.node.taints if "5spot" in it.key} == {names.CLOSED_TAINT}
+    happens(moves.toggle_agent, desk.agent_scans)(told)
+    told.settle()
+    assert (life.view.status.phase, states.is_open(life.fake.node)) == ("Active", True)
 
 
 def test_node_without_an_agent_opens_in_one_patch() -> None:

@@ -198,7 +198,7 @@ async def test_silent_desk_costs_no_more_than_it_must(here: Lab, seed: int) -> N
     night = Night(here, chance := Random(f"silence {seed}"))
     here.add_agent_namespace()
     await here.start_controller()
-    here.add_machine(killIfCommands=["java"])
+    here.add_machine(killIfCommands=["java"], reclaim={"requireAgent": False})
     await here.until_phase("Active")
     attach_volume(here, "disk")
     night.borrowers.pin("web", chance.randint(1, 3), kind="ReplicaSet", unreachable=chance.choice((120, 300)))

@@ -22,7 +22,7 @@ DRAINING = LENT.then(_BUDGET, _INACTIVE)
 WAITING = CLOSED.then(moves.toggle_unlock, _LONG_WINDOW)
 JUST_LEFT = WAITING.then(moves.toggle_unlock)
 WITH_TIMER = WAITING.then(_INACTIVE, in_cluster(cluster.OPENS_SOON), moves.toggle_unlock)
-WITHOUT_AWAY_FOR = Start(("node", "unlock", "awake"))
+WITHOUT_AWAY_FOR = Start(("node", "awake"))
 WITH_LOAD = Start(("node", "unlock", "away", "load")).then(seconds_pass, seconds_pass, seconds_pass)
 MACHINE = Start(("unlock", "awake")).then(
     _ACTIVE, *map(in_cluster, (cluster.provision, cluster.join, cluster.pods_appear))

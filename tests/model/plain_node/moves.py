@@ -45,6 +45,7 @@ def _edit(name: str) -> Move:
 
 
 INVALID, HOLD, NO_AGENT, AGENT_REQUIRED = map(_edit, ("invalid", "hold", "no agent", "agent required"))
+AGENT_OPTIONAL = _edit("agent optional")
 
 
 # Who may touch the Node

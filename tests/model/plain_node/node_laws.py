@@ -64,17 +64,17 @@ def a_stripped_taint_begins_no_loan(life: Life, action: act.Action) -> bool:
 
 
 def a_node_opens_after_its_other_taints(life: Life, action: act.Action) -> bool:
-    if not _opens(life, action):
-        return False
-    unwatched = "agent required" in life.edits and "no agent" not in life.edits and not life.scanned
-    return not _has_taint(life, "lent") or (unwatched and not _has_taint(life, names.AGENT_TAINT))
+    return _opens(life, action) and not _has_taint(life, "lent")
 
 
 def a_node_opens_after_the_scan_or_its_time_out(life: Life, action: act.Action) -> bool:
+    """Only `requireAgent: false` has a time-out."""
     if not _opens(life, action) or "no agent" in life.edits:
         return False
     if (since := life.fake.node.annotations.get(names.LENT_SINCE)) is None:
         return True
+    if "agent optional" not in life.edits:
+        return not life.scanned
     return not life.scanned and parse_instant(since) <= life.now < parse_instant(since) + SCAN
 
 
@@ -204,8 +204,13 @@ def not_arrived(life: Life) -> str | None:
     fake, node, wanted = life.fake, life.fake.node, life.wanted
     if fake.gone:
         return None  # `a_deleted_machine_leaves_its_node_closed` has checked its last step
+    awaits_agent = life.silent and fake.machine.spec.requires_agent and states.CLOSED in node.taints
+    if wanted == "Active" and awaits_agent and fake.machine.status.phase == "Pending":
+        return None
     if fake.machine.status.phase != wanted:
         return f"{fake.machine.status.phase} instead of {wanted}"
+    if wanted != "Active" and _has_taint(life, names.AGENT_TAINT):
+        return "closed, but with the agent's taint"
     cordoned = node.unschedulable != life.foreign_cordon or names.CORDONED_BY in node.annotations
     if cordoned and (wanted == "Active" or not life.history.may_stay_cordoned):
         return "still cordoned"

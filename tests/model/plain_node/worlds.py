@@ -125,6 +125,9 @@ WORLDS = {
         ("new", "closed", "scanning"),
         *(desk.AGENT_REQUIRED, desk.NO_AGENT, moves.toggle_agent, desk.INVALID, ACTIVE, INACTIVE),
     ),
+    "agents that are optional": _world(
+        ("closed", "scanning"), desk.AGENT_OPTIONAL, moves.toggle_agent, ACTIVE, INACTIVE
+    ),
     "notice and overrides": _world(
         ("new and open", "with notice", "closed"),
         *(moves.ENDS_SOON, moves.toggle_pause, moves.override_on_for_an_hour, moves.override_off),

@@ -26,6 +26,7 @@ from fivespot.core.names import CAPI_DRAIN_LABEL, CLOSED_TAINT, FINALIZER, MACHI
 from tests.support.faultyapi import FakeApi
 from tests.support.faultyapi.faults import Cut
 from tests.support.faultyapi.server import WRITES
+from tests.support.heartbeats import heartbeat
 from tests.support.site.scenario import DESK, NAMESPACE, gateway_to
 from tests.support.site.site import CAPI, CLUSTER, HOSTS, MACHINES, Site, site
 from tests.support.site.standins import CLUSTERS, MADE, Others
@@ -293,6 +294,12 @@ class Lab(Site):
         merged = {**(found["metadata"].get("annotations") or {}), **(annotations or {})}
         meta = {**found["metadata"], "annotations": merged}
         store.put("nodes", ("", name), {**found, "metadata": meta, "spec": {**found["spec"], **spec}})
+
+    async def until_lent(self, program: str, *words: str, name: str = DESK) -> None:
+        """Wait until a machine that lists `program` is Active. Its agent confirms the list once."""
+        await self.until(lambda: bool(self.condition("AgentReady", name)))
+        self.change_node(name, annotations=heartbeat(program, self.clock.now(), *words))
+        await self.until_phase("Active", name=name)
 
     def node(self, name: str = DESK) -> Object:
         found = (child.world.store.get("nodes", ("", name)) for child in self.children.values())
