@@ -105,7 +105,8 @@ def floor(world: World, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Fl
     wait_until(lambda: world.get(name, "sa", "default"), seconds=TIMEOUT, what="pods have an account")
     made.kubectl("create", "-f", "-", manifest=claim_for(work, name))
     taint = {"key": LENT_LABEL_AND_TAINT, "value": "true", "effect": "NoSchedule"}
-    world.apply(product.machine(name, name, notice="10m", nodeTaints=[taint], killIfCommands=[PROGRAM]))
+    without_agent = {"killIfCommands": [PROGRAM], "reclaim": {"requireAgent": False}}
+    world.apply(product.machine(name, name, notice="10m", nodeTaints=[taint], **without_agent))
     yield made
     made.kubectl("delete", "cronjobs,jobs,deployments", "--all", "--wait=false")
     made.change(killSwitch=True)

@@ -100,8 +100,7 @@ class Team:
         )
 
     def reclaim(self, desk: str) -> None:
-        # Set the field only now. With it, each evening would wait 30 seconds for an agent.
-        self.world.patch(TEAM, "sm", desk, {"spec": {"killIfCommands": ["steam"]}})
+        self.world.patch(TEAM, "sm", desk, {"spec": {"reclaim": {}}})
         self.kubectl("annotate", "node", desk, f"{RECLAIM_REQUESTED}=true")
         self.world.wait_for_phases(TEAM, {desk: "Disabled"})
 

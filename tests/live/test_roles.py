@@ -105,6 +105,7 @@ def _fleet() -> list[dict[str, Any]]:
             "node": {"name": name},
             "schedule": builders.reference(),
             "killIfCommands": [PROGRAM],
+            "reclaim": {"requireAgent": False},
         }
     return [product.open_now(NAMESPACE), *machines]
 

@@ -31,7 +31,7 @@ pytestmark = [pytest.mark.xdist_group("node"), pytest.mark.ci(0)]
 NAMESPACE: Final = "stores"
 SPARE: Final = "spare"
 DESKS: Final[Mapping[str, Mapping[str, Any]]] = {
-    "reclaimed": {"killIfCommands": ["java"]},
+    "reclaimed": {"reclaim": {}},
     "killed": {},
     # This is also how long Cluster API waits for the kubelet's unmounts.
     "timed-out": {"nodeDrainTimeout": "30s", "onDrainTimeout": "Force"},
