@@ -59,8 +59,6 @@ def _table(suggestions: Sequence[Suggestion]) -> Iterable[str]:
         remarks = []
         if each.is_too_wide:
             remarks.append("too wide: an interpreter, so write your script's name")
-        if each.has_version:
-            remarks.append("has a version, so an upgrade will break it")
         if each.is_of_system_account:
             remarks.append("system account")
         memory = f"{each.usage.resident_bytes // MIB} MiB" if each.usage.resident_bytes else "unknown"

@@ -52,7 +52,7 @@ def test_match_shows_a_program_with_its_pattern_and_field(tmp_path: Path) -> Non
 
 def test_match_shows_near_misses_with_the_reason(tmp_path: Path) -> None:
     name = unique()
-    shouted = program(tmp_path, name.upper())
+    shouted = program(tmp_path, f"my-{name.upper()}")
     path = program(tmp_path, name)
     with running([shouted, "60"]) as other_case, running(["timeout", "60", path, "60"]) as wrapper:
         started(path)
@@ -227,7 +227,7 @@ def test_match_advises_argv_once_and_shows_no_argument(tmp_path: Path) -> None:
 
 @pytest.mark.quick(0)
 def test_check_warns_once_of_a_program_in_another_case(tmp_path: Path) -> None:
-    for pid, name in enumerate(("helper", "blender", "blender"), 1):
+    for pid, name in enumerate(("helper", "my-blender", "my-blender"), 1):
         fake_process(tmp_path, pid, comm=name.encode(), argv=[name.encode()], exe=f"/opt/blender/{name}")
 
     def warnings(entry: str) -> list[str]:
@@ -236,6 +236,6 @@ def test_check_warns_once_of_a_program_in_another_case(tmp_path: Path) -> None:
         return [line for line in done.stderr.splitlines() if "lower case" in line]
 
     (warning,) = warnings("Blender")
-    assert warning.startswith("Warning: 'Blender' does not match process 2 (blender)")
-    assert warning.endswith(" exact:nocase:Blender")
-    assert warnings("exact:nocase:Blender") == []
+    assert warning.startswith("Warning: 'Blender' does not match process 2 (my-blender)")
+    assert warning.endswith(" nocase:Blender")
+    assert warnings("nocase:Blender") == []

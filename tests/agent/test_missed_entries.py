@@ -72,17 +72,10 @@ def test_entries_of_a_file_are_named_as_written(proc, tmp_path):
     assert json.loads(done.stdout)["notes"][0].startswith("no running program matches 'GIMP'.\n")
 
 
-def test_offered_version_gets_a_remark(proc):
-    for pid, name in enumerate(("Nuke15.1", "idea64", "x264", "gimp-2.10"), 20):
-        fake_process(proc, pid, comm=name.encode(), argv=[name.encode()], exe=f"/opt/v1.2/{name}")
-    rows = notes(proc, "Nuke").splitlines()
-    assert [row.split()[0] for row in rows if "an upgrade will break it" in row] == ["Nuke15.1"]
-
-
 def test_unknown_prefix_before_a_path_gets_its_advice(proc):
-    assert 'write "/bin/perl"' in notes(proc, "path:/bin/perl")
-    assert 'write "except:/bin/"' in notes(proc, "perl", "except:path:/bin/")
-    assert "may never match" not in notes(proc, "argv:path:/bin/perl")
+    assert 'write "/bin/perl"' in notes(proc, "cmd: /bin/perl")
+    assert 'write "except:/bin/"' in notes(proc, "perl", "except:cmd: /bin/")
+    assert "may never match" not in notes(proc, "argv:cmd: /bin/perl")
 
 
 def test_prefix_after_argv_gets_the_right_order(proc):

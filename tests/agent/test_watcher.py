@@ -110,6 +110,18 @@ def test_ended_program_counts_only_if_it_was_announced(agent: SteppedAgent, anno
     assert bool(reasons(agent)) is announces
 
 
+@pytest.mark.parametrize("announces", [False, True])
+def test_name_with_a_version_is_noticed(agent: SteppedAgent, announces: bool) -> None:
+    fake_process(agent.folder / "processes", 8, comm=b"Steam1.2", argv=[b"Steam1.2"], exe="/opt/Steam1.2")
+    if announces:
+        watcher = agent.daemon.watcher
+        watcher._detector = Detector(Choice.NETLINK, "", SimpleNamespace(wait=lambda _: 8, announces=True))
+        watcher.poll()
+    else:
+        agent.watch(20, every=10)
+    assert reasons(agent)
+
+
 def test_only_a_finished_scan_counts(tmp_path: Path) -> None:
     agent = SteppedAgent(tmp_path)
     agent.start_program(8)

@@ -12,69 +12,15 @@ from fivespot.core.library.linting.program_names import program_name_notes
 from tests.cli.floors import Floors, on_floors
 from tests.cli.init_runs import add_node
 from tests.cli.running import one_line, run
-from tests.core.agent.corpus import facts, rscript
-
-CASE = "may never match: the names of programs are case-sensitive"
-FILES = {
-    "Firefox": "/usr/lib/firefox-esr/firefox-esr",
-    "GIMP": "/usr/bin/gimp-2.10",
-    "QGIS": "/usr/bin/qgis.bin",
-    "LibreOffice": "/usr/lib/libreoffice/program/soffice.bin",
-    "ParaView": "/opt/ParaView-5.13/bin/paraview-real",
-    "RStudio": "/usr/lib/rstudio/rstudio",
-    "Matlab": "/usr/local/MATLAB/R2026a/bin/glnxa64/MATLAB",
-    "Java": "/usr/lib/jvm/java-17-openjdk-amd64/bin/java",
-}
-
-
-def running(path, *arguments):
-    return facts(Path(path).name.encode()[:15], path, (path, *arguments))
+from tests.core.agent.corpus import rscript
 
 
 def fires(process, *entries):
     return isinstance(Matcher(config_from(entry_patterns(entries))).match(process), Hit)
 
 
-def advised(word):
-    (note,) = program_name_notes([[word]])
-    _, _, _, entry = shlex.split(one_line(note, "5spot-agent match"))
-    assert f"Write {entry} instead." in note
-    return entry
-
-
-def test_only_plain_words_with_capitals_get_the_note():
-    spared = ["R", "MATLAB", "Rscript", "java", "exact:Xvnc", "except:Gradle", "argv:Foo", "nocase:Firefox"]
-    spared += ["Excel.EXE", r"C:\Games\Go", "/opt/Blender", "Blender -b", "Java*", "Firefox"]
-    assert program_name_notes([spared, None]) == []
-    (note,) = program_name_notes(
-        [[*spared, "Blender"], [" Blender ", "GIMP", "exact:nocase:GIMP", "Éditeur"]]
-    )
-    assert note.startswith(f"Blender, GIMP, Éditeur {CASE}")
-
-
-def test_advised_entry_matches_the_real_file():
-    assert [word for word, path in FILES.items() if not fires(running(path), advised(word))] == []
-
-
-def test_advice_loses_only_an_interpreters_folder(subtests):
-    shapes = ["/opt/{}", "/opt/{}-5.13/bin/real", "/bin/{}-esr", "/bin/{}.bin", "/bin/x-{}", "/{}/{}.sh"]
-    for word in (*FILES, "Éditeur", "Straße", "İzleyici", "VeryLongProgramName", "Notepad++"):
-        with subtests.test(word):
-            paths = [shape.format(word, word) for shape in shapes]
-            processes = [
-                *map(running, paths),
-                *map(rscript, paths),
-                *(running("/bin/sh", it) for it in paths),
-            ]
-            assert all(fires(process, word) for process in processes)
-            lost = [each for each in processes if not fires(each, advised(word))]
-            # The name of an interpreter is sought only in file names.
-            in_folder = [each for each in processes if b"/Java-5.13/" in b" ".join(each.argv)]
-            assert lost == in_folder
-
-
-def test_capitals_of_a_class_or_ending_get_no_note():
-    assert program_name_notes([["ij.ImageJ", "model.R", "org.gradle.Main"]]) == []
+def test_name_in_any_case_gets_no_note():
+    assert program_name_notes([["Blender", "GIMP", "Éditeur", "ij.ImageJ", "exact:Xvnc"], None]) == []
 
 
 def test_name_of_a_product_gets_the_command_as_it_is(subtests):
@@ -101,11 +47,6 @@ def test_command_path_and_file_are_no_product():
     assert program_name_notes([spared]) == []
 
 
-def test_words_and_products_share_one_command():
-    (note,) = program_name_notes([["GNU Octave", "GIMP"]])
-    assert one_line(note, "5spot-agent match").endswith("--program nocase:GIMP --program 'GNU Octave'")
-
-
 def test_prefix_after_argv_is_moved_before_it(subtests):
     for entry, better in {
         "argv:nocase:solver": "nocase:argv:solver",
@@ -120,9 +61,9 @@ def test_prefix_after_argv_is_moved_before_it(subtests):
     assert program_name_notes([["nocase:argv:solver", "argv:ray::IDLE", "argv:--mode exact:1"]]) == []
 
 
-def test_word_stays_text_in_the_advised_command():
-    (note,) = program_name_notes([["Tom&Jerry\x1b"]])
-    assert one_line(note, "5spot-agent match").endswith("--program 'nocase:Tom&Jerry\\u001b'")
+def test_entry_stays_text_in_the_advised_command():
+    (note,) = program_name_notes([["Tom&Jerry 2\x1b"]])
+    assert one_line(note, "5spot-agent match").endswith("--program 'Tom&Jerry 2\\u001b'")
 
 
 def test_entry_advised_for_rscript_matches_its_job(subtests):
@@ -144,13 +85,13 @@ def test_list_that_needs_no_entry_for_r_gets_no_note(subtests):
 
 
 @pytest.mark.parametrize("flag", ["--column=node=name", "--cluster=night"])
-def test_init_and_lint_note_a_fleets_words_once(tmp_path: Path, flag: str) -> None:
-    rows = [f"desk-{number},192.0.2.{number},Blender; Rscript; RStudio" for number in range(1, 6)]
+def test_init_and_lint_note_a_fleets_entries_once(tmp_path: Path, flag: str) -> None:
+    rows = [f"desk-{number},192.0.2.{number},GNU Octave; Rscript; RStudio" for number in range(1, 6)]
     (tmp_path / "lab.csv").write_text("\n".join(["name,address,programs", *rows]))
     made = run("init", tmp_path / "lab.csv", flag, "--timezone=UTC")
     (tmp_path / "fleet.yaml").write_text(made.out)
     for ended in (made, run("lint", "--strict", tmp_path / "fleet.yaml")):
-        assert one_line(ended.err, f"Blender, RStudio {CASE}")
+        assert one_line(ended.err, "'GNU Octave' may never match")
         assert one_line(ended.err, "Rscript", "exact:R")
         assert (ended.status, "nocase" in ended.out, "exact" in ended.out) == (0, False, False)
 
@@ -172,5 +113,5 @@ def test_init_puts_the_note_under_attention(floors: Floors) -> None:
     sheet = floors.kubeconfig.with_name("lab.csv")
     sheet.write_text("node\nlab-1\n")
     for source in ("--nodes=lab-1", sheet):
-        ended = run("init", source, "--program=Blender", "--kubeconfig", floors.kubeconfig)
-        assert f"What needs attention:\nNote: Blender {CASE}" in ended.err
+        ended = run("init", source, "--program=GNU Octave", "--kubeconfig", floors.kubeconfig)
+        assert "What needs attention:\nNote: 'GNU Octave' may never match" in ended.err

@@ -64,7 +64,7 @@ class AgentConfig:
         match_argv_substrings: texts to search in the command line.
         programs: patterns of any form, as in `spec.killIfCommands`.
         poll_interval: how often /proc is read if the kernel does not report new programs.
-        ignore_case: whether `Java` and `java` are the same, for all patterns.
+        ignore_case: whether all patterns count as `nocase:`.
         request_group: name or number of the group that may run `5spot-agent request`.
         triggers: the events that request the machine back, too.
     """

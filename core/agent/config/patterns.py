@@ -30,7 +30,7 @@ class Pattern:
         text: the name or text to look for, without prefixes.
         in_command_line: whether it is searched in the command line; otherwise it is the name of a program.
         exact: whether only whole names and whole arguments count.
-        ignore_case: whether `Java` and `java` are the same.
+        ignore_case: whether case is ignored everywhere. Without it, only file names match in any case.
         is_exception: whether a process that it matches never counts.
     """
 

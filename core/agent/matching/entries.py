@@ -1,7 +1,7 @@
 """The entry that `match` shows for a process.
 
-A hit or a near miss names only a pattern's text. A user who copies `ParaView` for `nocase:ParaView` gets an
-entry that never fires.
+A hit or a near miss names only a pattern's text. A user who copies `fit.m` for `argv:fit.m` gets an entry
+that never fires.
 """
 
 from collections.abc import Collection, Iterable, Mapping

@@ -5,7 +5,7 @@ operand of an interpreter. It is not searched in other arguments: `grep java` an
 An argv pattern is searched in the command line, but not in arguments that are about other programs.
 
 The matcher first compares the process's original names and arguments. It computes the normal form only if
-they do not match, so a slow file system cannot delay such a match.
+they do not match, so a slow file system cannot delay such a match. The loose names come last.
 """
 
 import enum
@@ -20,6 +20,7 @@ from fivespot.core.agent.config.patterns import Pattern
 from fivespot.core.agent.matching.command_line import WORD_BYTE, CommandLine, TextSearch, fold_case
 from fivespot.core.agent.matching.form import Form, form_as_started
 from fivespot.core.agent.matching.guess import Guess
+from fivespot.core.agent.matching.loose_names import LooseNames
 from fivespot.core.agent.matching.normal_form import (
     PathLookups,
     guessed_form,
@@ -63,7 +64,7 @@ class Hit:
     """The process matches `pattern`, which has no prefixes, in `field`.
 
     `executable` is its path, or its name if the path is unknown. It is printable, and has no arguments.
-    `form_number` is 0 for the form as started, and then counts the `_FURTHER_FORMS`.
+    `form_number` is 0 for the form as started, then counts the `_FURTHER_FORMS`, and ends with `_LOOSE`.
     """
 
     pattern: str
@@ -75,7 +76,7 @@ class Hit:
     @property
     def in_normal_form(self) -> bool:
         """Whether the hit is in one of the `_FURTHER_FORMS`."""
-        return self.form_number > 0
+        return 0 < self.form_number < _LOOSE
 
 
 @attrs.frozen
@@ -99,6 +100,8 @@ _FURTHER_FORMS = (normal_form, guessed_form, r_or_julia_form)
 
 So add a new form at the end: an upgrade then takes no match away.
 """
+_LOOSE = len(_FURTHER_FORMS) + 1
+"""The last step compares the file names of all forms loosely. Only its hits have loose exceptions."""
 
 MISS = Miss()
 UNDECIDED = Undecided()
@@ -112,6 +115,10 @@ class Matcher:
         self.config = config
         self._list = _prepared(config.patterns)
         self._windows_list = _prepared(config.patterns, fold_case)
+        self._loose_list = _LooseList(
+            wanted=[_LooseGroup(each for each in config.patterns if not each.is_exception)],
+            exceptions=[_LooseGroup(each for each in config.patterns if each.is_exception)],
+        )
         windows_patterns = [as_windows_pattern(pattern) for pattern in config.patterns]
         self._normal_windows_list = _prepared(windows_patterns, fold_windows)
         self._needs_line = any(pattern.in_command_line for pattern in windows_patterns)
@@ -173,7 +180,7 @@ class Matcher:
         is_of_windows = facts.is_of_windows
         patterns = self._windows_list if is_of_windows else self._list
         started = form_as_started(facts, with_comm=with_comm, with_line=self._needs_line)
-        forms = [(started, patterns)]
+        forms: _Forms = [(started, patterns)]
         hit = _first_hit(patterns.wanted, facts, started)
         if hit:
             return hit, forms
@@ -188,6 +195,13 @@ class Matcher:
                 forms.append((form, patterns))
             if hit := _first_hit(patterns.wanted, facts, form):
                 return attrs.evolve(hit, form_number=number, guess=form.guess), forms
+        if earlier and earlier.form_number < _LOOSE:
+            return earlier, forms
+        loose_forms = [(form, self._loose_list) for form, _ in forms]
+        forms += loose_forms
+        for form, loose in loose_forms:
+            if hit := _first_hit(loose.wanted, facts, form):
+                return attrs.evolve(hit, form_number=_LOOSE), forms
         return earlier, forms
 
     def _apply_exclusions(
@@ -335,12 +349,38 @@ class _Group:
                 yield self._patterns_by_name[match.group()]
 
 
+class _LooseGroup(LooseNames):
+    def hit(self, facts: ProcessFacts, form: Form) -> Hit | None:
+        """Try only file names. With folders, `Maya` would match each program in `/home/maya`."""
+        if pattern := self.text_for(basename(form.exe)):
+            return Hit(pattern, Field.EXE)
+        if pattern := self.text_for(_uncut(form.comm, facts)):
+            return Hit(pattern, Field.COMM)
+        for operand in form.operands:
+            if pattern := self.text_for(basename(operand)):
+                return Hit(pattern, Field.OPERAND)
+        return None
+
+
+def _uncut(comm: bytes, facts: ProcessFacts) -> bytes:
+    """Return `comm` in full; empty if that is unknown. A cut may make a long ending look short."""
+    if len(comm) < COMM_BYTES:
+        return comm
+    started_as = basename(facts.argv[0]) if facts.argv else b""
+    return started_as if started_as.startswith(comm) else b""
+
+
 class _PreparedList(NamedTuple):
     wanted: list[_Group]
     exceptions: list[_Group]
 
 
-_Forms = list[tuple[Form, _PreparedList]]
+class _LooseList(NamedTuple):
+    wanted: list[_LooseGroup]
+    exceptions: list[_LooseGroup]
+
+
+_Forms = list[tuple[Form, _PreparedList | _LooseList]]
 
 
 def _apply_exceptions(forms: _Forms, facts: ProcessFacts) -> Miss | Undecided | None:
@@ -369,7 +409,7 @@ def _prepared(patterns: Sequence[Pattern], fold_all: _Fold | None = None) -> _Pr
     return prepared
 
 
-def _first_hit(groups: Sequence[_Group], facts: ProcessFacts, form: Form) -> Hit | None:
+def _first_hit(groups: Sequence[_Group | _LooseGroup], facts: ProcessFacts, form: Form) -> Hit | None:
     for group in groups:
         if hit := group.hit(facts, form):
             return hit

@@ -25,7 +25,7 @@ class Nearness(enum.StrEnum):
     """Why a process does not match."""
 
     CASE = "case"
-    """Its name differs from the pattern only in upper and lower case."""
+    """It would match with `nocase:`, by a folder, a word inside its name, or its command line."""
     TRUNCATED = "15-byte truncation"
     """Its `comm`, which the kernel cuts, begins a longer pattern, and no full name confirms the match."""
     WRAPPER = "wrapper"
@@ -41,7 +41,7 @@ class Nearness(enum.StrEnum):
     INEXACT = "not exact"
     """It would match without `exact:`."""
     NUMBER = "number after the name"
-    """Its name is the pattern and a number, as `idea64` is for `idea`."""
+    """Its name is the pattern and a number, as `python3` is for `python`."""
     ARGUMENT = "file in an argument"
     """An argument is a file of this name. It may be the script of an interpreter that is unknown."""
 
@@ -117,13 +117,11 @@ class NearMisses:
         )
 
     def _remedies_for_case(self, text: str, facts: ProcessFacts) -> Iterator[Pattern]:
-        """`nocase:` alone also matches folders, so a name gets it only for a file such as `firefox-esr`."""
+        """`nocase:` also matches folders, so a name gets it only for a file such as `google-chrome`."""
+        is_in_file_name = text in self._ignoring_case.words_in(_file_names(facts))
         for pattern in self._wanted:
-            if pattern.text == text:
-                if not pattern.in_command_line:
-                    yield attrs.evolve(pattern, ignore_case=True, exact=True)
-                if pattern.in_command_line or text in self._ignoring_case.words_in(_file_names(facts)):
-                    yield attrs.evolve(pattern, ignore_case=True)
+            if pattern.text == text and (pattern.in_command_line or is_in_file_name):
+                yield attrs.evolve(pattern, ignore_case=True)
 
     def _by_argument(self, facts: ProcessFacts, would_match: Callable[[Pattern], bool]) -> NearMiss | None:
         for (name, file), pattern in itertools.product(possible_scripts(facts).items(), self._names):

@@ -24,7 +24,7 @@ from fivespot.core.agent.matching.variants import is_interpreter
 from fivespot.core.kubernetes.distributions import KUBERNETES_EXECUTABLES
 
 _MAX_SUGGESTIONS: Final = 10
-_BEFORE_VERSION: Final = re.compile(rb"(.{3,}?)(?:[-_]v?\d+\.\d.*|-\d+)")
+_BEFORE_VERSION: Final = re.compile(rb"(.{3,}?)(?:(?:[-_]v?)?\d+\.\d.*|-\d+)")
 _FIRST_LOGIN_UID: Final = 1000
 _RESERVED_UIDS: Final = range(61184, 65536)
 """The dynamic users of systemd's services, and `nobody`."""
@@ -41,11 +41,6 @@ class Suggestion:
     is_too_wide: bool
     executable: bytes
     usage: Usage
-
-    @property
-    def has_version(self) -> bool:
-        """Whether the entry has a version with a dot, as `Nuke15.1` has. `idea64` and `x264` are names."""
-        return re.search(r"[0-9]\.[0-9]", self.entry) is not None
 
     @property
     def is_of_system_account(self) -> bool:

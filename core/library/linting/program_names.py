@@ -1,24 +1,23 @@
 """Name the entries of `killIfCommands` that may not be the name of the running program.
 
-`Firefox` and `Visual Studio Code` are the names of products, and `Rscript` becomes `R` at once. No manifest
-shows the host's files, so these are notes, and `5spot-agent match` has the answer.
+`Visual Studio Code` is the name of a product, and `Rscript` becomes `R` at once. No manifest shows the host's
+files, so these are notes, and `5spot-agent match` has the answer.
 """
 
 import posixpath
 import re
 import shlex
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from typing import Final
 
 from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.config.mistakes import may_be_list, mistakes, prefix_note
-from fivespot.core.agent.config.patterns import EXACT, NOCASE, Pattern, covers, read_entry
+from fivespot.core.agent.config.patterns import EXACT, read_entry
 from fivespot.core.agent.config.titles import file_title
 from fivespot.core.agent.matching.match import Matcher
 from fivespot.core.agent.matching.process import ProcessFacts
 from fivespot.core.texts.phrases import escape_controls
 
-_FILES_WITH_CAPITALS: Final = ("MATLAB", "Rscript")
 _PATH_OR_FILE: Final = re.compile(r"^(?:\.{0,2}/|[a-z]\S*/)|\w\.[A-Za-z]{1,3}$")
 """Begins like a path, as `bin/tool run` does, or ends like a file, as `python train.py` does."""
 _R_IN_ITS_HOME: Final = "/bin/exec/R"
@@ -34,31 +33,21 @@ def program_name_notes(lists: Iterable[Iterable[str] | None]) -> list[str]:
     """Return each note once for the lists of a fleet. A note may have several lines."""
     distinct = dict.fromkeys(tuple(entries or ()) for entries in lists)
     all_entries = dict.fromkeys(entry.strip() for entries in distinct for entry in entries)
-    words = dict.fromkeys(word for entries in distinct for word in _words_in_doubtful_case(entries))
     products = [*filter(_may_be_product_name, all_entries)]
-    notes = [_never_match_note([*words], products)] if words or products else []
+    notes = [_product_note(products)] if products else []
     notes += filter(None, map(prefix_note, all_entries))
     if any(map(_has_rscript_without_r, distinct)):
         notes.append(_RSCRIPT_NOTE)
     return [*map(escape_controls, notes)]
 
 
-def _never_match_note(words: list[str], products: list[str]) -> str:
-    # With `exact:`, the entry would miss a file such as `firefox-esr`.
-    remedies = [f"{NOCASE}{word}" for word in words]
-    options = " ".join(f"--program {shlex.quote(entry)}" for entry in (*remedies, *products))
-    lines = []
-    if words:
-        lines.append(
-            f"{', '.join(words)} may never match: the names of programs are case-sensitive. "
-            f"Write {', '.join(remedies)} instead.\n  That also matches folders and services of such a name."
-        )
-    if products:
-        lines.append(
+def _product_note(products: list[str]) -> str:
+    options = " ".join(f"--program {shlex.quote(entry)}" for entry in products)
+    lines = [
+        (
             f"{', '.join(map(repr, products))} may never match: an entry with a space or slash is searched "
             "in the command line, which seldom has a product's name."
-        )
-    lines += [
+        ),
         "Run this on a host while the programs run. If an entry misses, it shows what to write:",
         f"  5spot-agent match {options}",
         "Keep what fires, with its prefix. Once all are closed, nothing may fire; else see docs/agent.md.",
@@ -73,21 +62,6 @@ def _may_be_product_name(entry: str) -> bool:
         return False
     names_file = _PATH_OR_FILE.search(text) or file_title(text) or _is_of_windows(text)
     return pattern.in_command_line and not names_file
-
-
-def _words_in_doubtful_case(entries: tuple[str, ...]) -> Iterator[str]:
-    patterns = [*map(read_entry, entries)]
-    for word in filter(_may_have_wrong_case, map(str.strip, entries)):
-        if not any(covers(each, Pattern(word, ignore_case=True)) for each in patterns):
-            yield word
-
-
-def _may_have_wrong_case(entry: str) -> bool:
-    is_plain_word = read_entry(entry) == Pattern(entry) and not mistakes((entry,))
-    is_probably_right = len(entry) == 1 or entry in _FILES_WITH_CAPITALS or _is_of_windows(entry)
-    # Capitals after a dot are usual in a class or a script: `ij.ImageJ`, `model.R`.
-    has_capital = any(map(str.isupper, entry.partition(".")[0]))
-    return is_plain_word and has_capital and not is_probably_right
 
 
 def _is_of_windows(text: str) -> bool:

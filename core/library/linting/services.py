@@ -15,7 +15,7 @@ _SERVICES: Final = {
 def service_advice(entry: str) -> str:
     """Return a note if an entry of `killIfCommands` also matches common system services; else ""."""
     pattern = read_entry(entry)
-    text = pattern.text.lower() if pattern.ignore_case else pattern.text
+    text = pattern.text.lower() if pattern.ignore_case or not pattern.in_command_line else pattern.text
     for name_regex, services in _SERVICES.items():
         if not pattern.is_exception and re.fullmatch(name_regex, text):
             return (

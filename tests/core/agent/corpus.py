@@ -211,6 +211,8 @@ CORPUS = (
         "/opt/bin/launcher",
         "/opt/bin/jupyter-notebook-server",
     ),
+    _row("another case", "java", "Java", "/opt/Java/bin/Java", "Java"),
+    _row("a number after the name", "idea", "idea64", "/opt/ide/bin/idea64", "idea64"),
     _row("a renamed main thread", "steam", "steam", "/opt/game/run", "./run"),
     _row(
         "the owner's docker container",
@@ -288,7 +290,7 @@ CORPUS = (
     _row(
         "a system property", "java", "java", f"{JVM}/bin/java", "java -Dx=blender @/opt/idea/args org.x.Main"
     ),
-    _row("another case", "", "Java", "/opt/Java/bin/Java", "Java"),
+    _row("a folder in another case", "", "run", "/opt/Blender/bin/run", "run"),
     _row("a longer word", "", "ideas", "/opt/ideas/bin/ideas", "ideas"),
     _row("a name that ends in it", "", "jidea", "/opt/jidea", "jidea"),
     _row("a word of other letters", "", "idéa", "/opt/idéas/steamé", "steamé"),

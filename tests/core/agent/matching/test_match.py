@@ -65,7 +65,7 @@ def test_first_of_two_matching_patterns_is_reported() -> None:
 
 
 def test_case_is_ignored_if_configured() -> None:
-    process = facts("IDEA", "/opt/IntelliJ/IDEA", "IDEA --Flag=Deep")
+    process = facts("run-IDEA", "/opt/IntelliJ/run-IDEA", "run-IDEA --Flag=Deep")
     for pattern in ("idea", "intellij"):
         assert answer(process, pattern) == MISS
         assert isinstance(answer(process, pattern, ignore_case=True), Hit)

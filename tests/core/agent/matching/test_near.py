@@ -19,7 +19,7 @@ WRAPPED = facts("sudo", "/usr/bin/sudo", "sudo /usr/bin/java -version")
 @pytest.mark.parametrize(
     ("process", "expected"),
     [
-        (facts("Java", "/opt/x/Java", "Java"), NearMiss("java", Nearness.CASE)),
+        (facts("my-Java", "/opt/x/my-Java", "my-Java"), NearMiss("java", Nearness.CASE)),
         (facts("run", "/opt/run", "run --app=Blender"), NearMiss("blender", Nearness.CASE)),
         (
             facts("intellij-idea-u", "/opt/intellij-idea-ultra", "intellij-idea-ultra"),
@@ -91,8 +91,7 @@ def test_argv_is_advised_only_if_it_would_match() -> None:
     assert remedy("octave ./go", "go") is None
 
 
-def test_remedy_for_case_is_the_narrowest_that_matches() -> None:
-    assert remedy("/usr/bin/blender", "Blender") == "exact:nocase:Blender"
-    assert remedy("/usr/bin/firefox-esr", "Firefox") == "nocase:Firefox"
+def test_nocase_is_not_advised_for_a_folder() -> None:
+    assert remedy("/usr/bin/google-chrome", "Chrome") == "nocase:Chrome"
     assert remedy("/usr/bin/blender -b", "Blender -b") == "nocase:Blender -b"
     assert remedy("python3 /home/ann/matlab/plot.py", "MATLAB") is None

@@ -36,6 +36,7 @@ def test_entry_names_the_file_or_what_it_interprets(subtests):
         ("soffice.bin", started("/usr/lib/libreoffice/program/soffice.bin --calc plan.ods")),
         ("firefox-esr", facts("Web Content", "/usr/lib/firefox-esr/firefox-esr (deleted)", "x")),
         ("gimp", started("gimp-2.10")),
+        ("Nuke", started("/opt/Nuke15.1")),
         ("idea64", started("/opt/ide/idea64")),
         ("qemu-system-x86_64", started("qemu-system-x86_64")),
         ("pricer", started("java -Xmx4g -jar /srv/pricer-1.2.jar")),
