@@ -16,6 +16,7 @@ from fivespot.cli.shared.options.instants import TIME, instant_of
 from fivespot.cli.shared.options.selection import selection_options
 from fivespot.cli.shared.printing.output import echo_json, echo_remarks, output_option
 from fivespot.cli.shared.printing.terminal import progress
+from fivespot.core.agent.config.dead_entries import never_matches
 from fivespot.core.errors import as_json_scalar
 from fivespot.core.library.linting import Finding, Level, lint
 from fivespot.core.library.linting.k0s_reset import k0s_reset_notes
@@ -82,19 +83,19 @@ def command(
             for line in as_lines(findings, piped=not sys.stdout.isatty()):
                 click.echo(line)
     counts = Counter(finding.level for finding in findings)
+    lists = [each.view.spec.kill_if_commands if each.view.spec else None for each in fleet.machines]
     notes: list[str] = []
     if not counts[Level.ERROR]:  # After errors, standard error begins with their number.
         notes += third_party_notes(fleet)
         notes += k0s_reset_notes(machine.view for machine in fleet.machines)
-        notes += program_name_notes(
-            each.view.spec.kill_if_commands for each in fleet.machines if each.view.spec
-        )
+        notes += program_name_notes(lists)
     echo_remarks(f"Note: {note}" for note in notes)
     counts[Level.NOTE] += len(notes)
     finding_counts = ", ".join(count_with_noun(counts[level], level.value) for level in Level)
+    # A machine with an entry that never matches is in the fleet, because it stays valid once it is stored.
+    machines = sum(not any(map(never_matches, entries or ())) for entries in lists)
     accepted = (
-        f"{count_with_noun(len(fleet.machines), 'machine')} and "
-        f"{count_with_noun(len(fleet.providers), 'provider')}"
+        f"{count_with_noun(machines, 'machine')} and {count_with_noun(len(fleet.providers), 'provider')}"
     )
     click.echo(f"{finding_counts}; a cluster accepts {accepted}", err=True)
     echo_remarks(differing_copy_notes(fleet))

@@ -12,6 +12,8 @@ from fivespot.agent.main import cli
         (["--program=steam", "--from-cluster"], "--program and --from-cluster both say"),
         (["--on-unlock", "--config=reclaim.toml"], "--on-unlock and --config both say"),
         (["--program=steam", "--program="], "--program '' cannot be looked for"),
+        (["--program=steam*"], "--program 'steam*' never matches: the node agent knows no wildcards"),
+        (["--program=exe:steam"], "--program 'exe:steam' never matches: exe: is none of the prefixes"),
         ([f"--program=game{number}" for number in range(101)], "write at most 100"),
     ],
 )

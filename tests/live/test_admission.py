@@ -1,6 +1,7 @@
 """The admission policies of deploy/ on a real API server: what they refuse. They never block an emergency."""
 
 import json
+import random
 import re
 import ssl
 from base64 import b64decode
@@ -15,6 +16,7 @@ from urllib.request import Request, urlopen
 import pytest
 import yaml
 
+from fivespot.core.agent.config.dead_entries import never_matches
 from fivespot.core.names import (
     AGENT_CONFIG_ANNOTATION,
     AGENT_HEARTBEAT,
@@ -27,6 +29,7 @@ from fivespot.core.names import (
     SYSTEM_NAMESPACE,
 )
 from fivespot.core.protocol.keys import KEPT_UNTIL, TABLE, Key, KeyLocation, Writer
+from tests.core.agent.entry_shapes import ACCEPTED, DEAD
 from tests.core.protocol.guarded_keys import GUARDED, OF_CLOSING, OF_KUBELET
 from tests.live import product
 from tests.live.node_patches import agent_on, refused
@@ -49,6 +52,7 @@ def plane(start_control_plane: StartControlPlane) -> Iterator[ControlPlane]:
         product.install(started)
         started.kubectl("replace", "-f", "-", input=json.dumps(_lax_crd()))
         wait_until(lambda: _created(started, foreign("old")), seconds=30, what="the lax CRD counts")
+        assert _created(started, builders.scheduled_machine("listed", killIfCommands=["java*", "idea"]))
         started.kubectl("apply", "-k", str(ROOT / "deploy" / "controller"))
         product.install_node_agent(started, "node-agent-pod")
         for name in ("desk-7", "desk-8"):
@@ -233,6 +237,47 @@ def test_schedule_of_another_group_is_refused(plane: ControlPlane) -> None:
     with pytest.raises(KubectlFailed, match=r"example\.com/v1 is refused: write spotschedules"):
         plane.kubectl("create", "-f", "-", input=json.dumps(foreign("new")))
     plane.kubectl("create", "-f", "-", input=json.dumps(builders.scheduled_machine("trusted")))
+
+
+def refuses_list(plane: ControlPlane, *entries: str) -> str:
+    """Give the machine `listed` these entries in a dry run, and return the refusal; empty without one."""
+    patch = json.dumps({"spec": {"killIfCommands": entries}})
+    try:
+        plane.kubectl("patch", "sm", "listed", "--dry-run=server", "--type=merge", "-p", patch)
+    except KubectlFailed as error:
+        return str(error)
+    return ""
+
+
+def test_cluster_refuses_the_entries_that_lint_does(plane: ControlPlane) -> None:
+    wait_until(lambda: refuses_list(plane, "x*"), seconds=30, what="the policy counts")
+    parts = [*"*,;|?^!~$=-/\\:.'\" \n\u00a0éA", "x", "java", "exe:", "exact:", "argv:", "Run", ".exe", " -b"]
+    chance = random.Random(1)
+    mixed = ("".join(chance.choices(parts, k=chance.randint(1, 6))) for _ in range(300))
+    entries = [*DEAD, *ACCEPTED, *filter(str.strip, mixed)]
+    machines = [
+        builders.scheduled_machine(f"entry-{number}", killIfCommands=["steam", entry])
+        for number, entry in enumerate(entries)
+    ]
+    body = json.dumps({"apiVersion": "v1", "kind": "List", "items": machines})
+    created = plane.kubectl("create", "--dry-run=server", "-o=name", "-f", "-", input=body, check=False)
+    accepted = [entries[int(number)] for number in re.findall(r"/entry-(\d+)", created)]
+    assert accepted == [entry for entry in entries if not never_matches(entry)]
+
+
+def test_only_a_new_dead_entry_is_refused(plane: ControlPlane) -> None:
+    refusal = wait_until(lambda: refuses_list(plane, "java*", "a\nb"), seconds=30, what="the policy counts")
+    assert 'spec.killIfCommands has "a\\nb", which never matches' in refusal
+    assert refuses_list(plane, "steam", "java*") == ""
+    for patch in ({"killSwitch": True}, {"killIfCommands": None}):
+        plane.kubectl("patch", "sm", "listed", "--type=merge", "-p", json.dumps({"spec": patch}))
+    assert '"java*", which never matches' in refuses_list(plane, "java*")
+
+
+def test_longest_list_is_within_the_cost_limit(plane: ControlPlane) -> None:
+    entries = [f"program {number} ".ljust(256, "x") for number in range(100)]
+    assert refuses_list(plane, *entries) == ""
+    assert "which never matches" in refuses_list(plane, *entries[1:], "x*")
 
 
 def test_machine_needs_the_permission_to_create_its_objects(plane: ControlPlane) -> None:

@@ -84,8 +84,8 @@ def test_upgrades_keep_or_name_each_protection(pip: Installer, agent_file: Path)
         assert host.run("cat", AGENT_UNIT_PATH, OWNER_FIRST_UNIT) == unit
         assert host.run("head", "-c4", PROGRAM_PATH)[1:] == start
     shell(host, f"echo 'programs = [\"blender\"]' >{COPY_PATH}")
-    warnings = pip("install", "--program=steam", "--program=path:/usr/bin/emacs").stderr
-    assert "Note: 'path:/usr/bin/emacs' may never match" in warnings
+    warnings = pip("install", "--program=steam", "--program=skip: emacs").stderr
+    assert "Note: 'skip: emacs' may never match" in warnings
     for loss in ("precedence over pods", "no longer follows", "looks for blender", "--node-name=desk-7"):
         assert loss in warnings
     pip.is_armed("steam")

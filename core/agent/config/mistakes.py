@@ -6,6 +6,7 @@ import re
 import unicodedata
 from typing import Final, NamedTuple
 
+from fivespot.core.agent.config.dead_entries import never_matches
 from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.config.guessed_prefixes import meant_prefix
 from fivespot.core.agent.config.patterns import ARGV_PREFIX, EXACT, EXCEPT, NOCASE, Pattern, read_entry
@@ -43,6 +44,9 @@ _MIN_PART_LENGTH: Final = 8
 """A shorter part of a name, such as `b.py`, is also found in other command lines."""
 _TITLE_PLACEHOLDER: Final = "plainfilename"
 _IF_ONE_NAME: Final = f"If that is exactly the program's name or path, put {ARGV_PREFIX} directly before it"
+_ONE_PLAIN_NAME: Final = (
+    f"this looks like a list, a pattern or quoted text; write one plain entry per program. {_IF_ONE_NAME}"
+)
 
 
 class _Typo(NamedTuple):
@@ -78,12 +82,20 @@ def mistakes(entries: tuple[str, ...]) -> tuple[tuple[int, str], ...]:
     return tuple(warnings)
 
 
+def why_refused(entry: str) -> str:
+    """Return the mistake and its remedy if the cluster refuses this as a new entry; else empty."""
+    return _warning_for(entry, read_entry(entry), []) if never_matches(entry) else ""
+
+
 def _warning_for(entry: str, pattern: Pattern, exceptions: list[Pattern]) -> str:
     if pattern.remedy_if_invalid:
         return f"the node agent leaves this entry out: {pattern.remedy_if_invalid}"
     typo = None if ARGV_PREFIX in entry else _first_typo(pattern)
     if typo is not None:
         return _advice(typo, pattern)
+    if never_matches(entry):
+        prefix = _ANY_PREFIX.match(pattern.text)
+        return _advice(_prefix_typo(prefix[0], pattern), pattern) if prefix else _ONE_PLAIN_NAME
     if not pattern.is_exception and any(_cancels(exception, pattern) for exception in exceptions):
         return "an exception has the same text, so this entry never counts; remove the exception"
     return ""
@@ -106,13 +118,13 @@ def title_note(entry: str) -> str:
     """Return a note if an entry passes only as a file's title, as `Java, Excel.exe` does; else empty."""
     pattern = read_entry(entry)
     typo = None if ARGV_PREFIX in entry or _first_typo(pattern) else _typo_in(pattern, with_titles=False)
-    if typo is None:
+    if typo is None or never_matches(entry):
         return ""
     return "this is read as the name of one file, letter for letter: not as a list, a pattern or quoted text"
 
 
 def prefix_note(entry: str) -> str:
-    """Return a note if a prefix follows `argv:`, or an unknown one begins a path or a command; else empty.
+    """Return a note if a prefix follows `argv:`, or an unknown one has a blank after it; else empty.
 
     `mistakes` does not report these, because `init` would then refuse an entry that may be right.
     """
@@ -310,7 +322,7 @@ def _unknown_prefix(pattern: Pattern) -> _Typo | None:
     prefix = match.group()
     if pattern.in_command_line and prefix not in _NEGATIONS:
         # A server may set its command line to a title such as `postgres: writer`. So only a likeness to a
-        # known prefix is a mistake, and `prefix_note` has the others.
+        # known prefix is a mistake, and `never_matches` or `prefix_note` has the others.
         is_alike = difflib.get_close_matches(prefix.lower(), _PREFIXES, 1, cutoff=0.5)
         if not is_alike or pattern.text.startswith(f"{prefix}:"):
             return None

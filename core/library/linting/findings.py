@@ -7,6 +7,7 @@ from typing import Any, Final
 
 import attrs
 
+from fivespot.core.agent.config.dead_entries import never_matches
 from fivespot.core.agent.config.mistakes import mistakes, title_note
 from fivespot.core.api.kinds import COMPOSITE, MANUAL, PROMETHEUS, SCHEDULE_KINDS, SCHEDULED_MACHINE
 from fivespot.core.api.providers import OnEmpty
@@ -128,7 +129,7 @@ def lint(fleet: Fleet, *, at: datetime | None = None) -> tuple[Finding, ...]:
         *_lint_references(fleet),
         *_lint_shared_hosts(fleet),
         *_lint_host_setup(fleet),
-        *_lint_programs(fleet),
+        *_lint_programs(fleet, are_stored=False),
         *_lint_composites(fleet, providers, at),
         *_lint_timing(fleet, providers, at),
         *_lint_overrides(fleet),
@@ -146,7 +147,7 @@ def findings_beyond_status(fleet: Fleet, at: datetime) -> Iterator[Finding]:
     yield from _lint_queries(fleet)
     well_nested = [each for each in fleet.providers if not nesting_fault(providers, each.key)]
     yield from _lint_composites(attrs.evolve(fleet, providers=well_nested), providers, at)
-    yield from _lint_programs(fleet)
+    yield from _lint_programs(fleet, are_stored=True)
     yield from _lint_timing(fleet, providers, at)
     for machine in fleet.machines:
         yield from _lint_load(machine)
@@ -210,12 +211,17 @@ def _lint_composites(fleet: Fleet, providers: Providers, at: datetime | None) ->
         yield _finding(provider, field, None, text)
 
 
-def _lint_programs(fleet: Fleet) -> Iterator[Finding]:
+def _lint_programs(fleet: Fleet, *, are_stored: bool) -> Iterator[Finding]:
+    """Admission refuses only new entries, so a machine that a cluster has stored gets no error."""
     for machine in fleet.machines:
         if machine.view.spec is not None and (entries := machine.view.spec.kill_if_commands):
             for index, text in mistakes(entries):
                 field = f"spec.killIfCommands[{index}]"
-                yield _finding(machine, field, entries[index], text)
+                if never_matches(entries[index]) and not are_stored:
+                    refusal = f"a cluster refuses this as a new entry: {text}"
+                    yield _finding(machine, field, entries[index], refusal, Level.ERROR)
+                else:
+                    yield _finding(machine, field, entries[index], text)
             for index, entry in enumerate(entries):
                 if text := service_advice(entry) or title_note(entry):
                     yield _finding(machine, f"spec.killIfCommands[{index}]", entry, text, Level.NOTE)

@@ -65,17 +65,25 @@ def test_title_that_ends_like_a_file_gets_argv():
     assert advised(warning("ray::My Doc (1).exe")) == ["argv:ray::My Doc (1).exe"]
 
 
-def test_prefix_before_a_path_or_command_gets_only_a_note(subtests):
+def test_prefix_before_a_path_or_command_gets_advice(subtests):
     for entry, better in {
         "path:/usr/bin/emacs": ["/usr/bin/emacs", "except:/usr/bin/emacs", "argv:path:/usr/bin/emacs"],
         "exe:/opt/x/": ["/opt/x/", "except:/opt/x/", "argv:exe:/opt/x/"],
-        "cmd: /bin/ed": ["/bin/ed", "except:/bin/ed", "argv:cmd: /bin/ed"],
         "cmd:blender -b": ["blender -b", "except:blender -b", "argv:cmd:blender -b"],
         "ignore:/usr/bin/emacs": ["except:/usr/bin/emacs"],
         "ignore:argv:fit.R": ["except:argv:fit.R"],
         "!argv:fit.R": ["except:argv:fit.R"],
-        "skip: java": ["except:java", "argv:skip: java"],
         "Except:/usr/bin/emacs": ["except:/usr/bin/emacs"],
+    }.items():
+        with subtests.test(entry):
+            assert (advised(warning(entry)), prefix_note(entry)) == (better, "")
+            assert [each for each in better if mistakes(("steam", each))] == []
+
+
+def test_prefix_before_a_blank_gets_only_a_note(subtests):
+    for entry, better in {
+        "cmd: /bin/ed": ["/bin/ed", "except:/bin/ed", "argv:cmd: /bin/ed"],
+        "skip: java": ["except:java", "argv:skip: java"],
     }.items():
         with subtests.test(entry):
             assert (mistakes(("steam", entry)), advised(prefix_note(entry))) == ((), better)

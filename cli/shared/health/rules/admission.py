@@ -29,6 +29,7 @@ MANAGEMENT_CLUSTER_POLICIES: Final = (
     ShippedPolicy(
         "5spot-embedded-objects", _CONTROLLER, "a user can create objects with the controller's permissions"
     ),
+    ShippedPolicy("5spot-dead-entries", _CONTROLLER, "killIfCommands accepts entries that never match"),
     ShippedPolicy("5spot-drain-first", _CONTROLLER, "a foreground deletion stops a host without a drain"),
 )
 CHILD_CLUSTER_POLICIES: Final = (

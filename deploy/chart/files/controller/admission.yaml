@@ -111,6 +111,60 @@ spec:
   policyName: 5spot-embedded-objects
   validationActions: [Deny]
 ---
+# An entry of killIfCommands that never matches leaves the owner unprotected, while the agent reports that it watches. The expressions are
+# those of core/agent/config/dead_entries.py, which explains each shape.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: 5spot-dead-entries
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
+    resourceRules:
+    - apiGroups: [5spot.finos.org]
+      apiVersions: ["*"]
+      operations: [CREATE, UPDATE]
+      resources: [scheduledmachines]
+      scope: "*"
+  matchConditions:
+  # A machine that has such an entry already can still be killed, disabled, released and deleted.
+  - name: list-changes
+    expression: >-
+      has(object.spec.killIfCommands) && (oldObject == null || object.spec.?killIfCommands != oldObject.spec.?killIfCommands)
+  variables:
+  - name: added
+    expression: >-
+      object.spec.killIfCommands.filter(entry, oldObject == null || !(entry in oldObject.spec.?killIfCommands.orValue([])))
+  - name: dead
+    expression: >-
+      variables.added.filter(entry, [entry.substring(size(entry.find(r'^\s*(?:(?:except|exact|nocase):\s*)*')))].exists(text,
+        text.matches(r'^(?:argv:\s*[!-~]{0,2}|[-/=][!-~]?|[!-~][/=])?\s*$')
+          || !(text.matches(r'^argv:')
+            || text.matches(r'(?:^|[/\\])[^a-z/\\.][^/\\.]*,[^/\\]*\.(?i:exe|x86|x86_64|x64|appimage|jar|sh)\s*$'))
+          && (text.matches(r'^(?:!|[A-Za-z][A-Za-z_-]+:(?:[^\s:/]|/[^/]))')
+            || text.matches(r'^(?:[^\s=-][^\s=]*\s+)*(?:[^\s=-][^\s=]*)?\*')
+            || text.matches(r'^(?:\^|[^\s=/-][^\s=/]*\?\s*$)')
+            || text.matches(r'^(?:[^\s=-][^\s=]*)?(?:[,;|]|\n\s*\S)')
+            || text.matches(r'^(?:[^\s=-][^\s=]*\s+)+(?:[^\s=-][^\s=]*)?[,;|](?:\s|$)')
+            || text.matches(r'^(?:\x22|\x27.*\x27\s*$|~\w*/|\$[A-Z{])'))))
+  validations:
+  - expression: size(variables.dead) == 0
+    messageExpression: >-
+      'spec.killIfCommands has ' + strings.quote(variables.dead[0]) + ', which never matches: write one name, path or command per entry,'
+        + ' without wildcards, quotes, ~ or unknown prefixes. `5spot lint` shows what to write.'
+        + ' If a command line has this very text, put argv: directly before it'
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: 5spot-dead-entries
+spec:
+  policyName: 5spot-dead-entries
+  validationActions: [Deny]
+---
 # When a ScheduledMachine is deleted in the foreground, as Argo CD does, the garbage collector would delete its Machine and the infrastructure
 # object at once: the host would stop with its pods. With this policy the collector retries, while the controller drains the Node (ADR/0037).
 apiVersion: admissionregistration.k8s.io/v1
