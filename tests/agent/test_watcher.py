@@ -283,7 +283,7 @@ def test_unlocked_desktop_is_heard_beside_pods(tmp_path: Path, logind: Logind, s
         ("closed, with a pod", attrs.evolve(CLOSED, pods=ClosedPods.STOPPABLE), True),
         ("closed, with an ending pod", attrs.evolve(CLOSED, pods=ClosedPods.ENDING), False),
         ("lent with awayFor, but no longer asked", attrs.evolve(LENT, away_for=ASKED.away_for), True),
-        ("lent without awayFor", LENT, False),
+        ("lent without awayFor", LENT, True),
     ):
         with subtests.test(name):
             for each in (CLOSED, CLOSED, node):

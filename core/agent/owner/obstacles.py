@@ -167,11 +167,7 @@ def _console_warning(desk: Desk, uid: int) -> str:
 
 
 def _screen_lock_warning(desk: Desk, session: Session) -> Iterator[str]:
-    consequence = (
-        "the host is lent only after a logout"
-        if desk.waits_for_absence
-        else "an unlock does not give the host back"
-    )
+    consequence = _consequence_of_no_lock(desk)
     desktop = f"the desktop of uid {session.uid}"
     gnome_times = desk.gnome_idle_times.get(session.uid)
     never_locks_when_idle = gnome_times is not None and gnome_times.lock is None
@@ -190,6 +186,15 @@ def _screen_lock_warning(desk: Desk, session: Session) -> Iterator[str]:
             f"{desktop} reports no lock now; lock it, and repeat this command over SSH: "
             f"if this warning stays, {consequence}; {_PAGE}"
         )
+
+
+def _consequence_of_no_lock(desk: Desk) -> str:
+    if desk.waits_for_absence:
+        return "the host is lent only after a logout"
+    no_return = "an unlock does not give the host back"
+    if desk.node is None or not desk.node.managed:  # the way of lending is unknown
+        return f"{no_return}, and a plain Node is lent only after a logout"
+    return f"a loan can begin while the desktop is in use, and {no_return}"
 
 
 def _silent_locker(programs: Collection[str]) -> str | None:
@@ -269,7 +274,7 @@ def _idle_suspend_warnings(node: NodeState, suspend_after: int, absent_after: in
         lent_after = absent_after + needed_absence(node.away_for.seconds)
         if lent_after >= suspend_after:
             duration = _duration_text(lent_after)
-            yield f"{it_suspends}, but it is lent only after {duration}; shorten {AWAY_FOR.path}"
+            yield f"{it_suspends}, but it is lent only after {duration}; set a shorter {AWAY_FOR.path}"
 
 
 def _duration_text(seconds: int) -> str:

@@ -25,9 +25,10 @@ _GAP: Final = 30.0
 class PresenceSign(Enum):
     """Why the owner does not count as away. The first one that applies is shown to the owner."""
 
+    # First, so that no other session hides it: only this sign of a session requests a host of Cluster API.
+    UNLOCKED = "your desktop is unlocked"
     LOCK_UNREPORTED = "your desktop has not reported a lock yet; some desktops never do, then log out instead"
     CONSOLE = "a user is logged in at the text console, or at a desktop that was started there"
-    UNLOCKED = "your desktop is unlocked"
     PROGRAM = "one of your programs runs"
     LOAD = "your programs keep the processor busy"
     UNKNOWN = "the agent cannot tell now whether you are there"

@@ -248,6 +248,8 @@ def _why_lent_or_not(loan: Loan, zone: tzinfo | None) -> list[str]:
     if loan.is_kept or loan.hold or loan.undelivered_keep_end or node.asks_if_owner_is_away(loan.now):
         return reasons  # the owner keeps the host out; `keep_lines` names a keep
     away = f", once you have been away for {node.away_for.text}" if node.away_for is not None else ""
+    if away and PresenceSign.LOCK_UNREPORTED in loan.presence_signs:
+        away += f": {PresenceSign.LOCK_UNREPORTED.value}"
     return [f"The cluster does not ask for it now. It may be lent when its schedule allows that{away}."]
 
 

@@ -48,11 +48,12 @@ def _unlock_state(state: AgentState) -> TriggerState | None:
     if desktop.problem != "":  # also None, while the monitor starts
         return TriggerState(desktop.problem)
     node = state.node
-    is_in_use = desktop.presence_sign not in {None, PresenceSign.UNKNOWN}
-    # An open Node without `awayFor` may be lent while its desktop is unlocked. There, only the next unlock
-    # requests the host. On any other Node, the use of the desktop is enough.
-    use_requests_host = node is not None and (node.closed or node.away_for is not None)
-    lasting_reason = UNLOCKED if is_in_use and use_requests_host else ""
+    may_be_in_use = desktop.presence_sign not in {None, PresenceSign.UNKNOWN}
+    # A session that has never reported a lock may be locked. It counts only on a Node that is closed or waits
+    # for its owner to leave. With Cluster API, it would end each loan at its start, and begin a hold.
+    doubt_counts = node is not None and (node.closed or node.away_for is not None)
+    requests_host = desktop.presence_sign is PresenceSign.UNLOCKED or (may_be_in_use and doubt_counts)
+    lasting_reason = UNLOCKED if requests_host else ""
     return TriggerState(problem="", sign=desktop.presence_sign, lasting_reason=lasting_reason)
 
 

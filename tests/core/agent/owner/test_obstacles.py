@@ -8,7 +8,7 @@ from fivespot.core.agent.owner.sleep import Sleep
 from fivespot.core.api.duration import Duration
 from fivespot.core.protocol.request import RequestCause
 from tests.core.agent.owner.sleep_states import LENT, MINUTE, WANTED
-from tests.core.agent.owner.states import DESKTOP, NOW
+from tests.core.agent.owner.states import DESKTOP, JOINED, NOW
 
 STOCK = {
     "org.gnome.desktop.session idle-delay": "uint32 300",
@@ -104,6 +104,8 @@ def test_each_obstacle_gets_one_warning(subtests: pytest.Subtests) -> None:
         ("held without awayFor", node(hold_cause=RequestCause.PRESENCE, away_for=None), ["was taken back"]),
         ("a program without awayFor", node(away_for=None) | {"running_entries": ["steam"]}, []),
         ("no unlock without awayFor", node(away_for=None) | desktop("sway"), ["an unlock does not give"]),
+        ("Cluster API", {"node": JOINED} | desktop("sway"), ["a loan can begin while the desktop is in use"]),
+        ("no Node", {"node": None} | desktop("sway"), ["back, and a plain Node is lent only after a logout"]),
         ("no loan with awayFor", desktop("sway"), ["only after a logout"]),
         ("console without awayFor", node(away_for=None) | console, ["stays lent under that user"]),
         ("no lock, and logged out", no_lock | {"sessions": [attrs.evolve(DESKTOP, state="closing")]}, []),

@@ -73,7 +73,8 @@ def test_only_locked_or_ended_desktops_are_no_sign() -> None:
     ]
     assert presence_sign_of([locked, *others]) is None
     assert presence_sign_of([locked, unlocked]) is PresenceSign.UNLOCKED
-    assert presence_sign_of([unlocked, DESKTOP.with_history_from(None)]) is PresenceSign.LOCK_UNREPORTED
+    for in_doubt in (DESKTOP, attrs.evolve(DESKTOP, type="tty")):
+        assert presence_sign_of([in_doubt.with_history_from(None), unlocked]) is PresenceSign.UNLOCKED
     assert (
         presence_sign_of([attrs.evolve(DESKTOP, started=2).with_history_from(locked)])
         is PresenceSign.LOCK_UNREPORTED

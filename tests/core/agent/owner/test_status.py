@@ -52,6 +52,10 @@ HOUR = timedelta(hours=1)
             "away for 1m: one of your programs runs.",
         ),
         (loan(ASKED, presence_signs={PresenceSign.LOCK_UNREPORTED}), "then log out instead."),
+        (
+            loan(attrs.evolve(ASKED, wanted_until=NOW), presence_signs={PresenceSign.LOCK_UNREPORTED}),
+            "away for 1m: your desktop has not reported a lock yet",
+        ),
         (loan(ASKED, owner_away_seconds=59), "that is in 1 minute."),
         (loan(ASKED, owner_away_seconds=60), "may lend it at any moment"),
         (loan(KEPT), "You keep it until Wednesday 2027-03-24 at 08:00."),

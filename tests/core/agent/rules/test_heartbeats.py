@@ -3,7 +3,7 @@
 import attrs
 import pytest
 
-from fivespot.core.agent.actions import ReadNode, WriteHeartbeat
+from fivespot.core.agent.actions import ReadNode, WriteHeartbeat, WriteRequest
 from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.events import (
     Desktop,
@@ -11,17 +11,20 @@ from fivespot.core.agent.events import (
     KeepRequested,
     LockAnswered,
     Matched,
+    NodeMissing,
     PowerRead,
     ScanFinished,
     ShortageRead,
 )
 from fivespot.core.agent.owner.keeping import CANCELLED_KEEP_END
+from fivespot.core.agent.owner.presence import PresenceSign
+from fivespot.core.agent.owner.sessions import UNLOCKED
 from fivespot.core.protocol.features import UNLOCK
 from fivespot.core.protocol.heartbeat import Heartbeat
 from fivespot.core.protocol.pods import ClosedPods
 from tests.agent.stepped import ROOT
-from tests.core.agent.owner.states import ASKED, CLOSED, NOW
-from tests.core.agent.rules.steps import CONFLICT, HOUR, LENT, OUTAGE, REFUSED, Steps, away
+from tests.core.agent.owner.states import ASKED, CLOSED, NOW, requested
+from tests.core.agent.rules.steps import CONFLICT, HOUR, JOINED, LENT, OUTAGE, REFUSED, Steps, away
 
 ON_UNLOCK = AgentConfig(triggers=(UNLOCK,))
 
@@ -142,3 +145,18 @@ def test_only_a_new_away_makes_the_agent_expect_a_loan() -> None:
     node = agent.state.node
     assert [agent.wait(it).answer(node).next_sync_in for it in (4, 2)] == [0.5, 10]
     assert wait_after_write(away(), attrs.evolve(ASKED, heartbeat=node.heartbeat)) == 10
+
+
+@pytest.mark.parametrize("sign", [None, *PresenceSign])
+def test_new_node_is_requested_only_if_known_unlocked(sign: PresenceSign | None) -> None:
+    """The request comes instead of the heartbeat, which would let pods onto the Node."""
+    desktop = Desktop("", sign)
+    agent = Steps(ON_UNLOCK).answer(NodeMissing("desk-7")).scan(desktop=desktop)
+    agent.answer(JOINED).scan(desktop=desktop)
+    if sign is PresenceSign.UNLOCKED:
+        assert agent.call.match.reason == UNLOCKED
+        agent.answer(requested(JOINED, 0)).scan(desktop=desktop)
+        assert agent.take(WriteHeartbeat) == []
+    else:
+        assert words(agent, JOINED) == ["logind"]
+        assert agent.take(WriteRequest) == []
