@@ -59,8 +59,8 @@ def request_command(until: str | None, socket: Path, proc_root: str, *, cancel: 
     `request_group` in the configuration names (by default fivespot). Only root and that group may shorten
     or cancel the --until of another user.
 
-    The exit status is 0 if the cluster has the request. Without --until, it is also 0 if the machine is
-    not lent.
+    The exit status is 0 if the cluster has the request, and is known to obey it. Without --until, it is
+    also 0 if the machine is not lent, and no other people's work stays on it.
     """
     if until is not None and cancel:
         raise click.UsageError("--cancel takes back what --until asks for; give only one")

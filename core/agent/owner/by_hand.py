@@ -3,6 +3,8 @@
 from datetime import tzinfo
 from typing import Final, NamedTuple
 
+import attrs
+
 from fivespot.core.agent.matching.ownership import belongs_to_pod
 from fivespot.core.agent.matching.process import ProcessFacts
 from fivespot.core.agent.owner.status import (
@@ -22,7 +24,6 @@ _CANNOT_KEEP: Final = (
 _DELIVERED: Final = (
     "The cluster has your request. Its work should stop within seconds; check with `5spot-agent status`."
 )
-_MAY_BE_IGNORED: Final = "But the cluster has not asked for an agent here, so it may ignore requests."
 _NOT_KEPT: Final = "The cluster does not show your end; check with `5spot-agent status`."
 
 
@@ -69,11 +70,28 @@ def answer_to_overruled(author: int, group: str) -> CommandReply:
     )
 
 
+def awaits_answer(loan: Loan) -> bool:
+    """Whether the Node has the request, and only the controller's answer can show that it is obeyed."""
+    return loan.is_settled and loan.may_ignore_requests and not loan.ignores_requests
+
+
+def after_waiting(first: Loan, later: Loan) -> Loan:
+    """Return `later` as the result of the request that has led to `first`.
+
+    A cordon that `first` has already is no answer: a drain or an administrator may have set it.
+    """
+    return attrs.evolve(
+        later,
+        just_requested=first.just_requested,
+        just_cordoned=later.is_under_way and not first.is_under_way,
+    )
+
+
 def answer_to_request(loan: Loan, zone: tzinfo | None = None) -> CommandReply:
     """Return the reply to a `request` without `--until`.
 
-    It succeeds if the cluster has the request, or none is needed. Times are in `zone`, by default that of the
-    host.
+    It succeeds if the cluster has the request and accepts such requests, or if none is needed. Times are in
+    `zone`, by default that of the host.
     """
     lines = _opening_lines(loan, zone)
     about_keep = list(keep_lines(loan, zone))
@@ -90,7 +108,7 @@ def answer_to_request(loan: Loan, zone: tzinfo | None = None) -> CommandReply:
     if loan.is_closed:
         lines += hold_and_presence_lines(loan)
     lines += limits_of_request(loan)
-    return CommandReply(ok=loan.is_settled, lines=lines)
+    return CommandReply(ok=_has_succeeded(loan), lines=lines)
 
 
 def answer_to_until(loan: Loan, zone: tzinfo | None = None) -> CommandReply:
@@ -103,7 +121,7 @@ def answer_to_until(loan: Loan, zone: tzinfo | None = None) -> CommandReply:
         can_be_kept = loan.node is not None and loan.node.is_plain
         about_keep = [_NOT_KEPT if can_be_kept else _CANNOT_KEEP]
     # While an end is undelivered, the keep on the Node is an older one.
-    ok = loan.is_settled and loan.is_kept and loan.undelivered_keep_end is None
+    ok = _has_succeeded(loan) and loan.is_kept and loan.undelivered_keep_end is None
     lines = [
         *_opening_lines(loan, zone),
         *about_keep,
@@ -142,6 +160,10 @@ def answer_to_cancel(before: Loan, loan: Loan, zone: tzinfo | None = None) -> Co
     )
 
 
+def _has_succeeded(loan: Loan) -> bool:
+    return loan.is_settled and not (loan.ignores_requests or loan.may_ignore_requests)
+
+
 def _opening_lines(loan: Loan, zone: tzinfo | None) -> list[str]:
     """Return the first lines of a reply: whether the machine is lent, or how far the request is."""
     is_node_uncertain = loan.problem or loan.runs_kubernetes
@@ -149,9 +171,6 @@ def _opening_lines(loan: Loan, zone: tzinfo | None) -> list[str]:
         return [lent_line(loan), *request_lines(loan, zone)]
     if loan.node is None or loan.is_idle:
         return [lent_line(loan)]
-    is_request_on_course = (
-        loan.node.has_reclaim_request and loan.overdue_request_at is None and not loan.is_unmanaged
-    )
-    if not is_request_on_course:
-        return list(request_lines(loan, zone))
-    return [_DELIVERED] if loan.node.has_agent_label else [_DELIVERED, _MAY_BE_IGNORED]
+    # A cordon promises no seconds: on a machine that ignores requests, a keep begins an ordinary drain.
+    is_request_on_course = _has_succeeded(loan) and loan.overdue_request_at is None and not loan.just_cordoned
+    return [_DELIVERED] if is_request_on_course else list(request_lines(loan, zone))

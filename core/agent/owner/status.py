@@ -48,6 +48,10 @@ _UNMANAGED: Final = (
     "5-Spot does not manage this machine now, so no request stops other people's work on it. "
     "Tell your IT department that its Node lacks the consent, or a ScheduledMachine."
 )
+_MAY_IGNORE: Final = (
+    "The cluster has asked for no agent here. It ignores requests, unless this machine's ScheduledMachine "
+    "has spec.reclaim. If a request stays unanswered, ask your IT department to list your programs there."
+)
 _UNSTOPPABLE: Final = {
     ClosedPods.ENDING: "Other people's work is ending. That can take minutes, and no request shortens it.",
     ClosedPods.STAYING: "Other people's work stays, and no request stops it. Ask your IT department.",
@@ -71,6 +75,7 @@ class Loan:
         has_undelivered_request: whether a match has yet to reach the Node.
         undelivered_for: the age of the oldest such match, in seconds.
         just_requested: whether the agent has written a request in the last seconds. It may be obeyed already.
+        just_cordoned: whether the Node was cordoned while a command waited for the answer to its request.
         undelivered_keep_end: the end of a `request --until` that has yet to reach the Node.
         keep_was_delivered, keep_was_refused: whether a Node has had that end before, and whether the cluster
             forbids it.
@@ -93,6 +98,7 @@ class Loan:
     has_undelivered_request: bool = False
     undelivered_for: float = 0.0
     just_requested: bool = False
+    just_cordoned: bool = False
     undelivered_keep_end: datetime | None = None
     keep_was_delivered: bool = False
     keep_was_refused: bool = False
@@ -126,6 +132,22 @@ class Loan:
         return self.node is not None and not self.node.managed and not self.node.is_closed_and_idle
 
     @property
+    def ignores_requests(self) -> bool:
+        """Whether the Node shows that pods may run on in spite of a request."""
+        return self.is_unmanaged or (self.node is not None and self.node.pods is ClosedPods.STAYING)
+
+    @property
+    def may_ignore_requests(self) -> bool:
+        """Whether the Node is lent, and nothing shows that its machine accepts requests.
+
+        A machine with a list or a trigger does, and its Node has the agent's label or list. Without either,
+        `spec.reclaim` decides, which leaves no trace on the Node: only the controller's answer tells.
+        """
+        if (node := self.node) is None or node.closed:
+            return False
+        return not (node.has_agent_label or node.config_text or self.just_cordoned)
+
+    @property
     def is_kept(self) -> bool:
         """Whether the Node had a `request --until` at the last read that still applies."""
         return self.node is not None and self.node.is_kept(self.now)
@@ -145,7 +167,7 @@ class Loan:
 
     @property
     def is_settled(self) -> bool:
-        """Whether `5spot-agent request` succeeds: the Node surely has a request, or has no pod to end."""
+        """Whether the Node surely has a request, or has no pod that a request would end."""
         requested = self.node is not None and self.node.has_reclaim_request
         is_node_in_doubt = bool(self.problem) or self.runs_kubernetes
         return not is_node_in_doubt and (self.is_idle or requested)
@@ -259,6 +281,8 @@ def limits_of_request(loan: Loan) -> list[str]:
         return []
     if loan.is_unmanaged:
         return [_UNMANAGED]
+    if loan.may_ignore_requests:
+        return [_MAY_IGNORE]
     return [_UNSTOPPABLE[loan.node.pods]] if loan.node.pods in _UNSTOPPABLE else []
 
 
@@ -356,7 +380,7 @@ def hold_and_presence_lines(loan: Loan) -> list[str]:
     The line with the main reason comes first. The owner's presence counts only with `awayFor`.
     """
     node = loan.node
-    if node is None or loan.problem or loan.is_unmanaged:
+    if node is None or loan.problem or loan.is_unmanaged or loan.may_ignore_requests:
         return []
     is_about_to_close = node.has_reclaim_request and node.is_plain
     if not (node.closed or is_about_to_close):
@@ -412,7 +436,7 @@ def _program_and_trigger_lines(
     loan: Loan, config: AgentConfig, *, hangs: bool, failures: Mapping[Trigger, str], source: str
 ) -> Iterator[str]:
     """The lines say "should" if a request might fail to stop the pods."""
-    in_doubt = loan.runs_kubernetes or loan.is_unmanaged
+    in_doubt = loan.runs_kubernetes or loan.is_unmanaged or loan.may_ignore_requests
     if hangs:
         yield f"{HANGS}, so no program gives it back now. Use `sudo {AGENT_PROGRAM} request`."
     elif source == MACHINE_AS_SOURCE and not config.has_program_or_trigger:

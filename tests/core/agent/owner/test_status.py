@@ -10,7 +10,13 @@ from fivespot.core import names
 from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.node import node_state
 from fivespot.core.agent.owner.authors import uid_with_later_keep
-from fivespot.core.agent.owner.by_hand import answer_to_cancel, answer_to_request, answer_to_until
+from fivespot.core.agent.owner.by_hand import (
+    after_waiting,
+    answer_to_cancel,
+    answer_to_request,
+    answer_to_until,
+    awaits_answer,
+)
 from fivespot.core.agent.owner.delivery import Match
 from fivespot.core.agent.owner.keeping import (
     CANCELLED_KEEP_END,
@@ -294,10 +300,34 @@ def test_open_node_without_a_loan_blames_no_schedule(marks: dict) -> None:
     assert "has begun no loan" in answers(loan(attrs.evolve(JOINED, **marks)))[0]
 
 
-@pytest.mark.parametrize("labelled", [False, True])
-def test_machine_without_an_agent_may_ignore_requests(labelled: bool) -> None:
-    lines = answer_to_request(loan(requested(attrs.evolve(LENT, has_agent_label=labelled), 0))).lines
-    assert ("may ignore" in lines[-1]) is not labelled
+def test_request_succeeds_only_if_known_to_be_obeyed(subtests: pytest.Subtests) -> None:
+    lent = requested(attrs.evolve(LENT, kept_until=MORNING), 0)
+    unlabelled = attrs.evolve(lent, has_agent_label=False)
+    cordoned = attrs.evolve(unlabelled, cordoned=True)
+    for name, first, later, ok, said in (
+        ("a list", lent, None, True, "should stop within seconds"),
+        ("a list without the label", attrs.evolve(unlabelled, config_text="x"), None, True, "should stop"),
+        ("no machine", attrs.evolve(unlabelled, managed=False), None, False, "does not manage"),
+        ("pods that stay", attrs.evolve(KEPT, pods=ClosedPods.STAYING), None, False, "no request stops it"),
+        ("pods that end", attrs.evolve(KEPT, pods=ClosedPods.ENDING), None, True, "is ending"),
+        ("no answer", unlabelled, unlabelled, False, "has spec.reclaim"),
+        ("an earlier drain", cordoned, cordoned, False, "has spec.reclaim"),
+        ("a new cordon", unlabelled, cordoned, True, "is under way"),
+        ("closed", unlabelled, attrs.evolve(KEPT, has_agent_label=False), True, "is not lent"),
+    ):
+        with subtests.test(name):
+            assert awaits_answer(loan(first)) is (later is not None)
+            state = loan(first) if later is None else after_waiting(loan(first), loan(later))
+            for reply in (answer_to_request(state), answer_to_until(state)):
+                assert (reply.ok, said in " ".join(reply.lines)) == (ok, True)
+
+
+def test_machine_that_may_ignore_requests_promises_nothing() -> None:
+    status, *replies = answers(loan(requested(attrs.evolve(LENT, has_agent_label=False), 0)))
+    assert "These programs should give it back" in status
+    for text in (status, *replies):
+        assert "It ignores requests, unless" in text
+        assert not any(it in text for it in ("should stop", "will stay yours"))
 
 
 def test_authors_follow_the_clock_and_the_written_end() -> None:
