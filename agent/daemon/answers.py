@@ -3,6 +3,7 @@
 import atexit
 import json
 import socket
+import time
 from datetime import datetime
 from pathlib import Path
 from threading import Thread
@@ -35,6 +36,9 @@ CANCEL: Final = b"cancel"
 _COMMANDS: Final = {REQUEST: "`request`", KEEP: "`request --until`", CANCEL: "`request --cancel`"}
 _ANSWER_TIMEOUT: Final = 3.0
 """Seconds for which an answer waits for the API server, for logind, and for the lookup of a group."""
+_CONTROLLER_TIMEOUT: Final = 5.0
+"""Seconds for which an answer waits for a controller that may ignore the request."""
+_READ_PAUSE: Final = 0.25
 
 
 def open_socket(path: Path, telemetry: Telemetry) -> socket.socket | None:
@@ -112,7 +116,7 @@ class Answers:
             self._telemetry.log("warning", f"refused {_COMMANDS[verb]}: {refusal}", uid=caller.uid)
             return CommandReply(ok=False, lines=[refusal])
         if question == REQUEST:
-            loan = self._send_and_read_loan(HostRequested(caller.uid))
+            loan = self._await_controller(self._send_and_read_loan(HostRequested(caller.uid)))
             return self._with_commands_to_end_pods(by_hand.answer_to_request(loan), loan)
         if question == CANCEL:
             return self._answer_cancel(asker, group)
@@ -147,12 +151,21 @@ class Answers:
         if by_hand.has_nothing_to_keep(loan, was_kept=was_kept):
             self._store.send(KeepRequested(CANCELLED_KEEP_END, asker))
             loan = attrs.evolve(loan, undelivered_keep_end=None)  # the reply must not promise that keep
+        loan = self._await_controller(loan)
         return self._with_commands_to_end_pods(by_hand.answer_to_until(loan), loan)
 
     def _request_keep(self, until: datetime, asker: Asker) -> tuple[int | None, Loan]:
         """Return the uid of a user who keeps the host for longer, or None; and the loan after a sync."""
         sent = self._store.send_and_sync(KeepRequested(until, asker), _ANSWER_TIMEOUT)
         return sent.state.keep_state.overruled_by_uid, self._current_loan(sent.at)
+
+    def _await_controller(self, first: Loan) -> Loan:
+        deadline = time.monotonic() + _CONTROLLER_TIMEOUT
+        loan = first
+        while by_hand.awaits_answer(loan) and time.monotonic() < deadline:
+            time.sleep(_READ_PAUSE)
+            loan = by_hand.after_waiting(first, self._send_and_read_loan(StatusAsked()))
+        return loan
 
     def _send_and_read_loan(self, event: Event) -> Loan:
         return self._current_loan(self._store.send_and_sync(event, _ANSWER_TIMEOUT).at)

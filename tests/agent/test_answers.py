@@ -1,5 +1,6 @@
 """Each question on the agent's socket, from the caller to the Node and back."""
 
+import asyncio
 import grp
 from pathlib import Path
 from threading import Event
@@ -12,7 +13,7 @@ from fivespot.core.names import AGENT_LABEL, KEPT_UNTIL_ANNOTATION, RECLAIM_REAS
 from fivespot.core.protocol.request import KEEP_REASON
 from fivespot.core.times.instant import format_instant
 from tests.adapters.node.started import fake_process
-from tests.agent.asking import MORNING
+from tests.agent.asking import MORNING, until_in_thread
 from tests.agent.nodes import NO_NODE, Scene, close, lend, run
 from tests.agent.stepped import STEAM
 from tests.core.agent.corpus import SYSTEMD_POD
@@ -59,6 +60,32 @@ def test_only_allowed_users_request_the_host(tmp_path: Path, logind: Logind) -> 
             assert scene.annotations()[RECLAIM_REASON] == f"owner-request: uid {ids[0]}"
 
     run(story, tmp_path, listed=f'{STEAM}request_group = "5200"')
+
+
+@pytest.mark.parametrize("question", ["request", KEEP], ids=["request", "until"])
+def test_request_without_the_label_awaits_the_controller(tmp_path: Path, question: str) -> None:
+    async def story(scene: Scene) -> None:
+        lend(scene, 3600)
+        scene.change(labels={})
+        asking = asyncio.create_task(says(scene, question, "is under way"))
+        await until_in_thread(lambda: RECLAIM_REASON in scene.annotations())
+        requests = len(scene.api.audit)
+        await until_in_thread(lambda: len(scene.api.audit) > requests + 1)  # the agent reads its Node again
+        scene.stored()["spec"]["unschedulable"] = True
+        scene.change()
+        assert await asking
+
+    run(story, tmp_path)
+
+
+def test_ignored_request_fails_but_is_written(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        lend(scene, 3600)
+        scene.change(labels={})
+        assert not await says(scene, "request", "It ignores requests, unless")
+        assert RECLAIM_REASON in scene.annotations()
+
+    run(story, tmp_path)
 
 
 def test_keep_is_shortened_only_by_its_author_or_root(tmp_path: Path, logind: Logind) -> None:
