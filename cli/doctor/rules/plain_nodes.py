@@ -157,14 +157,14 @@ def check_own_pod_placement(
 def check_unconfirmed_agents(machines: Iterable[MachineView]) -> list[CheckResult]:
     """Report the plain Nodes whose node agent is not confirmed, although no condition shows a fault.
 
-    A closed Node gets a note, because its agent need not report. A Node in the first minutes of a loan gets a
-    warning.
+    A closed Node gets a note, because its agent need not report. An open Node whose agent has yet to confirm
+    the spec gets a warning.
     """
     with_agent = [each for each in machines if each.intent.node_name and each.spec and each.spec.has_agent]
     results = []
     if closed := _unconfirmed_closed_nodes(with_agent):
         uses_away_for = any(each.intent.away_for for each in with_agent)
-        or_when_asked = ", or while awayFor asks it" if uses_away_for else ""
+        or_when_asked = ", or while a loan waits for the owner to leave" if uses_away_for else ""
         text = f"not checked on {join_first_names(closed)}: it reports only while lent{or_when_asked}"
         results.append(ok("node agent", f"{text}; on the host, run: 5spot-agent check"))
     if lent := list(filter(unreported_agents.awaits_agent, with_agent)):
@@ -186,7 +186,8 @@ def _agent_reason(machine: MachineView) -> str:
 def with_taints_split(node: Object, spec: ScheduledMachineSpec | None) -> LentNode:
     """Return the Node with its taints, split into those that 5-Spot sets or will set, and all others.
 
-    Only taints that block new pods count. `spec` is that of the machine that lends the Node.
+    Only taints that block new pods count. `spec` is that of the machine that lends the Node. The taints
+    `agent-not-ready` and `memory-short` count only while the Node has them: a healthy loan has neither.
     """
     ours = {Barrier(CLOSED_TAINT)}
     if spec is not None:
@@ -194,8 +195,6 @@ def with_taints_split(node: Object, spec: ScheduledMachineSpec | None) -> LentNo
         ours |= {Barrier(each.key, each.value or "", each.effect.value) for each in blocking}
         if spec.notice is not None:
             ours.add(Barrier(LEAVING_TAINT))
-        if spec.reclaim is not None and spec.reclaim.require_agent:
-            ours.add(Barrier(AGENT_TAINT))
     recorded = applied_taints(node["metadata"].get("annotations") or {})
     our_keys = {LENT_LABEL_AND_TAINT, *TEMPORARY_TAINTS, *(each.key for each in recorded)}
     present = set(blocking_taints(node))

@@ -99,7 +99,8 @@ def test_each_taint_of_ours_is_named_with_its_toleration(subtests: pytest.Subtes
         ({}, {"spec.taints": [team], **recorded}, ["team"]),
         ({}, {"spec.taints": [LENT | {"key": names.LENT_LABEL_AND_TAINT}]}, [names.LENT_LABEL_AND_TAINT]),
         ({"notice": "30m"}, {}, [LEAVING_TAINT]),
-        ({"killIfCommands": ["steam"], "reclaim": {"requireAgent": True}}, {}, [AGENT_TAINT]),
+        ({"killIfCommands": ["steam"], "reclaim": {"requireAgent": True}}, {}, []),
+        ({"killIfCommands": ["steam"]}, {"spec.taints": [LENT | {"key": AGENT_TAINT}]}, [AGENT_TAINT]),
         ({"notice": "30m", "nodeTaints": [team]}, {}, [LEAVING_TAINT, "team"]),
         # The taint of an administrator keeps it off in any case.
         ({"notice": "30m"}, {"spec.taints": [team]}, []),
