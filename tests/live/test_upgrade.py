@@ -1,26 +1,38 @@
 """Lent hosts of both ways on a real API server: an upgrade from the last release, and the way back."""
 
+import json
 import sys
-from contextlib import ExitStack
+import tempfile
+from contextlib import AbstractContextManager, ExitStack
 from itertools import groupby
 from pathlib import Path
+from typing import Any
 
 from fivespot._version import VERSION
+from fivespot.core.names import AGENT_HEARTBEAT, AGENT_TAINT
 from tests.adapters.node.started import program, running, unique
-from tests.agent.running import agent
+from tests.agent.running import RunningAgent, agent
+from tests.cli.running import run
 from tests.live import managed, product
-from tests.live.own_node import kubelet
+from tests.live.own_node import kubelet, stored
 from tests.live.product import IN_CHILD, ROOT, TIMEOUT, World
 from tests.live.ways import add_machine
 from tests.releases.last import unpack
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.waiting import wait_until
+from tests.support.logind_replay import replayed_logind
 from tests.support.site.choice import WAYS
+from tests.support.site.plain_way import PlainNodeWay
 from tests.support.standins import crds
 
 NAMESPACE = "upgraded"
-WATCHED = {f"{way.name}-watched": way for way in WAYS}
-UNWATCHED = {f"{way.name}-unwatched": way for way in WAYS}
+REQUIRED, LISTED, LOCKED, AGENTLESS, UNLISTED = (
+    {f"{way.name}-{kind}": way for way in WAYS}
+    for kind in ("required", "listed", "locked", "agentless", "unlisted")
+)
+WATCHED = REQUIRED | LISTED | LOCKED
+HOSTS = WATCHED | AGENTLESS | UNLISTED
+(PLAIN_LOCKED,) = (name for name, way in LOCKED.items() if way is PlainNodeWay)
 AGENT = "from fivespot.agent.main import main; main()"
 
 
@@ -36,15 +48,60 @@ def _running_pods(world: World) -> dict[str, str]:
 def _lend(world: World, listed: str) -> None:
     product.namespace_with_cluster(world, NAMESPACE, "grid")
     world.apply(product.open_now(NAMESPACE))
-    for name, way in WATCHED.items():
-        add_machine(world, way, NAMESPACE, name, killIfCommands=[listed], reclaim={"requireAgent": True})
-    for name, way in UNWATCHED.items():
-        add_machine(world, way, NAMESPACE, name)
-    wait_until(lambda: all(world.plane.get("node", name) for name in WATCHED), seconds=TIMEOUT, what="Nodes")
+    spec: dict[str, Any]
+    for hosts, spec in (
+        (REQUIRED, {"killIfCommands": [listed], "reclaim": {"requireAgent": True}}),
+        (LISTED | AGENTLESS, {"killIfCommands": [listed]}),
+        (LOCKED, {"reclaim": {"onUnlock": True}}),
+        (UNLISTED, {}),
+    ):
+        for name, way in hosts.items():
+            add_machine(world, way, NAMESPACE, name, **spec)
+    wait_until(lambda: all(world.plane.get("node", name) for name in WATCHED), seconds=240, what="Nodes")
 
 
-def _are_agents_ready(world: World) -> bool:
-    return all(world.condition(NAMESPACE, name, "AgentReady").get("status") == "True" for name in WATCHED)
+def _released_agent(
+    world: World, released: Path, name: str, bus: str
+) -> AbstractContextManager[RunningAgent]:
+    """The agent must not reach logind or systemd of this computer, so it gets another `bus`."""
+    (folder := world.folder / name).mkdir()
+    access = ("--kubeconfig", kubelet(world.plane, name), "--node-name", name, "--skip-host-id-check")
+    files = ("--list-copy", folder / "list", "--owner-first-dir", folder)
+    command = ("env", f"PYTHONPATH={released}", f"DBUS_SYSTEM_BUS_ADDRESS={bus}", sys.executable, "-c", AGENT)
+    return agent(None, "--poll", *access, *files, program=command, dry=False)
+
+
+def _barriers(world: World) -> dict[str, list[str]]:
+    """Return the keys of the taints of each Node that takes no new pods."""
+    specs = {name: world.plane.get("node", name)["spec"] for name in HOSTS}
+    return {
+        name: [taint["key"] for taint in spec.get("taints", ())]
+        for name, spec in specs.items()
+        if spec.get("taints") or spec.get("unschedulable")
+    }
+
+
+def _await_rest(world: World, *, is_upgraded: bool) -> None:
+    """Wait until the agents have answered this controller, and the right Nodes take no new pods."""
+
+    def are_agents_ready() -> bool:
+        words = stored(world.plane, PLAIN_LOCKED)["annotations"].get(AGENT_HEARTBEAT, "").split()
+        ready = (world.condition(NAMESPACE, name, "AgentReady").get("status") for name in WATCHED)
+        return ("away-for" in words) is is_upgraded and set(ready) == {"True"}
+
+    wait_until(are_agents_ready, seconds=240, what="the agents' heartbeats")
+    tainted = {name: [AGENT_TAINT] for name in AGENTLESS if is_upgraded}
+    wait_until(lambda: _barriers(world) == tainted, seconds=240, what=f"the taints are {tainted}")
+
+
+def _named_by_doctor(world: World) -> list[set[str]]:
+    """Return the machines of each warning about the upgrade."""
+    done = run("doctor", "--kubeconfig", world.plane.admin_kubeconfig, "--allow-local-child", "-o", "json")
+    return [
+        {key.removeprefix(f"{NAMESPACE}/") for key in finding["machines"]}
+        for finding in json.loads(done.out)
+        if finding["subject"] == "upgrade"
+    ]
 
 
 def _switch(world: World, checkout: Path, source: Path, priority: int) -> None:
@@ -52,7 +109,7 @@ def _switch(world: World, checkout: Path, source: Path, priority: int) -> None:
     for process in (world.controller, world.provider):
         assert process.stop() == 0
     product.install(world.plane, checkout)
-    for name in WATCHED | UNWATCHED:
+    for name in HOSTS:
         world.patch(NAMESPACE, "sm", name, {"spec": {"priority": priority}})
     for process in (world.controller, world.provider):
         process.environment = {"PYTHONPATH": str(source)}
@@ -68,34 +125,36 @@ def _switch(world: World, checkout: Path, source: Path, priority: int) -> None:
 
 
 def test_upgrade_and_rollback_end_no_pod(start_control_plane: StartControlPlane, tmp_path: Path) -> None:
-    """The agents stay those of the last release."""
+    """The agents stay those of the last release. The owners are away, and their desktops are locked."""
     released, listed = unpack(tmp_path / "released"), unique()
-    hosts = [*WATCHED, *UNWATCHED]
     with start_control_plane() as plane, ExitStack() as stack:
+        # The path of a socket has to be short.
+        logind = stack.enter_context(
+            replayed_logind(Path(stack.enter_context(tempfile.TemporaryDirectory())))
+        )
+        logind.log_in("desk", LockedHint=True)
         crds.install(plane)
         product.install(plane, released)
         environment = {"PYTHONPATH": str(released)}
         world = stack.enter_context(product.processes(plane, tmp_path, environment=environment))
         _lend(world, listed)
         for name in WATCHED:
-            (folder := tmp_path / name).mkdir()
-            access = ("--kubeconfig", kubelet(plane, name), "--node-name", name, "--skip-host-id-check")
-            files = ("--list-copy", folder / "list", "--owner-first-dir", folder)
-            # The agent must not reach logind or systemd of this computer.
-            variables = (f"PYTHONPATH={released}", f"DBUS_SYSTEM_BUS_ADDRESS=unix:path={folder}/no-bus")
-            command = ("env", *variables, sys.executable, "-c", AGENT)
-            stack.enter_context(agent(None, "--poll", *access, *files, program=command, dry=False))
-        world.wait_for_phases(NAMESPACE, dict.fromkeys(hosts, "Active"), seconds=240)
-        wait_until(lambda: _are_agents_ready(world), seconds=240, what="the agents' heartbeats")
-        world.apply(*(managed.pod(NAMESPACE, name, name) for name in hosts))
-        wait_until(lambda: len(_running_pods(world)) == len(hosts), seconds=TIMEOUT, what="the pods run")
+            bus = logind.address if name in LOCKED else f"unix:path={tmp_path}/no-bus"
+            stack.enter_context(_released_agent(world, released, name, bus))
+        world.wait_for_phases(NAMESPACE, dict.fromkeys(HOSTS, "Active"), seconds=240)
+        _await_rest(world, is_upgraded=False)
+        world.apply(*(managed.pod(NAMESPACE, name, name) for name in HOSTS))
+        wait_until(lambda: len(_running_pods(world)) == len(HOSTS), seconds=TIMEOUT, what="the pods run")
         pods = _running_pods(world)
+        assert _named_by_doctor(world) == [set(AGENTLESS), {PLAIN_LOCKED}]
 
         today = (ROOT, ROOT / "src")
         for priority, (checkout, source) in enumerate((today, (released, released), today), 1):
             _switch(world, checkout, source, priority)
-            assert world.phases(NAMESPACE) == dict.fromkeys(hosts, "Active")
-            assert (_running_pods(world), _are_agents_ready(world)) == (pods, True)
+            _await_rest(world, is_upgraded=checkout == ROOT)
+            assert world.phases(NAMESPACE) == dict.fromkeys(HOSTS, "Active")
+            assert _running_pods(world) == pods
+        assert _named_by_doctor(world) == []
         writes = world.writes(product.CONTROLLER, IN_CHILD)
         first, second, third, fourth = (version for version, _ in groupby(it["userAgent"] for it in writes))
         assert first == third != second == fourth == f"5spot/{VERSION}"
@@ -105,8 +164,9 @@ def test_upgrade_and_rollback_end_no_pod(start_control_plane: StartControlPlane,
             if write["verb"] == "delete" or write["objectRef"]["resource"] == "pods"
         ] == []
 
+        logind.plasma_unlocks("desk")
         with running([program(tmp_path, listed), "600"]):
             world.wait_for_phases(NAMESPACE, dict.fromkeys(WATCHED, "Disabled"), seconds=240)
-        assert _running_pods(world) == {name: pods[name] for name in UNWATCHED}
+        assert _running_pods(world) == {name: pods[name] for name in AGENTLESS | UNLISTED}
         world.apply(product.closed_now(NAMESPACE))
-        world.wait_for_phases(NAMESPACE, dict.fromkeys(UNWATCHED, "Inactive"), seconds=240)
+        world.wait_for_phases(NAMESPACE, dict.fromkeys(AGENTLESS | UNLISTED, "Inactive"), seconds=240)
