@@ -32,11 +32,10 @@ class SimulatedOwner:
 
     Attributes:
         ongoing_visit_ids: the ids of the owner's scripted visits that have not ended. They may overlap.
-        arrived_at, left_at: the last start and the last end of a presence; None for long ago.
+        left_at: the last end of a presence; None for long ago.
     """
 
     ongoing_visit_ids: frozenset[int] = frozenset()
-    arrived_at: datetime | None = None
     left_at: datetime | None = None
 
     def with_visit(self, visit_id: int, now: datetime, *, present: bool) -> SimulatedOwner:
@@ -44,7 +43,7 @@ class SimulatedOwner:
         if present == (visit_id in self.ongoing_visit_ids):
             return self
         if present:
-            return attrs.evolve(self, ongoing_visit_ids=self.ongoing_visit_ids | {visit_id}, arrived_at=now)
+            return attrs.evolve(self, ongoing_visit_ids=self.ongoing_visit_ids | {visit_id})
         return attrs.evolve(self, ongoing_visit_ids=self.ongoing_visit_ids - {visit_id}, left_at=now)
 
     def away_at(self, node: NodeView | None, now: datetime) -> datetime | None:
@@ -81,13 +80,13 @@ def agent_writes(
     """
     if config.node_uid != node.uid:
         return {}  # the configuration was written for another Node
-    if reason := _request_reason(config, node, owner, now):
+    if reason := _request_reason(config, node, owner):
         return request_annotations(reason, now)
     beat = _heartbeat(config, node, away=owner.is_away(node, now))
     return {AGENT_HEARTBEAT: beat.text(now)} if beat and beat != keys.HEARTBEAT.value_on(node) else {}
 
 
-def _request_reason(config: AgentConfigView, node: NodeView, owner: SimulatedOwner, now: datetime) -> str:
+def _request_reason(config: AgentConfigView, node: NodeView, owner: SimulatedOwner) -> str:
     """Return why an agent requests its machine back now; empty if it does not."""
     nothing_to_reclaim = is_closed(node) and keys.HAS_PODS.value_on(node) is not ClosedPods.STOPPABLE
     if not owner.ongoing_visit_ids or nothing_to_reclaim or RECLAIM_REQUESTED in node.annotations:
@@ -97,10 +96,7 @@ def _request_reason(config: AgentConfigView, node: NodeView, owner: SimulatedOwn
         return reason_of_program("a listed program")
     if watched.triggers == (LOAD,):
         return BUSY  # the reason for the owner's load
-    # On an open Node without `awayFor`, an agent reports only the moment of the unlock. On any other Node,
-    # it also reports an owner who has arrived earlier.
-    notices_unlock = owner.arrived_at == now or is_closed(node) or keys.AWAY_FOR.value_on(node) is not None
-    return reason_of_trigger(UNLOCK, "unlock") if notices_unlock else ""
+    return reason_of_trigger(UNLOCK, "unlock")
 
 
 def _heartbeat(config: AgentConfigView, node: NodeView, *, away: bool) -> Heartbeat | None:
