@@ -16,7 +16,7 @@ from fivespot.core.agent.rules.triggers import load_limit
 from fivespot.core.agent.state import AgentState, Clocks, Settings
 from fivespot.core.protocol.request import reason_of_program
 from tests.support.agent_host.network import Cluster, Link, Response, respond
-from tests.support.agent_host.truth import CHECK_INTERVAL, Blindness, Truth, loan_on
+from tests.support.agent_host.truth import CHECK_INTERVAL, Blindness, Truth
 
 _EVENT_TAKES: Final = 1e-6
 """Seconds. The agent orders a question and a sync by their times."""
@@ -127,9 +127,7 @@ class Host(Truth):
 
     def unlock(self) -> None:
         self.unlocked = True
-        self.unlocked_in = ""
         if self.runs and self.shows_desktop:
-            self.unlocked_in = loan_on(self.cluster.body())
             self.note_doubt()
             self.note_request()
             self.send(events.Unlocked(UNLOCK))

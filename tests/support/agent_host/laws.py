@@ -120,14 +120,10 @@ def a_controller_keeps_a_waiting_desk_awake(host: Host, facts: Facts) -> bool:
 
 
 def no_pod_runs_beside_the_owner(host: Host, facts: Facts) -> bool:
-    """Also on a closed Node, and in a pause. Without `awayFor`, only an unlock during a loan ends it."""
+    """Also on a closed Node, and in a pause. The desktop of this host reports its lock."""
     if not (facts.has_stoppable_pods and facts.is_tended and host.is_healthy and host.listed):
         return False
-    desktop_counts = mark_on(facts.node, names.AWAY_FOR_ANNOTATION) or loan_on(facts.node) in (
-        "",
-        host.unlocked_in,
-    )
-    is_at_desktop = host.unlocked and host.shows_desktop and desktop_counts
+    is_at_desktop = host.unlocked and host.shows_desktop
     return bool(host.program or host.is_busy or is_at_desktop or host.asked_in or _is_kept(host, facts))
 
 

@@ -55,7 +55,6 @@ class Truth:
         just_asked: whether the owner has asked for the host, and no time has passed since.
         asked_in: the loan in which the owner has asked, until the agent receives its end or the request.
         has_asked_by_hand: whether the owner has run `request` since the agent started.
-        unlocked_in: the loan in which the running agent could see the desktop being unlocked.
     """
 
     program: str = ""
@@ -84,7 +83,6 @@ class Truth:
     just_asked: bool = False
     asked_in: str = ""
     has_asked_by_hand: bool = False
-    unlocked_in: str = ""
 
     @property
     def is_kept(self) -> bool:
