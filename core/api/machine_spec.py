@@ -260,8 +260,8 @@ class ReclaimPolicy:
         "The Node opens only when the owner has been away for this long: no program of killIfCommands has "
         "run, with onUnlock no desktop was unlocked, and with onLoad the load was low. That also ends the "
         "hold of such a reclaim. Less than 10s counts as 10s. Needs spec.node, and one of these three. "
-        f"Default: {IMPLIED_AWAY_FOR.text} with onUnlock on a plain Node; that ends a hold only without rejoin "
-        "and rejoinAfter.",
+        f"Default: {IMPLIED_AWAY_FOR.text} with onUnlock on a plain Node; that ends a hold only without "
+        "rejoin and rejoinAfter.",
         default=None,
     )
     keep_awake: bool | None = prop(
