@@ -64,7 +64,7 @@ EVENINGS = {
     "unlock with awayFor": (
         {"reclaim": {"onUnlock": True, "awayFor": "10m"}}, [present("18:00", "23:00")], ["23:10-07:00"], 0,
     ),
-    "unlock before the loan": ({"reclaim": {"onUnlock": True}}, [present("18:00")], ["19:00-07:00"], 0),
+    "unlock before the loan": ({"reclaim": {"onUnlock": True}}, [present("18:00")], [], 0),
     "unlock in the loan": ({"reclaim": {"onUnlock": True}}, [present("20:00")], ["19:00-20:00"], 1),
     "program before the loan": (GAMES, [present("18:00", "23:00")], [], 1),
     "program that has ended": (GAMES, [present("13:00", "19:00")], ["19:00-07:00"], 0),
