@@ -104,14 +104,10 @@ def test_commands_speak_of_open_and_closed(floors: Floors) -> None:
     assert floors.annotated(RECLAIM_REASON, "nodes") == {}
 
 
-def test_lint_has_only_notes_on_the_kubelet(tmp_path: Path) -> None:
-    reclaim = {"requireAgent": True}
-    careful = plain("desk-7", killIfCommands=["steam"], reclaim=reclaim)
+def test_lint_asks_no_taint_of_a_plain_node(tmp_path: Path) -> None:
+    careful = plain("desk-7", killIfCommands=["steam"], reclaim={"requireAgent": True, "ownerFirst": True})
     done = run("lint", "--strict", written(tmp_path, builders.time_based(), careful, plain("desk-8")))
-    assert (done.status, len(lines(done.out, "desk-7")), lines(done.out, "desk-8")) == (0, 2, [])
-    assert CLOSED_TAINT in one_line(done.out, "note", "spec.reclaim.requireAgent")
-    assert "ownerFirst" in one_line(done.out, "note", "spec.node: unless the kubelet reserves")
-    assert "bootstrap" not in done.out
+    assert (done.status, lines(done.out, "desk-")) == (0, [])
 
 
 def test_lint_finds_two_machines_of_one_node(tmp_path: Path) -> None:

@@ -15,15 +15,16 @@ OLD_COMMANDS, COMMANDS = f"{HOST}.customCleanUpCommands", f"{HOST}.cleanUpComman
 KUBEADM = {"spec.bootstrapSpec.kind": "KubeadmConfig", "spec.version": "v1.34.1"}
 V1BETA2 = {"spec.infrastructureSpec.apiVersion": "infrastructure.cluster.x-k8s.io/v1beta2"}
 NO_SUDO = {f"{HOST}.useSudo": ABSENT}
-REQUIRED = {"spec.killIfCommands": ["java"], "spec.reclaim": {"requireAgent": True}}
+REQUIRED = {"spec.killIfCommands": ["java"]}
 BOOTSTRAP, TAINT = "spec.bootstrapSpec.spec", "5spot.finos.org/agent-not-ready"
 
 ROWS: list[tuple[dict[str, Any], list[str]]] = [
     ({}, []),
-    (REQUIRED, ["spec.reclaim.requireAgent"]),
+    (REQUIRED, ["spec.bootstrapSpec"]),
+    ({**REQUIRED, "spec.reclaim": {"requireAgent": False}}, []),
     (
         {**REQUIRED, BOOTSTRAP: {"args": [f"--taints={TAINT}:PreferNoSchedule"]}},
-        ["spec.reclaim.requireAgent"],
+        ["spec.bootstrapSpec"],
     ),
     ({**REQUIRED, BOOTSTRAP: {"args": [f"--taints=a=b:NoSchedule,{TAINT}=true:NoSchedule"]}}, []),
     ({**REQUIRED, BOOTSTRAP: {"taints": [{"key": TAINT, "effect": "NoSchedule"}]}}, []),

@@ -20,7 +20,7 @@ from fivespot.core.library.linting.hours_left import unknown_hours
 from fivespot.core.library.linting.queries import query_advice
 from fivespot.core.library.linting.reservation import load_advice, memory_advice
 from fivespot.core.library.linting.services import service_advice
-from fivespot.core.library.linting.startup_taint import closed_taint_advice, startup_taint_pitfalls
+from fivespot.core.library.linting.startup_taint import startup_taint_pitfalls
 from fivespot.core.library.linting.timing import timing_pitfalls
 from fivespot.core.library.provider_names import missing_provider_hint
 from fivespot.core.library.simulation.schedules import Providers, answer_in
@@ -285,8 +285,6 @@ def _lint_host_setup(fleet: Fleet) -> Iterator[Finding]:
                 yield _finding(machine, pitfall.field, pitfall.value, f"{pitfall.effect}; {pitfall.remedy}")
         if (harm := machine.view.harm) is not None:
             yield _finding(machine, harm.field, harm.value, harm.explanation)
-        if text := closed_taint_advice(spec):
-            yield _finding(machine, "spec.reclaim.requireAgent", None, text, Level.NOTE)
         yield from _lint_load(machine)
         if text := memory_advice(spec):
             yield _finding(

@@ -1,7 +1,7 @@
-"""Check that the kubelet of a machine with `spec.reclaim.requireAgent` registers with the start-up taint.
+"""Check that the kubelet of a machine that requires its agent registers with the start-up taint.
 
-That taint keeps pods off a new Node until the node agent runs. If only the controller set it, the scheduler
-could place pods first.
+That taint keeps pods off a new Node of Cluster API until the node agent runs. If only the controller set it,
+the scheduler could place pods first. A plain Node needs none: it stays closed until its agent reports.
 """
 
 import re
@@ -10,7 +10,7 @@ from typing import Any, Final
 
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
 from fivespot.core.library.linting.embedded import Pitfall
-from fivespot.core.names import AGENT_TAINT, CLOSED_TAINT
+from fivespot.core.names import AGENT_TAINT
 
 KUBELET_TAINTS: Final = {
     "K0sWorkerConfig": "args",
@@ -27,10 +27,10 @@ _ENTRIES: Final = {
 
 
 def startup_taint_pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
-    """Yield a pitfall if the machine has `requireAgent`, but its bootstrap spec lacks the start-up taint."""
+    """Yield a pitfall if the machine requires its agent, but its bootstrap spec lacks the start-up taint."""
     bootstrap = spec.bootstrap_spec.spec
     kind = spec.bootstrap_spec.kind
-    if spec.reclaim is not None and spec.reclaim.require_agent and not has_taint(bootstrap, AGENT_TAINT):
+    if spec.requires_agent and not has_taint(bootstrap, AGENT_TAINT):
         if "register-with-taints" in str(bootstrap):  # this flag overrides the list of `KUBELET_TAINTS`
             remedy = f"add {_TAINT} to the kubelet's --register-with-taints"
         elif kind in KUBELET_TAINTS:
@@ -40,21 +40,7 @@ def startup_taint_pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
         else:
             remedy = f"start the kubelet with --register-with-taints={_TAINT}"
         effect = "the kubelet registers without the start-up taint, so pods may start before the node agent"
-        yield Pitfall(field="spec.reclaim.requireAgent", value=True, effect=effect, remedy=remedy)
-
-
-def closed_taint_advice(spec: ScheduledMachineSpec) -> str:
-    """Return a note if a plain Node has `requireAgent`: its kubelet should register as closed; else "".
-
-    The note names the taint of a closed Node, and not the start-up taint that a Node of Cluster API needs.
-    On a plain Node, the controller sets the start-up taint itself, before it opens the Node.
-    """
-    if spec.node is None or spec.reclaim is None or not spec.reclaim.require_agent:
-        return ""
-    return (
-        "if the Node registers anew, pods may start before the node agent, "
-        f"unless its kubelet has --register-with-taints={CLOSED_TAINT}:NoSchedule"
-    )
+        yield Pitfall(field="spec.bootstrapSpec", value=None, effect=effect, remedy=remedy)
 
 
 def has_taint(spec: object, key: str, value: str | None = None) -> bool:

@@ -27,7 +27,8 @@ def findings(*documents: Manifest, at: datetime = AT) -> list[Finding]:
     kind, name = documents[0]["kind"], documents[0]["metadata"]["name"]
     machine = [] if kind == "ScheduledMachine" else [scheduled_machine(schedule=reference(name, kind))]
     found = lint(Fleet.from_documents([*documents, *machine]), at=at)
-    return [it for it in found if "lasts 24 hours" not in it.text and UNPROTECTED not in it.text]
+    others = ("lasts 24 hours", UNPROTECTED, "without the start-up taint")
+    return [it for it in found if not any(text in it.text for text in others)]
 
 
 def windows(*written: str, name: str = "nights", **spec: Any) -> Manifest:
