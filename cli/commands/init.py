@@ -9,12 +9,13 @@ import click
 from fivespot.cli.init import options
 from fivespot.cli.init.nodes import print_machines
 from fivespot.cli.init.pattern import InitOptions, built_in_pattern, file_pattern, with_programs
+from fivespot.cli.init.rules.defaults import Defaults
 from fivespot.cli.init.rules.pattern import FleetPattern, for_cluster, with_value
-from fivespot.cli.init.rules.reclaim import with_reclaim
+from fivespot.cli.init.rules.reclaim import needs_agent, with_reclaim, without_rejoin
 from fivespot.cli.init.rules.report import note
 from fivespot.cli.init.rules.reservation import DISK, MEMORY, with_reservation
 from fivespot.cli.init.rules.stock_schedule import StockSchedule
-from fivespot.cli.init.rules.taint import TAINT, taint_notes, with_taint
+from fivespot.cli.init.rules.taint import TAINT, with_taint, without_taint
 from fivespot.cli.init.schedule import (
     NameOrFile,
     ScheduleFile,
@@ -30,6 +31,7 @@ from fivespot.cli.shared.options.instants import SPAN, ZONE
 from fivespot.cli.shared.options.objects import NAMESPACE, OBJECT
 from fivespot.cli.shared.printing.output import output_option
 from fivespot.core.api.allowed import AllowedGroups
+from fivespot.core.api.machine_spec import IMPLIED_AWAY_FOR
 from fivespot.core.protocol.features import AWAY_FOR, KEEP_AWAKE, LOAD, TRIGGERS, WAKE_UP
 from fivespot.core.texts.phrases import warning
 from fivespot.core.times.zones import DEFAULT_ZONE
@@ -68,7 +70,7 @@ from fivespot.core.times.zones import DEFAULT_ZONE
     callback=options.away_for,
     help="For plain Nodes: lend a host only when its owner has been away for this long, such as 10m, "
     "also after a reclaim. Needs --program, --on-unlock or --on-load.  "
-    "[default: that of --like; else do not wait]",
+    f"[default: that of --like; else {IMPLIED_AWAY_FOR.text} with --on-unlock; else do not wait]",
 )
 @click.option(
     "--keep-awake",
@@ -86,14 +88,15 @@ from fivespot.core.times.zones import DEFAULT_ZONE
     "--owner-first",
     is_flag=True,
     help="Give the owner's programs processor and memory before the pods, also without a controller. Needs a "
-    "program, --on-unlock or --on-load.  [default: that of --like; else no]",
+    "program, --on-unlock or --on-load.  [default: that of --like; else yes with one of these]",
 )
 @click.option(
     "--rejoin",
     metavar="WHEN",
     callback=options.rejoin,
-    help="When a reclaimed machine is lent again: next-window, or after a time such as 2h.  "
-    "[default: that of --like; else when a person releases it, or by --away-for]",
+    help="When a reclaimed machine is lent again: next-window, after a time such as 2h, or never: "
+    "only a release or --away-for ends its hold.  [default: that of --like; else next-window for a machine "
+    "with a program or trigger, unless it waits until its owner is away]",
 )
 @click.option(
     "--overwrite",
@@ -174,9 +177,10 @@ from fivespot.core.times.zones import DEFAULT_ZONE
     "May be repeated.  [default: none]",
 )
 @click.option(
-    "--taint",
-    is_flag=True,
-    help=f"Give the Nodes the taint {TAINT}, so that only pods that tolerate it run there.  [default: no]",
+    "--taint/--no-taint",
+    default=None,
+    help=f"Give the Nodes the taint {TAINT}, so that only pods that tolerate it run there.  "
+    "[default: that of --like; else yes for a plain Node, unless the cluster has its machine without it]",
 )
 @click.option(
     "--reserve-memory",
@@ -203,7 +207,7 @@ def command(
     keep_awake: bool,
     wake_up: bool,
     owner_first: bool,
-    rejoin: Mapping[str, str],
+    rejoin: Mapping[str, str] | None,
     overwrite: bool,
     cluster_name: str | None,
     namespace: str | None,
@@ -215,7 +219,7 @@ def command(
     k0s_version: str | None,
     label_columns: tuple[str, ...],
     mapped: Mapping[str, str],
-    taint: bool,
+    taint: bool | None,
     reserve_memory: str | None,
     reserve_disk: str | None,
     allowed: AllowedGroups,
@@ -246,7 +250,7 @@ def command(
     it. Only a schedule from a file replaces one. To keep a fleet:
 
     \b
-      5spot init desks.csv --on-unlock --away-for 5m \\
+      5spot init desks.csv --on-unlock \\
         --only 'Lend?=yes' --schedule hours.yaml --schedule-by Hours > fleet.yaml
       5spot diff fleet.yaml
       kubectl apply -f fleet.yaml
@@ -255,8 +259,7 @@ def command(
     the pods that 5-Spot will evict, and the command by which the Nodes consent to be lent.
 
     \b
-      5spot init --nodes desk-7 --program blender --on-unlock \\
-        --away-for 5m --wake-up --owner-first --taint | kubectl apply -f -
+      5spot init --nodes desk-7 --program blender --on-unlock | kubectl apply -f -
 
     Exit status: 1 if a row or a name is wrong, or if there is nothing to print.
     """  # noqa: D301 - \b is click's mark for a block
@@ -284,8 +287,11 @@ def command(
     if schedule is not None:
         pattern, schedule_notes = with_schedule(pattern, schedules or schedule)
         notes += schedule_notes
-    if taint:
-        pattern = attrs.evolve(pattern, machine=with_taint(pattern.machine))
+    # A machine of --like without a program or trigger says nothing of the end of a hold.
+    defaults = Defaults(
+        taint=taint is None and like is None, rejoin=rejoin is None and not needs_agent(pattern.machine)
+    )
+    pattern = _with_taint_and_rejoin(pattern, taint=taint, rejoin=rejoin)
     # The fields of `spec.reclaim`. `triggers` has the values of options such as --on-unlock and --on-load.
     reclaim_options = {trigger.field: triggers[trigger.key] for trigger in TRIGGERS} | {
         AWAY_FOR.field: away_for,
@@ -294,17 +300,17 @@ def command(
         # --on-load implies ownerFirst: busy pods could keep the owner's programs from reaching that load.
         "ownerFirst": owner_first or bool(triggers[LOAD.key]),
     }
-    if reclaim := _without_unset({**rejoin, **reclaim_options}):
+    if reclaim := _without_unset(reclaim_options):
         pattern = attrs.evolve(pattern, machine=with_reclaim(pattern.machine, reclaim))
     if sizes := _without_unset({MEMORY: reserve_memory, DISK: reserve_disk}):
         pattern = attrs.evolve(pattern, machine=with_reservation(pattern.machine, sizes))
-    notes += taint_notes(pattern.machine)
     secret = pattern.machine["spec"].get("kubeconfigSecretRef")
     if pattern.is_plain and secret:
         notes.append(note(f"the Nodes must be those of the cluster in Secret {secret['name']}"))
     built_in_schedule = StockSchedule(has_name=schedule is not None, has_zone=timezone is not None)
     init_options = InitOptions(
         pattern=pattern,
+        defaults=defaults,
         notes=notes,
         stock=None if like is not None or has_schedule_file else built_in_schedule,
         programs=[*dict.fromkeys(programs)],
@@ -327,6 +333,18 @@ def _needs_plain_nodes(*, has_nodes_option: bool, cluster_name: str | None) -> b
     if has_nodes_option:
         return True
     return False if cluster_name is not None else None
+
+
+def _with_taint_and_rejoin(
+    pattern: FleetPattern, *, taint: bool | None, rejoin: Mapping[str, str] | None
+) -> FleetPattern:
+    """Replace the pattern's values by those of the options. None keeps a value."""
+    machine = pattern.machine
+    if taint is not None:
+        machine = with_taint(machine) if taint else without_taint(machine)
+    if rejoin is not None:
+        machine = without_rejoin(machine)
+    return attrs.evolve(pattern, machine=with_reclaim(machine, rejoin) if rejoin else machine)
 
 
 def _without_unset(values: Mapping[str, Any]) -> dict[str, Any]:

@@ -2,7 +2,7 @@
 
 import asyncio
 import os
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Final
 
 import attrs
@@ -11,7 +11,7 @@ from click.core import ParameterSource
 
 from fivespot.cli.init.pattern import InitOptions
 from fivespot.cli.init.rules.existing import Existing, Manifest, host_of
-from fivespot.cli.init.rules.node_notes import system_notes
+from fivespot.cli.init.rules.node_notes import runs_windows, system_notes
 from fivespot.cli.init.rules.report import note
 from fivespot.cli.init.rules.stock_schedule import unsearched_warning
 from fivespot.cli.shared.options.cluster import ClusterAccess
@@ -52,6 +52,7 @@ class ClusterReading:
         namespace: the default namespace of the kubeconfig's context.
         nodes: all Nodes by name; None if they were not read.
         node_labels: all labels of each Node.
+        windows_nodes: the names of the Nodes that run Windows.
         pods: the pods of each open Node that gets its first machine, by the name of the Node.
     """
 
@@ -60,6 +61,7 @@ class ClusterReading:
     namespace: str = DEFAULT_NAMESPACE
     nodes: Mapping[str, NodeView] | None = None
     node_labels: Mapping[str, Mapping[str, str]] = attrs.field(factory=dict)
+    windows_nodes: Collection[str] = ()
     pods: Mapping[str, Sequence[PodView] | None] = attrs.field(factory=dict)
     notes: list[str] = attrs.field(factory=list)
 
@@ -86,6 +88,11 @@ class NodeList:
 
     bodies: Mapping[str, Object]
     labels: Mapping[str, Mapping[str, str]]
+
+    @property
+    def windows_nodes(self) -> set[str]:
+        """The names of the Nodes that run Windows."""
+        return {name for name, body in self.bodies.items() if runs_windows(body)}
 
     def view(self, name: str) -> NodeView:
         """Return the view of the Node of this name."""
@@ -216,6 +223,7 @@ async def _read_nodes(gateway: Gateway, reading: ClusterReading, machines: Seque
         return
     reading.nodes = {name: node_list.view(name) for name in node_list.bodies}
     reading.node_labels = node_list.labels
+    reading.windows_nodes = node_list.windows_nodes
     names = [name for name in map(host_of, machines) if name in reading.nodes]
     with_machine = reading.hosts_with_machine
     reading.pods = await existing.read_pods(

@@ -2,6 +2,8 @@
 
 import asyncio
 from collections.abc import Sequence
+from datetime import UTC, datetime
+from typing import Final
 
 import attrs
 
@@ -10,14 +12,17 @@ from fivespot.cli.init.options import require_agent
 from fivespot.cli.init.pattern import InitOptions
 from fivespot.cli.init.rules.addition import output_of_new_objects
 from fivespot.cli.init.rules.choice import select_node_names
+from fivespot.cli.init.rules.defaults import endless_hold_warnings, with_defaults
 from fivespot.cli.init.rules.existing import Existing, Output, host_of, stored_machines
 from fivespot.cli.init.rules.labels import without_host_metadata
 from fivespot.cli.init.rules.node_notes import consent_notes, drain_notes, foreign_taint_notes
 from fivespot.cli.init.rules.nodes import lendable, node_manifests, with_node_labels
 from fivespot.cli.init.rules.notes import program_notes
+from fivespot.cli.init.rules.programs import require_no_programs_on_windows
 from fivespot.cli.init.rules.reclaim import agent_notes
 from fivespot.cli.init.rules.report import report
 from fivespot.cli.init.rules.stock_schedule import with_stored_schedule
+from fivespot.cli.init.rules.taint import taint_notes
 from fivespot.cli.init.rules.update import output_with_apply_notes
 from fivespot.cli.shared.options.cluster import ClusterAccess
 from fivespot.cli.shared.printing.output import echo_in_order, echo_manifests
@@ -28,6 +33,10 @@ from fivespot.core.texts.phrases import count_with_noun, warning
 lazy from fivespot.adapters.kube.client.errors import Forbidden
 lazy from fivespot.adapters.kube.client.gateway import Gateway
 lazy from fivespot.cli.init.existing import read_existing, read_pods
+
+_NO_AGENT_WARNING: Final = warning(
+    "these hosts stay lent while their owners work; add --program NAME or --on-unlock"
+)
 
 
 def print_machines(options: InitOptions, cluster: ClusterAccess, node_arguments: Sequence[str]) -> None:
@@ -40,12 +49,7 @@ def print_machines(options: InitOptions, cluster: ClusterAccess, node_arguments:
     pattern, label_notes = without_host_metadata(
         options.pattern, rows=(), label_columns=(), keys=options.labels
     )
-    no_agent_warning = warning(
-        "these hosts stay lent while their owners work; add --program NAME or --on-unlock"
-    )
-    notes_on_agent = agent_notes(pattern.machine, has_programs=False) or [no_agent_warning]
-    pattern_notes = [*label_notes, *notes_on_agent, *options.notes]
-    options = attrs.evolve(options, pattern=pattern, notes=pattern_notes)
+    options = attrs.evolve(options, pattern=pattern, notes=[*label_notes, *options.notes])
     output, notes = asyncio.run(_manifests_and_notes(options, cluster, node_arguments))
     echo_manifests([*output.providers, *output.machines], options.output)
     echo_in_order(report(notes, first_heading="How the Nodes were read:"))
@@ -62,10 +66,13 @@ async def _manifests_and_notes(
             lendable_nodes, refusal_notes = lendable([node_list.view(name) for name in names])
             unlabelled = node_manifests(lendable_nodes, options.pattern, namespace)
             machines, label_notes = with_node_labels(unlabelled.machines, options.labels, node_list.labels)
-            wanted = attrs.evolve(unlabelled, machines=machines)
 
             existing, access_notes = await _read_existing(gateway, namespace, options)
+            only_adds = not options.overwrite
+            machines = with_defaults(machines, options.defaults, {namespace: existing}, only_adds=only_adds)
+            wanted = attrs.evolve(unlabelled, machines=machines)
             output = _manifests_to_print(options, wanted, lendable_nodes, existing)
+            require_no_programs_on_windows(output.machines, node_list.windows_nodes)
             printed_hosts = set(map(host_of, output.machines))
             hosts_with_stored_machine = set(map(host_of, stored_machines(output.machines, existing)))
             printed_nodes = [node for node in lendable_nodes if node.name in printed_hosts]
@@ -83,7 +90,10 @@ async def _manifests_and_notes(
         f"{heading}.",
         *program_notes(output.machines),
         *drain_notes(new_nodes, pods),
+        *(agent_notes(output.machines) or [_NO_AGENT_WARNING]),
+        *endless_hold_warnings(output, options.allowed, datetime.now(UTC)),
         *options.notes,
+        *taint_notes(output.machines),
         *selection_notes,
         *node_list.system_notes(node.name for node in printed_nodes),
         *foreign_taint_notes(printed_nodes, options.pattern.machine),
@@ -91,7 +101,7 @@ async def _manifests_and_notes(
             printed_nodes,
             namespace,
             cluster.kubectl_flags,
-            machine=options.pattern.machine,
+            machines=output.machines,
             with_machine=hosts_with_stored_machine,
         ),
     ]

@@ -13,7 +13,7 @@ from fivespot.cli.init.rules.choice import names_in
 from fivespot.cli.init.rules.existing import SEVERAL_SCHEDULES_REMEDY
 from fivespot.cli.init.rules.headings import ONE_SHEET_EACH
 from fivespot.cli.init.rules.pattern import FleetPattern
-from fivespot.cli.init.rules.reclaim import duration_text, needs_agent, rejoin_field, waits_for_owner
+from fivespot.cli.init.rules.reclaim import duration_text, has_away_for, needs_agent, rejoin_field
 from fivespot.cli.init.rules.reservation import SIZE
 from fivespot.cli.init.rules.sheet import column_name
 from fivespot.cli.init.schedule import ScheduleFile
@@ -69,10 +69,10 @@ def size(_context: click.Context, _option: click.Parameter, text: str | None) ->
     return text
 
 
-def rejoin(_context: click.Context, _option: click.Parameter, text: str | None) -> dict[str, str]:
-    """Click callback: return the field of `spec.reclaim` that `--rejoin` sets, with its value."""
+def rejoin(_context: click.Context, _option: click.Parameter, text: str | None) -> dict[str, str] | None:
+    """Click callback: return the fields of `spec.reclaim` that `--rejoin` sets; None without the option."""
     try:
-        return {} if text is None else rejoin_field(text)
+        return None if text is None else rejoin_field(text)
     except InvalidSpec as error:
         raise click.BadParameter(f"{text!r}: {error.remedy}") from error
 
@@ -193,7 +193,7 @@ def require_agent(pattern: FleetPattern, *, has_programs: bool, programs_hint: s
     `--on-load` without `awayFor`.
     """
     given = click.get_current_context().params
-    if given[LOAD.key] and not waits_for_owner(pattern.machine):
+    if given[LOAD.key] and not has_away_for(pattern.machine):
         raise click.UsageError("--on-load needs --away-for: for how long the load has to be low, such as 10m")
     for option in ("--away-for", "--keep-awake", "--wake-up", "--owner-first"):
         parameter = option.removeprefix("--").replace("-", "_")

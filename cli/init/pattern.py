@@ -8,6 +8,7 @@ from typing import Final
 import attrs
 import click
 
+from fivespot.cli.init.rules.defaults import Defaults
 from fivespot.cli.init.rules.existing import SEVERAL_SCHEDULES_REMEDY
 from fivespot.cli.init.rules.nodes import program_mistake
 from fivespot.cli.init.rules.pattern import (
@@ -18,6 +19,7 @@ from fivespot.cli.init.rules.pattern import (
     with_value,
     without_state,
 )
+from fivespot.cli.init.rules.programs import why_no_program
 from fivespot.cli.init.rules.report import Step
 from fivespot.cli.init.rules.schedule_column import ScheduleColumn
 from fivespot.cli.init.rules.stock_schedule import StockSchedule
@@ -49,6 +51,7 @@ class InitOptions:
     """
 
     pattern: FleetPattern
+    defaults: Defaults
     notes: Sequence[str]
     stock: StockSchedule | None
     programs: Sequence[str]
@@ -164,6 +167,9 @@ def with_programs(options: InitOptions) -> InitOptions:
         raise click.BadParameter(
             f"{short_repr_for_message(mistake.value)}: {mistake.text}", param_hint="'--program'"
         )
+    for program in options.programs:
+        if why := why_no_program(program):
+            raise click.BadParameter(f"{short_repr_for_message(program)}: {why}", param_hint="'--program'")
     notes = list(options.notes)
     notes += [
         warning(f"--program {short_repr_for_message(program)}: {text}")

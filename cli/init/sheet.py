@@ -17,6 +17,7 @@ from fivespot.cli.init.pattern import InitOptions
 from fivespot.cli.init.rows import label_columns, read_rows
 from fivespot.cli.init.rules.column_lookup import column_of
 from fivespot.cli.init.rules.columns import COLUMNS, SheetKind
+from fivespot.cli.init.rules.defaults import endless_hold_warnings, with_defaults
 from fivespot.cli.init.rules.existing import UNLISTED_NAMESPACES_TEXT, Manifest, Output, host_of
 from fivespot.cli.init.rules.headings import column_notes
 from fivespot.cli.init.rules.labels import without_host_metadata
@@ -42,7 +43,8 @@ from fivespot.cli.init.rules.notes import (
     unprotected_notes,
 )
 from fivespot.cli.init.rules.pattern import FleetPattern, with_value
-from fivespot.cli.init.rules.reclaim import agent_notes, has_owner_first
+from fivespot.cli.init.rules.programs import require_no_programs_on_windows
+from fivespot.cli.init.rules.reclaim import agent_notes, puts_owner_first
 from fivespot.cli.init.rules.report import Step, note, report
 from fivespot.cli.init.rules.retirement import (
     LeftOutMachine,
@@ -53,6 +55,7 @@ from fivespot.cli.init.rules.retirement import (
 from fivespot.cli.init.rules.row_selection import Selection, select_rows, selection_notes
 from fivespot.cli.init.rules.schedule_column import Assignment, assign_schedules
 from fivespot.cli.init.rules.sheet import BadSheet, Sheet, SheetRow, column_name
+from fivespot.cli.init.rules.taint import taint_notes
 from fivespot.cli.init.rules.update import output_with_apply_notes
 from fivespot.cli.shared.fleets.from_files import require_no_problems
 from fivespot.cli.shared.options.cluster import ClusterAccess
@@ -81,7 +84,9 @@ def print_rows(options: InitOptions, cluster: ClusterAccess, file: BinaryIO) -> 
     if reading.nodes is not None:
         problems = node_problems(selection.chosen, reading.nodes, reading.hosts_with_machine, file.name)
         require_no_problems([*problems], done="printed")
-    machines, notes = wanted.machines, [*wanted.notes]
+        require_no_programs_on_windows(wanted.machines, reading.windows_nodes)
+    machines: Sequence[Manifest] = with_defaults(wanted.machines, options.defaults, reading.existing)
+    notes = [*wanted.notes, *agent_notes(machines), *_memory_notes(machines)]
     if options.pattern.is_plain:
         node_label_keys = [key for key in options.labels if column_name(key) not in labels]
         machines, node_label_notes = _with_node_labels(machines, node_label_keys, reading)
@@ -95,6 +100,7 @@ def print_rows(options: InitOptions, cluster: ClusterAccess, file: BinaryIO) -> 
     )
     first_notes, retired = _retirement_notes(options, cluster, reading, sheet, selection, output.machines)
     notes += _dropped_schedule_warnings(options, reading, output, retired)
+    notes += endless_hold_warnings(output, options.allowed, datetime.now(UTC))
     if options.pattern.is_plain:
         output = _in_namespaces(output, reading.namespace)
         last_notes = _node_notes(output.machines, reading, options.pattern, cluster)
@@ -108,7 +114,8 @@ def print_rows(options: InitOptions, cluster: ClusterAccess, file: BinaryIO) -> 
     if not output.follows_stored:
         heading += f" {options.pattern.summary}"
     remarks = [f"The output has {heading}.", *first_notes, *reading.notes]
-    remarks += [*program_notes(output.machines), *output.notes, *notes, *options.notes, *last_notes]
+    remarks += [*program_notes(output.machines), *output.notes, *notes, *options.notes]
+    remarks += [*taint_notes(output.machines), *last_notes]
     echo_in_order(report(remarks, first_heading="How the sheet was read:"))
 
 
@@ -220,10 +227,8 @@ def _pattern_for_sheet(
     notes: list[str] = []
     if has_like:
         pattern, notes = without_host_metadata(pattern, sheet.rows, labels, options.labels)
-    notes += agent_notes(pattern.machine, has_programs=_has_programs(chosen))
-    if not pattern.is_plain:
-        notes += _memory_notes(pattern)
-        notes += _copy_notes(pattern, chosen) if has_like else []
+    if has_like and not pattern.is_plain:
+        notes += _copy_notes(pattern, chosen)
     return pattern, notes
 
 
@@ -257,7 +262,7 @@ def _node_notes(
     hosts_by_namespace = {namespace: [*map(host_of, members)] for namespace, members in by_namespace.items()}
     nodes = reading.nodes
     if nodes is None:  # the Nodes could not be read
-        return unchecked_notes(hosts_by_namespace, kubectl_flags, pattern.machine)
+        return unchecked_notes(hosts_by_namespace, kubectl_flags, machines)
     hosts = [*map(host_of, machines)]
     hosts_with_machine = reading.hosts_with_machine
     new_nodes = [nodes[name] for name in hosts if name not in hosts_with_machine]
@@ -272,7 +277,7 @@ def _node_notes(
     for namespace, names in hosts_by_namespace.items():
         registered = [nodes[name] for name in names if name in nodes]
         notes += consent_notes(
-            registered, namespace, kubectl_flags, machine=pattern.machine, with_machine=hosts_with_machine
+            registered, namespace, kubectl_flags, machines=machines, with_machine=hosts_with_machine
         )
     return notes
 
@@ -289,8 +294,9 @@ def _copy_notes(pattern: FleetPattern, rows: Sequence[SheetRow]) -> list[str]:
     ]
 
 
-def _memory_notes(pattern: FleetPattern) -> list[str]:
-    if has_owner_first(pattern.machine) or reserves_memory(pattern.machine["spec"]["bootstrapSpec"]):
+def _memory_notes(machines: Sequence[Manifest]) -> list[str]:
+    spec = machines[0]["spec"]  # all machines have the pattern's way of lending, and its reservation
+    if spec.get("node") or reserves_memory(spec["bootstrapSpec"]) or all(map(puts_owner_first, machines)):
         return []
     page = "docs/owner-first.md#reserve-memory-and-disk"
     return [Step(f"Add --reserve-memory, or pods may take all memory of a host; see {page}.")]

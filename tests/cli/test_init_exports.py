@@ -135,7 +135,7 @@ def test_list_of_programs_is_split_refused_or_named(tmp_path):
     done = programs("java / blender")
     assert (done.status, 'write "java" and "blender"' in done.err) == (1, True)
     doubtful = ("java blender", "java/blender", "java+blender", "java und blender", "/bin/java /bin/gimp")
-    doubtful += ("Java & Blender", "java -jar a.jar|blender", "java -jar a.jar / 7z")
+    doubtful += ("java -jar a.jar|blender", "java -jar a.jar / 7z")
     assert f"put commas in it: {', '.join(map(repr, doubtful))}\n" in programs(";".join(doubtful)).err
 
 

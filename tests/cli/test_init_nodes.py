@@ -146,12 +146,13 @@ def test_owner_options_add_to_the_pattern(floors: Floors) -> None:
     assert printed(ended)[1]["spec"]["reclaim"] == {"onLoad": "1.5", "awayFor": "10m", "ownerFirst": True}
     ended = floors.run(f"{DESKS} --overwrite --on-unlock --owner-first")
     assert printed(ended)[1]["spec"]["reclaim"] == {"onUnlock": True, "ownerFirst": True}
-    assert one_line(ended.err, "install --owner-first")
+    assert "--owner-first" not in ended.err
     ended = floors.run(f"{DESKS} --overwrite --on-unlock --wake-up")
     assert "ownerFirst" not in ended.out + ended.err
     assert printed(ended)[1]["spec"]["reclaim"] == {**added, "wakeUp": True}
-    assert "Install the node agent on each host" in ended.err
-    assert "else the machine stays out" in ended.err
+    assert "Install the node agent on each host, or it takes no pods" in ended.err
+    assert one_line(ended.err, "A Node opens once its owner has been away for 5m")
+    assert one_line(ended.err, "drains them at once")
     sheet = like.with_name("hosts.csv")
     sheet.write_text("name,address\ndesk-1,192.0.2.1\n")
     ended = run("init", sheet, "--cluster", "night", "--on-unlock", "--keep-awake", "--rejoin", "1h30m")

@@ -155,12 +155,12 @@ def test_init_and_lint_note_a_fleets_words_once(tmp_path: Path, flag: str) -> No
         assert (ended.status, "nocase" in ended.out, "exact" in ended.out) == (0, False, False)
 
 
-def test_init_and_lint_note_products_and_refuse_nothing(tmp_path: Path) -> None:
-    (tmp_path / "lab.csv").write_text("node,programs\ndesk-1,Blender 3.4; argv:nocase:solver\n")
+def test_init_and_lint_note_doubtful_commands(tmp_path: Path) -> None:
+    (tmp_path / "lab.csv").write_text("node,programs\ndesk-1,python notebooks; argv:nocase:solver\n")
     made = run("init", tmp_path / "lab.csv", "--timezone=UTC")
     (tmp_path / "fleet.yaml").write_text(made.out)
     for ended in (made, run("lint", "--strict", tmp_path / "fleet.yaml")):
-        assert one_line(ended.err, "'Blender 3.4' may never match")
+        assert one_line(ended.err, "'python notebooks' may never match")
         assert one_line(ended.err, "Write 'nocase:argv:solver'")
         assert (ended.status, "never match" in ended.out) == (0, False)
     assert "5spot-agent match" in one_line(made.err, "put commas in it")

@@ -5,6 +5,7 @@
   and `spelling` read their cells, `manifests` makes the machines, and `schedule_column` may give each its
   schedule. `column_lookup` finds the column that an option names.
 * From Nodes to machines: `choice`, then `nodes`.
+* For each machine of either source: `programs` refuses entries that never match, and `defaults` adds fields.
 * What to print, given the `existing` objects: `update` prints all machines, and `addition` changes no stored
   object. Either way, `stock_schedule` decides which schedule the machines follow.
 * Further notes: `headings` with `participation`, `notes`, `node_notes`, `hours_text` and `retirement`.

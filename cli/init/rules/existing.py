@@ -93,13 +93,17 @@ def replaced_fields(manifest: Manifest, stored: Manifest) -> list[str]:
 
     An apply keeps the fields that a patch has set, such as a kill switch.
     """
+    return differing_fields({**manifest, "spec": spec_after_apply(manifest, stored)}, stored)
+
+
+def spec_after_apply(manifest: Manifest, stored: Manifest) -> Any:
+    """Return the spec that the stored object has after an apply of the manifest."""
     # An apply removes the fields that only the last applied manifest has. Flux and Helm do not record that
     # manifest, so assume that it had every stored field except `killSwitch` and `enabled`.
     last = last_applied(stored) or {
         "spec": {key: value for key, value in (stored.get("spec") or {}).items() if key not in SWITCHES}
     }
-    spec_after_apply = merged(stored, apply_patch(last, manifest)).get("spec")
-    return differing_fields({**manifest, "spec": spec_after_apply}, stored)
+    return merged(stored, apply_patch(last, manifest)).get("spec")
 
 
 def host_of(machine: Manifest) -> str:

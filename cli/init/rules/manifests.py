@@ -3,12 +3,15 @@
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from typing import Any, Final, NamedTuple
 
+import attrs
+
 from fivespot.cli.init.rules.choice import similar_node
 from fivespot.cli.init.rules.columns import COLUMNS, HOST_SPEC_PATH, SheetKind
 from fivespot.cli.init.rules.existing import Manifest, host_of
 from fivespot.cli.init.rules.labels import is_label, label_cells, labels_of
 from fivespot.cli.init.rules.nodes import for_node
 from fivespot.cli.init.rules.pattern import FleetPattern, with_value
+from fivespot.cli.init.rules.programs import why_no_program
 from fivespot.cli.init.rules.row_selection import Selection
 from fivespot.cli.init.rules.sheet import Sheet, SheetRow
 from fivespot.cli.init.rules.spelling import as_label, as_name, has_other_alphabet, is_placeholder, label_key
@@ -57,6 +60,9 @@ def machines_of(
         problems += [_problem(file, row, "namespace", remedy) for row in rows if "namespace" not in row.cells]
     for row in rows:
         values, refused = _parse_row(row, sheet.kind)
+        for entry in values.get("programs", ()):
+            if remedy := why_no_program(entry):
+                problems.append(attrs.evolve(_problem(file, row, "programs", remedy), value=entry))
         values["programs"] = [*dict.fromkeys([*programs, *values.get("programs", ())])]
         values["labels"] = {**pattern.machine["metadata"].get("labels", {}), **labels_of(row, label_columns)}
         problems += [_problem(file, row, column, remedy) for column, remedy in refused]

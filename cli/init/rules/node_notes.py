@@ -7,7 +7,7 @@ from typing import Any, Final
 import attrs
 
 from fivespot.cli.init.rules.nodes import machine_name
-from fivespot.cli.init.rules.reclaim import waits_for_owner
+from fivespot.cli.init.rules.reclaim import waits_for_agent
 from fivespot.cli.init.rules.report import Command, Step, note
 from fivespot.cli.shared.health.rules.checks import CheckLevel
 from fivespot.cli.shared.health.rules.tainted_nodes import as_sentence, taint_remarks
@@ -26,10 +26,26 @@ from fivespot.core.texts.phrases import count_with_noun, join_first_names, warni
 
 _MAX_PODS_NAMED: Final = 10
 _LIST_PODS: Final = "kubectl get pods -A --field-selector spec.nodeName="
+_ON_WINDOWS: Final = (
+    "the node agent does not run on Windows, so no owner can reclaim these Nodes, "
+    "and with a trigger they stay closed"
+)
+_IN_WSL: Final = (
+    "in WSL, the node agent cannot see the programs of Windows, "
+    "so no program or unlock of the owner gives these Nodes back"
+)
 _KUBELET_STEP: Final = Step(
     f"Start each kubelet with --register-with-taints={CLOSED_TAINT}:NoSchedule; "
     "see docs/plain-nodes.md#prepare-the-cluster."
 )
+
+
+def runs_windows(node: Mapping[str, Any]) -> bool:
+    """Whether the Node's status or its label says so."""
+    return "windows" in (
+        value_at(node, "status", "nodeInfo", "operatingSystem"),
+        value_at(node, "metadata", "labels", "kubernetes.io/os"),
+    )
 
 
 def system_notes(nodes: Iterable[Mapping[str, Any]]) -> list[str]:
@@ -38,23 +54,16 @@ def system_notes(nodes: Iterable[Mapping[str, Any]]) -> list[str]:
     wsl = []
     for node in nodes:
         name = node["metadata"]["name"]
-        info = value_at(node, "status", "nodeInfo") or {}
-        kernel = str(info.get("kernelVersion")).lower()
-        if "windows" in (
-            info.get("operatingSystem"),
-            value_at(node, "metadata", "labels", "kubernetes.io/os"),
-        ):
+        kernel = str(value_at(node, "status", "nodeInfo", "kernelVersion")).lower()
+        if runs_windows(node):
             windows.append(name)
         elif "microsoft" in kernel or "wsl" in kernel:  # such as 5.4.72-microsoft-standard-WSL2
             wsl.append(name)
     return [
-        warning(
-            f"{why}, so no program or unlock of the owner gives these Nodes back: "
-            f"{join_first_names(names, 20)}"
-        )
+        warning(f"{why}: {join_first_names(names, 20)}")
         for names, why in (
-            (windows, "the node agent does not run on Windows"),
-            (wsl, "in WSL, the node agent cannot see the programs of Windows"),
+            (windows, _ON_WINDOWS),
+            (wsl, _IN_WSL),
         )
         if names
     ]
@@ -113,14 +122,14 @@ def consent_notes(
     namespace: str,
     kubectl_flags: Sequence[str],
     *,
-    machine: Mapping[str, Any],
+    machines: Sequence[Mapping[str, Any]],
     with_machine: Collection[str],
 ) -> list[str]:
     """Return notes on what the Nodes need before they can be lent from `namespace`.
 
     A Node consents by a label whose value is the namespace. `with_machine` names the Nodes that have a
     machine already; such a Node gets no note if it has consented. `kubectl_flags` name the Nodes' cluster.
-    `machine` is the pattern's.
+    `machines` are the printed ones.
     """
     nodes = [
         node for node in nodes if node.name not in with_machine or node.labels.get(CONSENT_LABEL) != namespace
@@ -133,11 +142,11 @@ def consent_notes(
         consenting = attrs.evolve(node, labels={**node.labels, CONSENT_LABEL: namespace})
         if refused := refusal(Metadata(name=machine_name(node.name), namespace=namespace), consenting):
             notes.append(warning(refused.message))
-    return notes + _consent_label_notes(nodes, namespace, kubectl_flags, machine)
+    return notes + _consent_label_notes(nodes, namespace, kubectl_flags, _consent_step(machines))
 
 
 def _consent_label_notes(
-    nodes: Sequence[NodeView], namespace: str, kubectl_flags: Sequence[str], machine: Mapping[str, Any]
+    nodes: Sequence[NodeView], namespace: str, kubectl_flags: Sequence[str], step: str
 ) -> list[str]:
     notes = []
     consents = {node.name: node.labels.get(CONSENT_LABEL) for node in nodes}
@@ -155,14 +164,15 @@ def _consent_label_notes(
             )
         )
     if missing := [name for name, consent in consents.items() if consent != namespace]:
-        notes.append(_consent_step(machine))
+        notes.append(step)
         notes.append(_consent_command(missing, namespace, kubectl_flags))
     return notes
 
 
-def _consent_step(machine: Mapping[str, Any]) -> str:
-    # With `awayFor`, a Node closes even within its hours, because no agent has reported an absence yet.
-    when = "at once, and later outside their hours" if waits_for_owner(machine) else "outside their hours"
+def _consent_step(machines: Iterable[Mapping[str, Any]]) -> str:
+    # Such a Node closes even within its hours, because its agent has not reported yet.
+    is_at_once = any(map(waits_for_agent, machines))
+    when = "at once, and later outside their hours" if is_at_once else "outside their hours"
     return Step(f"Apply the output, and opt the Nodes in. 5-Spot then drains them {when}:")
 
 
@@ -171,12 +181,12 @@ def _consent_command(nodes: Sequence[str], namespace: str, kubectl_flags: Sequen
 
 
 def unchecked_notes(
-    names: Mapping[str, Sequence[str]], kubectl_flags: Sequence[str], machine: Mapping[str, Any]
+    names: Mapping[str, Sequence[str]], kubectl_flags: Sequence[str], machines: Sequence[Mapping[str, Any]]
 ) -> list[str]:
     """Return the notes for Nodes that could not be read. `names` has the Node names of each namespace."""
     return [
         warning("the names of the Nodes are not checked, and 5-Spot will evict the pods that run there"),
         _KUBELET_STEP,
-        _consent_step(machine),
+        _consent_step(machines),
         *(_consent_command(nodes, namespace, kubectl_flags) for namespace, nodes in names.items()),
     ]

@@ -27,7 +27,7 @@ _NAMING_COLUMNS: Final = {"name": "Hosts", "namespace": "Namespaces", "ssh_secre
 _LOWERED: Final = {column: f"{noun} are put in lower case" for column, noun in _NAMING_COLUMNS.items()}
 _DOUBTFUL_HOST: Final = re.compile("[a-z]+|[0-9a-f]{12}|[0-9a-f]{6}-[0-9a-f]{6}", re.IGNORECASE)
 """A word, since no list of placeholders is complete; or what may be a MAC address."""
-_ANSWERS: Final = ("yes", "no", "true", "false", "all", "any", "same", "ditto", "default", "etc", "etc.")
+_ANSWERS: Final = ("yes", "no", "true", "false", "all", "any", "default", "etc", "etc.")
 _USUAL_USER: Final = re.compile(r"[a-z_][a-z0-9_.@-]*(?<!\.)")
 
 

@@ -1,19 +1,27 @@
-"""The taint of `5spot init --taint`, which keeps pods off a lent Node unless they tolerate it."""
+"""The taints that `5spot init` writes.
+
+The *lent* taint keeps pods off a lent Node unless they tolerate it. The *start-up* taint keeps them off a new
+Node of Cluster API until its agent watches. Only the kubelet can taint a Node from its first second.
+"""
 
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any, Final
 
-from fivespot.cli.init.rules.pattern import list_at, with_value
+from fivespot.cli.init.rules.existing import MAX_NAMES_PER_NOTE
+from fivespot.cli.init.rules.pattern import list_at, with_value, without
+from fivespot.cli.init.rules.reclaim import requires_agent
 from fivespot.cli.init.rules.report import Step
 from fivespot.core.errors import FivespotError
 from fivespot.core.kubernetes.bodies import value_at
 from fivespot.core.library.linting.startup_taint import KUBELET_TAINTS, has_taint
-from fivespot.core.names import LENT_LABEL_AND_TAINT, LENT_VALUE
-from fivespot.core.texts.phrases import warning
+from fivespot.core.names import AGENT_TAINT, LENT_LABEL_AND_TAINT, LENT_VALUE
+from fivespot.core.texts.phrases import join_first_names, warning
 
 TAINT: Final = f"{LENT_LABEL_AND_TAINT}={LENT_VALUE}:NoSchedule"
 _TAINT_OBJECT: Final = {"key": LENT_LABEL_AND_TAINT, "value": LENT_VALUE, "effect": "NoSchedule"}
+_STARTUP_TAINT: Final = f"{AGENT_TAINT}:NoSchedule"
+_STARTUP_OBJECT: Final = {"key": AGENT_TAINT, "effect": "NoSchedule"}
 _PAGE: Final = "docs/fleet.md#taints-and-tolerations"
 _BOOTSTRAP: Final = "spec.bootstrapSpec.spec"
 _KUBELET_FLAG: Final = "register-with-taints"
@@ -30,7 +38,7 @@ def registers_with_lent_taint(machine: Mapping[str, Any]) -> bool:
 
 
 def with_taint(machine: Mapping[str, Any]) -> Mapping[str, Any]:
-    """Return a valid manifest with the taint of `5spot init --taint`, which marks a Node as lent.
+    """Return a valid manifest with the taint that marks a Node as lent.
 
     The taint is added to `nodeTaints`. It is also added to the taints with which the kubelet registers, if
     `KUBELET_TAINTS` has their path in this kind of bootstrap spec.
@@ -51,41 +59,83 @@ def with_taint(machine: Mapping[str, Any]) -> Mapping[str, Any]:
         machine = with_value(
             machine, "spec.nodeTaints", [*(spec.get("nodeTaints") or []), dict(_TAINT_OBJECT)]
         )
-    kind = value_at(spec, "bootstrapSpec", "kind")
-    if kind not in KUBELET_TAINTS or registers_with_lent_taint(machine):
+    return machine if registers_with_lent_taint(machine) else _registering_with(machine, TAINT, _TAINT_OBJECT)
+
+
+def without_taint(machine: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Return a valid manifest without the lent taint. Raise FivespotError if its kubelet sets it."""
+    if registers_with_lent_taint(machine):
+        raise FivespotError(
+            f"{machine['metadata']['name']}: spec.bootstrapSpec has the taint {TAINT}; "
+            "remove it in the file of --like, or remove --no-taint"
+        )
+    if not is_tainted(machine):
+        return machine
+    others = [taint for taint in machine["spec"]["nodeTaints"] if taint != _TAINT_OBJECT]
+    return (
+        with_value(machine, "spec.nodeTaints", others) if others else without(machine, "spec", "nodeTaints")
+    )
+
+
+def with_startup_taint(machine: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Return a valid manifest for Cluster API with the start-up taint, if its place is known."""
+    if has_taint(machine["spec"]["bootstrapSpec"], AGENT_TAINT):
+        return machine
+    return _registering_with(machine, _STARTUP_TAINT, _STARTUP_OBJECT)
+
+
+def _registering_with(machine: Mapping[str, Any], text: str, taint: Mapping[str, str]) -> Mapping[str, Any]:
+    kind = value_at(machine, "spec", "bootstrapSpec", "kind")
+    if kind not in KUBELET_TAINTS:
         return machine
     path = f"{_BOOTSTRAP}.{KUBELET_TAINTS[kind]}"
     if (present := list_at(machine, path)) is None:
         return machine  # a value on that path has the wrong type
     if kind == "K0sWorkerConfig":
-        return with_value(machine, path, _k0s_arguments_with_taint(present))
-    if _KUBELET_FLAG in str(spec["bootstrapSpec"]):
+        return with_value(machine, path, _k0s_arguments_with_taint(present, text))
+    if _KUBELET_FLAG in str(machine["spec"]["bootstrapSpec"]):
         return machine  # `--register-with-taints` overrides the list at `path`, so adding to it is useless
-    return with_value(machine, path, [*present, dict(_TAINT_OBJECT) if kind == "KubeadmConfig" else TAINT])
+    return with_value(machine, path, [*present, dict(taint) if kind == "KubeadmConfig" else text])
 
 
-def taint_notes(machine: Mapping[str, Any]) -> list[str]:
-    """Return the notes of `5spot init` on which pods may run on the hosts, with or without `--taint`."""
-    if not is_tainted(machine) and not registers_with_lent_taint(machine):
-        return [Step(f"Add --taint, or any pod may run on these hosts; see {_PAGE}.")]
-    notes: list[str] = [
-        Step(f"Let pods tolerate {TAINT}, and keep one untainted worker for CoreDNS; see {_PAGE}.")
+def taint_notes(machines: Sequence[Mapping[str, Any]]) -> list[str]:
+    """Return the notes on which pods may run on the hosts of the printed machines."""
+    notes: list[str] = []
+    untainted = [
+        machine["metadata"]["name"]
+        for machine in machines
+        if not is_tainted(machine) and not registers_with_lent_taint(machine)
     ]
-    # Under Cluster API, a pod may be scheduled on a new Node before the controller taints it. A plain Node
-    # (`spec.node`) needs no such warning, because it gets its taints before it opens.
-    if not registers_with_lent_taint(machine) and not machine["spec"].get("node"):
-        kind = machine["spec"]["bootstrapSpec"]["kind"]
+    has_tainted = len(untainted) < len(machines)
+    if has_tainted:
         notes.append(
-            warning(
-                f"the {kind} lacks the taint, so a pod may come first; "
-                f"start the kubelet with --register-with-taints={TAINT}"
-            )
+            Step(f"Let pods tolerate {TAINT}, and keep one untainted worker for CoreDNS; see {_PAGE}.")
         )
-    return notes
+    if untainted:
+        hosts = join_first_names(untainted, MAX_NAMES_PER_NOTE) if has_tainted else "these hosts"
+        notes.append(Step(f"Add --taint, or any pod may run on {hosts}; see {_PAGE}."))
+    # A plain Node needs no taint from its kubelet, because it gets its taints before it opens.
+    joining = (machine for machine in machines if not machine["spec"].get("node"))
+    return [*notes, *dict.fromkeys(filter(None, map(_late_taint_warning, joining)))]
 
 
-def _k0s_arguments_with_taint(arguments: list[Any]) -> list[Any]:
-    """Return a k0s worker's command-line arguments, with the taint of a lent Node added.
+def _late_taint_warning(machine: Mapping[str, Any]) -> str:
+    bootstrap = machine["spec"]["bootstrapSpec"]
+    missing = []
+    if is_tainted(machine) and not registers_with_lent_taint(machine):
+        missing.append(TAINT)
+    if requires_agent(machine) and not has_taint(bootstrap, AGENT_TAINT):
+        missing.append(_STARTUP_TAINT)
+    if not missing:
+        return ""
+    return warning(
+        f"the {bootstrap['kind']} lacks a taint, so a pod may come first; "
+        f"start the kubelet with --{_KUBELET_FLAG}={','.join(missing)}"
+    )
+
+
+def _k0s_arguments_with_taint(arguments: list[Any], taint: str) -> list[Any]:
+    """Return a k0s worker's command-line arguments, with the taint added.
 
     If an argument already lists taints, the taint joins that list. The kubelet's `--register-with-taints` is
     preferred, because it overrides `--taints` of k0s.
@@ -95,8 +145,8 @@ def _k0s_arguments_with_taint(arguments: list[Any]) -> list[Any]:
             if not isinstance(argument, str):
                 continue
             if flag_match := re.search(rf"--{flag}[= ][\"']?(?=\w)", argument):
-                merged = f"{argument[: flag_match.end()]}{TAINT},{argument[flag_match.end() :]}"
+                merged = f"{argument[: flag_match.end()]}{taint},{argument[flag_match.end() :]}"
                 return [*arguments[:index], merged, *arguments[index + 1 :]]
     # No flag was found that has its value in the same argument. Another `--taints` is safe even if that
     # flag exists with its value in the next argument, because k0s combines repeated flags.
-    return [*arguments, f"--taints={TAINT}"]
+    return [*arguments, f"--taints={taint}"]

@@ -1,0 +1,92 @@
+"""The fields that `5spot init` writes unless an option, the file of `--like` or a stored machine decides.
+
+Without them, any pod may run on an owner's desk, and the first reclaim ends its lending until a person
+releases it. They are chosen for each machine, because a row may add the only program, and because the cluster
+may have the machine already (ADR/0073).
+"""
+
+from collections.abc import Iterable, Mapping
+from datetime import datetime
+
+import attrs
+
+from fivespot.cli.init.rules.existing import (
+    Existing,
+    Manifest,
+    Output,
+    differing_fields,
+    host_of,
+    key_of,
+    references_of,
+    spec_after_apply,
+)
+from fivespot.cli.init.rules.reclaim import NEXT_WINDOW, ends_holds, needs_agent, requires_agent, with_reclaim
+from fivespot.cli.init.rules.taint import is_tainted, with_startup_taint, with_taint
+from fivespot.core.api.allowed import AllowedGroups
+from fivespot.core.kubernetes.bodies import value_at
+from fivespot.core.library.fleet import Fleet
+from fivespot.core.library.linting.timing import timing_pitfalls
+from fivespot.core.library.simulation.schedules import Providers
+from fivespot.core.texts.phrases import warning
+
+
+@attrs.frozen(kw_only=True)
+class Defaults:
+    """The defaults that the options and the file of `--like` leave to `init`."""
+
+    taint: bool
+    rejoin: bool
+
+
+def with_defaults(
+    machines: Iterable[Manifest],
+    defaults: Defaults,
+    existing: Mapping[str | None, Existing],
+    *,
+    only_adds: bool = False,
+) -> list[Manifest]:
+    """Return the valid `machines` with their defaults.
+
+    `existing` has the stored objects, by the namespace that the manifests name. With `only_adds`, a machine
+    that is stored without the defaults gets none: it would be left out of the output.
+    """
+    stored = {
+        (namespace, key_of(each), host_of(each)): each
+        for namespace, objects in existing.items()
+        for each in objects.here
+    }
+    completed = []
+    for machine in machines:
+        same = stored.get((machine["metadata"].get("namespace"), key_of(machine), host_of(machine)))
+        is_kept = only_adds and same is not None and not differing_fields(machine, same)
+        completed.append(machine if is_kept else _completed(machine, defaults, same))
+    return completed
+
+
+def _completed(machine: Manifest, defaults: Defaults, stored: Manifest | None) -> Manifest:
+    # An apply keeps the fields that a patch has set. The API server refuses `rejoin` beside such a
+    # `rejoinAfter`, and our list of taints would replace the patched one.
+    applied = machine if stored is None else {"spec": spec_after_apply(machine, stored)}
+    if defaults.rejoin and needs_agent(machine) and not ends_holds(applied):
+        machine = with_reclaim(machine, NEXT_WINDOW)
+    if not machine["spec"].get("node"):
+        # No lent taint: a child cluster of lent hosts alone would have no Node for CoreDNS.
+        return with_startup_taint(machine) if requires_agent(machine) else machine
+    # A new taint would keep the present workloads of a stored machine off its host.
+    may_taint = stored is None or (is_tainted(stored) and not is_tainted(applied))
+    return with_taint(machine) if defaults.taint and may_taint else machine
+
+
+def endless_hold_warnings(output: Output, allowed: AllowedGroups, now: datetime) -> list[str]:
+    """Warn of each printed schedule without a gap, if a hold would wait for its next window."""
+    one_for_each_schedule = {
+        (machine["metadata"].get("namespace"), *references_of(machine)): machine
+        for machine in output.machines
+        if value_at(machine, "spec", "reclaim", "rejoin")
+    }
+    fleet = Fleet.from_documents([*output.providers, *one_for_each_schedule.values()], allowed=allowed)
+    return [
+        warning(f"{text}, as --rejoin 2h does")
+        for _, field, _, text in timing_pitfalls(fleet, Providers(fleet.providers), now)
+        if field == "spec.reclaim.rejoin"
+    ]
