@@ -15,4 +15,6 @@ spec:
     apiVersion: spotschedules.5spot.finos.org/v1alpha1
     kind: TimeBasedSpotSchedule
     name: out-of-hours
-  killIfCommands: [java]
+  killIfCommands: [java, idea]
+  reclaim: {rejoin: NextWindow}
+  nodeTaints: [{key: node.5spot.finos.org/lent, value: "true", effect: NoSchedule}]

@@ -6,7 +6,7 @@ import subprocess
 import pytest
 import yaml
 
-from tests.cli.running import ROOT, on_terminal
+from tests.cli.running import ROOT, on_terminal, run
 from tests.docs.sections import blocks
 
 README = "../README.md"
@@ -22,6 +22,12 @@ def test_manifest_is_the_shipped_file():
     (shown,) = blocks(README, "The manifest", "yaml")
     shipped = (ROOT / "deploy/quickstart.yaml").read_text()
     assert list(yaml.safe_load_all(shown)) == list(yaml.safe_load_all(shipped))
+
+
+def test_lint_has_no_remark_on_the_manifest():
+    done = run("lint", "deploy/quickstart.yaml")
+    assert (done.status, done.out) == (0, "")
+    assert done.err.startswith("0 errors, 0 warnings, 0 notes;")
 
 
 @pytest.mark.parametrize("option", ["--at", "--from"])

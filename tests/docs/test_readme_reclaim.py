@@ -1,6 +1,7 @@
 """The README's emergency reclaim, with the real sandbox and the real agent.
 
-`java` gets a unique name, in the manifest and in the commands: other JVMs may run on this computer.
+`java` gets a unique name, in the manifest and in the commands, and so does `idea`: both may run on this
+computer.
 """
 
 import os
@@ -71,7 +72,8 @@ def test_program_of_the_reader_reclaims_the_host(program: str, tmp_path: Path) -
     run_java = re.sub(r"sleep \d+", "sleep 1000", run_java).replace("java", name)
     clone = tmp_path / "clone"
     (clone / MANIFEST).parent.mkdir(parents=True)
-    (clone / MANIFEST).write_text((ROOT / MANIFEST).read_text().replace("java", name))
+    manifest = (ROOT / MANIFEST).read_text().replace("java", name).replace("idea", unique())
+    (clone / MANIFEST).write_text(manifest)
 
     with typed(one_line(commands, "5spot sandbox"), clone) as sandbox:
         await_output(sandbox, "  Active  ")

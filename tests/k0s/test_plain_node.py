@@ -24,8 +24,8 @@ def worker(desk: K0sDesk) -> Iterator[K0sDesk]:
 
 
 def _for_the_host(line: str, address: str) -> str:
-    """The host has neither a screen nor a name in DNS, and its systemd may lack cgroup controllers."""
-    line = re.sub("--program .* --taint", "--program java --taint", line).replace(" --owner-first", "")
+    """The host has neither a screen nor a name in DNS."""
+    line = re.sub("--program .* --on-unlock", "--program java", line)
     return line.replace("desk-7", address) if line.startswith(("ssh", "scp")) else line
 
 

@@ -14,7 +14,7 @@ import pytest
 import yaml
 
 from tests.docs import sections
-from tests.live.office import NAME, QUICK_START, Office, add_owner, open_office
+from tests.live.office import NAME, WAKING_QUICK_START, Office, add_owner, open_office
 from tests.support import gnome
 from tests.support.controlplane.waiting import until
 from tests.support.kubeadm.binaries import KubeadmPrograms
@@ -51,7 +51,7 @@ def gnome_office(
 @contextlib.contextmanager
 def trial(office: Office) -> Iterator[None]:
     """Type the quick start's commands, two hours before a window. The controller runs during the block."""
-    install, *commands, run = QUICK_START
+    install, *commands, run = WAKING_QUICK_START
     # pipx needs the network of this machine.
     attrs.evolve(office, inside=()).type(install)
     for command in commands:

@@ -22,7 +22,7 @@ import pytest
 
 from fivespot.adapters.node.service import AGENT_UNIT_PATH
 from tests.live import product
-from tests.live.office import QUICK_START, is_closed
+from tests.live.office import WAKING_QUICK_START, is_closed
 from tests.live.shipped_jobs import STEP, has_condition, right_sums, short_job
 from tests.support.controlplane.commands import DEFAULT_CONTROLLERS
 from tests.support.controlplane.controlplane import ControlPlane
@@ -170,7 +170,7 @@ def desk(
             (tmp_path / name).chmod(0o755)
         path = f"{tmp_path}:{control_plane_programs}:{Path(sys.executable).parent}:/usr/bin:/bin"
         variables = {"PATH": path, "KUBECONFIG": str(plane.admin_kubeconfig), "KUBECACHEDIR": str(tmp_path)}
-        _pipx, *commands, run = QUICK_START
+        _pipx, *commands, run = WAKING_QUICK_START
         controller = product.Process(["bash", "-c", f"exec {run}"], tmp_path / "controller.log", variables)
         desk = GuestDesk(plane, guest, tmp_path, os.environ | variables, controller)
         for file, text in _PATIENT.items():

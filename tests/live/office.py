@@ -50,6 +50,8 @@ QUICK_START = [
     *sections.commands("trial.md", "Prerequisites"),
     *sections.commands("trial.md", "Lend one host"),
 ]
+WAKING_QUICK_START = [line.replace("--on-unlock", "--on-unlock --wake-up") for line in QUICK_START]
+"""With the flag that the page offers for a host that sleeps."""
 Object = dict[str, Any]
 Plane = ControlPlane | KubeadmCluster
 

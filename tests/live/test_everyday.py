@@ -155,7 +155,7 @@ def test_each_task_changes_only_what_it_is_for(trial: Trial, server: SystemdHost
 
     (trial.folder / "room.ics").write_text(timetable(weeks=12))
     (trial.folder / "exams.yaml").write_text(*sections.blocks(PAGE, "Follow a timetable", "yaml"))
-    lab.edit("fleet.sh", "--taint", "--taint --schedule lab")
+    lab.edit("fleet.sh", "--on-unlock", "--on-unlock --schedule lab")
     with lab.changes(*(f"{name}: schedule" for name in DESKS), new=("timetable", "no-exam", "lab")):
         lab.type("Follow a timetable")
     assert [lab.is_offered(MONDAY, time) for time in ("18:40", "18:50", "21:00")] == [True, False, True]

@@ -5,7 +5,7 @@ import json
 from tests.cli.running import manifests, run
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 
-OPTIONS = ("--program", "steam", "--taint", "--rejoin", "next-window")
+OPTIONS = ("--program", "steam")
 WINDOWS = [{"days": ["sat"], "start": "01:00", "end": "02:00"}]
 
 

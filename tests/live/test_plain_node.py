@@ -2,6 +2,7 @@
 
 There is no Cluster API. `office.py` says how the desk differs from a user's. Besides:
 
+* `init` gets `--wake-up`, which the page offers.
 * Evenings and mornings are edits of the schedule. The first precedes the controller, so any hour will do.
 * The owner has to be away for ten seconds instead of five minutes.
 * The Job has two short indexes, and a folder as its volume.
@@ -22,10 +23,20 @@ from fivespot.core.names import (
     CLOSED_TAINT,
     CORDONED_BY,
     HAS_PODS_ANNOTATION,
+    LENT_LABEL_AND_TAINT,
     RECLAIM_REQUESTED,
 )
 from tests.docs import sections
-from tests.live.office import NAME, QUICK_START, Object, Office, annotations, is_closed, is_open, office
+from tests.live.office import (
+    NAME,
+    WAKING_QUICK_START,
+    Object,
+    Office,
+    annotations,
+    is_closed,
+    is_open,
+    office,
+)
 from tests.live.shipped_jobs import (
     IMAGE,
     PODS_AT_ONCE,
@@ -51,7 +62,7 @@ _OUTAGE = 30
 @contextlib.contextmanager
 def trial(office: Office) -> Iterator[None]:
     """Type the commands of the quick start. The controller runs during the block, and ends with Ctrl-C."""
-    install, definitions, describe, consent, *agent, run = QUICK_START
+    install, definitions, describe, consent, *agent, run = WAKING_QUICK_START
     office.type(install)
     office.type(definitions)
     assert consent in office.type(describe).stderr.replace(" --overwrite", "").splitlines()
@@ -199,7 +210,7 @@ def upgrade_agent(office: Office) -> None:
     (file,) = office.folder.glob("pipx/venvs/*/lib/*/site-packages/fivespot/_version.py")
     file.write_text(file.read_text().replace(VERSION, f"{VERSION}.post1"))
     agent, job = office.host.agent_pid(), office.job_process()
-    for command in (line for line in QUICK_START if "5spot-agent.pyz" in line):
+    for command in (line for line in WAKING_QUICK_START if "5spot-agent.pyz" in line):
         office.type(command)
     assert f"{VERSION}.post1" in office.type(f"ssh {NAME} 5spot-agent --version").stdout
     assert office.host.agent_pid() not in {0, agent}
@@ -293,7 +304,7 @@ def _condition(status: Object, name: str) -> Object:
 
 @pytest.mark.timeout(1200)
 def test_quick_start_lends_a_desk_night_after_night(office: Office) -> None:
-    assert len(QUICK_START) <= 8
+    assert len(WAKING_QUICK_START) <= 8
     *leave, delete = sections.commands("trial.md", "End the trial")
     session = office.desktop.log_in(user="owner", seat="seat0")
     with trial(office):
@@ -333,7 +344,12 @@ def test_readme_lends_a_node_until_java_starts(office: Office) -> None:
         office.reach("Inactive")
         office.set_schedule(night=True)
         office.reach("Active")
-        office.create(pod("default", "web"))
+        office.create(pod("default", "payroll"))
+        office.event("FailedScheduling", "untolerated taint")
+        office.plane.kubectl("delete", "pod", "payroll")
+        office.create(
+            pod("default", "web", tolerations=[{"key": LENT_LABEL_AND_TAINT, "operator": "Exists"}])
+        )
         office.plane.kubectl("wait", "--for=condition=Ready", "pod/web", "--timeout=300s")
         office.host.run("install", "/usr/bin/sleep", "/usr/bin/java")
         office.host.run("systemd-run", "--service-type=exec", "--uid=owner", "java", "600")

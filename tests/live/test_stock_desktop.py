@@ -52,7 +52,7 @@ def check_desk(office: Office) -> None:
 def shorten_timers(office: Office) -> None:
     stock = {setting: office.desktop.duration(setting) for setting in (LOCK_AFTER, SUSPEND_AFTER)}
     assert list(stock.values()) == [timedelta(minutes=5), timedelta(minutes=15)]
-    assert office.plane.get("sm", NAME)["spec"]["reclaim"]["awayFor"] == "5m"
+    assert office.plane.get("sm", NAME)["spec"]["reclaim"].keys() == {"onUnlock", "keepAwake", "wakeUp"}
     office.change(reclaim={"awayFor": f"{_AWAY_FOR.seconds}s"})
     office.desktop.press("shift")
     for setting, duration in stock.items():

@@ -37,6 +37,7 @@ spec:
     spec:
       version: v1.37.2+k0s.0
       args:
+        # The second taint keeps pods away until the node agent watches.
         - --taints=node.5spot.finos.org/lent=true:NoSchedule,5spot.finos.org/agent-not-ready:NoSchedule
         - --kubelet-extra-args=--system-reserved=memory=8Gi,ephemeral-storage=50Gi  # for the owner
   infrastructureSpec:
@@ -49,10 +50,9 @@ spec:
       useSudo: true
       cleanUpCommands: [systemctl stop k0sworker, /usr/local/bin/k0s reset]  # sudo may not find a bare k0s
       sshKeyRef: {name: floor-2-ssh}
-  killIfCommands: [java, excel]
+  killIfCommands: [java, idea]
   reclaim:
-    ownerFirst: true    # the owner's programs get the processor before the pods
-    requireAgent: true  # no pods without a node agent; needs the second taint in `args` above
+    rejoin: NextWindow  # after a reclaim, the host is lent again on the next evening
   nodeTaints:           # only pods that tolerate it run here; `args` has it from the first second
     - key: node.5spot.finos.org/lent
       value: "true"
