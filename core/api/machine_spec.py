@@ -427,8 +427,8 @@ class ScheduledMachineSpec:
     )
     kill_if_commands: tuple[str, ...] | None = prop(
         "Programs of the owner. When one of them starts, the machine leaves the cluster at once. "
-        "An entry is a name, a path or a part of a command line. It may begin with `exact:`, "
-        "`nocase:` or `except:`.",
+        "An entry is a name, a path or a part of a command line. A name also matches in another case, and "
+        "with a version or a short ending. An entry may begin with `exact:`, `nocase:` or `except:`.",
         default=None,
         bounds=Bounds(
             max_items=100,

@@ -150,7 +150,7 @@ TABLE: Final[tuple[Key[Any], ...]] = (
     Key(names.APPLIED_TAINTS, _ANNOTATION, _CONTROLLER, str, _LEAVE,
         "the taints that 5-Spot has set, as JSON"),
     Key(names.LENT_LABEL_AND_TAINT, _LABEL, _CONTROLLER, str, _RETURN | _LEAVE,
-        "the Node is lent; `5spot init --taint` uses the same key for a taint"),
+        "the Node is lent; `5spot init` uses the same key for a taint"),
     Key(names.HOURS_LEFT_LABEL, _LABEL, _CONTROLLER, str, _RETURN | _LEAVE,
         "with `spec.notice`, the whole hours that the loan still lasts"),
     *(Key(name, _LABEL, _CONTROLLER, str, _RETURN | _LEAVE, f"`hours-left` is at least {hours}")

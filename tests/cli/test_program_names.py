@@ -86,12 +86,12 @@ def test_list_that_needs_no_entry_for_r_gets_no_note(subtests):
 
 @pytest.mark.parametrize("flag", ["--column=node=name", "--cluster=night"])
 def test_init_and_lint_note_a_fleets_entries_once(tmp_path: Path, flag: str) -> None:
-    rows = [f"desk-{number},192.0.2.{number},GNU Octave; Rscript; RStudio" for number in range(1, 6)]
+    rows = [f"desk-{number},192.0.2.{number},python notebooks; Rscript; RStudio" for number in range(1, 6)]
     (tmp_path / "lab.csv").write_text("\n".join(["name,address,programs", *rows]))
     made = run("init", tmp_path / "lab.csv", flag, "--timezone=UTC")
     (tmp_path / "fleet.yaml").write_text(made.out)
     for ended in (made, run("lint", "--strict", tmp_path / "fleet.yaml")):
-        assert one_line(ended.err, "'GNU Octave' may never match")
+        assert one_line(ended.err, "'python notebooks' may never match")
         assert one_line(ended.err, "Rscript", "exact:R")
         assert (ended.status, "nocase" in ended.out, "exact" in ended.out) == (0, False, False)
 
@@ -113,5 +113,5 @@ def test_init_puts_the_note_under_attention(floors: Floors) -> None:
     sheet = floors.kubeconfig.with_name("lab.csv")
     sheet.write_text("node\nlab-1\n")
     for source in ("--nodes=lab-1", sheet):
-        ended = run("init", source, "--program=GNU Octave", "--kubeconfig", floors.kubeconfig)
-        assert "What needs attention:\nNote: 'GNU Octave' may never match" in ended.err
+        ended = run("init", source, "--program=python notebooks", "--kubeconfig", floors.kubeconfig)
+        assert "What needs attention:\nNote: 'python notebooks' may never match" in ended.err

@@ -187,7 +187,7 @@ def test_pods_of_a_reclaimed_node_are_deleted_first() -> None:
     async def story(clock: VirtualClock) -> None:
         metrics = Metrics()
         async with site(metrics=metrics, clock=clock) as here:
-            here.add_machine(killIfCommands=["java"])
+            here.add_machine(killIfCommands=["java"], reclaim={"requireAgent": False})
             await here.until_phase("Active")
             here.add_pod("busy")
             store, key = here.child.world.store, ("", DESK)

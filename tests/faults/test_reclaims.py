@@ -35,7 +35,7 @@ PHASES: dict[str, Callable[[Site], bool]] = {
 def test_reclaim_goes_on_after_an_outage(phase: str, server: str) -> None:
     async def scenario(clock: VirtualClock) -> None:
         async with site(clock=clock) as here:
-            here.add_machine(killIfCommands=["java"])
+            here.add_machine(killIfCommands=["java"], reclaim={"requireAgent": False})
             await here.until_phase("Active")
             here.add_pod("busy")
             here.annotate_node(**{RECLAIM_REQUESTED: "true"})

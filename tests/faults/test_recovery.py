@@ -118,7 +118,7 @@ async def test_second_replica_goes_on_from_each_state(here: Lab, state: str) -> 
         here.add_agent_namespace()
         here.protect_pods()
         here.schedule(active=state != "back")
-        here.add_machine(killIfCommands=["game"], nodeDrainTimeout="40s")
+        here.add_machine(killIfCommands=["game"], reclaim={"requireAgent": False}, nodeDrainTimeout="40s")
         await here.until_phase({"back": "Inactive", "joining": "Pending"}.get(state, "Active"))
         if state == "joining":
             await here.until(lambda: bool(here.way.lent()))

@@ -23,7 +23,7 @@ REMOVALS: dict[str, Callable[[Site], None]] = {
 
 async def _remove(here: Site, removal: str) -> None:
     """Begin to remove a machine whose protected pod has a volume."""
-    here.add_machine(killIfCommands=["java"], nodeDrainTimeout="10s", onDrainTimeout="Force")
+    here.add_machine(reclaim={}, nodeDrainTimeout="10s", onDrainTimeout="Force")
     await here.until_phase("Active")
     here.add_pod("store", claim="data")
     here.attach_volume("data")

@@ -22,7 +22,7 @@ async def test_label_hours_switches_only_its_label(here: Lab) -> None:
     _announce_the_end(here, 36000)
     await here.start_controller()
     here.add_machine(killIfCommands=[PROGRAM], reclaim={"keepAwake": True}, notice="30m")
-    await here.until_phase("Active")
+    await here.until_lent(PROGRAM)
     for seconds in (5, 3700):
         await here.rest(seconds)
         labels = here.node()["metadata"]["labels"]

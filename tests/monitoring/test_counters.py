@@ -30,7 +30,7 @@ async def test_standby_has_each_series_that_it_will_count(here: Lab) -> None:
     metrics, won = Metrics(), asyncio.Event()
     here.gateway.answered = metrics.count_api_request
     controller = MachineController(here.gateway, here.clock, allow_local_child=True, metrics=metrics)
-    here.add_machine(killIfCommands=["java"])
+    here.add_machine(killIfCommands=["java"], reclaim={"requireAgent": False})
     running = asyncio.create_task(controller.run(won.wait))
     await here.rest(10)
     before = _series(metrics)

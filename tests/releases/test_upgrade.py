@@ -36,6 +36,7 @@ from tests.releases.stored.story import (
     KEPT_END,
     PLAIN_NODES,
     answer_away,
+    answer_scan,
     disturbances,
     refer_to,
     stored,
@@ -191,15 +192,15 @@ def test_upgrade_touches_no_machine(release: str) -> None:
             assert disturbances(here) == []
             # A Node gets the new labels in one write, its agent's list in another, and nothing else.
             nodes = [change for change in here.changes if change.resource == "nodes"]
-            nodes = [change for change in nodes if change.key[1] not in PLAIN_NODES]
+            nodes = [change for change in nodes if change.key[1] not in {*PLAIN_NODES, "unlocked"}]
             assert len(nodes) == len({(change.key, _gets_list(change)) for change in nodes})
             for change in nodes:
                 assert _without_new_marks(change.new) == _without_new_marks(change.old)
             assert here.node("active")["metadata"]["labels"][LENT_LABEL_AND_TAINT] == "true"
+            if "unlocked" in _stored_phases(release):  # its agent has never reported
+                assert AGENT_TAINT in str(here.node("unlocked")["spec"]["taints"])
             for name, phase in _stored_phases(release).items():
-                # Its wait for the agent ends.
-                now = "Active" if name == "plain-opening" else phase
-                assert (here.phase(name), {phase, *here.phases(name)}) == (now, {phase, now})
+                assert {phase, here.phase(name), *here.phases(name)} == {phase}
             schedule = here.get("prometheusspotschedules.spotschedules.5spot.finos.org", "idle") or {}
             (ready,) = (each for each in schedule["status"]["conditions"] if each["type"] == "Ready")
             url = " https://prometheus.example.com" if release == FIRST else ""
@@ -273,6 +274,9 @@ def test_plain_nodes_go_on_after_an_upgrade(release: str) -> None:
         async with upgraded(release, clock) as here:
             nodes, recorded = _plain_nodes(here), PLAIN_NODES.keys() & _stored_phases(release)
             active = {name for name in recorded if _stored_phases(release)[name] == "Active"}
+            assert _open(nodes) == active
+            await answer_scan(here, "plain-opening")
+            nodes = _plain_nodes(here)
             assert _open(nodes) == active | {"plain-opening"}
             for name in _open(nodes) | {"plain-draining"}:
                 assert nodes[name]["metadata"]["annotations"][LENT_SINCE] == since[name]
@@ -281,6 +285,9 @@ def test_plain_nodes_go_on_after_an_upgrade(release: str) -> None:
             for name in _open(nodes) | closed:
                 refer_to(here, name, "open" if name in closed else "closed")
             await here.rest(120)
+            await answer_scan(
+                here, *{"plain-closed", "plain-waking", "plain-occupied", "plain-skipped"} & recorded
+            )
             nodes = _plain_nodes(here)
             opened = {"plain-closed", "plain-draining", "plain-cordoned", "plain-visited"}
             opened |= {"plain-waking", "plain-occupied", "plain-skipped", "plain-overdue"} & recorded
@@ -291,6 +298,7 @@ def test_plain_nodes_go_on_after_an_upgrade(release: str) -> None:
             annotations = here.machine("plain-held")["metadata"]["annotations"]
             here.edit("plain-held", annotations=annotations | {RECLAIM_RELEASE: release_at})
             await here.rest()
+            await answer_scan(here, "plain-held")
             assert "plain-held" in _open(_plain_nodes(here))
 
     machines = (item for item in objects_of(release) if item["kind"] == "ScheduledMachine")
@@ -314,6 +322,7 @@ def test_owner_keeps_the_host_until_its_stored_end(release: str) -> None:
             await here.rest((KEPT_END - clock.now()).total_seconds() - 10)
             assert are_open().isdisjoint(kept)
             await here.rest(60)
+            await answer_scan(here, *kept)
             assert are_open() >= {*kept}
 
     run_virtually(story)

@@ -163,6 +163,13 @@ def _heartbeat(here: Lab, program: str, *words: str, owner_first: bool = False) 
     return heartbeat(program, here.clock.now(), *words, *["owner-first"] * owner_first)
 
 
+async def answer_scan(here: Lab, *names: str) -> None:
+    """Report that the agents of these Nodes watch for the owner's program."""
+    for name in names:
+        here.change_node(name, annotations=_heartbeat(here, PROGRAM))
+    await here.rest(5)
+
+
 async def answer_away(here: Lab, *names: str) -> None:
     """Report for 10 seconds that the owners are away. The first answer begins a loan, the second opens."""
     for _ in range(2):
