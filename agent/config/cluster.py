@@ -20,6 +20,7 @@ from fivespot.core.agent.config.config_map import config_text_in
 from fivespot.core.agent.config.file import InvalidConfig, parse
 from fivespot.core.names import AGENT_CONFIG_KEY, AGENT_CONFIG_PREFIX, OWNER_FIRST_KEY, SYSTEM_NAMESPACE
 from fivespot.core.protocol.features import AGENT_FIELDS
+from fivespot.core.protocol.owner_first import has_default_owner_first
 
 _WATCH: Final = 60
 """Seconds that a watch lasts."""
@@ -41,18 +42,19 @@ def configurations(
     """Yield the `reclaim.toml` from the Node's ConfigMap after each change, and once a minute.
 
     This is for an agent that runs in a pod and installs nothing on its host. It cannot apply `ownerFirst`, so
-    a warning is logged when that is turned on.
+    a warning is logged when the spec asks for it. The default is no reason to warn.
     """
-    was_owner_first = False
+    was_asked = False
     with closing(host_setups(access, node, telemetry)) as setups:
         for setup in setups:
-            if setup.owner_first and not was_owner_first:
+            is_asked = setup.owner_first and not has_default_owner_first(setup.text.decode())
+            if is_asked and not was_asked:
                 telemetry.log(
                     "warning",
                     "spec.reclaim.ownerFirst has no effect: "
                     "an agent in a pod cannot set the weights of its host; use deploy/node-agent",
                 )
-            was_owner_first = setup.owner_first
+            was_asked = is_asked
             yield setup.text
 
 

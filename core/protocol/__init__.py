@@ -2,5 +2,5 @@
 
 They talk through the labels and annotations of the Node. Start with `keys.py`, which lists them all. The
 agent writes its heartbeat (`heartbeat.py`) and requests (`request.py`). The controller asks for features
-(`features.py`), and reports the pods of a closed Node (`pods.py`).
+(`features.py`, `owner_first.py`), and reports the pods of a closed Node (`pods.py`).
 """

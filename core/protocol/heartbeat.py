@@ -19,6 +19,7 @@ RENEW_AFTER: Final = 120.0
 """Seconds between two heartbeats."""
 _FEATURES: Final = (*TRIGGERS, AWAY_FOR, KEEP_AWAKE, WAKE_UP)
 _OWNER_FIRST: Final = "owner-first"
+_OWNER_FIRST_FAILED: Final = "no-owner-first"
 _MEMORY_SHORT: Final = "memory-short"
 _END: Final = "end="
 _HOST_STOPS: Final = "host-stops"
@@ -40,6 +41,7 @@ class Heartbeat:
         fulfilled, failed: the requested features that work, and those that the agent has tried without
             success.
         owner_first: whether the owner has precedence over the pods.
+        owner_first_failed: whether the service `owner-first` is installed and wanted, but has no effect.
         memory_short: whether the owner leaves too little memory for new pods.
         pods_to_end: the uids of the pods whose memory the owner needs.
         host_stops: whether the host is about to sleep or shut down. Only a later heartbeat takes that back.
@@ -49,6 +51,7 @@ class Heartbeat:
     fulfilled: frozenset[AgentFeature] = frozenset()
     failed: frozenset[AgentFeature] = frozenset()
     owner_first: bool = False
+    owner_first_failed: bool = False
     owner_report: OwnerReport | None = None
     memory_short: bool = False
     pods_to_end: frozenset[str] = frozenset()
@@ -62,6 +65,7 @@ class Heartbeat:
             fulfilled=self.fulfilled | other.fulfilled,
             failed=self.failed | other.failed,
             owner_first=self.owner_first or other.owner_first,
+            owner_first_failed=self.owner_first_failed or other.owner_first_failed,
             owner_report=self.owner_report or other.owner_report,
             memory_short=self.memory_short or other.memory_short,
             pods_to_end=self.pods_to_end | other.pods_to_end,
@@ -86,6 +90,7 @@ class Heartbeat:
             self.digest,
             *map(self._word_for, TRIGGERS),
             _OWNER_FIRST if self.owner_first else "",
+            _OWNER_FIRST_FAILED if self.owner_first_failed else "",
             self._word_for(AWAY_FOR),
             self.owner_report.value if self.owner_report else "",
             self._word_for(KEEP_AWAKE),
@@ -129,6 +134,7 @@ def heartbeat_from_words(words: Collection[str], digest: str = "") -> Heartbeat:
         fulfilled=frozenset([feature for feature in _FEATURES if feature.heartbeat_word in words]),
         failed=frozenset([feature for feature in _FEATURES if f"no-{feature.heartbeat_word}" in words]),
         owner_first=_OWNER_FIRST in words,
+        owner_first_failed=_OWNER_FIRST_FAILED in words,
         owner_report=next((report for report in OwnerReport if report.value in words), None),
         memory_short=_MEMORY_SHORT in words,
         host_stops=_HOST_STOPS in words,

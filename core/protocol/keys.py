@@ -140,7 +140,7 @@ TABLE: Final[tuple[Key[Any], ...]] = (
     Key(names.AGENT_LABEL, _LABEL, _CONTROLLER, str, _LEAVE,
         f"with the value `{names.AGENT_LABEL_VALUE}`, the node agent runs here"),
     Key(names.AGENT_CONFIG_ANNOTATION, _ANNOTATION, _CONTROLLER, str, _LEAVE,
-        "the list for a node agent that has none of its own"),
+        "the list for a node agent that has none of its own, and whether the machine has `ownerFirst`"),
     Key(names.CLAIMED_BY_ANNOTATION, _ANNOTATION, _CONTROLLER, str, _LEAVE,
         "the machine that opens and closes a plain Node"),
     Key(names.RECLAIM_HOLD, _ANNOTATION, _CONTROLLER, str, _NONE,

@@ -11,6 +11,7 @@ from fivespot.agent.kube.access import find_access
 from fivespot.agent.telemetry import Telemetry
 from fivespot.core.agent.config.config_map import config_map_data
 from fivespot.core.names import SYSTEM_NAMESPACE
+from fivespot.core.protocol.owner_first import with_owner_first
 from tests.agent.asking import until_in_thread
 from tests.agent.nodes import Scene, run
 from tests.agent.stepped import STEAM
@@ -58,6 +59,20 @@ def test_valid_configuration_is_used_and_others_are_reported(tmp_path: Path) -> 
             assert await asyncio.to_thread(next, changes) == b'match_commands = ["steam"]'
             assert "ConfigMap failed" in telemetry.readiness()[1], "the installer also repairs in an outage"
         assert log.getvalue().count("warning spec.reclaim.ownerFirst has no effect") == 1
+
+    run(story, tmp_path)
+
+
+def test_default_owner_first_causes_no_warning_in_a_pod(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        log = io.StringIO()
+        data = {"reclaim.toml": with_owner_first("on_unlock = true\n", explicit=False), "ownerFirst": "true"}
+        scene.api.create("v1", "namespaces", {"metadata": {"name": SYSTEM_NAMESPACE}})
+        scene.api.create("v1", "configmaps", {"metadata": {"name": NAME}, "data": data}, SYSTEM_NAMESPACE)
+        access = functools.partial(find_access, str(scene.kubeconfig))
+        with closing(configurations(access, "desk-7", Telemetry(as_json=False, stream=log))) as changes:
+            await asyncio.to_thread(next, changes)
+        assert log.getvalue() == ""
 
     run(story, tmp_path)
 

@@ -220,9 +220,9 @@ async def its_owners_programs_change(here: Lab) -> None:
     here.edit(killIfCommands=["idea"])
     await here.until(lambda: '"idea"' in looked_for() and '"java"' not in looked_for())
     await here.until(lambda: '"idea"' in on_node())
-    assert looked_for("ownerFirst") == "false"
-    here.edit(reclaim={"ownerFirst": True})
-    await here.until(lambda: looked_for("ownerFirst") == "true")
+    assert looked_for("ownerFirst") == "true"
+    here.edit(reclaim={"ownerFirst": False})
+    await here.until(lambda: looked_for("ownerFirst") == "false" and "ownerFirst" not in on_node())
     store.remove("configmaps", key)
     await here.until(lambda: '"idea"' in looked_for())
     here.edit(killIfCommands=[], reclaim={"ownerFirst": False})

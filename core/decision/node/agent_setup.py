@@ -21,6 +21,7 @@ from fivespot.core.decision.plan import ConditionState
 from fivespot.core.names import AGENT_CONFIG_ANNOTATION
 from fivespot.core.protocol.features import Trigger
 from fivespot.core.protocol.node_metadata import is_labelled
+from fivespot.core.protocol.owner_first import with_owner_first
 
 
 def set_up_agent(context: ReconcileContext, node: NodeView) -> tuple[Action, ...]:
@@ -67,7 +68,7 @@ def _config_map_steps(
     if not spec.has_agent:
         return () if existing is None else (DeleteAgentConfig(node=node.name, uid=existing.uid),)
     text = agent_file(spec)
-    owner_first = bool(spec.reclaim and spec.reclaim.owner_first)
+    owner_first = spec.puts_owner_first
     if (
         existing is not None
         and (existing.text, existing.node_uid) == (text, node.uid)
@@ -109,7 +110,10 @@ def agent_condition(context: ReconcileContext) -> ConditionState | None:
 
 def agent_file(spec: ScheduledMachineSpec, *, comments: bool = True) -> str:
     """Return a machine's `reclaim.toml`. Without the comments on its entries, it fits into an annotation."""
-    return _rendered(spec.kill_if_commands or (), spec.triggers, comments=comments)
+    text = _rendered(spec.kill_if_commands or (), spec.triggers, comments=comments)
+    if not spec.puts_owner_first:
+        return text
+    return with_owner_first(text, explicit=spec.reclaim is not None and spec.reclaim.owner_first is True)
 
 
 @functools.lru_cache(maxsize=512)
