@@ -9,7 +9,7 @@ import stat
 import subprocess
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 from fivespot.adapters.node.file_set import FileSet
 from fivespot.adapters.node.files import exists, read_file, remove_file, remove_leftovers, staged_path
@@ -29,7 +29,6 @@ from fivespot.adapters.node.systemd import systemctl
 from fivespot.adapters.node.waiting import write_keep
 from fivespot.adapters.node.weights import OWNER_FIRST_STATE_FOLDER
 from fivespot.core.agent.config.node_list import COPY_PATH
-from fivespot.core.agent.install import units
 from fivespot.core.agent.install.network_hook import NETWORK_HOOK_SCRIPT
 from fivespot.core.errors import FivespotError
 
@@ -43,31 +42,36 @@ _TRIAL_SECONDS: Final = 120
 _MOST_LINES: Final = 5
 
 
+class Started(NamedTuple):
+    """Why the installed services wait for a Python, and why `owner-first` does not run; empty if not."""
+
+    wait_reason: str
+    owner_first_problem: str
+
+
 def install(
     program: bytes,
     config: bytes | None,
     unit: str,
     *,
-    owner_first: bool,
+    owner_first_unit: str | None,
     proxy: bytes = b"",
     may_wait: bool = False,
-) -> str:
+) -> Started:
     """Install and start the services, or bring them up to date. After a failure, the host is as before.
 
     A service is stopped while its files change, so it never runs with a part of them. If this call is killed,
-    the next one completes the installation.
+    the next one completes the installation. It is no failure if only `owner-first` does not start: the owner
+    needs the agent all the more.
 
     Args:
         program: the agent's executable: a static binary, or a Python archive.
         config: the content of `reclaim.toml`; None for an agent that follows its machine's spec.
         unit: the text of the agent's systemd unit.
-        owner_first: whether to install the service `owner-first`, or to remove it.
+        owner_first_unit: the text of the unit `owner-first`; None removes that service.
         proxy: the content of the file with the agent's proxy settings; empty for no such file.
         may_wait: whether a first installation succeeds on a host without a usable Python. The services then
             wait until a Python is installed.
-
-    Returns:
-        Why the services wait; empty if they run.
 
     Raises:
         FivespotError: a file cannot be written, or the new agent does not start.
@@ -75,7 +79,7 @@ def install(
     """
     unit_texts = {
         AGENT_UNIT_PATH: unit.encode(),
-        OWNER_FIRST_UNIT: units.OWNER_FIRST_UNIT_TEXT.encode() if owner_first else None,
+        OWNER_FIRST_UNIT: owner_first_unit.encode() if owner_first_unit else None,
     }
     hook = NETWORK_HOOK_SCRIPT.encode() if has_network_manager() else None
     changes = _changed_files(
@@ -84,6 +88,7 @@ def install(
     wanted_units = [path for path, text in unit_texts.items() if text]
     outdated_units = _units_to_restart(changes.keys())
     wait_reason = ""
+    owner_first_problem = ""
     with _interruptible(), contextlib.closing(FileSet(changes)) as files:
         try:
             files.stage()
@@ -96,6 +101,8 @@ def install(
         states_before = {path: _unit_states(path) for path in unit_texts}
         try:
             _switch_installation(files, outdated_units, wanted_units, awaits_python=bool(wait_reason))
+            if owner_first_unit:
+                owner_first_problem = _start_owner_first(awaits_python=bool(wait_reason))
             _ignore_interrupts()  # the switch has succeeded, so a signal must not undo it
         except BaseException as error:
             _ignore_interrupts()  # a signal must not abort the rollback
@@ -104,8 +111,8 @@ def install(
             if isinstance(error, OSError | FivespotError):
                 raise FivespotError(f"{why}. The services and their files are as before") from None
             raise
-    _delete_unused_state(keep_config_copy=config is None, owner_first=owner_first)
-    return wait_reason
+    _delete_unused_state(keep_config_copy=config is None, owner_first=bool(owner_first_unit))
+    return Started(wait_reason, owner_first_problem)
 
 
 def _failure_text(error: BaseException) -> str:
@@ -243,21 +250,35 @@ def _unit_states(unit: Path) -> set[str]:
 def _switch_installation(
     files: FileSet, outdated_units: Sequence[Path], wanted_units: Sequence[Path], *, awaits_python: bool
 ) -> None:
-    """Change to the new files and services. With `awaits_python`, do not wait: they cannot become ready."""
+    """Change to the new files, and start the agent."""
     for path in outdated_units:
         if path not in wanted_units and exists(path):
             systemctl("disable", path.name)
         systemctl("stop", path.name, may_fail=True)
     files.commit()
     systemctl("daemon-reload")
-    names = [path.name for path in wanted_units]
-    systemctl("enable", *names)
+    _start(AGENT_UNIT_PATH, "the new agent", awaits_python=awaits_python)
+
+
+def _start_owner_first(*, awaits_python: bool) -> str:
+    """Return why the service does not start; empty if it does."""
+    try:
+        _start(OWNER_FIRST_UNIT, OWNER_FIRST_UNIT.name, awaits_python=awaits_python)
+    except FivespotError as error:
+        # systemd would try again each second, on the owner's processor.
+        systemctl("disable", "--now", OWNER_FIRST_UNIT.name, may_fail=True)
+        return str(error)
+    return ""
+
+
+def _start(unit: Path, subject: str, *, awaits_python: bool) -> None:
+    """With `awaits_python`, do not wait: the service cannot become ready."""
+    systemctl("enable", unit.name)
     try:
         # The units have Type=notify, so this fails if a program ends before it is ready.
-        systemctl("start", *(["--no-block"] if awaits_python else []), *names)
+        systemctl("start", *(["--no-block"] if awaits_python else []), unit.name)
     except FivespotError:
-        logs = " ".join(f"--unit {name}" for name in names)
-        raise FivespotError(f"the new agent does not start; `journalctl {logs}` shows why") from None
+        raise FivespotError(f"{subject} does not start; `journalctl --unit {unit.name}` shows why") from None
 
 
 def _roll_back_installation(

@@ -132,6 +132,10 @@ class MemoryLimits:
         """
         set_flag_file(self._state / NO_MEMORY_LIMIT_FLAG_FILE, on=False)
         write_state(self._state / SHORTAGE_REPORT_FILE, None)
+        # A later `enforce` begins anew.
+        self.shortage_report = ""
+        self._shortage_by_group = dict.fromkeys(self._shortage_by_group, Shortage())
+        self._last_limits = {}
         return self._apply_bans_and_limits(banned={}, wanted={})
 
     def _apply_bans_and_limits(self, banned: Mapping[str, Party], wanted: dict[Setting, int]) -> Values:

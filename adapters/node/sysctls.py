@@ -28,26 +28,30 @@ class Sysctls:
         self._values_before_kubelet: Values = {}
         self._kubelet_stat_path = ""
 
-    def enforce(self) -> Values:
+    def enforce(self, *, wanted: bool = True) -> Values:
         """If no kubelet runs any more, restore the sysctls that it has set. Return the written values.
 
         The service calls this periodically, which also records the original values. Raise FivespotError if
         the kernel refuses a value.
+
+        Unless the service is `wanted`, a kubelet may be the owner's, so its values get no record. An earlier
+        record still counts: the kubelet of a loan can outlive its Node.
         """
         # Assume that pods run, so that only the end of the kubelet causes a restore.
-        return self._apply(is_stopping=False, pods_run=True)
+        return self._apply(is_stopping=False, pods_run=True, wanted=wanted)
 
-    def restore(self, *, pods_run: bool) -> Values:
+    def restore(self, *, pods_run: bool, wanted: bool = True) -> Values:
         """Restore the sysctls that a kubelet has set, unless it still runs pods. Return the written values.
 
-        The service calls this when it stops, so the stored original values are dropped.
+        The service calls this when it stops, so the stored original values are dropped. `wanted` is as
+        in `enforce`.
 
         Raises:
             FivespotError: a value is refused.
         """
-        return self._apply(is_stopping=True, pods_run=pods_run)
+        return self._apply(is_stopping=True, pods_run=pods_run, wanted=wanted)
 
-    def _apply(self, *, is_stopping: bool, pods_run: bool) -> Values:
+    def _apply(self, *, is_stopping: bool, pods_run: bool, wanted: bool) -> Values:
         """Record the original values once a kubelet has changed them, and restore them after a loan."""
         current = self._read_current()
         # A kubelet sets all three sysctls. If only some match, the owner has set them, as for Redis.
@@ -56,16 +60,20 @@ class Sysctls:
         if not has_kubelet_values and not originals:
             self._values_before_kubelet = current
         kubelet_has_just_written = has_kubelet_values and current != self._last_reading
-        if kubelet_has_just_written and self._are_writable():
-            originals = self._best_known_originals(stored=originals)
-        self._last_reading = current
+        if wanted:
+            if kubelet_has_just_written and self._are_writable():
+                originals = self._best_known_originals(stored=originals)
+            self._last_reading = current
+        else:
+            self._last_reading = {}  # a kubelet starts before its Node has a machine
         if not originals:
             return {}
         planned = sysctl_changes(current, originals, lent=pods_run and self._kubelet_runs())
         if is_stopping:
             planned = Changes(writes=planned.writes, originals={})
         written = self._originals.apply(planned, lambda key, value: self._files[key].write_text(str(value)))
-        self._last_reading = {**current, **written}
+        if wanted:
+            self._last_reading = {**current, **written}
         return written
 
     def _best_known_originals(self, *, stored: Values) -> Values:

@@ -23,7 +23,7 @@ from fivespot.adapters.node.weights import (
 from fivespot.adapters.options import setting
 from fivespot.agent.commands.status_and_request import SOCKET
 from fivespot.agent.telemetry import Telemetry
-from fivespot.core.agent.resources.own_pods import OWN_PODS_NAME
+from fivespot.core.agent.resources.own_pods import OWN_PODS_NAME, WANTED_NAME
 from fivespot.core.agent.resources.weights import OWNER_GROUP, PODS_GROUPS, Party, Values
 from fivespot.core.errors import FivespotError
 
@@ -68,6 +68,11 @@ _INTERVAL: Final = 2.0
     metavar="DIR",
     help="Folder with the /proc and /etc from which the sysctls are restored.",
 )
+@click.option(
+    "--while-wanted",
+    is_flag=True,
+    help="Act only while the agent reports, beside --own-pods, that its Node's machine has ownerFirst.",
+)
 @click.option("--restore", is_flag=True, help="Only restore the values that a killed run has left, and exit.")
 def command(
     pods_cgroup: Sequence[str],
@@ -76,6 +81,7 @@ def command(
     own_pods: Path,
     sysctl_root: Path,
     *,
+    while_wanted: bool,
     restore: bool,
 ) -> None:
     """Give the owner's processes precedence over pods.
@@ -83,7 +89,7 @@ def command(
     The command keeps the weights of their control groups set, limits the pods to the memory that the rest of
     the host leaves, and keeps the owner out of swap. It restores all three when it ends. When the kubelet has
     gone, it restores the sysctls that the kubelet has changed. It pauses nothing, and needs no network.
-    `install --owner-first` runs it as a service.
+    `install` runs it as a service.
     """
     pods = [group.strip("/") for group in pods_cgroup]
     groups = dict.fromkeys(pods, Party.PODS) | {owner_cgroup.strip("/"): Party.OWNER}
@@ -91,41 +97,79 @@ def command(
     DAMAGE_LOG.write = functools.partial(telemetry.log, "warning")
     # From here on, a stop signal takes effect only in `stop_signals.wait`, so it interrupts no change.
     stop_signals = StopSignals()
+
+    def is_wanted() -> bool:
+        return not while_wanted or os.path.isfile(own_pods.with_name(WANTED_NAME))
+
     try:
         state_dir.mkdir(exist_ok=True)
         weights = Weights(groups, state_dir)
         limits = MemoryLimits(groups, state_dir, own_pods)
         sysctls = Sysctls(state_dir, sysctl_root)
         notify_ready()
-        if not restore:
-            _enforce_until_stopped(
+        should_stop = restore
+        while not should_stop:
+            if not is_wanted():
+                should_stop = _rest(weights, limits, sysctls, stop_signals, telemetry, is_wanted=is_wanted)
+                continue
+            should_stop = _enforce(
                 weights,
                 limits,
                 sysctls,
                 stop_signals,
                 telemetry,
+                is_wanted=is_wanted,
                 report_missing_group=lambda: _report_missing_group(state_dir, pods_cgroup, telemetry),
             )
-        restore_sysctls = functools.partial(sysctls.restore, pods_run=weights.pods_run())
+        restore_sysctls = functools.partial(sysctls.restore, pods_run=weights.pods_run(), wanted=is_wanted())
         _restore([weights.restore, limits.restore, restore_sysctls], telemetry)
     except OSError as error:
         raise FivespotError(f"{error.filename}: {error.strerror}; run this as root, on the host") from None
 
 
-def _enforce_until_stopped(
+def _rest(
     weights: Weights,
     limits: MemoryLimits,
     sysctls: Sysctls,
     stop_signals: StopSignals,
     telemetry: Telemetry,
     *,
+    is_wanted: Callable[[], bool],
+) -> bool:
+    """Undo all changes, and wait until the service is wanted. Return True after a stop signal."""
+    telemetry.log("info", "idle: the agent reports no ScheduledMachine with ownerFirst for this host")
+    to_restore = {"weights": weights.restore, "memory": limits.restore}
+    while not is_wanted():
+        to_restore = {
+            part: step for part, step in to_restore.items() if not _apply_part(part, step, telemetry)
+        }
+        _apply_part("sysctls", functools.partial(sysctls.enforce, wanted=False), telemetry)
+        if stop_signals.wait(_INTERVAL):
+            return True
+    telemetry.log("info", "active: the ScheduledMachine of this host has ownerFirst")
+    return False
+
+
+def _enforce(
+    weights: Weights,
+    limits: MemoryLimits,
+    sysctls: Sysctls,
+    stop_signals: StopSignals,
+    telemetry: Telemetry,
+    *,
+    is_wanted: Callable[[], bool],
     report_missing_group: Callable[[], None],
-) -> None:
-    """Apply all parts every `_INTERVAL` seconds, and the memory limits also whenever they are outdated."""
+) -> bool:
+    """Apply all parts every `_INTERVAL` seconds, and the memory limits also whenever they are outdated.
+
+    Return True after a stop signal, and False when the service is no longer wanted.
+    """
     next_round_at = 0.0
     should_stop = False
     while not should_stop:
         is_round_due = time.monotonic() >= next_round_at
+        if is_round_due and not is_wanted():
+            return False
         if is_round_due or limits.is_outdated():
             _apply_memory_limits(limits, telemetry)
         if is_round_due:
@@ -136,6 +180,7 @@ def _enforce_until_stopped(
             _apply_part("sysctls", sysctls.enforce, telemetry)
         seconds_to_next_round = next_round_at - time.monotonic()
         should_stop = stop_signals.wait(min(limits.poll_seconds, seconds_to_next_round))
+    return True
 
 
 def _apply_memory_limits(limits: MemoryLimits, telemetry: Telemetry) -> None:

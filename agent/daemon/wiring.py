@@ -51,6 +51,7 @@ class Surroundings:
         processor_times: reads the owner's control groups.
         owner_first_dir: the folder of `owner-first`.
         own_pods: the file that tells `owner-first` the Node's own pods.
+        owner_first_unit: the file of its systemd unit; None if no unit uses that folder.
         supplies: reads the power supplies.
     """
 
@@ -63,6 +64,7 @@ class Surroundings:
     owner_first_dir: Path
     own_pods: Path
     telemetry: Telemetry
+    owner_first_unit: Path | None = None
     supplies: Callable[[], Iterable[Mapping[str, str]]] = power_supplies
     clocks: Callable[[], Clocks] = host_clocks
 
@@ -110,7 +112,12 @@ class Daemon:
 
         # Last, the monitors that send the events.
         memory = MemoryMonitor(
-            self.store, around.new_client(), around.owner_first_dir, around.own_pods, telemetry
+            self.store,
+            around.new_client(),
+            around.owner_first_dir,
+            around.own_pods,
+            telemetry,
+            unit=around.owner_first_unit,
         )
         host = HostMonitor(SessionMonitor(send), memory, around.processor_times, around.files_of_join)
         self.watcher = Watcher(self.store, list_file, around.procfs, around.choice, host, telemetry)

@@ -82,10 +82,12 @@ class ScanFinished:
     Attributes:
         why_incomplete: why the processes of other users cannot be seen; empty if they can.
         owner_first: whether the owner has precedence over the pods.
+        owner_first_due: whether the service `owner-first` should have given the owner that by now.
     """
 
     why_incomplete: str = ""
     owner_first: bool = False
+    owner_first_due: bool = False
 
 
 @attrs.frozen

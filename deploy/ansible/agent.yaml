@@ -6,7 +6,7 @@
   vars:
     agent_state: present # or absent
     agent_archive: 5spot-agent.pyz # from `5spot-agent pack`, in the current folder
-    agent_options: "" # of `5spot-agent install`, such as --owner-first
+    agent_options: "" # of `5spot-agent install`, such as --metrics-port=9581
     agent_command: "{{ {'present': 'install ' ~ agent_options, 'absent': 'uninstall'}[agent_state] }}"
     # The command changes only what differs. These values show whether it has changed anything.
     agent_summary: >-

@@ -74,6 +74,7 @@ class SteppedAgent:
         *,
         boot_id: str = "this boot",
         places: tuple[str, ...] = (),
+        owner_first_unit: Path | None = None,
         **settings,
     ) -> None:
         self.folder = folder
@@ -107,6 +108,7 @@ class SteppedAgent:
                 self.telemetry,
             ),
             owner_first_dir=folder / "owner-first",
+            owner_first_unit=owner_first_unit,
             own_pods=folder / "own-pods.json",
             telemetry=self.telemetry,
             supplies=lambda: self.supplies,

@@ -36,7 +36,7 @@ from fivespot.core.agent.install.installation import (
     next_installation,
     option_words,
 )
-from fivespot.core.agent.install.units import agent_unit, proxy_file
+from fivespot.core.agent.install.units import agent_unit, owner_first_unit, proxy_file
 from fivespot.core.errors import FivespotError
 from fivespot.core.kubernetes.distributions import KUBELET_KUBECONFIGS, SYSTEMD_DISTRIBUTIONS_TEXT
 from fivespot.core.protocol.features import FLAG_TRIGGERS, Trigger
@@ -100,7 +100,8 @@ def _trigger_options(command: Callable[..., None]) -> Callable[..., None]:
 @click.option(
     "--owner-first/--no-owner-first",
     default=None,
-    help="Also install the service that gives the owner's processes precedence over pods, or remove it.",
+    help="Always give the owner's processes precedence over pods, or never.  "
+    "[default: while the Node's ScheduledMachine has reclaim.ownerFirst, as it does unless that is false]",
 )
 @while_labelled
 def install_command(
@@ -119,6 +120,9 @@ def install_command(
 
     Without --program, --on-unlock or a configuration file, the agent follows its ScheduledMachine. The host
     need not be in a cluster: the service waits for each join. If it cannot use its Node, this warns.
+
+    A second service gives the owner's processes precedence over pods. If that one does not start, this warns
+    and keeps the agent.
 
     To update or repair it, run the command again. Without --program, --on-unlock and --config, it keeps
     the installed settings. With one of them, it replaces all settings, and names those that it removes.
@@ -178,7 +182,7 @@ def _install_on_host(host_root: str, given: Given, config_path: str, *, while_la
             service.installed_unit("/"),
             file=installed_config,
             last_list=read_copy(Path(COPY_PATH)).encode(),
-            owner_first=exists(service.OWNER_FIRST_UNIT),
+            owner_first_unit=(read_file(service.OWNER_FIRST_UNIT) or b"").decode(errors="replace"),
             proxy=read_file(service.PROXY_FILE_PATH) or b"",
         )
         new = next_installation(old, given, installed_config)
@@ -216,10 +220,17 @@ def _install(new: Installation, program: bytes, *, may_wait: bool) -> None:
         flags=option_words(flags),
         proxy=bool(new.proxy),
         follows=new.text is None,
+        # The pod always repeats its choice, and a change of this unit would restart the agent.
+        declines_owner_first=new.owner_first is False and not is_installed_by_pod,
     )
     try:
-        wait_reason = installer.install(
-            program, new.text, unit, owner_first=new.owner_first, proxy=new.proxy, may_wait=may_wait
+        wait_reason, owner_first_problem = installer.install(
+            program,
+            new.text,
+            unit,
+            owner_first_unit=owner_first_unit(choice=new.owner_first),
+            proxy=new.proxy,
+            may_wait=may_wait,
         )
     except KeyboardInterrupt:
         click.echo("\nThe services and their files are as before.", err=True, nl=False)
@@ -229,7 +240,7 @@ def _install(new: Installation, program: bytes, *, may_wait: bool) -> None:
             f"{service.UNIT_NAME} is installed, but starts only when it finds a Python: {wait_reason}. "
             "Its files stay; `uninstall` with the same --host-root removes them"
         )
-    _print_running_services(new)
+    _print_running_services(new, owner_first_problem)
     if not existing_kubeconfig:
         click.echo(f"the agent waits for the next join: {no_kubeconfig_text}")
     elif not (health := ask_service(unit, _SERVICE_TIMEOUT)).is_normal:
@@ -252,7 +263,7 @@ def _check_program_folder() -> None:
         )
 
 
-def _print_running_services(new: Installation) -> None:
+def _print_running_services(new: Installation, owner_first_problem: str) -> None:
     follows_machine = new.text is None
     source = (
         "its ScheduledMachine names; `5spot-agent status` shows the list"
@@ -260,9 +271,17 @@ def _print_running_services(new: Installation) -> None:
         else f"{service.CONFIG_PATH} names"
     )
     click.echo(f"{service.UNIT_NAME} runs, and looks for what {source}")
-    if new.owner_first:
+    if owner_first_problem:
         click.echo(
-            f"{service.OWNER_FIRST_UNIT.name} runs, and gives the owner's processes precedence over pods"
+            f"Warning: {owner_first_problem}. The host is still lent, but pods can take the owner's memory "
+            "and processor; remove the cause, and run `install` again",
+            err=True,
+        )
+    elif new.owner_first is not False:
+        when = "" if new.owner_first else " while the ScheduledMachine wants that"
+        click.echo(
+            f"{service.OWNER_FIRST_UNIT.name} runs, "
+            f"and gives the owner's processes precedence over pods{when}"
         )
 
 

@@ -62,8 +62,7 @@ def _install_arguments(
     arguments = ["install", "--config", _STDIN, "--node-name", node_name, "--while-labelled", *flags]
     if kubeconfig:
         arguments += ["--kubeconfig", kubeconfig]
-    if owner_first:
-        arguments.append("--owner-first")
+    arguments.append("--owner-first" if owner_first else "--no-owner-first")
     return arguments
 
 

@@ -35,7 +35,7 @@ class HostMonitor:
         """
         if needs_sessions(state):
             self.sessions.start()
-        self.memory.check(state.node)
+        self.memory.check(state)
         times = None
         load_problem = ""
         if load_limit(state) is not None:

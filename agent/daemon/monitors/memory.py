@@ -1,7 +1,8 @@
 """The agent's part of `ownerFirst`. That service has no network, so the two share files (ADR/0056).
 
-The agent writes which pods are the Node's own, and whether the Node is closed. The service writes a report
-when memory is short, and the agent sends that as an event, for the heartbeat.
+The agent writes whether the Node's machine wants the service, which pods are the Node's own, and whether the
+Node is closed. The service writes a report when memory is short, and the agent sends that as an event, for
+the heartbeat.
 """
 
 import os
@@ -13,20 +14,23 @@ import attrs
 
 from fivespot.adapters.kube.client.errors import ApiError
 from fivespot.adapters.node.shared_state import read_own_pods, read_shortage
-from fivespot.adapters.node.state_files import write_state
+from fivespot.adapters.node.state_files import set_flag_file, write_state
 from fivespot.adapters.node.weights import SHORTAGE_REPORT_FILE, is_owner_first_in_force
 from fivespot.agent.daemon.store import StateStore
 from fivespot.agent.kube.access import NoAccess
 from fivespot.agent.kube.client import NodeClient
 from fivespot.agent.telemetry import Telemetry
 from fivespot.core.agent.events import ShortageRead
-from fivespot.core.agent.node import NodeState
-from fivespot.core.agent.resources.own_pods import ListSchedule, OwnPods
+from fivespot.core.agent.resources.own_pods import WANTED_NAME, ListSchedule, OwnPods
+from fivespot.core.agent.rules.owner_first import is_owner_first_wanted
+from fivespot.core.agent.state import AgentState, KnownNode
 
 _POLL_INTERVAL: Final = 0.2
 """Seconds between two reads of the shortage report. A Job counts a pod a second or two after its end."""
 _IDLE_POLL_INTERVAL: Final = 2.0
 """Seconds between two such reads while the host is not lent."""
+_START_TIMEOUT: Final = 10.0
+"""Seconds for `owner-first` to act once it is wanted. It looks every two seconds."""
 _PART: Final = "own pods"
 
 
@@ -39,17 +43,27 @@ class MemoryMonitor:
         folder: the state folder of `owner-first`. While it is missing, nothing is done.
         file: the file to which the Node's own pods are written.
         telemetry: gets the problem if the pods cannot be listed, or the file cannot be written.
+        unit: the file of the systemd unit of `owner-first`; None if no unit uses `folder`.
     """
 
     def __init__(
-        self, store: StateStore, client: NodeClient, folder: Path, file: Path, telemetry: Telemetry
+        self,
+        store: StateStore,
+        client: NodeClient,
+        folder: Path,
+        file: Path,
+        telemetry: Telemetry,
+        *,
+        unit: Path | None,
     ) -> None:
         self._store = store
         self._client = client
         self._folder = folder
         self._file = file
         self._telemetry = telemetry
-        self._node: NodeState | None = None
+        self._unit = unit
+        self._known_node: KnownNode | None = None
+        self._wanted_since: float | None = None
         self._loan_id: str | None = None
         """Empty while the Node is closed; None without a Node, or without the folder of `owner-first`."""
         self._loan_changed = Event()
@@ -61,20 +75,45 @@ class MemoryMonitor:
         """Whether `owner-first` gives the owner precedence over the pods now."""
         return self._has_state_folder() and is_owner_first_in_force(self._folder)
 
-    def check(self, node: NodeState | None) -> None:
-        """Wake the memory thread if the loan has changed. During a loan, also read the shortage report.
+    def is_owner_first_due(self) -> bool:
+        """Whether `owner-first` is installed, and has been wanted for long enough to be in force."""
+        if self._unit is None or self._wanted_since is None:
+            return False
+        waited = self._store.clocks().awake_seconds - self._wanted_since
+        return waited >= _START_TIMEOUT and os.path.lexists(self._unit)
+
+    def check(self, state: AgentState) -> None:
+        """Pass each read of the Node on. During a loan, also read the shortage report.
 
         The memory thread reads it too, but may be blocked while it lists pods. This method runs in another
         thread, so a slow list delays no report.
         """
-        if node is not self._node:
-            self._node = node
+        if state.known_node is not self._known_node:
+            self._known_node = state.known_node
+            wanted = is_owner_first_wanted(state.known_node)
+            if wanted is not None:
+                self._publish_wanted(wanted=wanted)
+            node = state.node
             if node is not None and self._has_state_folder():
                 self._set_loan_id(node.loan_id)
             else:
                 self._set_loan_id(None)
         if self._loan_id:
             self._read_shortage()
+
+    def _publish_wanted(self, *, wanted: bool) -> None:
+        if not wanted:
+            self._wanted_since = None
+        elif self._wanted_since is None:
+            self._wanted_since = self._store.clocks().awake_seconds
+        if not self._has_state_folder():
+            return
+        problem = ""
+        try:
+            set_flag_file(self._file.with_name(WANTED_NAME), on=wanted)
+        except OSError as error:
+            problem = f"`owner-first` cannot learn whether the machine has `ownerFirst`: {error}"
+        self._telemetry.set_problem("ownerFirst", problem, level="warning")
 
     def _has_state_folder(self) -> bool:
         """Whether the state folder of `owner-first` exists, and this user may enter it."""

@@ -171,8 +171,13 @@ class Watcher:
             # If the program list has changed during the scan, tell the decision before the scan's result.
             self._send_list_if_changed()
             hidden = self._procfs.why_processes_are_hidden()
+            memory = self._host.memory
             self._store.send(
-                ScanFinished(why_incomplete=hidden, owner_first=self._host.memory.is_owner_first())
+                ScanFinished(
+                    why_incomplete=hidden,
+                    owner_first=memory.is_owner_first(),
+                    owner_first_due=memory.is_owner_first_due(),
+                )
             )
 
     def _open_detector(self) -> Detector:

@@ -8,7 +8,7 @@ import attrs
 from fivespot.core.agent.config.commands import is_installed_file
 from fivespot.core.agent.config.file import DEFAULT_PATH, AgentConfig, InvalidConfig, Scope, parse
 from fivespot.core.agent.config.patterns import covers
-from fivespot.core.agent.install.units import follows_node, options_in
+from fivespot.core.agent.install.units import follows_node, options_in, owner_first_choice
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import AGENT_PROGRAM
 
@@ -37,14 +37,15 @@ class Installation:
     Attributes:
         text: the content of the agent's own program list; None if it follows its machine's spec.
         last_node_config: the list that the agent has last read from its Node, if it follows the spec.
-        owner_first: whether the service `owner-first` is installed.
+        owner_first: True if the service `owner-first` always acts, False without that service, and None if
+            it acts while the machine wants it.
         options: the options of `run`, by name without dashes. A flag has an empty value.
         proxy: the content of the file with the service's proxy variables.
     """
 
     text: bytes | None
     last_node_config: bytes = b""
-    owner_first: bool = False
+    owner_first: bool | None = None
     options: Mapping[str, str] = attrs.field(factory=dict)
     proxy: bytes = b""
 
@@ -83,20 +84,20 @@ class Given:
 
 
 def installed(
-    unit: str, *, file: bytes | None, last_list: bytes = b"", owner_first: bool = False, proxy: bytes = b""
+    unit: str, *, file: bytes | None, last_list: bytes = b"", owner_first_unit: str = "", proxy: bytes = b""
 ) -> Installation | None:
     """Return the settings of the installed agent; None if none is installed.
 
     `unit` is the text of its systemd unit, and `file` its `reclaim.toml`. `last_list` is its copy of the
-    Node's program list.
+    Node's program list. `owner_first_unit` is the text of the other unit, if the host has it.
     """
     options = options_in(unit)
-    if options is None and not owner_first:
+    if options is None and not owner_first_unit:
         return None
     return Installation(
         text=None if follows_node(unit) else file or b"",
         last_node_config=last_list,
-        owner_first=owner_first,
+        owner_first=owner_first_choice(unit, owner_first_unit),
         options={
             name: value
             for name, value in (options or {}).items()
@@ -120,9 +121,11 @@ def next_installation(old: Installation | None, given: Given, file: bytes | None
         raise _edited_file_error(was_installed_by_pod=was_installed_by_pod)
     no_settings = Installation(text=None)
     kept = old if old is not None and given.text is None else no_settings
+    # The pod's choice is a copy of the machine's, so it must not outlast the pod as an override.
+    kept_owner_first = None if was_installed_by_pod else kept.owner_first
     return Installation(
         text=_next_program_list(given, file, was_installed_by_pod=was_installed_by_pod),
-        owner_first=kept.owner_first if given.owner_first is None else given.owner_first,
+        owner_first=kept_owner_first if given.owner_first is None else given.owner_first,
         options={**kept_options(kept.options, given.options), **given.options},
         proxy=given.proxy or kept.proxy,
     )
@@ -176,8 +179,14 @@ def foreign_program_warning(program: bytes | None) -> str:
 
 def lost_setting_texts(old: Installation, new: Installation) -> Iterator[str]:
     """Yield a sentence for each protection or setting that only the old installation has."""
-    if old.owner_first and not new.owner_first:
+    if old.owner_first and new.owner_first is False:
         yield "the owner's processes no longer have precedence over pods; to keep that, add --owner-first"
+    elif old.owner_first is not None and new.owner_first is None:
+        flag = "--owner-first" if old.owner_first else "--no-owner-first"
+        yield (
+            "the owner's precedence over pods now follows spec.reclaim.ownerFirst; "
+            f"to override it, add {flag}"
+        )
     if new.text is not None:
         if old.text is None:
             yield "the agent no longer follows its ScheduledMachine, because it has its own list"

@@ -14,6 +14,8 @@ from fivespot.core.names import MIRROR_POD
 
 OWN_PODS_NAME: Final = "own-pods.json"
 """The name of the file with the own pods. It is beside the agent's socket."""
+WANTED_NAME: Final = "owner-first-wanted"
+"""The name of an empty file beside it, which exists while the Node's machine has `ownerFirst`."""
 _QOS_GROUP: Final = re.compile(r"(.*-)?(burstable|besteffort)(\.slice)?")
 _FIRST_WAIT: Final = 2.0
 _LAST_WAIT: Final = 300.0

@@ -16,6 +16,8 @@
 | `host_stop`  | for how long does the agent delay a suspend or a shutdown?        |
 | `lifetime`   | when does the agent end?                                          |
 
+`owner_first` has no handler: it tells the memory monitor whether the service `owner-first` should act.
+
 A rule that calls the API server, logind or systemd marks that call as in flight in the state. It starts no
 second call before the result has come.
 """

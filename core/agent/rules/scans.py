@@ -134,7 +134,11 @@ def on_scan_finished(state: AgentState, event: ScanFinished, clocks: Clocks) -> 
     if event.why_incomplete:
         state = restart_absence(state)
     else:
-        result = Heartbeat(digest=list_digest(scans.config), owner_first=event.owner_first)
+        result = Heartbeat(
+            digest=list_digest(scans.config),
+            owner_first=event.owner_first,
+            owner_first_failed=event.owner_first_due and not event.owner_first,
+        )
         scans = evolve(scans, heartbeat_part=result, finished_at=clocks.uptime)
     had_no_result = state.scans.heartbeat_part is None  # as after the start, or during a full scan
     has_problem_changed = event.why_incomplete != state.scans.why_incomplete

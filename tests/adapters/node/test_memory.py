@@ -69,6 +69,16 @@ def test_limit_follows_the_owner_and_is_restored(
     assert (limit.read_text(), list(tmp_path.glob("*.json"))) == (kubelets, [])
 
 
+def test_shortage_is_reported_again_after_a_restore(tmp_path: Path) -> None:
+    mount = mounted(tmp_path, BUSY_V2)
+    limits = host(tmp_path, 1.5)
+    for _ in range(2):
+        limits.enforce()
+        assert "end=job" in (tmp_path / SHORTAGE_REPORT_FILE).read_text()
+        limits.restore()
+        assert (changed(mount, BUSY_V2), (tmp_path / SHORTAGE_REPORT_FILE).exists()) == ([], False)
+
+
 def test_borrower_is_limited_until_the_next_process_restores(tmp_path: Path) -> None:
     mount = mounted(tmp_path, BUSY_V2)
     limits = host(tmp_path, 1.5)

@@ -101,3 +101,26 @@ def test_configured_values_are_those_of_a_boot(host: Host, subtests) -> None:
             host.set(*KUBELETS)
             host.service().enforce()
             assert host.values() == values
+
+
+def test_unwanted_service_spares_the_owners_kubelet(host: Host) -> None:
+    service = host.service()
+    host.join()
+    service.enforce(wanted=False)
+    host.reset()
+    service.enforce(wanted=False)
+    service.restore(pods_run=False, wanted=False)
+    assert (host.values(), list(host.root.glob("*.json"))) == (KUBELETS, [])
+
+
+def test_kubelet_that_outlives_its_machine_is_undone(host: Host) -> None:
+    service = host.service()
+    host.set(30, 0, 0)
+    service.enforce(wanted=False)
+    host.join()
+    for wanted in (False, True, False):
+        service.enforce(wanted=wanted)
+        assert host.values() == KUBELETS
+    host.reset()
+    service.enforce(wanted=False)
+    assert host.values() == (30, 0, 0)

@@ -15,7 +15,7 @@ from fivespot.core.agent.install.installation import (
     lost_setting_texts,
     next_installation,
 )
-from fivespot.core.agent.install.units import agent_unit
+from fivespot.core.agent.install.units import agent_unit, owner_first_unit
 from fivespot.core.agent.matching.match import Hit, Matcher
 from fivespot.core.agent.matching.process import ProcessFacts
 from fivespot.core.errors import FivespotError
@@ -28,6 +28,7 @@ OLD = Installation(text=LIST, owner_first=True, options={"kubeconfig": "/k", "po
 def test_each_loss_is_named(subtests: pytest.Subtests) -> None:
     for text, change in {
         "precedence over pods": {"owner_first": False},
+        "now follows spec.reclaim.ownerFirst": {"owner_first": None},
         "no longer looks for argv:idea": {"text": LIST.replace(b"argv:", b"")},
         "no longer looks for steam": {"text": LIST.replace(b"steam", b"exact:steam")},
         "an unlock or a login no longer": {"text": LIST.replace(b"true", b"false")},
@@ -81,8 +82,8 @@ def test_settings_are_kept_unless_a_list_is_given() -> None:
 
 
 def test_only_the_list_of_the_pod_gives_way_to_that_of_the_node() -> None:
-    pods = installed(agent_unit(node_name="desk-7", leaves_with="/k"), file=LIST, owner_first=True)
-    following = Installation(text=None, owner_first=True, options={"node-name": "desk-7"})
+    pods = installed(agent_unit(node_name="desk-7", leaves_with="/k"), file=LIST)
+    following = Installation(text=None, options={"node-name": "desk-7"})
     for here in (None, LIST):
         assert next_installation(pods, Given(default_text=here), LIST) == following
     assert next_installation(pods, Given(default_text=JAVA), LIST).text == JAVA
@@ -90,6 +91,27 @@ def test_only_the_list_of_the_pod_gives_way_to_that_of_the_node() -> None:
     assert next_installation(pods, Given(options={"while-labelled": ""}), LIST) == pods
     for other in (None, installed(agent_unit(), file=LIST)):
         assert next_installation(other, Given(), LIST).text == LIST
+
+
+@pytest.mark.parametrize("choice", [True, False, None])
+def test_choice_of_owner_first_is_kept_until_a_new_list(choice: bool | None) -> None:
+    unit = agent_unit(follows=True, declines_owner_first=choice is False)
+    old = installed(unit, file=None, owner_first_unit=owner_first_unit(choice=choice) or "")
+    assert next_installation(old, Given(), None).owner_first is choice
+    assert next_installation(old, Given(text=JAVA), None).owner_first is None
+
+
+def test_stored_units_without_a_choice_get_the_default() -> None:
+    agent = "ExecStart=/usr/local/bin/5spot-agent run --log-format text --from-node\n"
+    always = "ExecStart=/usr/local/bin/5spot-agent owner-first\n"
+    for other, choice in (("", None), (always, True)):
+        old = installed(agent, file=None, owner_first_unit=other)
+        assert next_installation(old, Given(), None).owner_first is choice
+
+
+def test_choice_of_the_pod_does_not_become_an_override() -> None:
+    pods = installed(agent_unit(leaves_with="/k"), file=LIST, owner_first_unit=owner_first_unit(choice=True))
+    assert next_installation(pods, Given(), LIST).owner_first is None
 
 
 def test_generated_list_replaces_only_a_generated_file() -> None:
