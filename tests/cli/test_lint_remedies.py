@@ -89,7 +89,7 @@ def arguments_after(text: str, arguments: list[str]) -> list[str]:
     ("reclaim", "arguments", "expected"),
     [
         (
-            {},
+            {"ownerFirst": False},
             ["--kubelet-extra-args=--system-reserved=cpu=2"],
             ["--kubelet-extra-args=--system-reserved=cpu=2,memory=8Gi"],
         ),

@@ -105,7 +105,7 @@ def test_commands_speak_of_open_and_closed(floors: Floors) -> None:
 
 
 def test_lint_has_only_notes_on_the_kubelet(tmp_path: Path) -> None:
-    reclaim = {"requireAgent": True}
+    reclaim = {"requireAgent": True, "ownerFirst": False}
     careful = plain("desk-7", killIfCommands=["steam"], reclaim=reclaim)
     done = run("lint", "--strict", written(tmp_path, builders.time_based(), careful, plain("desk-8")))
     assert (done.status, len(lines(done.out, "desk-7")), lines(done.out, "desk-8")) == (0, 2, [])

@@ -8,6 +8,7 @@ from typing import Final
 
 from fivespot.core.api.machine_spec import EmbeddedTemplate, ScheduledMachineSpec
 
+_RESTORE_DEFAULT: Final = "remove spec.reclaim.ownerFirst: false"
 _RESERVED: Final = (
     r"(?:system|kube)-?[rR]eserved[^\w.]+(?:value[^\w.]+)?"
     r"(?:(?:cpu|memory|ephemeral-storage|pid)[^\w.]+[\w.]+[^\w.]+)*{}[^\w.]+[0.]*[1-9]"
@@ -31,9 +32,9 @@ def load_advice(spec: ScheduledMachineSpec) -> str:
 
     Busy pods can then take so much CPU that the owner's programs never reach the load that triggers `onLoad`.
     """
-    if spec.reclaim is None or spec.reclaim.on_load is None or spec.reclaim.owner_first:
+    if spec.reclaim is None or spec.reclaim.on_load is None or spec.puts_owner_first:
         return ""
-    return "beside busy pods, the owner's programs may never get this many cores; set spec.reclaim.ownerFirst"
+    return f"beside busy pods, the owner's programs may never get this many cores; {_RESTORE_DEFAULT}"
 
 
 def memory_advice(spec: ScheduledMachineSpec) -> str:
@@ -41,7 +42,7 @@ def memory_advice(spec: ScheduledMachineSpec) -> str:
 
     A reservation in a worker profile of k0s, or in a file on the host, is not seen.
     """
-    if not spec.accepts_reclaims or (spec.reclaim and spec.reclaim.owner_first):
+    if not spec.accepts_reclaims or spec.puts_owner_first:
         return ""
     if reserves_memory(spec.bootstrap_spec.spec):
         return ""
@@ -50,7 +51,7 @@ def memory_advice(spec: ScheduledMachineSpec) -> str:
     unless = "unless the kubelet reserves some, " if spec.node is not None else ""
     return (
         f"{unless}pods may take all memory, and then the kernel kills the owner's open programs; "
-        f"{'set spec.reclaim.ownerFirst, or ' if spec.has_agent else ''}{reserve}, "
+        f"{f'{_RESTORE_DEFAULT}, or ' if spec.has_agent else ''}{reserve}, "
         "with the size that the owner needs"
     )
 

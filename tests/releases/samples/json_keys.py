@@ -23,7 +23,7 @@ COMMANDS = {
     ),
     "history": ("5spot history -A CLUSTER", "5spot history -A --month this --by room CLUSTER"),
     "kill-switch": ("5spot kill-switch active plain-open --yes -n ns CLUSTER",),
-    "lint": ("5spot lint fleet.yaml",),
+    "lint": ("5spot lint unprotected.yaml",),
     "match": (
         "5spot-agent match --program init --proc-root proc",
         "5spot-agent match --program INIT --proc-root proc",

@@ -326,7 +326,8 @@ def test_followed_advice_leaves_no_finding(subtests: pytest.Subtests) -> None:
 
 
 def test_only_a_desk_without_protection_gets_a_note(subtests: pytest.Subtests) -> None:
-    desk, bootstrap = {"spec.killIfCommands": ["java"]}, "spec.bootstrapSpec.spec"
+    default, bootstrap = {"spec.killIfCommands": ["java"]}, "spec.bootstrapSpec.spec"
+    desk = {**default, "spec.reclaim": {"ownerFirst": False}}
 
     def flags(text: str) -> dict[str, Any]:
         return {**desk, bootstrap: {"args": [f'--kubelet-extra-args="{text}"']}}
@@ -335,7 +336,7 @@ def test_only_a_desk_without_protection_gets_a_note(subtests: pytest.Subtests) -
         ({}, False),
         (desk, True),
         ({"spec.reclaim": {}}, True),
-        ({**desk, "spec.reclaim": {"ownerFirst": False}}, True),
+        (default, False),
         ({**desk, "spec.reclaim": {"ownerFirst": True}}, False),
         (flags("--system-reserved=cpu=0.5,ephemeral-storage=9Gi,memory=8Gi"), False),
         (flags("--kube-reserved=memory=0.5Gi"), False),
