@@ -1,4 +1,4 @@
-"""A real cluster whose controller lends one desk as a plain Node, with `ownerFirst` and a DaemonSet."""
+"""A real cluster whose controller lends one desk as a plain Node, with a default machine and a DaemonSet."""
 
 import json
 import sys
@@ -125,7 +125,6 @@ def _prepare(cluster: Cluster) -> None:
         "schedule": builders.reference(),
         "notice": "10m",
         "killIfCommands": ["listed-in-the-memory-test"],
-        "reclaim": {"ownerFirst": True},
     }
     network = pods.pod(
         "default",
@@ -154,4 +153,5 @@ def _prepare(cluster: Cluster) -> None:
     cluster.desk.run("start_services")
     cluster.lend(lent=True)
     until("the agent is ready", lambda: has(cluster.status("scheduledmachines"), "AgentReady"))
+    cluster.desk.run("await test -e /run/5spot-owner-first/in-force")
     until("the DaemonSet runs", lambda: has(cluster.status("pods", NETWORK), "Ready"))

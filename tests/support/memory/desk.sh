@@ -11,12 +11,12 @@ else
   echo 102400 >"$CPU/unit/cpu.shares"
 fi
 
-# The two services talk through their usual folders in /run.
+# The two services have the arguments of a plain `install`, and talk through their usual folders in /run.
 start_services() {
   mkdir -p /run/5spot /run/5spot-owner-first /var/lib/5spot
-  start unit $OF_UNIT "$HOG" -- "$AGENT" owner-first --sysctl-root "$WORK" \
+  start unit $OF_UNIT "$HOG" -- "$AGENT" $(cat 5spot-owner-first.arguments) --sysctl-root "$WORK" \
     --pods-cgroup "$TOP/kubepods" --owner-cgroup "$TOP/owner" >unit.log 2>&1
-  start agent 0 "$AGENT" run --from-node --kubeconfig kubeconfig --log-format text >agent.log 2>&1
+  start agent 0 "$AGENT" $(cat 5spot-reclaim-agent.arguments) --kubeconfig kubeconfig >agent.log 2>&1
 }
 
 # start_owner ARGUMENT... returns when the owner's program has its memory, or has ended.

@@ -9,6 +9,7 @@ import select
 import shlex
 import shutil
 import subprocess
+import tempfile
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
@@ -152,6 +153,22 @@ def _fill(work: Path, agent: Path, kubeconfig: str) -> None:
     for script in ("desk.sh", "experiment.sh"):
         shutil.copy(_HERE / script, work)
     (work / "kubeconfig").write_text(kubeconfig)
+    _store_installed_arguments(work, agent)
+
+
+def _store_installed_arguments(work: Path, agent: Path) -> None:
+    """Run a plain `install`, and store the arguments of each unit for desk.sh: a desk has no systemd."""
+    with tempfile.TemporaryDirectory() as folder:
+        root = Path(folder)
+        for name in ("bin", "usr/local/bin", "run/systemd/system", "etc/systemd/system"):
+            (root / name).mkdir(parents=True)
+        shutil.copy("/bin/busybox", root / "bin/sh")
+        (root / "bin/systemctl").write_text("#!/bin/sh\n")
+        (root / "bin/systemctl").chmod(0o755)
+        subprocess.run([agent, "install", f"--host-root={root}"], env={"PATH": "/bin"}, check=True)
+        for unit in (root / "etc/systemd/system").glob("*.service"):
+            (arguments,) = re.findall(r"(?m)^ExecStart=\S+ (.*)", unit.read_text())
+            (work / f"{unit.stem}.arguments").write_text(arguments)
 
 
 def _install_node(root: Path, programs: NodePrograms, authority: Path) -> None:

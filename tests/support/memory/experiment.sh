@@ -87,7 +87,7 @@ mapped() {
 }
 
 start_unit() {
-  start unit $OF_UNIT "$HOG" -- "$AGENT" owner-first --state-dir "$WORK/state" --own-pods "$WORK/own-pods.json" \
+  start unit $OF_UNIT "$HOG" -- "$AGENT" owner-first --while-wanted --state-dir "$WORK/state" --own-pods "$WORK/own-pods.json" \
     --pods-cgroup "$TOP/kubepods" --owner-cgroup "$TOP/owner" --sysctl-root "$1" 2>>"$WORK/log"
   unit=$!
   await test -e "$WORK/state/in-force"
@@ -133,6 +133,7 @@ experiment() {
   fi
   echo $KUBELETS >"$MEMORY/kubepods/$LIMIT"
   echo '{"uids": ["plugin"], "closed": false}' >"$WORK/own-pods.json"
+  touch "$WORK/owner-first-wanted"
   # As below a user's service manager.
   chown 1000 "$MEMORY"/owner/memory.swap*
   before=$(settings) unlimited=$(pod_limit)
