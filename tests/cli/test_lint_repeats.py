@@ -12,7 +12,7 @@ from tests.support.desks import desks, nights
 
 
 def test_note_of_many_desks_is_printed_once(tmp_path: Path) -> None:
-    path = written(tmp_path, nights(), *desks(9, killIfCommands=["java"]))
+    path = written(tmp_path, nights(), *desks(9, killIfCommands=["java"], reclaim={"ownerFirst": False}))
     done = run("lint", path, "--strict")
     first, others = done.out.splitlines()
     assert "note: ScheduledMachine default/desk-01: " in first
@@ -22,7 +22,9 @@ def test_note_of_many_desks_is_printed_once(tmp_path: Path) -> None:
 
 
 def test_findings_of_a_few_desks_keep_their_lines(tmp_path: Path) -> None:
-    done = run("lint", written(tmp_path, nights(), *desks(3, killIfCommands=["java"])))
+    done = run(
+        "lint", written(tmp_path, nights(), *desks(3, killIfCommands=["java"], reclaim={"ownerFirst": False}))
+    )
     assert done.out.count(": note: ") == 3
 
 
