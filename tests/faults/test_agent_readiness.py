@@ -104,6 +104,16 @@ def test_owner_first_is_reported_until_it_is_in_force() -> None:
     run(story)
 
 
+def test_failed_default_is_reported_and_host_stays_lent() -> None:
+    async def story(here: Lab) -> None:
+        for words in ((), ("no-owner-first",), ("owner-first",)):
+            here.change_node(annotations=heartbeat("java", here.clock.now(), *words))
+            await here.rest(10)
+            assert (state(here), bool(here.condition("OwnerFirst"))) == (WATCHING, "no-owner-first" in words)
+
+    run(story)
+
+
 @pytest.mark.quick(0)
 @pytest.mark.parametrize("program", ["java", ""])
 def test_on_unlock_needs_a_new_agent_and_logind(program: str) -> None:

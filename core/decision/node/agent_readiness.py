@@ -20,6 +20,7 @@ from fivespot.core.decision.node.agent_features import (
     watches_nothing,
     watches_programs_of_spec,
 )
+from fivespot.core.decision.node.owner_first import owner_first_condition
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plan import ConditionState
 from fivespot.core.names import AGENT_TAINT
@@ -234,10 +235,9 @@ def _watching_readiness(
     node: NodeView, spec: ScheduledMachineSpec, beat: Heartbeat, until: datetime | None
 ) -> Readiness:
     text = messages.agent_watching(node.name, spec)
-    owner_first = None
-    if spec.reclaim and spec.reclaim.owner_first and not beat.owner_first:
-        text = messages.owner_not_first(node.name, spec)
-        owner_first = ConditionState("False", reasons.OWNER_NOT_FIRST, text)
+    owner_first = owner_first_condition(node.name, spec, beat)
+    if owner_first is not None:
+        text = f"{text}, but {owner_first.message}"
     failures = [
         messages.agent_fails(node.name, feature)
         for feature in features_to_confirm(spec, node)
