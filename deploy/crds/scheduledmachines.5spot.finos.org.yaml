@@ -344,7 +344,7 @@ spec:
                 type: boolean
                 default: false
               killIfCommands:
-                description: Programs of the owner. When one of them starts, the machine leaves the cluster at once. An entry is a name, a path or a part of a command line. It may begin with `exact:`, `nocase:` or `except:`.
+                description: Programs of the owner. When one of them starts, the machine leaves the cluster at once. An entry is a name, a path or a part of a command line. A name also matches in another case, and with a version or a short ending. An entry may begin with `exact:`, `nocase:` or `except:`.
                 type: array
                 items:
                   type: string

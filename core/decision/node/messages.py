@@ -49,14 +49,6 @@ def no_namespace(*, plain: bool) -> str:
     return "; apply deploy/child-cluster to the child cluster"
 
 
-def owner_not_first(node: str, spec: ScheduledMachineSpec) -> str:
-    return (
-        f"{agent_watching(node, spec)}, but spec.reclaim.ownerFirst is not in force there; "
-        f"if the agent was installed by hand, run on the host: sudo {AGENT_PROGRAM} install --owner-first; "
-        "otherwise check 5spot-owner-first.service there, which deploy/node-agent-pod does not have"
-    )
-
-
 def memory_short(node: str) -> str:
     return (
         f"the owner of Node {node} leaves too little memory for new pods, counting the owner's swap; "

@@ -10,9 +10,10 @@ from fivespot.cli.commands.override import replace_override
 from fivespot.cli.sandbox.apiserver.store import Revision
 from fivespot.cli.shared.changes.rules.keeping_out import kill_switch_change
 from fivespot.cli.shared.fleets.in_cluster import patch_machine, read_machines
+from fivespot.core.agent.config.file import parse
 from fivespot.core.decision.want.override import Override
 from fivespot.core.library.selection import Selection
-from fivespot.core.names import CAPI_DRAIN_LABEL, KEPT_UNTIL_ANNOTATION, SYSTEM_NAMESPACE
+from fivespot.core.names import AGENT_CONFIG_KEY, CAPI_DRAIN_LABEL, KEPT_UNTIL_ANNOTATION, SYSTEM_NAMESPACE
 from fivespot.core.protocol.features import KEEP_AWAKE, LOAD, WAKE_UP
 from fivespot.core.protocol.request import KEEP_REASON, request_annotations
 from fivespot.core.provider.kinds import PROVIDER_KINDS
@@ -125,9 +126,17 @@ def disturbances(here: Lab) -> list[Revision]:
         change
         for change in here.changes
         if change.resource in MADE
-        or (change.resource == "configmaps" and change.key[1] != "5spot-pool")
+        or (change.resource == "configmaps" and change.key[1] != "5spot-pool" and _changes_list(change))
         or (change.resource == "pods" and "deletionTimestamp" not in (change.old or {}).get("metadata", {}))
     ]
+
+
+def _changes_list(change: Revision) -> bool:
+    """`ownerFirst` is in the same ConfigMap, and its default is not the same in each release."""
+    if not (change.old and change.new):
+        return True
+    old, new = (parse(it["data"][AGENT_CONFIG_KEY].encode()) for it in (change.old, change.new))
+    return old != new
 
 
 def _add(here: Lab, name: str) -> None:
