@@ -49,6 +49,7 @@ class NodeState:
         config_text: the program list that the controller has written; empty without one.
         age: whole seconds since its creation, by the API server's clock; 0 if unknown.
         closed: whether it stays registered, and is not lent now.
+        is_about_to_open: whether its loan has begun, but it still has the taint that closes it.
         lent_since: the value of the annotation; empty unless the Node stays registered, and is lent.
         lent_seconds: whole seconds from `lent_since` to the API server's time; None if unknown.
         requested_at: the time in the request.
@@ -74,6 +75,7 @@ class NodeState:
     heartbeat: Heartbeat | None = None
     age: float = 0.0
     closed: bool = False
+    is_about_to_open: bool = False
     lent_since: str = ""
     lent_seconds: float | None = None
     config_text: str = ""
@@ -145,6 +147,7 @@ def node_state(
     info = node.get("status", {}).get("nodeInfo", {})
     taints = [(taint["key"], taint["effect"]) for taint in node.get("spec", {}).get("taints") or ()]
     closed = is_closed(taints, meta.annotations)
+    cordoned = node.get("spec", {}).get("unschedulable") is True
     return NodeState(
         uid=metadata["uid"],
         resource_version=metadata["resourceVersion"],
@@ -152,11 +155,12 @@ def node_state(
         has_reclaim_request=request is not None,
         request_reason=request.text if request else "",
         requested_at=request.at if request else None,
-        cordoned=node.get("spec", {}).get("unschedulable") is True,
+        cordoned=cordoned,
         heartbeat=keys.HEARTBEAT.value_on(meta),
         config_text=meta.annotations.get(AGENT_CONFIG_ANNOTATION, ""),
         age=_seconds_since(instant_or_none(metadata.get("creationTimestamp")), server_time) or 0.0,
         closed=closed,
+        is_about_to_open=is_closed(taints, annotations={}) and not closed and not cordoned,
         lent_since=meta.annotations.get(LENT_SINCE, ""),
         lent_seconds=_seconds_since(keys.LENT_SINCE.value_on(meta), server_time),
         hold_cause=_cause_of_hold(meta.annotations[RECLAIM_HOLD])

@@ -261,8 +261,8 @@ LOCK_NOT_REPORTED: Final = _reason("LockNotReported", _WARNING,
     "`spec.reclaim.awayFor` has waited four hours for a desktop or console that has never reported a lock",
     "run `5spot-agent check` on the host; log out there, or see docs/reclaim.md#desktops-and-lockers")
 OWNER_NOT_FIRST: Final = _reason("OwnerNotFirst", _WARNING,
-    "`spec.reclaim.ownerFirst` is set, but the pods on the host lack the low weight or the memory limit",
-    "if the agent was installed by hand, run `5spot-agent install --owner-first`; see docs/owner-first.md")
+    "the machine has `ownerFirst`, but the pods on the host lack the low weight or the memory limit",
+    "on the host, run `journalctl --unit 5spot-owner-first`; if the unit is missing, see docs/owner-first.md")
 MEMORY_SHORT: Final = _reason("MemoryShort", _WARNING,
     "the owner leaves so little memory that pods were ended, or that none fit",
     "wait for the owner to free memory; if it recurs, reserve the owner's memory: see docs/owner-first.md")

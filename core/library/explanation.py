@@ -147,15 +147,15 @@ class Explanation:
 
     @property
     def agent_report(self) -> str:
-        """The message of the condition AgentReady, if it is not True and `awayFor` or `keepAwake` is set.
+        """The message of the condition AgentReady if it reports a problem; else empty.
 
-        Both fields depend on the node agent. In all other cases, this is empty.
+        With `awayFor` or `keepAwake`, which depend on the node agent, its start counts as one, too.
         """
         agent_ready = condition(self.stored.conditions, reasons.AGENT_READY)
-        needs_agent = self.away_for is not None or self.keep_awake
-        if not needs_agent or agent_ready is None or agent_ready.status == "True":
+        if agent_ready is None or agent_ready.status == "True":
             return ""
-        return agent_ready.message
+        depends_on_agent = self.away_for is not None or self.keep_awake
+        return agent_ready.message if depends_on_agent or agent_ready.reason != reasons.AGENT_STARTING else ""
 
 
 @attrs.frozen(kw_only=True)

@@ -2,9 +2,13 @@
 
 import pytest
 
-from fivespot.core.names import AGENT_TAINT, CLOSED_TAINT
+from fivespot.cli.shared.views.rules.overview import of_cluster
+from fivespot.cli.shared.views.rules.timelines import machine_hours
+from fivespot.core import Fleet
+from fivespot.core.names import AGENT_TAINT, CAPI_PAUSED_ANNOTATION, CLOSED_TAINT
 from tests.support.heartbeats import heartbeat
 from tests.support.site.lab import Lab, story_of_a_lab
+from tests.support.site.site import SCHEDULES
 
 pytestmark = pytest.mark.usefixtures("way")
 
@@ -24,6 +28,12 @@ def barriers(here: Lab) -> set[str]:
     return {it["key"] for it in here.node()["spec"].get("taints") or ()} & {AGENT_TAINT, CLOSED_TAINT}
 
 
+def forecast_hours(here: Lab) -> float:
+    schedules = (each for _, each in here.management.world.store.items(SCHEDULES))
+    fleet = Fleet.from_documents([here.machine(), *schedules])
+    return machine_hours(of_cluster(fleet, here.clock.now()).groups)
+
+
 @pytest.mark.parametrize("watched", [None, "steam"], ids=["no agent", "another list"])
 @story_of_a_lab
 async def test_unwatched_host_takes_no_pods(here: Lab, watched: str | None) -> None:
@@ -37,8 +47,21 @@ async def test_unwatched_host_takes_no_pods(here: Lab, watched: str | None) -> N
         ("Pending", {CLOSED_TAINT}) if is_plain else ("Active", {AGENT_TAINT})
     )
     assert here.status()["record"]["use"] == "Fault"
+    assert forecast_hours(here) == 0
     await say(here, "java")
     assert (here.phase(), barriers(here), here.status()["record"]["use"]) == ("Active", set(), "Lent")
+    assert forecast_hours(here) > 0
+
+
+@story_of_a_lab
+async def test_paused_machine_claims_no_taint(here: Lab) -> None:
+    await add(here)
+    await here.until_lent("java")
+    await here.rest(5)
+    here.edit(annotations={CAPI_PAUSED_ANNOTATION: ""})
+    await here.rest(300)
+    assert (here.condition("AgentReady")["reason"], barriers(here)) == ("AgentSilent", set())
+    assert "takes no new pods" not in here.condition("AgentReady")["message"]
 
 
 @story_of_a_lab
@@ -72,6 +95,7 @@ async def test_failed_sleep_lock_stops_pods_only_on_request(here: Lab, reclaim, 
     await here.until_lent("java", "no-keep-awake")
     await here.rest(5)
     assert (here.condition("AgentReady")["reason"], barriers(here)) == ("AgentWithoutLogind", taints)
+    assert (forecast_hours(here) > 0) == (not taints)
 
 
 @story_of_a_lab

@@ -29,8 +29,11 @@ _POLL_INTERVAL: Final = 0.2
 """Seconds between two reads of the shortage report. A Job counts a pod a second or two after its end."""
 _IDLE_POLL_INTERVAL: Final = 2.0
 """Seconds between two such reads while the host is not lent."""
-_START_TIMEOUT: Final = 10.0
-"""Seconds for `owner-first` to act once it is wanted. It looks every two seconds."""
+_START_TIMEOUT: Final = 20.0
+"""Seconds for `owner-first` to act once it is wanted.
+
+If it starts after the agent, it learns that at the next read of the Node. It looks every two seconds.
+"""
 _PART: Final = "own pods"
 
 

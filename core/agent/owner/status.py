@@ -52,6 +52,12 @@ _MAY_IGNORE: Final = (
     "The cluster has asked for no agent here. It ignores requests, unless this machine's ScheduledMachine "
     "has spec.reclaim. If a request stays unanswered, ask your IT department to list your programs there."
 )
+_AWAITS_AGENT: Final = (
+    "The cluster wants it, and waits until this agent confirms the list of its ScheduledMachine. "
+    "If that lasts, tell your IT department."
+)
+_USUAL_OPENING: Final = 30
+"""Seconds in which a Node opens if its agent watches."""
 _UNSTOPPABLE: Final = {
     ClosedPods.ENDING: "Other people's work is ending. That can take minutes, and no request shortens it.",
     ClosedPods.STAYING: "Other people's work stays, and no request stops it. Ask your IT department.",
@@ -265,6 +271,8 @@ def _why_lent_or_not(loan: Loan, zone: tzinfo | None) -> list[str]:
     node = loan.node
     if node is None or loan.problem:  # there is no current Node that could give a reason
         return reasons
+    if _waits_to_open(node):
+        return [_AWAITS_AGENT, *reasons]
     if not node.closed:
         return [*_why_lent_lines(loan, node, zone), *reasons]
     if loan.is_kept or loan.hold or loan.undelivered_keep_end or node.asks_if_owner_is_away(loan.now):
@@ -316,7 +324,13 @@ def lent_line(loan: Loan) -> str:
             f"This machine is not lent. It stays in its cluster as {loan.name}, "
             f"so the kubelet and the cluster's DaemonSets keep running.{pods}"
         )
+    if _waits_to_open(loan.node):
+        return f"This machine is not open to new work yet. It is in its cluster as {loan.name}."
     return f"This machine is lent to a cluster, as {loan.name}."
+
+
+def _waits_to_open(node: NodeState) -> bool:
+    return node.is_about_to_open and (node.lent_seconds or 0) > _USUAL_OPENING
 
 
 def keep_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:

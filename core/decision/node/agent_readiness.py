@@ -137,8 +137,9 @@ def _readiness_from_heartbeat(
 ) -> Readiness:
     beat = keys.HEARTBEAT.value_on(node)
     starting = ConditionState("Unknown", reasons.AGENT_STARTING, messages.agent_starting(node.name, spec))
+    paused = context.paused_by is not None
     if beat is None:
-        text = messages.agent_not_seen(node.name, spec, lent=context.loan_goes_on)
+        text = messages.agent_not_seen(node.name, spec, lent=context.loan_goes_on, paused=paused)
         problem = ConditionState("Unknown", reasons.AGENT_NOT_SEEN, text)
         return _starting_or_problem(context, stored, starting, problem)
     stored_reason = stored.reason if stored is not None else ""
@@ -146,7 +147,7 @@ def _readiness_from_heartbeat(
     has_timed_out = silent_at is not None and context.now >= silent_at
     is_still_silent = stored_reason == reasons.AGENT_SILENT and _may_heartbeat_be_old(context)
     if has_timed_out or is_still_silent:
-        text = messages.agent_silent(node.name, spec, lent=context.loan_goes_on)
+        text = messages.agent_silent(node.name, spec, lent=context.loan_goes_on, paused=paused)
         return Readiness(ConditionState("False", reasons.AGENT_SILENT, text))
     if beat.host_stops:
         return Readiness(

@@ -79,17 +79,18 @@ def host_stops(node: str) -> str:
     )
 
 
-def agent_not_seen(node: str, spec: ScheduledMachineSpec, *, lent: bool) -> str:
+def agent_not_seen(node: str, spec: ScheduledMachineSpec, *, lent: bool, paused: bool) -> str:
     return (
-        f"no node agent has reported from Node {node}, so {_effect_of_missing_agent(spec, lent=lent)}; "
+        f"no node agent has reported from Node {node}, "
+        f"so {_effect_of_missing_agent(spec, lent=lent, paused=paused)}; "
         f"on the host, run: sudo {AGENT_PROGRAM} check; or install or upgrade the agent as in docs/agent.md"
     )
 
 
-def agent_silent(node: str, spec: ScheduledMachineSpec, *, lent: bool) -> str:
+def agent_silent(node: str, spec: ScheduledMachineSpec, *, lent: bool, paused: bool) -> str:
     return (
         f"the node agent on Node {node} has stopped reporting, "
-        f"so {_effect_of_missing_agent(spec, lent=lent)}; "
+        f"so {_effect_of_missing_agent(spec, lent=lent, paused=paused)}; "
         f"on the host, run: systemctl status 5spot-reclaim-agent; {_AGENT_PODS}"
     )
 
@@ -131,12 +132,13 @@ def _join_watched(spec: ScheduledMachineSpec, programs: str, triggers: Sequence[
     return " and ".join((programs, *triggers) if spec.kill_if_commands else triggers)
 
 
-def _effect_of_missing_agent(spec: ScheduledMachineSpec, *, lent: bool) -> str:
+def _effect_of_missing_agent(spec: ScheduledMachineSpec, *, lent: bool, paused: bool) -> str:
     triggers = _join_watched(spec, "the owner's programs", events_of(spec.triggers))
     risk = f"{triggers} may not give the host back"
     if not lent and spec.away_for is not None:
         return f"the Node does not open, and {risk}"
-    return f"the Node takes no new pods, and {risk}" if spec.requires_agent else risk
+    keeps_pods_away = spec.requires_agent and not paused  # a pause sets no taint
+    return f"the Node takes no new pods, and {risk}" if keeps_pods_away else risk
 
 
 def setting_up_agent(part: str, *, wanted: bool) -> str:

@@ -18,7 +18,7 @@ from fivespot.core.decision.plain_node.closed import keep, keep_closed
 from fivespot.core.decision.plain_node.context import PlainContext
 from fivespot.core.decision.plan import ConditionState, Plan, groups_of, required
 from fivespot.core.decision.status_fields import node_reference
-from fivespot.core.names import AGENT_HEARTBEAT, OUT_OF_SERVICE
+from fivespot.core.names import AGENT_HEARTBEAT, LENT_SINCE, OUT_OF_SERVICE
 from fivespot.core.times.instant import add_clamped
 
 
@@ -57,7 +57,14 @@ def begin_loan(context: PlainContext, node: NodeView) -> Plan:
 
 def keep_lent(context: PlainContext, node: NodeView) -> Plan:
     """Return the plan for a wanted Node that is lent: about to open, open, or still in a drain."""
-    plan = _open_when_ready(context, node) if steps.has_closed_taint(node) else _keep_open(context, node)
+    is_found_open = LENT_SINCE not in node.annotations and context.paused_by is None
+    if steps.has_closed_taint(node):
+        plan = _open_when_ready(context, node)
+    elif is_found_open and lacks_required_agent(context):
+        patch = required(*steps.claim_and_await_agent(context, node))
+        plan = attrs.evolve(_await_agent(context, node), groups=(patch,))
+    else:
+        plan = _keep_open(context, node)
     return attrs.evolve(plan, node_ref=node_reference(context, node))
 
 
@@ -82,8 +89,7 @@ def _open_when_ready(context: PlainContext, node: NodeView) -> Plan:
         plan = keep(context, node, Existence.JOINING, obstacle.reason, obstacle.message)
         return attrs.evolve(plan, remedy_if_stalled=obstacle.remedy_if_stalled)
     if lacks_required_agent(context):
-        text = messages.awaits_first_scan(node.name, opens_anyway_after=None)
-        return keep(context, node, Existence.JOINING, reasons.PROVISIONING, text)
+        return _await_agent(context, node)
     if (until := _first_heartbeat_deadline(context, node)) is not None:
         needs_report = context.machine.intent.away_for is not None
         text = messages.awaits_first_scan(node.name, None if needs_report else context.policy.scan_wait)
@@ -94,6 +100,11 @@ def _open_when_ready(context: PlainContext, node: NodeView) -> Plan:
         # The upkeep sets the Node's other taints first. A later reconcile opens the Node.
         return plan
     return attrs.evolve(plan, groups=(required(*steps.open_(context, node)),))
+
+
+def _await_agent(context: PlainContext, node: NodeView) -> Plan:
+    text = messages.awaits_first_scan(node.name, opens_anyway_after=None)
+    return keep(context, node, Existence.JOINING, reasons.PROVISIONING, text)
 
 
 def _first_heartbeat_deadline(context: PlainContext, node: NodeView) -> datetime | None:

@@ -61,6 +61,11 @@ def claim(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
     return _patch_with_claim(context, node, NodeStep.CLAIM)
 
 
+def claim_and_await_agent(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
+    """Return the patch that makes a Node that was found open one that is about to open. Its pods stay."""
+    return _patch_with_claim(context, node, NodeStep.CLAIM, taints=_with_taint(node))
+
+
 def annotate_pods(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
     """Return the patch that updates `has-pods` on a closed, claimed Node, and removes a finished request.
 

@@ -267,6 +267,18 @@ def test_node_stays_closed_until_its_agent_confirms(edits: tuple[Move, ...]) -> 
     assert (life.view.status.phase, states.is_open(life.fake.node)) == ("Active", True)
 
 
+def test_node_that_is_found_open_awaits_its_agent() -> None:
+    def at_night(told: Told) -> None:
+        for move in (desk.pod_arrives, moves.toggle_agent, ACTIVE):
+            move(told.life)
+
+    told = after(begins(closed=False), at_night, goes_on, happens(time_passes))
+    told.settle()
+    life = told.life
+    assert (life.view.status.phase, states.CLOSED in life.fake.node.taints) == ("Pending", True)
+    assert (len(working(life)), life.fake.node.unschedulable) == (1, False)
+
+
 def test_node_without_an_agent_opens_in_one_patch() -> None:
     life = at("new, without an agent").life
     writes = life.writes

@@ -1,4 +1,4 @@
-"""Lent plain Nodes whose agent has not reported. For the first minutes, no condition calls that a fault."""
+"""Wanted plain Nodes whose agent has not reported. For the first minutes, no condition calls that a fault."""
 
 from collections.abc import Iterable, Mapping, Sequence
 from datetime import datetime, timedelta
@@ -22,20 +22,29 @@ _FIRST_HEARTBEAT: Final = timedelta(seconds=10)
 
 def awaits_agent(machine: MachineView) -> bool:
     """Whether a plain Node is lent, and its agent has yet to confirm the spec."""
+    return _is_starting(machine) and machine.status.phase == Phase.ACTIVE.value
+
+
+def _is_starting(machine: MachineView) -> bool:
     is_starting = reason_of(machine.status, reasons.AGENT_READY) == reasons.AGENT_STARTING
-    return is_starting and bool(machine.intent.node_name) and machine.status.phase == Phase.ACTIVE.value
+    return is_starting and machine.status.lent_since is not None and bool(machine.intent.node_name)
 
 
 def due_to_report(machines: Iterable[MachineView], now: datetime) -> list[MachineView]:
     """Return the machines that await their agent, although it has had the time for a heartbeat."""
-    waiting = filter(awaits_agent, machines)
+    waiting = (each for each in machines if _is_starting(each) and each.status.shutdown is None)
     return [each for each in waiting if now - (each.status.lent_since or now) >= _FIRST_HEARTBEAT]
 
 
-def unconfirmed_text(machines: Iterable[MachineView]) -> str:
+def unconfirmed_text(machines: Sequence[MachineView]) -> str:
     """Return what the status of these machines shows about the node agent."""
     names = join_first_names([each.intent.node_name for each in machines])
-    return f"has not confirmed the spec on {names} yet, so the owner may not get the host back"
+    return f"has not confirmed the spec on {names} yet, so {_effect(machines)}"
+
+
+def _effect(machines: Iterable[MachineView]) -> str:
+    is_open = any(map(awaits_agent, machines))
+    return "the owner may not get the host back" if is_open else "the Node stays closed"
 
 
 def unreported_agents(due: Sequence[MachineView], nodes: Mapping[str, NodeView] | None) -> list[CheckResult]:
@@ -45,8 +54,6 @@ def unreported_agents(due: Sequence[MachineView], nodes: Mapping[str, NodeView] 
     else:
         silent = {name for name, node in nodes.items() if keys.HEARTBEAT.value_on(node) is None}
         due = [each for each in due if each.intent.node_name in silent]
-        text = (
-            f"none has reported from {join_first_names(silent)} yet, so the owner may not get the host back"
-        )
+        text = f"none has reported from {join_first_names(silent)} yet, so {_effect(due)}"
     machines = tuple(each.metadata.key for each in due)
     return [attrs.evolve(note("node agent", text, FIX), machines=machines)] if due else []

@@ -16,6 +16,7 @@ from fivespot.cli.shared.health.rules.obstacles import Obstacles
 from fivespot.cli.shared.views.rules.activity import JOINING_OR_LENT, Activity, activity_of
 from fivespot.cli.shared.views.rules.caveats import forecast_caveats
 from fivespot.cli.shared.views.rules.timelines import Timeline, timelines
+from fivespot.cli.shared.views.rules.unwatched import is_unwatched, unwatched_caveats, without_lent_time
 from fivespot.core.api.machine_status import reason_of
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.library.explanation import Explanation, verdicts
@@ -159,15 +160,18 @@ def of_cluster(fleet: Fleet, now: datetime, obstacles: Obstacles | None = None) 
     urgent = (each for each in linted if not each.is_note)
     findings = (*shortened(obstacles.outages.findings), *needs_attention(fleet, now), *urgent, *lost)
     run = simulate(read_by(fleet, now), start=now, end=now + FORECAST)
+    unwatched = {each.key for each in fleet.machines if is_unwatched(each.view)}
+    causes = dict(_reported_causes(fleet))
+    causes |= {key: ("unwatched", *causes.get(key, ())) for key in unwatched}
     return Overview(
         fleet=fleet,
         start=now,
         end=now + FORECAST,
         live=True,
         totals=Counter(activity_of(status.phase, status.decided_by) for status in statuses),
-        groups=timelines(run, dict(_reported_causes(fleet))),
+        groups=tuple(without_lent_time(timelines(run, causes), unwatched)),
         attention=tuple(sorted(findings, key=lambda each: each.level is not CheckLevel.FAILED)),
         unchecked=obstacles.unchecked,
         notes=tuple(each for each in linted if each.is_note),
-        warnings=forecast_caveats(run),
+        warnings=(*forecast_caveats(run), *unwatched_caveats(unwatched)),
     )

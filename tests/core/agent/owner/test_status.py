@@ -341,3 +341,13 @@ def test_authors_follow_the_clock_and_the_written_end() -> None:
 def test_refused_cancel_starts_no_lasting_hold() -> None:
     match = Match(reason=KEEP_REASON, at=NOW, uptime=0, uid="u")
     assert match_considering_keep(match, LENT, CANCELLED_KEEP_END, NOW, 2) == match
+
+
+@pytest.mark.parametrize(("seconds", "is_called_lent"), [(5, True), (60, False)])
+def test_node_that_does_not_open_is_not_called_lent(seconds: int, is_called_lent: bool) -> None:
+    node = attrs.evolve(LENT, is_about_to_open=True, lent_seconds=seconds)
+    text = " ".join(status_lines(loan(node), AgentConfig(match_commands=("java",))))
+    assert ("is lent to a cluster" in text, "confirms the list" in text) == (
+        is_called_lent,
+        not is_called_lent,
+    )
