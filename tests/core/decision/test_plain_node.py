@@ -272,7 +272,7 @@ def test_node_that_is_found_open_awaits_its_agent() -> None:
         for move in (desk.pod_arrives, moves.toggle_agent, ACTIVE):
             move(told.life)
 
-    told = after(begins(closed=False), at_night, goes_on, happens(time_passes))
+    told = after(begins(closed=False), at_night, goes_on)
     told.settle()
     life = told.life
     assert (life.view.status.phase, states.CLOSED in life.fake.node.taints) == ("Pending", True)

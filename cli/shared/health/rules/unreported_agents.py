@@ -16,6 +16,7 @@ from fivespot.core.protocol import keys
 from fivespot.core.texts.phrases import join_first_names
 
 FIX: Final = f"none, if it is just starting; else install it, or run on the host: sudo {AGENT_PROGRAM} check"
+_WANTED: Final = (Phase.PENDING.value, Phase.ACTIVE.value)
 _FIRST_HEARTBEAT: Final = timedelta(seconds=10)
 """An agent reads its Node this often."""
 
@@ -32,7 +33,7 @@ def _is_starting(machine: MachineView) -> bool:
 
 def due_to_report(machines: Iterable[MachineView], now: datetime) -> list[MachineView]:
     """Return the machines that await their agent, although it has had the time for a heartbeat."""
-    waiting = (each for each in machines if _is_starting(each) and each.status.shutdown is None)
+    waiting = (each for each in machines if _is_starting(each) and each.status.phase in _WANTED)
     return [each for each in waiting if now - (each.status.lent_since or now) >= _FIRST_HEARTBEAT]
 
 
