@@ -41,7 +41,7 @@ _KUBELET_STEP: Final = Step(
 
 
 def runs_windows(node: Mapping[str, Any]) -> bool:
-    """Whether the Node's status or its label says so."""
+    """Whether the Node's status or its label names Windows."""
     return "windows" in (
         value_at(node, "status", "nodeInfo", "operatingSystem"),
         value_at(node, "metadata", "labels", "kubernetes.io/os"),

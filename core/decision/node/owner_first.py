@@ -1,4 +1,4 @@
-"""The condition OwnerFirst: the spec puts the owner first, but the host does not. It is lent all the same.
+"""The condition OwnerFirst: the spec puts the owner first, but the host does not. The host is still lent.
 
 An agent in a pod cannot comply, and `install --no-owner-first` is a choice. So an agent without the service
 `owner-first` is reported only if the spec has the field. A service that fails is always reported.
