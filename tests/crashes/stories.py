@@ -213,7 +213,7 @@ async def its_owners_programs_change(here: Lab) -> None:
     def on_node() -> str:
         return str((here.node()["metadata"].get("annotations") or {}).get(AGENT_CONFIG_ANNOTATION, ""))
 
-    await up(here, told=False, killIfCommands=["java"])
+    await up(here, told=False, killIfCommands=["java"], reclaim={"requireAgent": False})
     await here.until(is_labelled)
     assert '"java"' in looked_for()
     assert '"java"' in on_node()
@@ -221,7 +221,7 @@ async def its_owners_programs_change(here: Lab) -> None:
     await here.until(lambda: '"idea"' in looked_for() and '"java"' not in looked_for())
     await here.until(lambda: '"idea"' in on_node())
     assert looked_for("ownerFirst") == "true"
-    here.edit(reclaim={"ownerFirst": False})
+    here.edit(reclaim={"requireAgent": False, "ownerFirst": False})
     await here.until(lambda: looked_for("ownerFirst") == "false" and "ownerFirst" not in on_node())
     store.remove("configmaps", key)
     await here.until(lambda: '"idea"' in looked_for())
@@ -325,7 +325,7 @@ async def a_reclaim(here: Lab) -> None:
 
 
 async def a_reclaim_in_the_drain(here: Lab) -> None:
-    await closing(here, killIfCommands=["game"])
+    await closing(here, killIfCommands=["game"], reclaim={"requireAgent": False})
     ask_for_the_host(here)
     await here.until_phase("Disabled")
 

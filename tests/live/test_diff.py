@@ -65,7 +65,7 @@ def test_diff_agrees_with_kubectl_apply(
         found = json.loads(diff(weaker, *flags).out)
         edits = [(it["field"], it["old"], it["new"]) for it in found["fields"]]
         assert edits == [("spec.killIfCommands", ["java"], None), ("metadata.labels.floor", None, "2")]
-        assert (found["differs"], len(found["lostProtection"])) == (True, 1)
+        assert (found["differs"], len(found["lostProtection"])) == (True, 2)
 
     resources = ",".join(each.plural for each in KINDS)
     plane.kubectl("create", "role", "read", "--verb=list", f"--resource={resources}")

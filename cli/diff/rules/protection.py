@@ -102,7 +102,7 @@ def _other_losses(old: ScheduledMachineSpec, new: ScheduledMachineSpec) -> Itera
     """Yield the edits that protect the owner less, but do not change the hours of a loan."""
     if old.puts_owner_first and not new.puts_owner_first:
         yield Loss("spec.reclaim.ownerFirst", "the owner's programs no longer come before the pods")
-    if old.requires_agent and not new.requires_agent:
+    if old.requires_agent and new.has_agent and not new.requires_agent:
         yield Loss("spec.reclaim.requireAgent", "the Node takes pods even if no agent watches for the owner")
     if old.bootstrap_spec.spec != new.bootstrap_spec.spec:
         yield from _kubelet_losses(old.bootstrap_spec.spec, new.bootstrap_spec.spec)
