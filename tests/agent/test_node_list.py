@@ -135,7 +135,7 @@ def test_agent_follows_edits_and_outlasts_a_boot(tmp_path: Path) -> None:
             assert set(scene.annotations()) == {AGENT_CONFIG_ANNOTATION}, "the Node is closed"
 
             close(scene, **{AGENT_CONFIG_ANNOTATION: JAVA, LENT_SINCE: "2026-01-01T00:00:00Z"})
-            await says(watching, "status", "is lent")
+            await says(watching, "status", "is not open to new work yet")
             await until_in_thread(lambda: AGENT_HEARTBEAT in scene.annotations())
             assert (scene.annotations()[AGENT_HEARTBEAT]).split()[0] == expected_heartbeat(JAVA).digest
 

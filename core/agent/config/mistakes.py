@@ -264,7 +264,7 @@ def _corrected_entries(typo: _Typo, pattern: Pattern) -> list[str]:
         corrected = read_entry(qualifiers + text)
         # Before a text with a blank, `argv:` changes no pattern, but shows that the text is meant.
         entries += [qualifiers + text] if corrected == pattern else _suggested_entries(corrected)
-    return entries
+    return [entry for entry in entries if not never_matches(entry)]
 
 
 def _first_typo(pattern: Pattern) -> _Typo | None:

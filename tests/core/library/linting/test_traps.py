@@ -6,7 +6,7 @@ from datetime import UTC, datetime, timedelta
 from typing import Any
 
 import pytest
-from hypothesis import given, seed
+from hypothesis import example, given, seed
 from hypothesis import strategies as st
 
 from fivespot.core.agent.config.mistakes import mistakes
@@ -205,6 +205,7 @@ def test_known_kind_in_another_letter_case_is_found() -> None:
         st.sampled_from([*"&#\u200b*,!'\"\\ /~$^[]-=|\n", "java", "exact:", "arg:", "x:"]), max_size=9
     ).map("".join)
 )
+@example("&\u200b,=")
 def test_advised_entries_have_no_mistake(entry: str) -> None:
     for _, text in mistakes(("steam", entry)):
         assert all(mistakes(("steam", better)) == () for better in advised(text))
