@@ -126,7 +126,7 @@ WORLDS = {
         *(desk.AGENT_REQUIRED, desk.NO_AGENT, moves.toggle_agent, desk.INVALID, ACTIVE, INACTIVE),
     ),
     "agents that are optional": _world(
-        ("closed", "scanning"), desk.AGENT_OPTIONAL, moves.toggle_agent, ACTIVE, INACTIVE
+        ("closed", "scanning"), desk.AGENT_OPTIONAL, moves.toggle_agent, moves.toggle_pause, ACTIVE, INACTIVE
     ),
     "notice and overrides": _world(
         ("new and open", "with notice", "closed"),
