@@ -12,7 +12,7 @@ from fivespot.core.api.duration import Duration
 from fivespot.core.names import AGENT_CONFIG_ANNOTATION, CLAIMED_BY_ANNOTATION, LENT_SINCE, RECLAIM_HOLD
 from fivespot.core.protocol import keys
 from fivespot.core.protocol.heartbeat import Heartbeat
-from fivespot.core.protocol.node_metadata import is_closed, is_labelled, is_managed
+from fivespot.core.protocol.node_metadata import includes_closed_taint, is_closed, is_labelled, is_managed
 from fivespot.core.protocol.pods import ClosedPods
 from fivespot.core.protocol.request import RequestCause, cause_in, read_request
 from fivespot.core.times.instant import add_clamped, instant_or_none
@@ -160,7 +160,7 @@ def node_state(
         config_text=meta.annotations.get(AGENT_CONFIG_ANNOTATION, ""),
         age=_seconds_since(instant_or_none(metadata.get("creationTimestamp")), server_time) or 0.0,
         closed=closed,
-        is_about_to_open=is_closed(taints, annotations={}) and not closed and not cordoned,
+        is_about_to_open=includes_closed_taint(taints) and not closed and not cordoned,
         lent_since=meta.annotations.get(LENT_SINCE, ""),
         lent_seconds=_seconds_since(keys.LENT_SINCE.value_on(meta), server_time),
         hold_cause=_cause_of_hold(meta.annotations[RECLAIM_HOLD])

@@ -32,7 +32,12 @@ def is_closed(taints: Iterable[tuple[str, str]], annotations: Mapping[str, str])
 
     That annotation stays until the drain has ended. `taints` are the Node's taints as `(key, effect)` pairs.
     """
-    return LENT_SINCE not in annotations and (CLOSED_TAINT, "NoSchedule") in taints
+    return LENT_SINCE not in annotations and includes_closed_taint(taints)
+
+
+def includes_closed_taint(taints: Iterable[tuple[str, str]]) -> bool:
+    """Whether these `(key, effect)` pairs have the taint that closes a plain Node."""
+    return (CLOSED_TAINT, "NoSchedule") in taints
 
 
 def has_capi_metadata(labels: Mapping[str, str], annotations: Mapping[str, str]) -> bool:

@@ -80,7 +80,7 @@ def agent_readiness(context: ReconcileContext) -> Readiness:
         readiness = _readiness_from_heartbeat(context, context.joined_node, spec, stored)
         if _watches_for_owner(context, context.joined_node, spec, readiness):
             return attrs.evolve(readiness, watches_for_owner=True)
-        return _with_taint_in_message(readiness) if is_unwatched(context) else readiness
+        return _with_taint_in_message(readiness) if has_stopped_watching(context) else readiness
     if stored is None or not isinstance(context.node, Unknown):
         return _NO_AGENT
     until = _heartbeat_expiry(context, _UNREADABLE_NODE_GRACE)
@@ -101,7 +101,7 @@ def _watches_for_owner(
     return watches_programs_of_spec(spec, beat) and beat.fulfilled.issuperset(spec.triggers)
 
 
-def is_unwatched(context: ReconcileContext) -> bool:
+def has_stopped_watching(context: ReconcileContext) -> bool:
     """Whether the agent of a lent host reports that it watches for nothing, or that the host stops."""
     spec = context.machine.spec
     node = context.joined_node

@@ -10,7 +10,7 @@ from typing import Final
 from fivespot.core.api.machine_spec import NodeTaint, TaintEffect
 from fivespot.core.api.machine_status import Taint
 from fivespot.core.decision.context import ReconcileContext
-from fivespot.core.decision.node.agent_readiness import agent_readiness, is_unwatched
+from fivespot.core.decision.node.agent_readiness import agent_readiness, has_stopped_watching
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.names import AGENT_TAINT, CLOSED_TAINT
 
@@ -37,7 +37,7 @@ def agent_taints(context: ReconcileContext) -> tuple[NodeTaint, ...]:
         return () if stays_closed else (_TAINT,)
     # An explicit `true` also waits for what protects only the pods, such as `keepAwake`.
     is_explicit = spec.reclaim is not None and spec.reclaim.require_agent
-    if not is_explicit and not is_unwatched(context):
+    if not is_explicit and not has_stopped_watching(context):
         return ()
     state = agent_readiness(context).condition
     return () if state is not None and state.status == "True" else (_TAINT,)

@@ -16,24 +16,25 @@ from fivespot.core.protocol import keys
 from fivespot.core.texts.phrases import join_first_names
 
 FIX: Final = f"none, if it is just starting; else install it, or run on the host: sudo {AGENT_PROGRAM} check"
-_WANTED: Final = (Phase.PENDING.value, Phase.ACTIVE.value)
+_WANTED_PHASES: Final = (Phase.PENDING.value, Phase.ACTIVE.value)
 _FIRST_HEARTBEAT: Final = timedelta(seconds=10)
 """An agent reads its Node this often."""
 
 
 def awaits_agent(machine: MachineView) -> bool:
     """Whether a plain Node is lent, and its agent has yet to confirm the spec."""
-    return _is_starting(machine) and machine.status.phase == Phase.ACTIVE.value
+    return _has_unconfirmed_loan(machine) and machine.status.phase == Phase.ACTIVE.value
 
 
-def _is_starting(machine: MachineView) -> bool:
+def _has_unconfirmed_loan(machine: MachineView) -> bool:
     is_starting = reason_of(machine.status, reasons.AGENT_READY) == reasons.AGENT_STARTING
     return is_starting and machine.status.lent_since is not None and bool(machine.intent.node_name)
 
 
 def due_to_report(machines: Iterable[MachineView], now: datetime) -> list[MachineView]:
     """Return the machines that await their agent, although it has had the time for a heartbeat."""
-    waiting = (each for each in machines if _is_starting(each) and each.status.phase in _WANTED)
+    wanted = (each for each in machines if each.status.phase in _WANTED_PHASES)
+    waiting = filter(_has_unconfirmed_loan, wanted)
     return [each for each in waiting if now - (each.status.lent_since or now) >= _FIRST_HEARTBEAT]
 
 

@@ -162,6 +162,7 @@ def of_cluster(fleet: Fleet, now: datetime, obstacles: Obstacles | None = None) 
     run = simulate(read_by(fleet, now), start=now, end=now + FORECAST)
     unwatched = {each.key for each in fleet.machines if is_unwatched(each.view)}
     causes = dict(_reported_causes(fleet))
+    # A cause of their own keeps these machines out of the timelines of all others.
     causes |= {key: ("unwatched", *causes.get(key, ())) for key in unwatched}
     return Overview(
         fleet=fleet,

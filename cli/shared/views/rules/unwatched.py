@@ -20,7 +20,7 @@ from fivespot.core.texts.phrases import count_with_noun, join_first_names
 
 
 def is_unwatched(machine: MachineView) -> bool:
-    """Whether a required agent keeps pods away now. Between two loans, the last window decides."""
+    """Whether the host takes no pods for lack of its agent. Between two loans, the last window decides."""
     status = machine.status
     if machine.spec is None or not machine.spec.requires_agent or is_switched_off(machine):
         return False
@@ -35,7 +35,10 @@ def is_unwatched(machine: MachineView) -> bool:
 
 
 def without_lent_time(groups: Iterable[Timeline], unwatched: Collection[str]) -> Iterator[Timeline]:
-    """Yield the timelines, in which the `unwatched` machines only join. They share none with others."""
+    """Yield the timelines, with the lent time of the `unwatched` machines changed to joining.
+
+    No timeline may have both unwatched and other machines.
+    """
     for group in groups:
         if group.names and group.machines[0] in unwatched:
             periods = (
