@@ -14,6 +14,7 @@ from fivespot.adapters.streams import drop_output
 from fivespot.cli.lazy import Lazy, LazyGroup
 from fivespot.cli.shared.printing.terminal import escaped_output
 lazy from fivespot.cli.shared.installation.needed_role import noting_roles
+lazy from fivespot.cli.shared.printing.remarks import RemarkLog
 lazy from fivespot.core.errors import FivespotError
 
 _NAME = "5spot"
@@ -124,14 +125,14 @@ def main() -> None:
 
 
 @escaped_output()
-def run(arguments: list[str]) -> int:
+def run(arguments: list[str], log: RemarkLog | None = None) -> int:
     """Run a command, print its error, and return the exit status.
 
-    This replaces click's `main`, which fails if the output is a closed pipe.
+    This replaces click's `main`, which fails if the output is a closed pipe. `log` gets the remarks.
     """
     notes: list[str] = []
     try:
-        with cli.make_context(_NAME, arguments) as context, noting_roles(arguments, notes):
+        with cli.make_context(_NAME, arguments, obj=log) as context, noting_roles(arguments, notes):
             cli.invoke(context)
         if sys.stdout is not None:
             # Flush here: Python's flush at exit may fail, too, but with a message that is not ours.

@@ -18,13 +18,14 @@ from fivespot.cli.shared.printing.output import echo_json, echo_remarks, output_
 from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.agent.config.dead_entries import never_matches
 from fivespot.core.errors import as_json_scalar
-from fivespot.core.library.linting import Finding, Level, lint
+from fivespot.core.library.linting import lint
 from fivespot.core.library.linting.k0s_reset import k0s_reset_notes
 from fivespot.core.library.linting.program_names import program_name_notes
 from fivespot.core.library.linting.repeats import as_lines
 from fivespot.core.library.linting.unchecked_providers import third_party_notes
 from fivespot.core.library.provider_copies import differing_copy_notes
 from fivespot.core.library.selection import Selection
+from fivespot.core.public.remarks import Level, Remark
 from fivespot.core.texts.phrases import count_with_noun
 from fivespot.core.times.typed_time import TypedTime
 lazy from fivespot.core.api.allowed import AllowedGroups
@@ -91,7 +92,9 @@ def command(
         notes += program_name_notes(lists)
     echo_remarks(f"Note: {note}" for note in notes)
     counts[Level.NOTE] += len(notes)
-    finding_counts = ", ".join(count_with_noun(counts[level], level.value) for level in Level)
+    finding_counts = ", ".join(
+        count_with_noun(counts[level], level.value) for level in Level if level > Level.INFO
+    )
     # A machine with an entry that never matches is in the fleet, because it stays valid once it is stored.
     machines = sum(not any(map(never_matches, entries or ())) for entries in lists)
     accepted = (
@@ -103,7 +106,7 @@ def command(
         click.get_current_context().exit(1)
 
 
-def _as_json(finding: Finding) -> dict[str, object]:
+def _as_json(finding: Remark) -> dict[str, object]:
     return {
         "level": finding.level.value,
         "file": finding.file,

@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 from fivespot.cli.diff.rules.difference import Difference
 from fivespot.cli.diff.rules.edits import HIDDEN, Edit
 from fivespot.cli.shared.printing.words import name_ranges
-from fivespot.core.library.remarks import grouped
+from fivespot.core.library.statements import grouped
 from fivespot.core.names import MACHINE_KIND
 from fivespot.core.texts.phrases import count_with_noun, one_line
 

@@ -9,7 +9,7 @@ import attrs
 from fivespot.core.api.machine_record import Period
 from fivespot.core.decision.record.sums import total
 from fivespot.core.library.history import MachineHistory
-from fivespot.core.library.remarks import grouped
+from fivespot.core.library.statements import grouped
 from fivespot.core.texts.phrases import natural_order
 
 _NO_LABEL: Final = "(none)"

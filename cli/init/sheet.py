@@ -65,7 +65,7 @@ from fivespot.core.decision.reading import read_machine
 from fivespot.core.kubernetes.bodies import name_of
 from fivespot.core.library.linting.k0s_reset import harmful_reset_warnings, k0s_reset_notes
 from fivespot.core.library.linting.reservation import reserves_memory
-from fivespot.core.library.remarks import grouped
+from fivespot.core.library.statements import grouped
 from fivespot.core.texts.phrases import count_with_noun, join_first_names, warning
 
 

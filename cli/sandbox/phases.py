@@ -11,7 +11,7 @@ from fivespot.core.api.kinds import SCHEDULED_MACHINE
 from fivespot.core.api.machine_status import reason_of
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.reading import read_machine
-from fivespot.core.library.remarks import MachineMessage, summarized_message
+from fivespot.core.library.statements import MachineMessage, summarized_message
 
 MACHINES: Final = f"{SCHEDULED_MACHINE.plural}.{SCHEDULED_MACHINE.group}"
 

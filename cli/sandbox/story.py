@@ -10,7 +10,7 @@ import attrs
 import click
 
 from fivespot.cli.sandbox.phases import PhaseChange
-from fivespot.core.library.remarks import grouped, statements
+from fivespot.core.library.statements import grouped, statements
 from fivespot.core.ports import Clock
 from fivespot.core.texts.phrases import count_with_noun, join_first_names
 from fivespot.core.times.instant import add_clamped, format_instant
@@ -83,7 +83,7 @@ class Story:
             start = f"  {format_instant(at.replace(microsecond=0))}  {local}  {phase.value:15}"
             for statement in statements([change.remark for change in changes], reason):
                 if self._printed_lines == _MAX_LINES:
-                    self._omitted_changes += len(statement.remarks)
+                    self._omitted_changes += len(statement.messages)
                 else:
                     self._printed_lines += 1
                     click.echo(f"{start}  {join_first_names(set(statement.machines))}: {statement.text}")

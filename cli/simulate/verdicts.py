@@ -12,7 +12,7 @@ from fivespot.cli.simulate.streaming import echo_with_machines, entry_text
 from fivespot.core.api.kinds import CAPITAL_MARKETS, TIME_BASED
 from fivespot.core.api.machine_status import Decider
 from fivespot.core.library.explanation import DECIDED_BY_STORED_STATUS, Answer, Explanation
-from fivespot.core.library.remarks import grouped
+from fivespot.core.library.statements import grouped
 from fivespot.core.texts.tables import aligned_lines
 from fivespot.core.times.instant import format_instant
 from fivespot.core.times.zones import zone

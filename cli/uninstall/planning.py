@@ -21,7 +21,7 @@ from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown
 from fivespot.core.decision.observation import CapiMachineView, NodeView
 from fivespot.core.decision.reading.cluster_api import read_capi_machine
 from fivespot.core.kubernetes.bodies import name_of
-from fivespot.core.library.remarks import grouped
+from fivespot.core.library.statements import grouped
 from fivespot.core.names import CAPI_GROUP, CAPI_MACHINE_KIND
 
 _CHILD_TIMEOUT: Final = 10.0

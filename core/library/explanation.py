@@ -34,12 +34,12 @@ from fivespot.core.decision.ways import way_of
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.library.fleet import Fleet, require_fleet
 from fivespot.core.library.provider_tree import Branch, provider_tree
-from fivespot.core.library.remarks import grouped
 from fivespot.core.library.selection import UnknownMachine, one_called
 from fivespot.core.library.simulation.periods import next_window
 from fivespot.core.library.simulation.plain_nodes import is_left_alone, with_simulated_heartbeat
 from fivespot.core.library.simulation.schedules import ProviderKey
 from fivespot.core.library.simulation.world import World
+from fivespot.core.library.statements import grouped
 from fivespot.core.names import FINALIZER, RECLAIM_HOLD
 from fivespot.core.protocol.features import UNLOCK, Trigger
 from fivespot.core.protocol.keys import NodeStep

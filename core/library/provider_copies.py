@@ -9,7 +9,7 @@ from typing import Final
 
 from fivespot.core.kubernetes.bodies import value_at
 from fivespot.core.library.fleet import DEFAULT_NAMESPACE, Document, Fleet, Problem
-from fivespot.core.library.remarks import grouped
+from fivespot.core.library.statements import grouped
 from fivespot.core.names import PROVIDER_GROUP, group_of
 
 SAME_EDIT: Final = "if several files are meant to share it, make the same edit in each copy, and rename none"

@@ -14,6 +14,8 @@ import attrs
 import yaml
 
 from fivespot.cli.main import run as run_command
+from fivespot.cli.shared.printing.remarks import RemarkLog
+from fivespot.core.public.remarks import Level, Remark
 from tests.support.fake_terminal import Terminal
 
 ROOT = Path(__file__).parents[2]
@@ -30,6 +32,17 @@ class Ended:
     status: int
     out: str
     err: str
+    remarks: tuple[Remark, ...] = attrs.field(default=(), eq=False, repr=False)  # only from `run`
+
+    def codes(self, at_least: Level = Level.NOTE) -> list[str]:
+        """Return the codes of the remarks from this level up."""
+        return [remark.code for remark in self.remarks if remark.level >= at_least]
+
+    def remark(self, code: str) -> Remark:
+        """Return the only remark with this code."""
+        found = [remark for remark in self.remarks if remark.code == code]
+        assert len(found) == 1, f"{len(found)} remarks {code} among {self.codes(Level.INFO)}:\n{self.err}"
+        return found[0]
 
     def without_contexts(self) -> Ended:
         """Return the result without the lines that name a context and its server."""
@@ -39,9 +52,10 @@ class Ended:
 def run(*arguments: str | Path) -> Ended:
     """Run a command in this process, as `5spot` would."""
     out, err = io.StringIO(), io.StringIO()
+    log = RemarkLog()
     with contextlib.redirect_stdout(out), contextlib.redirect_stderr(err):
-        status = run_command([str(argument) for argument in arguments])
-    return Ended(status, out.getvalue(), err.getvalue())
+        status = run_command([str(argument) for argument in arguments], log)
+    return Ended(status, out.getvalue(), err.getvalue(), tuple(log.remarks))
 
 
 def process(*arguments: str | Path, stdin: str = "", env: Mapping[str, str] | None = None) -> Ended:

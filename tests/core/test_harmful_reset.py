@@ -9,7 +9,8 @@ import shlex
 import yaml
 
 from fivespot.core.library.fleet import Fleet
-from fivespot.core.library.linting import Level, lint
+from fivespot.core.library.linting import lint
+from fivespot.core.public.remarks import Level
 from tests.support.builders import changed, scheduled_machine, time_based
 
 HOST = "spec.infrastructureSpec.spec"

@@ -6,7 +6,8 @@ import pytest
 
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.library.fleet import Fleet, Machine
-from fivespot.core.library.linting import Level, lint
+from fivespot.core.library.linting import lint
+from fivespot.core.public.remarks import Level
 from tests.support.builders import ABSENT, changed, scheduled_machine
 
 HOST, KIND = "spec.infrastructureSpec.spec", "spec.infrastructureSpec.kind"

@@ -17,11 +17,11 @@ from fivespot.cli.shared.views.rules.days import Day, local_days
 from fivespot.cli.shared.views.rules.timelines import Timeline, machine_hours, main_zone, timelines
 from fivespot.core.library.fleet import Fleet, Machine
 from fivespot.core.library.intervals import Interval, hours_of, merged, within, without
-from fivespot.core.library.remarks import grouped
 from fivespot.core.library.simulation.announcements import read_by
 from fivespot.core.library.simulation.delays import NO_DELAYS
 from fivespot.core.library.simulation.run import simulate
 from fivespot.core.library.simulation.unknown_answers import unknown_answers
+from fivespot.core.library.statements import grouped
 from fivespot.core.texts.phrases import join_first_names
 
 _NOW: Final = "right now"

@@ -29,7 +29,7 @@ from fivespot.cli.init.rules.stock_schedule import namesake_warnings
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.errors import FivespotError
 from fivespot.core.kubernetes.bodies import name_of, value_at
-from fivespot.core.library.remarks import grouped
+from fivespot.core.library.statements import grouped
 from fivespot.core.names import CLAIMED_BY_ANNOTATION, CONSENT_LABEL, MACHINE_KIND
 from fivespot.core.texts.phrases import join_first_names, warning
 

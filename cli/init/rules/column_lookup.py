@@ -7,7 +7,7 @@ import unicodedata
 from typing import Final
 
 from fivespot.cli.init.rules.sheet import BadSheet, Sheet, column_name
-from fivespot.core.library.fleet import located
+from fivespot.core.public.remarks import located
 from fivespot.core.texts.phrases import join_in_order, one_line
 
 _MAX_HEADINGS: Final = 40

@@ -20,7 +20,8 @@ from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plain_node.consent import why_never_lent
 from fivespot.core.errors import short_repr_for_message
 from fivespot.core.library.fleet import Document, Fleet, Origin, Problem
-from fivespot.core.library.linting.findings import Finding, Level, lint
+from fivespot.core.library.linting.findings import lint
+from fivespot.core.public.remarks import Level, Remark
 
 _MAX_WORDS_OF_NAME: Final = 8
 
@@ -223,7 +224,7 @@ def _lint_problems(
             )
 
 
-def _label_column(row: SheetRow, label_columns: Sequence[str], finding: Finding) -> str | None:
+def _label_column(row: SheetRow, label_columns: Sequence[str], finding: Remark) -> str | None:
     """Return the column whose cell became the refused label; None for other findings."""
     for name in row.cells.keys() & label_columns:
         key = label_key(name)

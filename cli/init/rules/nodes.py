@@ -11,7 +11,8 @@ from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plain_node.consent import why_never_lent
 from fivespot.core.errors import FivespotError
 from fivespot.core.library.fleet import Document, Fleet, Origin
-from fivespot.core.library.linting.findings import Finding, Level, lint
+from fivespot.core.library.linting.findings import lint
+from fivespot.core.public.remarks import Level, Remark
 from fivespot.core.texts.phrases import join_first_names, warning
 
 _MAX_MACHINE_NAME_LENGTH: Final = 63
@@ -96,7 +97,7 @@ def with_node_labels(
     return labelled, notes
 
 
-def program_mistake(machine: Mapping[str, Any], allowed: AllowedGroups) -> Finding | None:
+def program_mistake(machine: Mapping[str, Any], allowed: AllowedGroups) -> Remark | None:
     """Return the first error or warning of `lint` about a machine's `killIfCommands`; None without one."""
     findings = lint(Fleet.from_documents([Document(machine, Origin(file=""))], allowed=allowed))
     about_programs = (finding for finding in findings if finding.field.startswith("spec.killIfCommands"))

@@ -19,7 +19,7 @@ from fivespot.cli.init.rules.existing import (
 from fivespot.cli.init.rules.report import note
 from fivespot.cli.init.rules.row_selection import quoted_cells
 from fivespot.core.kubernetes.bodies import name_of, value_at
-from fivespot.core.library.remarks import grouped
+from fivespot.core.library.statements import grouped
 from fivespot.core.library.switches import SWITCHES
 from fivespot.core.names import MACHINE_KIND
 from fivespot.core.texts.phrases import join_first_names, join_in_order, warning

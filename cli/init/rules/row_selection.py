@@ -16,7 +16,7 @@ from fivespot.cli.init.rules.column_lookup import caseless, column_of, has_colum
 from fivespot.cli.init.rules.notes import line_ranges
 from fivespot.cli.init.rules.sheet import BadSheet, Sheet, SheetRow
 from fivespot.core.errors import short_repr_for_message
-from fivespot.core.library.fleet import located
+from fivespot.core.public.remarks import located
 from fivespot.core.texts.phrases import count_with_noun, join_in_order, one_line
 
 _MAX_LISTED: Final = 10

@@ -29,7 +29,7 @@ from fivespot.cli.init.rules.schedule_file import (
 from fivespot.cli.init.rules.sheet import SheetRow
 from fivespot.cli.init.rules.spelling import as_name, with_plain_separators
 from fivespot.core.library.fleet import DEFAULT_NAMESPACE, Problem, Provider
-from fivespot.core.library.remarks import grouped
+from fivespot.core.library.statements import grouped
 from fivespot.core.texts.phrases import count_with_noun, join_first_names, join_in_order, warning
 
 _MAX_MACHINES: Final = 10

@@ -25,8 +25,9 @@ from fivespot.cli.init.rules.pattern import (
 from fivespot.core.errors import FivespotError, InvalidSpec
 from fivespot.core.kubernetes.bodies import labels_of
 from fivespot.core.library.fleet import Fleet, Provider
-from fivespot.core.library.linting.findings import Level, lint
+from fivespot.core.library.linting.findings import lint
 from fivespot.core.names import OVERRIDE_OF
+from fivespot.core.public.remarks import Level
 from fivespot.core.texts.phrases import join_first_names, warning
 from fivespot.core.times.zones import DEFAULT_ZONE
 

@@ -25,7 +25,7 @@ import attrs
 
 from fivespot.cli.init.rules.columns import CLUSTER_API_SHEET, COLUMNS, SPELLINGS, SheetKind
 from fivespot.core.errors import FivespotError
-from fivespot.core.library.fleet import located
+from fivespot.core.public.remarks import located
 from fivespot.core.texts.encodings import office_text
 from fivespot.core.texts.phrases import join_first_names, one_line
 

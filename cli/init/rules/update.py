@@ -25,7 +25,7 @@ from fivespot.cli.init.rules.pattern import with_value, without
 from fivespot.cli.init.rules.report import Step
 from fivespot.cli.init.rules.stock_schedule import StockSchedule, namesake_warnings, with_stored_schedule
 from fivespot.core.kubernetes.bodies import name_of
-from fivespot.core.library.remarks import grouped
+from fivespot.core.library.statements import grouped
 from fivespot.core.names import MACHINE_KIND
 from fivespot.core.texts.phrases import join_first_names, warning
 

@@ -28,8 +28,8 @@ from fivespot.core.decision.observation import MachineView
 from fivespot.core.errors import FivespotError
 from fivespot.core.kubernetes.bodies import name_of
 from fivespot.core.library.fleet import Fleet
-from fivespot.core.library.remarks import grouped
 from fivespot.core.library.selection import Selection
+from fivespot.core.library.statements import grouped
 from fivespot.core.names import LEADER_LEASE
 from fivespot.core.texts.phrases import count_with_noun
 lazy from fivespot.adapters.kube.client.gateway import Gateway

@@ -31,7 +31,7 @@ from fivespot.cli.shared.health.rules.outages import (
 from fivespot.cli.shared.health.unchecked import not_checked
 from fivespot.core.decision.observation import MachineView, NodeView
 from fivespot.core.decision.reading.child_cluster import read_node
-from fivespot.core.library.remarks import grouped
+from fivespot.core.library.statements import grouped
 from fivespot.core.names import LEADER_LEASE, PROVIDER_LEASE
 from fivespot.core.texts.phrases import join_first_names, one_line
 lazy from fivespot.adapters.kube.control.machine.children import ChildKey, child_key

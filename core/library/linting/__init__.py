@@ -5,6 +5,6 @@ accepts, but whose effect may surprise. Start with `lint` in `findings.py`: it c
 finding its level, file and line. The rules for the spec of a schedule are in `core/schedule/lint.py`.
 """
 
-from fivespot.core.library.linting.findings import Finding, Level, lint
+from fivespot.core.library.linting.findings import lint
 
-__all__ = ["Finding", "Level", "lint"]
+__all__ = ["lint"]

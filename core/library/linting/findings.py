@@ -13,8 +13,8 @@ from fivespot.core.api.kinds import COMPOSITE, MANUAL, PROMETHEUS, SCHEDULE_KIND
 from fivespot.core.api.providers import OnEmpty
 from fivespot.core.decision.want.messages import FAIL_SAFE
 from fivespot.core.decision.want.override import FIELD, override_of
-from fivespot.core.errors import InvalidSpec, short_repr_for_message
-from fivespot.core.library.fleet import Fleet, Machine, Problem, Provider, located, omits_value, require_fleet
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.library.fleet import Fleet, Machine, Problem, Provider, require_fleet
 from fivespot.core.library.linting.composites import composite_pitfalls
 from fivespot.core.library.linting.embedded import pitfalls
 from fivespot.core.library.linting.hours_left import unknown_hours
@@ -28,78 +28,10 @@ from fivespot.core.library.simulation.schedules import Providers, answer_in
 from fivespot.core.library.simulation.unknown_answers import nesting_fault
 from fivespot.core.library.switches import SWITCHES, switch_advice
 from fivespot.core.provider.kinds import PROVIDER_KIND_BY_NAME
-from fivespot.core.public.arguments import require_type
-from fivespot.core.public.values import TextEnum, short_repr
+from fivespot.core.public.remarks import Level, Remark
 from fivespot.core.schedule import lint_schedule
 from fivespot.core.schedule.calendar_end import HOLIDAYS, end_warning
 from fivespot.core.times.instant import require_aware
-
-
-class Level(TextEnum):
-    """The severity of a finding.
-
-    An error is refused by admission. A warning is accepted, but its effect may surprise. A note explains a
-    value.
-    """
-
-    ERROR = "error"
-    WARNING = "warning"
-    NOTE = "note"
-
-    # By severity. The order of the texts would put a warning above an error.
-    def __lt__(self, other: str) -> bool:
-        # `_ORDER` begins with the most severe level.
-        return _ORDER.index(self) > _ORDER.index(Level(other))
-
-    def __gt__(self, other: str) -> bool:
-        return Level(other) < self
-
-    def __le__(self, other: str) -> bool:
-        return not self > other
-
-    def __ge__(self, other: str) -> bool:
-        return not self < other
-
-
-@attrs.frozen(kw_only=True)
-class Finding:
-    """One remark about one field of one object.
-
-    Attributes:
-        level: how bad it is.
-        file: path as given or found; empty for documents that came from no file.
-        line: the line number, from 1; 0 if unknown.
-        object: kind, namespace and name.
-        field: path of the field, such as `spec.windows[0].start`.
-        value: the value of the field, None if it is missing.
-        text: what it means, and what to do about it.
-    """
-
-    level: Level
-    file: str
-    line: int
-    object: str
-    field: str
-    value: Any
-    text: str
-
-    __repr__ = short_repr()
-
-    def concerns(self, namespace: str | None) -> bool:
-        """Whether the finding may be about this namespace; None stands for all namespaces.
-
-        It is true if the finding's own namespace is unknown, as for a broken document.
-        """
-        require_type("namespace", namespace, str | None, "a name or None")
-        # `object` is `Kind namespace/name`, and has no slash if the namespace is unknown.
-        return namespace is None or "/" not in self.object or f" {namespace}/" in self.object
-
-    def __str__(self) -> str:
-        text = self.text
-        if not omits_value(self.file, self.value):
-            text = f"{short_repr_for_message(self.value)}: {text}"
-        return located(self.file, self.line, self.level.value, self.object, self.field, text)
-
 
 _ORDER: Final = tuple(Level)
 _NO_TIMEZONE: Final = (
@@ -108,7 +40,7 @@ _NO_TIMEZONE: Final = (
 )
 
 
-def lint(fleet: Fleet, *, at: datetime | None = None) -> tuple[Finding, ...]:
+def lint(fleet: Fleet, *, at: datetime | None = None) -> tuple[Remark, ...]:
     """Return the findings about a fleet: errors, then warnings, then notes, each by file and line.
 
     Args:
@@ -140,7 +72,7 @@ def lint(fleet: Fleet, *, at: datetime | None = None) -> tuple[Finding, ...]:
     return tuple(sorted(findings, key=lambda it: (_ORDER.index(it.level), it.file, it.line)))
 
 
-def findings_beyond_status(fleet: Fleet, at: datetime) -> Iterator[Finding]:
+def findings_beyond_status(fleet: Fleet, at: datetime) -> Iterator[Remark]:
     """Yield those findings of `lint` for which no object in a cluster has a condition."""
     providers = Providers(fleet.providers)
     yield from _lint_schedules(fleet, at)
@@ -153,12 +85,13 @@ def findings_beyond_status(fleet: Fleet, at: datetime) -> Iterator[Finding]:
         yield from _lint_load(machine)
 
 
-def _error(problem: Problem) -> Finding:
-    return Finding(
+def _error(problem: Problem) -> Remark:
+    return Remark(
         level=Level.ERROR,
+        code="Refused",
         file=problem.file,
         line=problem.line,
-        object=problem.object,
+        subject=problem.object,
         field=problem.field,
         value=problem.value,
         text=problem.remedy,
@@ -167,14 +100,16 @@ def _error(problem: Problem) -> Finding:
 
 def _finding(
     subject: Machine | Provider, field: str, value: Any, text: str, level: Level = Level.WARNING
-) -> Finding:
+) -> Remark:
     label = subject.label if isinstance(subject, Provider) else f"ScheduledMachine {subject.key}"
     file = subject.origin.file
     line = subject.origin.line_of(field)
-    return Finding(level=level, file=file, line=line, object=label, field=field, value=value, text=text)
+    return Remark(
+        level=level, code="Lint", file=file, line=line, subject=label, field=field, value=value, text=text
+    )
 
 
-def _lint_schedules(fleet: Fleet, at: datetime | None) -> Iterator[Finding]:
+def _lint_schedules(fleet: Fleet, at: datetime | None) -> Iterator[Remark]:
     for provider in fleet.providers:
         if provider.kind in SCHEDULE_KINDS:
             if provider.body["spec"].get("timezone") is None:
@@ -190,7 +125,7 @@ def _lint_schedules(fleet: Fleet, at: datetime | None) -> Iterator[Finding]:
                     yield _finding(provider, field, advice.value, advice.text, level)
 
 
-def _calendar_end_finding(provider: Provider, at: datetime) -> Finding | None:
+def _calendar_end_finding(provider: Provider, at: datetime) -> Remark | None:
     warning = end_warning(provider.kind, provider.body, at, at)
     if warning is None:
         return None
@@ -198,7 +133,7 @@ def _calendar_end_finding(provider: Provider, at: datetime) -> Finding | None:
     return _finding(provider, warning.field, None, warning.text, Level.NOTE if is_guess else Level.WARNING)
 
 
-def _lint_queries(fleet: Fleet) -> Iterator[Finding]:
+def _lint_queries(fleet: Fleet) -> Iterator[Remark]:
     for provider in fleet.providers:
         if provider.kind == PROMETHEUS.name:
             spec = provider.body["spec"]
@@ -206,12 +141,12 @@ def _lint_queries(fleet: Fleet) -> Iterator[Finding]:
                 yield _finding(provider, "spec.query", spec["query"], text)
 
 
-def _lint_composites(fleet: Fleet, providers: Providers, at: datetime | None) -> Iterator[Finding]:
+def _lint_composites(fleet: Fleet, providers: Providers, at: datetime | None) -> Iterator[Remark]:
     for provider, field, text in composite_pitfalls(fleet, providers, at):
         yield _finding(provider, field, None, text)
 
 
-def _lint_programs(fleet: Fleet, *, are_stored: bool) -> Iterator[Finding]:
+def _lint_programs(fleet: Fleet, *, are_stored: bool) -> Iterator[Remark]:
     """Admission refuses only new entries, so a machine that a cluster has stored gets no error."""
     for machine in fleet.machines:
         if machine.view.spec is not None and (entries := machine.view.spec.kill_if_commands):
@@ -227,7 +162,7 @@ def _lint_programs(fleet: Fleet, *, are_stored: bool) -> Iterator[Finding]:
                     yield _finding(machine, f"spec.killIfCommands[{index}]", entry, text, Level.NOTE)
 
 
-def _lint_references(fleet: Fleet) -> Iterator[Finding]:
+def _lint_references(fleet: Fleet) -> Iterator[Remark]:
     providers = {provider.key: provider for provider in fleet.providers}
     refused = {problem.object for problem in fleet.problems}
 
@@ -255,7 +190,7 @@ def _lint_references(fleet: Fleet) -> Iterator[Finding]:
             yield _finding(composite, f"{field}.name", member[2], text)
 
 
-def _lint_shared_hosts(fleet: Fleet) -> Iterator[Finding]:
+def _lint_shared_hosts(fleet: Fleet) -> Iterator[Remark]:
     machines_by_host: dict[tuple[str, str], list[Machine]] = {}
     for machine in fleet.machines:
         view = machine.view
@@ -282,7 +217,7 @@ def _lint_shared_hosts(fleet: Fleet) -> Iterator[Finding]:
             yield _finding(machine, field, host, text)
 
 
-def _lint_host_setup(fleet: Fleet) -> Iterator[Finding]:
+def _lint_host_setup(fleet: Fleet) -> Iterator[Remark]:
     for machine in fleet.machines:
         if (spec := machine.view.spec) is None:
             continue
@@ -298,12 +233,12 @@ def _lint_host_setup(fleet: Fleet) -> Iterator[Finding]:
             )
 
 
-def _lint_load(machine: Machine) -> Iterator[Finding]:
+def _lint_load(machine: Machine) -> Iterator[Remark]:
     if machine.view.spec is not None and (text := load_advice(machine.view.spec)):
         yield _finding(machine, "spec.reclaim.onLoad", None, text)
 
 
-def _lint_timing(fleet: Fleet, providers: Providers, at: datetime | None) -> Iterator[Finding]:
+def _lint_timing(fleet: Fleet, providers: Providers, at: datetime | None) -> Iterator[Remark]:
     for machine, field, value, text in timing_pitfalls(fleet, providers, at):
         # With `awayFor`, most holds end when the owner is away again. A finding on `rejoin` is then a note.
         rarely_matters = field == "spec.reclaim.rejoin" and machine.view.intent.away_for is not None
@@ -312,7 +247,7 @@ def _lint_timing(fleet: Fleet, providers: Providers, at: datetime | None) -> Ite
         yield _finding(machine, "spec.notice", value, text, Level.NOTE)
 
 
-def _lint_overrides(fleet: Fleet) -> Iterator[Finding]:
+def _lint_overrides(fleet: Fleet) -> Iterator[Remark]:
     for machine in fleet.machines:
         override = override_of(machine.view.metadata.annotations)
         if isinstance(override, InvalidSpec):
@@ -323,7 +258,7 @@ def _lint_overrides(fleet: Fleet) -> Iterator[Finding]:
             yield _finding(machine, FIELD, str(override), text, Level.NOTE)
 
 
-def _lint_switches(fleet: Fleet) -> Iterator[Finding]:
+def _lint_switches(fleet: Fleet) -> Iterator[Remark]:
     for machine in fleet.machines:
         for field in machine.idle_switches:
             yield _finding(machine, f"spec.{field}", SWITCHES[field], switch_advice(field), Level.NOTE)
@@ -346,7 +281,7 @@ def referenced_providers(fleet: Fleet) -> set[tuple[str, str, str]]:
     return followed | {key for _, _, key in _composite_members(fleet)}
 
 
-def _lint_providers(fleet: Fleet) -> Iterator[Finding]:
+def _lint_providers(fleet: Fleet) -> Iterator[Remark]:
     used = referenced_providers(fleet)
     # An invalid machine or composite is missing from the fleet, but may refer to a provider that seems
     # unused. The finding then mentions this doubt, so that the user does not delete a needed provider.
@@ -370,7 +305,7 @@ def _lint_providers(fleet: Fleet) -> Iterator[Finding]:
             yield _finding(provider, "kind", provider.kind, text, Level.NOTE)
 
 
-def _lint_copies(fleet: Fleet) -> Iterator[Finding]:
+def _lint_copies(fleet: Fleet) -> Iterator[Remark]:
     text = "an equal copy of an earlier document; kubectl accepts that, but kustomize refuses it"
     for copy in fleet.provider_copies:
         yield _finding(copy, "metadata.name", copy.name, text, Level.NOTE)

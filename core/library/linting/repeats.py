@@ -3,13 +3,12 @@
 from collections.abc import Iterator, Sequence
 
 from fivespot.core.errors import short_repr_for_message
-from fivespot.core.library.fleet import located
-from fivespot.core.library.linting.findings import Finding, Level
-from fivespot.core.library.remarks import MAX_LISTED_SINGLY, grouped
+from fivespot.core.library.statements import MAX_LISTED_SINGLY, grouped
+from fivespot.core.public.remarks import Level, Remark, located
 from fivespot.core.texts.phrases import count_with_noun
 
 
-def as_lines(findings: Sequence[Finding], *, piped: bool) -> Iterator[str]:
+def as_lines(findings: Sequence[Remark], *, piped: bool) -> Iterator[str]:
     """Yield a line for each finding, but fold repeats into the first finding and a line with their count.
 
     Folding begins above `MAX_LISTED_SINGLY` equal findings. If the output is `piped`, only notes are folded,
@@ -25,11 +24,11 @@ def as_lines(findings: Sequence[Finding], *, piped: bool) -> Iterator[str]:
             yield f"  {_repeats_line(finding, same[1:])}"
 
 
-def _repeat_key(finding: Finding) -> tuple[Level, str, str]:
+def _repeat_key(finding: Remark) -> tuple[Level, str, str]:
     return finding.level, finding.field, finding.text
 
 
-def _repeats_line(first: Finding, others: Sequence[Finding]) -> str:
+def _repeats_line(first: Remark, others: Sequence[Remark]) -> str:
     values_differ = any(
         short_repr_for_message(each.value) != short_repr_for_message(first.value) for each in others
     )

@@ -21,11 +21,11 @@ from fivespot.core.decision.cluster_api.spec_check import blocks_creation
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.plain_node.consent import is_finishing_loan
 from fivespot.core.library.fleet import Machine
-from fivespot.core.library.remarks import grouped
 from fivespot.core.library.simulation.plain_nodes import lasting_conditions
 from fivespot.core.library.simulation.script.effects import edited_hosts
 from fivespot.core.library.simulation.script.events import ScriptEvent, Verb
 from fivespot.core.library.simulation.shortcuts import FIELDS_THAT_ALLOW_GROUPING, may_affect_decisions
+from fivespot.core.library.statements import grouped
 
 MESSAGE_PLACEHOLDER: Final = "{MESSAGE#}"
 _NODE_PLACEHOLDER: Final = "{NODE#}"

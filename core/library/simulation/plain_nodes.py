@@ -22,8 +22,8 @@ from fivespot.core.decision.plain_node.consent import NODE_LEFT_ALONE_REASONS, i
 from fivespot.core.decision.plain_node.steps import TAINT
 from fivespot.core.decision.reclaim.manual import reclaimed
 from fivespot.core.library.fleet import Machine
-from fivespot.core.library.remarks import grouped
 from fivespot.core.library.simulation.agents import ALWAYS_AWAY, SimulatedOwner
+from fivespot.core.library.statements import grouped
 from fivespot.core.protocol.node_metadata import LONGEST_KEEP
 from fivespot.core.times.instant import add_clamped, format_instant
 

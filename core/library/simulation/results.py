@@ -7,11 +7,11 @@ import attrs
 
 from fivespot.core.library.fleet import Fleet, Problem
 from fivespot.core.library.machine_names import UnknownMachine, exactly_one
-from fivespot.core.library.remarks import grouped
 from fivespot.core.library.simulation.history import Change
 from fivespot.core.library.simulation.machine_story import MachineStory, PhaseInterval
 from fivespot.core.library.simulation.records import records_of
 from fivespot.core.library.simulation.script.events import ScriptEvent
+from fivespot.core.library.statements import grouped
 from fivespot.core.public.arguments import require_type
 from fivespot.core.public.values import short_repr
 

@@ -14,8 +14,8 @@ from fivespot.core.decision.observation import MachineView, ProviderView
 from fivespot.core.decision.reclaim.manual import release_command
 from fivespot.core.decision.want.verdict import verdict_of
 from fivespot.core.library.fleet import Fleet
-from fivespot.core.library.remarks import summarized_message
 from fivespot.core.library.simulation.schedules import simulated_provider_of
+from fivespot.core.library.statements import summarized_message
 
 
 def needs_attention(fleet: Fleet, now: datetime) -> tuple[CheckResult, ...]:

@@ -34,7 +34,7 @@ from fivespot.core.decision.ways import Way, way_of
 from fivespot.core.library.fleet import Machine
 from fivespot.core.library.linting.embedded import Pitfall, pitfalls
 from fivespot.core.library.linting.startup_taint import startup_taint_pitfalls
-from fivespot.core.library.remarks import MachineMessage, Statement, statements, summarized_message
+from fivespot.core.library.statements import MachineMessage, Statement, statements, summarized_message
 from fivespot.core.reconcile.hosts import killed_by
 from fivespot.core.times.instant import add_clamped, format_instant
 

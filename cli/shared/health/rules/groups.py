@@ -3,7 +3,7 @@
 from collections.abc import Callable, Sequence
 from typing import Final
 
-from fivespot.core.library.remarks import MachineMessage, Statement, grouped, meaning_of, statements
+from fivespot.core.library.statements import MachineMessage, Statement, grouped, meaning_of, statements
 from fivespot.core.texts.phrases import count_with_noun, join_first_names
 
 _MAX_RESULTS: Final = 10
@@ -21,8 +21,8 @@ def limited_statements(remarks: Sequence[MachineMessage], reason: str) -> list[S
     found = statements(remarks, reason)
     if len(found) <= _MAX_RESULTS:
         return found
-    found.sort(key=lambda each: -len(each.remarks))
-    rest = [remark for each in found[_MAX_RESULTS - 1 :] for remark in each.remarks]
+    found.sort(key=lambda each: -len(each.messages))
+    rest = [own for each in found[_MAX_RESULTS - 1 :] for own in each.messages]
     return [*found[: _MAX_RESULTS - 1], Statement(meaning_of(reason), rest)]
 
 
@@ -33,15 +33,15 @@ def sentence(statement: Statement, *, glue: str = ": ", example: bool = True) ->
     summary. `example` adds the first machine's message to that, unless the machines' causes differ. `glue`
     is the text between a machine's name and its message.
     """
-    first, *others = statement.remarks
+    first, *others = statement.messages
     if statement.is_quote:
         also = f" (also {join_first_names([each.machine for each in others])})" if others else ""
         return f"{first.machine}{glue}{first.message}{also}"
     text = (
-        f"{count_with_noun(len(statement.remarks), 'machine')} ({join_first_names(statement.machines)}): "
+        f"{count_with_noun(len(statement.messages), 'machine')} ({join_first_names(statement.machines)}): "
         f"{statement.text}"
     )
-    causes_differ = any(each.summary != statement.text for each in statement.remarks)
+    causes_differ = any(each.summary != statement.text for each in statement.messages)
     if causes_differ:
         return f"{text}; their causes differ"
     return f"{text}. For example, {first.machine}{glue}{first.message}" if example else text

@@ -5,11 +5,11 @@ from datetime import datetime
 
 from fivespot.core.decision.lending import is_switched_off
 from fivespot.core.decision.want.verdict import pending_change
-from fivespot.core.library.remarks import grouped
 from fivespot.core.library.simulation.announcements import announcement_in_words
 from fivespot.core.library.simulation.results import Run
 from fivespot.core.library.simulation.schedules import ProviderKey, Providers, SimulatedProvider
 from fivespot.core.library.simulation.unanswered import unanswered_intervals
+from fivespot.core.library.statements import grouped
 from fivespot.core.texts.phrases import count_with_noun, join_first_names
 from fivespot.core.times.instant import format_instant
 

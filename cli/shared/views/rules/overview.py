@@ -21,10 +21,10 @@ from fivespot.core.api.machine_status import reason_of
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.library.explanation import Explanation, verdicts
 from fivespot.core.library.fleet import Fleet
-from fivespot.core.library.remarks import grouped, statements, summarized_message
 from fivespot.core.library.simulation.announcements import read_by
 from fivespot.core.library.simulation.results import Run
 from fivespot.core.library.simulation.run import simulate
+from fivespot.core.library.statements import grouped, statements, summarized_message
 
 FORECAST: Final = timedelta(days=7)
 _AT_REST: Final = (Activity.LENT, Activity.NOT_LENT)

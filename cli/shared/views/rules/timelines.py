@@ -14,13 +14,13 @@ from fivespot.cli.shared.views.rules.activity import JOINING_OR_LENT, Activity, 
 from fivespot.core.api import reasons
 from fivespot.core.decision.phase import Phase
 from fivespot.core.library.intervals import Interval, clipped, hours_of, merged
-from fivespot.core.library.remarks import grouped, meaning_of
 from fivespot.core.library.simulation.history import Change
 from fivespot.core.library.simulation.machine_story import MachineStory
 from fivespot.core.library.simulation.results import ProviderStory, Run
 from fivespot.core.library.simulation.schedules import ProviderKey
 from fivespot.core.library.simulation.script.events import ScriptEvent
 from fivespot.core.library.simulation.unanswered import followed_providers, unanswered_intervals
+from fivespot.core.library.statements import grouped, meaning_of
 
 _PHASES_WITH_OWN_CAUSE: Final = (Phase.EMERGENCY_REMOVE, Phase.DISABLED, Phase.ERROR)
 """In these phases, two machines of one schedule may have different causes."""

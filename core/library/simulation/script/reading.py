@@ -10,10 +10,10 @@ import attrs
 from fivespot.core.api.kinds import KINDS
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.library.fleet import Fleet
-from fivespot.core.library.remarks import grouped
 from fivespot.core.library.simulation.schedules import Providers
 from fivespot.core.library.simulation.script.entries import ENTRY_OF_VERB
 from fivespot.core.library.simulation.script.events import ENDING_VERB_OF, ScriptEvent, Verb
+from fivespot.core.library.statements import grouped
 from fivespot.core.names import MACHINE_KIND
 from fivespot.core.texts.phrases import join_first_names
 from fivespot.core.times.instant import add_clamped, format_instant, require_aware

@@ -14,9 +14,9 @@ from fivespot.core.api import reasons
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.library.fleet import Fleet, Machine
-from fivespot.core.library.remarks import statements, summarized_message
 from fivespot.core.library.simulation.run import simulate
 from fivespot.core.library.simulation.script.reading import read_script
+from fivespot.core.library.statements import statements, summarized_message
 from tests.support.builders import changed, scheduled_machine
 from tests.support.desks import EVENING, WEEK, desks, nights, reclaimed, stored
 from tests.support.sizes import seeds, sized

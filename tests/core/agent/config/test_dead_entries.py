@@ -9,7 +9,8 @@ from fivespot.core.agent.config import dead_entries
 from fivespot.core.agent.config.dead_entries import never_matches
 from fivespot.core.agent.config.mistakes import mistakes, why_refused
 from fivespot.core.library.fleet import Fleet
-from fivespot.core.library.linting.findings import Level, findings_beyond_status
+from fivespot.core.library.linting.findings import findings_beyond_status
+from fivespot.core.public.remarks import Level
 from tests.cli.running import ROOT, one_line, run, written
 from tests.core.agent.entry_shapes import ACCEPTED, DEAD
 from tests.support.builders import scheduled_machine

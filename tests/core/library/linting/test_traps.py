@@ -11,8 +11,9 @@ from hypothesis import strategies as st
 
 from fivespot.core.agent.config.mistakes import mistakes
 from fivespot.core.library.fleet import Fleet
-from fivespot.core.library.linting import Finding, Level, lint
+from fivespot.core.library.linting import lint
 from fivespot.core.names import CALENDAR_DAYS
+from fivespot.core.public.remarks import Level, Remark
 from fivespot.core.times import zones
 from tests.support import builders
 from tests.support.builders import ABSENT, Manifest, changed, composite, reference, scheduled_machine
@@ -22,7 +23,7 @@ UNPROTECTED = "pods may take all memory"
 COMPOSITE = "CompositeSpotSchedule"
 
 
-def findings(*documents: Manifest, at: datetime = AT) -> list[Finding]:
+def findings(*documents: Manifest, at: datetime = AT) -> list[Remark]:
     """Lint the documents. If the first one is a provider, a machine refers to it."""
     kind, name = documents[0]["kind"], documents[0]["metadata"]["name"]
     machine = [] if kind == "ScheduledMachine" else [scheduled_machine(schedule=reference(name, kind))]
@@ -166,7 +167,7 @@ def test_paths_and_arguments_are_no_list() -> None:
     assert mistakes((*paths, *commands, *titles, "code . notes", "argv:java / blender", "größe")) == ()
 
 
-def at_address(address: str) -> list[Finding]:
+def at_address(address: str) -> list[Remark]:
     return findings(changed(scheduled_machine(), {"spec.infrastructureSpec.spec.address": address}), NIGHTS)
 
 

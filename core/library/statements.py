@@ -55,20 +55,20 @@ class MachineMessage(NamedTuple):
 
 
 class Statement(NamedTuple):
-    """A text that is true of a group of machines. `remarks` has the own message of each machine."""
+    """A text that is true of a group of machines. `messages` has the own message of each machine."""
 
     text: str
-    remarks: Sequence[MachineMessage]
+    messages: Sequence[MachineMessage]
 
     @property
     def machines(self) -> tuple[str, ...]:
         """`namespace/name` of each machine."""
-        return tuple(each.machine for each in self.remarks)
+        return tuple(each.machine for each in self.messages)
 
     @property
     def is_quote(self) -> bool:
         """Whether the text is the exact status message of each machine, and not a summary of several."""
-        return all(each.message == self.text for each in self.remarks)
+        return all(each.message == self.text for each in self.messages)
 
 
 def grouped[T, K: Hashable](items: Iterable[T], key: Callable[[T], K]) -> dict[K, list[T]]:
@@ -79,23 +79,23 @@ def grouped[T, K: Hashable](items: Iterable[T], key: Callable[[T], K]) -> dict[K
     return groups
 
 
-def statements(remarks: Sequence[MachineMessage], reason: str) -> list[Statement]:
+def statements(messages: Sequence[MachineMessage], reason: str) -> list[Statement]:
     """Group the machines' messages about one condition reason, so that a report prints each text once.
 
     A message that only one machine has is replaced by its summary, if many such messages have that summary.
     """
-    message_counts = Counter(remark.message for remark in remarks)
+    message_counts = Counter(each.message for each in messages)
     unique_messages_per_summary = Counter(
-        remark.summary for remark in remarks if message_counts[remark.message] == 1
+        each.summary for each in messages if message_counts[each.message] == 1
     )
     max_separate_lines = _max_separate_lines(reason)
 
-    def text(remark: MachineMessage) -> str:
-        is_unique = message_counts[remark.message] == 1
-        has_many_alike = unique_messages_per_summary[remark.summary] > max_separate_lines
-        return remark.summary if is_unique and has_many_alike else remark.message
+    def text(own: MachineMessage) -> str:
+        is_unique = message_counts[own.message] == 1
+        has_many_alike = unique_messages_per_summary[own.summary] > max_separate_lines
+        return own.summary if is_unique and has_many_alike else own.message
 
-    return [Statement(shared_text, group) for shared_text, group in grouped(remarks, text).items()]
+    return [Statement(shared_text, group) for shared_text, group in grouped(messages, text).items()]
 
 
 def _max_separate_lines(reason: str) -> int:

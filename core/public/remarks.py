@@ -1,0 +1,150 @@
+"""One value for all that a command or the library says beside its result.
+
+A rule returns remarks, and knows nothing of the output. Programs and tests select them by `code`, so a code
+stays the same in later releases, while its words may change.
+"""
+
+from collections.abc import Iterable
+from typing import Any, Final
+
+import attrs
+
+from fivespot.core.errors import short_repr_for_message
+from fivespot.core.public.arguments import require_type
+from fivespot.core.public.values import TextEnum, short_repr
+
+
+class Level(TextEnum):
+    """The severity of a remark. Levels are ordered: info, note, warning, error.
+
+    An error is refused, or does not work. A warning needs a person: something is lost, left out or unsafe. A
+    note is about something that may be meant. An info says what was read or checked, or what comes next.
+    """
+
+    ERROR = "error"
+    WARNING = "warning"
+    NOTE = "note"
+    INFO = "info"
+
+    # By severity. The order of the texts would put a warning above an error.
+    def __lt__(self, other: str) -> bool:
+        return _RANK[self] > _RANK[Level(other)]
+
+    def __gt__(self, other: str) -> bool:
+        return Level(other) < self
+
+    def __le__(self, other: str) -> bool:
+        return not self > other
+
+    def __ge__(self, other: str) -> bool:
+        return not self < other
+
+
+_RANK: Final = {level: rank for rank, level in enumerate(Level)}
+
+
+@attrs.frozen(kw_only=True)
+class Remark:
+    """An error, a warning, a note or an info.
+
+    Attributes:
+        level: how bad it is.
+        code: the name of its cause, such as `CalendarEnded`.
+        subject: what it is about, such as `ScheduledMachine floor-2/desk-7`; empty for the whole input.
+        text: what is so, and its effect, without a full stop.
+        remedy: what to do, often a command; empty if there is nothing to add to `text`.
+        file: path as given or found; empty if the subject came from no file.
+        line: the line number, from 1; 0 if unknown.
+        field: path of the subject's field, such as `spec.windows[0].start`.
+        value: the value of the field, None if it is missing.
+        machines: `namespace/name` of each machine, if the remark stands for a group of them.
+    """
+
+    level: Level
+    code: str
+    subject: str = ""
+    text: str
+    remedy: str = ""
+    file: str = ""
+    line: int = 0
+    field: str = ""
+    value: Any = attrs.field(default=None, hash=False)
+    machines: tuple[str, ...] = ()
+
+    __repr__ = short_repr()
+
+    @property
+    def object(self) -> str:
+        """The `subject`, as `lint` calls it: kind, namespace and name."""
+        return self.subject
+
+    @property
+    def message(self) -> str:
+        """The remark without its level. The subject comes first, unless the text names it."""
+        return self._line("" if self.subject in self.text else self.subject)
+
+    def concerns(self, namespace: str | None) -> bool:
+        """Whether the remark may be about this namespace; None stands for all namespaces.
+
+        It is true if the subject's own namespace is unknown, as for a broken document.
+        """
+        require_type("namespace", namespace, str | None, "a name or None")
+        # The subject of an object is `Kind namespace/name`, and has no slash if the namespace is unknown.
+        return namespace is None or "/" not in self.subject or f" {namespace}/" in self.subject
+
+    def __str__(self) -> str:
+        return self._line(self.level.value, self.subject)
+
+    def _line(self, *heads: str) -> str:
+        value = "" if omits_value(self.file, self.value) else short_repr_for_message(self.value)
+        words = "; ".join(filter(None, (self.text, self.remedy)))
+        return located(self.file, self.line, *heads, self.field, value, words)
+
+
+Finding = Remark
+"""The name for a remark of `lint`."""
+
+
+@attrs.frozen
+class _Maker:
+    level: Level
+
+    def __call__(
+        self, code: str, subject: str, text: str, remedy: str = "", machines: Iterable[str] = ()
+    ) -> Remark:
+        """Return a remark of this level."""
+        return Remark(
+            level=self.level, code=code, subject=subject, text=text, remedy=remedy, machines=tuple(machines)
+        )
+
+    def on_field(self, code: str, field: str, value: Any, text: str, remedy: str = "") -> Remark:
+        """Return a remark on a field. The caller that knows the object adds the subject and its place."""
+        return Remark(level=self.level, code=code, field=field, value=value, text=text, remedy=remedy)
+
+
+failure: Final = _Maker(Level.ERROR)
+warning: Final = _Maker(Level.WARNING)
+note: Final = _Maker(Level.NOTE)
+info: Final = _Maker(Level.INFO)
+
+
+def by_severity(remarks: Iterable[Remark]) -> list[Remark]:
+    """Return each remark once, the most severe first. Those of one level keep their order."""
+    return sorted(dict.fromkeys(remarks), key=lambda remark: _RANK[remark.level])
+
+
+def messages_of(remarks: Iterable[Remark], level: Level) -> tuple[str, ...]:
+    """Return the `message` of each remark of this level."""
+    return tuple(remark.message for remark in remarks if remark.level is level)
+
+
+def located(file: str, line: int, *parts: str) -> str:
+    """Return `file:line` and the parts, joined by colons. Empty parts are left out, and so is line 0."""
+    place = f"{file}:{line}" if line else file
+    return ": ".join(part for part in (place, *parts) if part)
+
+
+def omits_value(file: str, value: object) -> bool:
+    """Whether the line of a remark in `file` leaves out its value."""
+    # The value of an unreadable file is its path, which the line already begins with.
+    return value is None or value == file
