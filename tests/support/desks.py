@@ -11,6 +11,7 @@ from fivespot.core.api.codec import encode
 from fivespot.core.api.kinds import KINDS, crd, kind_of
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.library.simulation.announcements import read_by
+from fivespot.core.library.simulation.script.reading import read_script
 from fivespot.core.library.simulation.world import World
 from fivespot.core.names import LAST_APPLIED, LEADER_LEASE, SYSTEM_NAMESPACE
 from tests.support import builders
@@ -60,13 +61,19 @@ def placed(namespace: str, documents: Iterable[Manifest]) -> list[Manifest]:
 
 
 def stored(
-    documents: list[Manifest], now: datetime = EVENING, clusters: Iterable[Manifest] = ()
+    documents: list[Manifest],
+    now: datetime = EVENING,
+    clusters: Iterable[Manifest] = (),
+    script: Iterable[dict] = (),
 ) -> list[Manifest]:
-    """Return the objects an hour after `kubectl apply`, with the statuses that the decisions wrote."""
+    """Return the objects an hour after `kubectl apply`, with the statuses that the decisions wrote.
+
+    `script` has the events of that hour.
+    """
     fleet = Fleet.from_documents([*documents, *clusters])
     assert not fleet.problems
     world = World.of(read_by(fleet, now), now - timedelta(hours=1))
-    world.run(now)
+    world.run(now, read_script([*script], fleet, world.start))
     found = []
     for each in documents:
         meta = {"namespace": "default", "generation": 1, **each["metadata"]}

@@ -19,8 +19,10 @@ from fivespot.core.api.machine_spec import ScheduledMachineSpec
 from fivespot.core.api.machine_status import ScheduledMachineStatus, reason_of
 from fivespot.core.decision.cluster_api.spec_check import blocks_creation
 from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.plain_node.consent import is_finishing_loan
 from fivespot.core.library.fleet import Machine
+from fivespot.core.library.simulation.owner_detection import DETECTION_FIELDS, detection_key
 from fivespot.core.library.simulation.plain_nodes import lasting_conditions
 from fivespot.core.library.simulation.script.effects import edited_hosts
 from fivespot.core.library.simulation.script.events import ScriptEvent, Verb
@@ -33,13 +35,14 @@ _SAFE_WORD: Final = re.compile(r"[\w.:-]*", re.ASCII)
 """A word that can replace a placeholder in a table, in JSON and in YAML, without quotes or escapes."""
 _FOR_CLUSTER_API: Final = ("bootstrap_spec", "infrastructure_spec", "machine_template")
 """Addresses, versions and labels. Of the embedded objects, only the kinds and `harm` affect decisions."""
+_COMPARED_IN_PART: Final = (*_FOR_CLUSTER_API, *DETECTION_FIELDS, "node")
 _DECIDING_FIELDS: Final = attrgetter(
-    *(name for name in attrs.fields_dict(ScheduledMachineSpec) if name not in (*_FOR_CLUSTER_API, "node")),
+    *(name for name in attrs.fields_dict(ScheduledMachineSpec) if name not in _COMPARED_IN_PART),
     *(f"{embedded}.{field}" for embedded in _FOR_CLUSTER_API[:2] for field in ("api_version", "kind")),
 )
 _STATUS_FIELDS_OF_THE_PAST: Final = (
     "last_node", "last_host", "last_join", "last_scheduled_time", "failed_joins", "provider_id", "spec_check",
-    "observed_generation", "return_deadline", "record",
+    "observed_generation", "return_deadline", "record", "last_size",
 )  # fmt: skip
 """Fields of status that differ from machine to machine, but change no phase of a simulated one."""
 _CLEARED_DRAIN_FIELDS: Final[Mapping[str, Any]] = {
@@ -191,7 +194,8 @@ def _rows_of_host(sharing: Sequence[Machine], script: Script) -> tuple[Hashable,
     for machine in sharing:
         events = script.get(machine.key, ())
         event_times = _compared_event_times(events, has_host_alone=len(sharing) == 1)
-        fingerprint = (_fingerprint(machine, events), event_times)
+        detection = detection_key(machine.view, events, shares_host=len(sharing) > 1)
+        fingerprint = (_fingerprint(machine, events), detection, event_times)
         waits_for_host = (fingerprint, False) in rows
         rows.setdefault((fingerprint, waits_for_host), []).append(machine)
     host_fingerprint = tuple(rows.keys())
@@ -278,7 +282,7 @@ def _needs_own_simulation(view: MachineView, events: Sequence[ScriptEvent]) -> b
 
 
 def _fingerprint(machine: Machine, events: Sequence[ScriptEvent]) -> Hashable:
-    """Return all that the phases of a machine depend on, except its name and the times of its events."""
+    """Return all that a machine's phases depend on, except its name, `detection_key` and events' times."""
     view = machine.view
     meta = machine.view.metadata
     annotations = frozenset(
@@ -318,6 +322,8 @@ def _anonymous_status(view: MachineView, name: str, **changes: Any) -> Scheduled
     if status.shutdown is not None:
         # A simulated Node has no pods, so no drain comes near its deadline.
         changes["shutdown"] = attrs.evolve(status.shutdown, **_CLEARED_DRAIN_FIELDS)
-    if status.lent_since is not None:
+    # A Node that is about to open waits for its agent only for some time after `lentSince`.
+    may_be_opening = status.phase != Phase.ACTIVE.value and status.shutdown is None
+    if status.lent_since is not None and not may_be_opening:
         changes["lent_since"] = _LONG_AGO
     return attrs.evolve(status, conditions=lasting_conditions(view), message=None, **changes)
