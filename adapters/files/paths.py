@@ -18,6 +18,7 @@ from fivespot.adapters.files.unread import ENDINGS, why_unread
 from fivespot.adapters.node.files import file_mode, is_missing
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.library.fleet import Problem
+from fivespot.core.public.remarks import Remark, warning
 from fivespot.core.texts.encodings import is_marked_utf16
 
 MAX_BYTES: Final = 256 * 2**20
@@ -41,27 +42,16 @@ class Text:
     fault: Problem | None = None
 
 
-@attrs.frozen
-class Unread:
-    """An entry of a folder that may hold manifests, and why it was not read."""
-
-    file: str
-    reason: str
-
-    def __str__(self) -> str:
-        return f"{self.file} is not read, because {self.reason}; to read it, give it as a path of its own"
-
-
 def problem(file: str, line: int, value: Any, remedy: str, field: str = "") -> Problem:
     """Return why a file, or an object in it, cannot be read; line 0 means the whole file."""
     return Problem(file=file, line=line, object="", field=field, value=value, remedy=remedy)
 
 
-def read_files(paths: Sequence[str | Path], *, kustomize: bool = False) -> Iterator[Text | Problem | Unread]:
+def read_files(paths: Sequence[str | Path], *, kustomize: bool = False) -> Iterator[Text | Problem | Remark]:
     """Return the texts of `paths` in order, each file once; `-` is standard input.
 
     With `kustomize`, a folder with a kustomization gives one text: what kustomize builds. A path that cannot
-    be read gives a Problem. At the end comes an Unread for each skipped file or subfolder that seems to
+    be read gives a Problem. At the end comes a warning for each skipped file or subfolder that seems to
     contain manifests.
     """
     visited: set[str] = set()
@@ -85,7 +75,9 @@ def read_files(paths: Sequence[str | Path], *, kustomize: bool = False) -> Itera
     # Report skipped entries last, because a later argument or a symbolic link may still lead to them.
     for path in dict.fromkeys(maybe_unread):
         if reason := why_unread(path, visited):
-            yield Unread(_printable_path(str(path)), reason)
+            name = _printable_path(str(path))
+            remedy = "to read it, give it as a path of its own"
+            yield warning("NotRead", name, f"{name} is not read, because {reason}", remedy)
 
 
 def _kustomized_text(folder: Path) -> Text | Problem:

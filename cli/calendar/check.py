@@ -12,8 +12,9 @@ from fivespot.cli.shared.calendars.rules.events import EventCalendar
 from fivespot.cli.shared.calendars.rules.origin import CalendarOrigin, origin_of
 from fivespot.cli.shared.calendars.rules.sessions import SessionCalendar
 from fivespot.cli.shared.calendars.sources import read_events, read_sessions
-from fivespot.cli.shared.fleets.from_files import defer_skip_notes, load_fleet, require_valid_fleet
+from fivespot.cli.shared.fleets.from_files import load_fleet, require_valid_fleet
 from fivespot.cli.shared.printing.output import echo_remarks
+from fivespot.cli.shared.printing.remarks import deferred_remarks
 from fivespot.cli.shared.printing.terminal import fold_lines, progress
 from fivespot.core.library.intervals import differences
 from fivespot.core.names import CALENDAR_ANNOTATION
@@ -25,7 +26,7 @@ _MAX_SHOWN: Final = 20
 """The most differences that are printed for one schedule."""
 
 
-@defer_skip_notes()
+@deferred_remarks()
 def compare_manifest(path: str, ics: Path | None) -> None:
     """Compare the generated schedules in the manifest `path` with the calendars that they were made from.
 
@@ -82,7 +83,7 @@ def _warn_of_calendar_end(origin: CalendarOrigin) -> None:
     if not end:
         return
     if warning := end.warning(datetime.now(UTC)):
-        echo_remarks(warnings=[f"{origin.provider.label}: {warning}"])
+        echo_remarks(warnings=[f"{origin.provider.label}: {warning.text}; {warning.remedy}"])
 
 
 def _report_differences(origin: CalendarOrigin, ics: Path | None) -> bool:

@@ -3,29 +3,26 @@
 import sys
 from collections import Counter
 
+import attrs
 import click
 
-from fivespot.cli.shared.fleets.from_files import (
-    defer_skip_notes,
-    load_fleet,
-    path_arguments,
-    require_nonempty_fleet,
-)
+from fivespot.cli.shared.fleets.from_files import load_fleet, path_arguments, require_nonempty_fleet
 from fivespot.cli.shared.options.groups import group_options
 from fivespot.cli.shared.options.instants import TIME, instant_of
 from fivespot.cli.shared.options.selection import selection_options
-from fivespot.cli.shared.printing.output import echo_json, echo_remarks, output_option
+from fivespot.cli.shared.printing.output import echo_json, output_option
+from fivespot.cli.shared.printing.remarks import (
+    deferred_remarks,
+    record_remarks,
+    remark_as_json,
+    take_deferred,
+)
 from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.agent.config.dead_entries import never_matches
-from fivespot.core.errors import as_json_scalar
 from fivespot.core.library.linting import lint
-from fivespot.core.library.linting.k0s_reset import k0s_reset_notes
-from fivespot.core.library.linting.program_names import program_name_notes
 from fivespot.core.library.linting.repeats import as_lines
-from fivespot.core.library.linting.unchecked_providers import third_party_notes
-from fivespot.core.library.provider_copies import differing_copy_notes
 from fivespot.core.library.selection import Selection
-from fivespot.core.public.remarks import Level, Remark
+from fivespot.core.public.remarks import Level
 from fivespot.core.texts.phrases import count_with_noun
 from fivespot.core.times.typed_time import TypedTime
 lazy from fivespot.core.api.allowed import AllowedGroups
@@ -57,41 +54,35 @@ def command(
     PATH is a file, a folder with everything below it, or - for standard input.
 
     Each finding names the file, line, object and field. An error means that a cluster refuses the object. A
-    warning means that the cluster accepts it, but the effect may surprise you. A note explains how 5-Spot
-    reads a value, or names a doubt that only you can settle, such as a program's name. It changes no exit
+    warning means that the cluster accepts it, but the effect may surprise you, or that a file was not read. A
+    note explains how 5-Spot reads a value, or names a doubt that only you can settle. It changes no exit
     status.
 
     A finding that more than three objects have is printed once, with a count and some of their places.
-    In a pipe, each error and warning has its own line. -o json lists each finding. Advice on resets of
-    k0s, on the names of programs, on misspelt kinds and on the type of status.active goes to standard error.
+    In a pipe, each error and warning has its own line. -o json lists each finding, with its code.
 
     Exit status: 0 without errors, 1 with errors or if PATH has no object of 5-Spot.
     """
-    with defer_skip_notes():
-        whole = load_fleet(paths, allowed, selection.scope())
+    with deferred_remarks():
+        whole = load_fleet(paths, allowed, selection.scope(), as_deployed=False)
         fleet = selection.of(whole)
         namespace = selection.scope()
         require_nonempty_fleet(
             fleet, [f"namespace {namespace} of {path}" for path in paths] if namespace else paths
         )
         instant = instant_of(at, "--at", fleet)
+        whole = attrs.evolve(whole, remarks=tuple(take_deferred(Level.NOTE)))
         with progress("checking manifests"):
             # Check all namespaces: machines in two of them may have the same host.
             findings = [finding for finding in lint(whole, at=instant) if finding.concerns(namespace)]
+        record_remarks(findings)
         if output == "json":
-            echo_json([_as_json(finding) for finding in findings])
+            echo_json([remark_as_json(it, subject="object") | {"text": it.words} for it in findings])
         else:
             for line in as_lines(findings, piped=not sys.stdout.isatty()):
                 click.echo(line)
     counts = Counter(finding.level for finding in findings)
     lists = [each.view.spec.kill_if_commands if each.view.spec else None for each in fleet.machines]
-    notes: list[str] = []
-    if not counts[Level.ERROR]:  # After errors, standard error begins with their number.
-        notes += third_party_notes(fleet)
-        notes += k0s_reset_notes(machine.view for machine in fleet.machines)
-        notes += program_name_notes(lists)
-    echo_remarks(f"Note: {note}" for note in notes)
-    counts[Level.NOTE] += len(notes)
     finding_counts = ", ".join(
         count_with_noun(counts[level], level.value) for level in Level if level > Level.INFO
     )
@@ -101,18 +92,5 @@ def command(
         f"{count_with_noun(machines, 'machine')} and {count_with_noun(len(fleet.providers), 'provider')}"
     )
     click.echo(f"{finding_counts}; a cluster accepts {accepted}", err=True)
-    echo_remarks(differing_copy_notes(fleet))
     if counts[Level.ERROR] or (strict and counts[Level.WARNING]):
         click.get_current_context().exit(1)
-
-
-def _as_json(finding: Remark) -> dict[str, object]:
-    return {
-        "level": finding.level.value,
-        "file": finding.file,
-        "line": finding.line,
-        "object": finding.object,
-        "field": finding.field,
-        "value": as_json_scalar(finding.value),
-        "text": finding.text,
-    }

@@ -2,13 +2,9 @@
 
 import click
 
-from fivespot.cli.shared.fleets.from_files import (
-    defer_skip_notes,
-    load_documents,
-    path_arguments,
-    require_valid_fleet,
-)
+from fivespot.cli.shared.fleets.from_files import load_documents, path_arguments, require_valid_fleet
 from fivespot.cli.shared.printing.output import echo_manifests, echo_remarks, output_option
+from fivespot.cli.shared.printing.remarks import deferred_remarks
 from fivespot.core.texts.phrases import join_first_names, one_line
 lazy from fivespot.adapters.files.comments import has_comments
 lazy from fivespot.cli.migrate.rules import loss_warning, migrate, without_credentials
@@ -19,7 +15,7 @@ lazy from fivespot.core.library.provider_copies import without_copies
 @click.command("migrate")
 @path_arguments("PATH...")
 @output_option("yaml", "json")
-@defer_skip_notes()
+@deferred_remarks()
 def command(paths: tuple[str, ...], output: str) -> None:
     """Convert manifests of finos/5-spot v1alpha1 and of earlier releases.
 
@@ -39,7 +35,7 @@ def command(paths: tuple[str, ...], output: str) -> None:
     """
     content_by_file: dict[str, bytes] = {}  # to find the comments, which the parsed documents lack
     documents, problems = load_documents(
-        paths, on_text=lambda text: content_by_file.update({text.file: text.content})
+        paths, on_text=lambda text: content_by_file.update({text.file: text.content}), as_deployed=False
     )
     migrated = list(migrate(documents))
     require_valid_fleet(Fleet.from_documents(migrated, problems), paths, "migrated")

@@ -1,36 +1,28 @@
 """`5spot simulate`: what would happen to these machines between two instants."""
 
 import sys
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import nullcontext
 from datetime import timedelta
 
 import click
 
 from fivespot.adapters.options import is_given
-from fivespot.cli.shared.fleets.from_files import (
-    PATH,
-    defer_skip_notes,
-    load_fleet,
-    path_arguments,
-    reader_warnings,
-    require_valid_fleet,
-)
+from fivespot.cli.shared.fleets.from_files import PATH, load_fleet, path_arguments, require_valid_fleet
 from fivespot.cli.shared.options.groups import group_options
 from fivespot.cli.shared.options.instants import SPAN, TIME, ZONE, current_time, instant_of
 from fivespot.cli.shared.options.objects import MACHINE
 from fivespot.cli.shared.options.selection import selection_options
 from fivespot.cli.shared.options.time_range import range_options, time_range
-from fivespot.cli.shared.printing.output import echo_remarks, output_option
+from fivespot.cli.shared.printing.output import output_option
+from fivespot.cli.shared.printing.remarks import deferred_remarks, echo_remarks, logged_remarks
 from fivespot.cli.shared.printing.terminal import progress
-from fivespot.cli.shared.views.run_remarks import applied_events, warnings_of
 from fivespot.cli.simulate.spreadsheet import print_records
 from fivespot.cli.simulate.timelines import print_run
 from fivespot.cli.simulate.verdicts import print_verdicts, summary_lines
 from fivespot.core.library.explanation import answers, verdicts
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.library.history import past_warnings
-from fivespot.core.library.linting.unchecked_providers import missing_provider_notes, third_party_notes
 from fivespot.core.library.selection import Selection, UnknownMachine
 from fivespot.core.library.simulation.announcements import exported_for, read_by
 from fivespot.core.library.simulation.calendar_ends import calendar_warnings
@@ -38,12 +30,16 @@ from fivespot.core.library.simulation.delays import Delays
 from fivespot.core.library.simulation.holidays import holiday_warnings
 from fivespot.core.library.simulation.results import Run
 from fivespot.core.library.simulation.run import simulate
+from fivespot.core.library.simulation.run_remarks import input_remarks
 from fivespot.core.library.simulation.script.events import ScriptEvent
 from fivespot.core.library.simulation.script.reading import read_script
 from fivespot.core.library.simulation.stored_verdicts import stored_verdict_warnings
-from fivespot.core.library.simulation.unknown_answers import paused_machine_warnings, unknown_answers
-from fivespot.core.texts.phrases import count_with_noun, join_first_names, warning
+from fivespot.core.library.simulation.unknown_answers import unknown_answers
+from fivespot.core.public.remarks import Level, Remark, info, warning
+from fivespot.core.texts.phrases import count_with_noun, join_first_names
+from fivespot.core.times.local_time import format_local_time
 from fivespot.core.times.typed_time import TypedTime
+from fivespot.core.times.zones import zone
 lazy from fivespot.adapters.files.script import open_script
 lazy from fivespot.cli.shared.views.page import page_of
 lazy from fivespot.cli.shared.views.rules.overview import of_run
@@ -159,15 +155,12 @@ def command(
     # Refuse a wrong range before a large fleet is read, unless the range depends on the fleet.
     range_needs_fleet = start.needs_zone or end.needs_zone
     known_range = None if range_needs_fleet else time_range(start, end, Fleet(), display_tz)
-    with defer_skip_notes():
+    with deferred_remarks():
         whole = load_fleet(paths, allowed, selection.scope())
         require_valid_fleet(whole, paths, "simulated")
         fleet = _selected(whole, selection)
-        notes = [f"Note: {text}" for text in (*third_party_notes(fleet), *missing_provider_notes(whole))]
         if at is not None:
-            echo_remarks(warnings=paused_machine_warnings(fleet))
             _print_instant(fleet, at, output, display_tz)
-            echo_remarks(notes)
             return
         begin, until = known_range or time_range(start, end, fleet, display_tz)
         delays = Delays(provision=provision_delay, join=join_delay, remove=remove_delay)
@@ -178,13 +171,19 @@ def command(
                 read_by(fleet, current_time()), start=begin, end=until, delays=delays, script=events
             )
         if output == "csv" and not run.machines:
-            text = "-o csv has the phases of machines, and PATH has no machine; -o json has the providers"
-            remarks.append(warning(text))
-        warnings = (*warnings_of(run, display_tz), *past_warnings(fleet, begin, current_time()))
-        echo_remarks([*applied_events(run, display_tz), *remarks, *notes], warnings=warnings)
-    if _uses_terminal_format():
-        output = "calendar"
-    _print_in_format(run, output, display_tz, (*reader_warnings(), *warnings))
+            text = "-o csv has the phases of machines, and PATH has no machine"
+            remarks.append(warning("NoMachines", "-o csv", text, "-o json has the providers"))
+        remarks += (*past_warnings(fleet, begin, current_time()), *_applied_events(run, display_tz))
+        echo_remarks([*run.remarks, *remarks])
+    _print_in_format(run, "calendar" if _uses_terminal_format() else output, display_tz)
+
+
+def _applied_events(run: Run, display_tz: str | None) -> Iterator[Remark]:
+    """Yield a line for each scripted event that had an effect, so that the user can check its time."""
+    for event in run.script:
+        if not event.ignored:
+            at = format_local_time(event.at, zone(display_tz or event.timezone))
+            yield info("EventApplied", str(event), f"script:  {at}  {event}")
 
 
 def _uses_terminal_format() -> bool:
@@ -195,12 +194,15 @@ def _print_instant(fleet: Fleet, at: TypedTime, output: str, display_tz: str | N
     instant = instant_of(at, "--at", fleet, display_tz=display_tz)
     fleet = exported_for(fleet, instant, current_time())
     echo_remarks(
-        warnings=(*unknown_answers(fleet, through=instant), *past_warnings(fleet, instant, current_time()))
+        [
+            *input_remarks(fleet),
+            *unknown_answers(fleet, through=instant),
+            *past_warnings(fleet, instant, current_time()),
+            *calendar_warnings(fleet, instant, instant),
+            *holiday_warnings(fleet, instant, instant),
+            *stored_verdict_warnings(fleet, instant, current_time()),
+        ]
     )
-    echo_remarks(
-        warnings=(*calendar_warnings(fleet, instant, instant), *holiday_warnings(fleet, instant, instant))
-    )
-    echo_remarks(warnings=stored_verdict_warnings(fleet, instant, current_time()))
     with progress("simulating"):
         machines = verdicts(fleet, instant)
         providers = answers(fleet, instant)
@@ -210,12 +212,16 @@ def _print_instant(fleet: Fleet, at: TypedTime, output: str, display_tz: str | N
             print_verdicts(machines, providers, output, display_tz)
 
 
-def _print_in_format(run: Run, output: str, display_tz: str | None, warnings: tuple[str, ...]) -> None:
-    """Only the page repeats `warnings`: its readers have not seen standard error."""
+def _print_in_format(run: Run, output: str, display_tz: str | None) -> None:
     if output == "calendar":
         print_calendar(run, display_tz)
     elif output == "html":
-        click.echo(page_of(of_run(run.fleet, run, warnings), display_tz))
+        click.echo(
+            page_of(
+                of_run(run.fleet, run, tuple(it.message for it in logged_remarks() if it.level > Level.INFO)),
+                display_tz,
+            )
+        )
     elif output == "csv":
         print_records(run)
     else:
@@ -245,7 +251,7 @@ def _selected(whole: Fleet, selection: Selection) -> Fleet:
     return fleet
 
 
-def _selected_events(events: Sequence[ScriptEvent], fleet: Fleet) -> tuple[list[ScriptEvent], list[str]]:
+def _selected_events(events: Sequence[ScriptEvent], fleet: Fleet) -> tuple[list[ScriptEvent], list[Remark]]:
     """Return the script's events that concern objects of `fleet`, and a remark if others were left out.
 
     The script is read against all manifests, but `fleet` has only the objects that the user has selected.
@@ -263,4 +269,5 @@ def _selected_events(events: Sequence[ScriptEvent], fleet: Fleet) -> tuple[list[
     if not unselected:
         return kept, []
     objects = count_with_noun(len(unselected), "unselected object")
-    return kept, [f"script:  left out the events of {objects}: {join_first_names(unselected)}"]
+    text = f"script:  left out the events of {objects}: {join_first_names(unselected)}"
+    return kept, [info("EventsLeftOut", "", text)]

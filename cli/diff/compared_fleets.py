@@ -7,7 +7,13 @@ import attrs
 import click
 
 from fivespot.adapters.files.collector import without_garbage_collection
-from fivespot.cli.diff.rules.applying import applied, applied_pauses, in_namespace, namespaces_of
+from fivespot.cli.diff.rules.applying import (
+    applied,
+    applied_pauses,
+    in_namespace,
+    machine_keys,
+    namespaces_of,
+)
 from fivespot.cli.diff.rules.edits import edited_fields, edited_specs
 from fivespot.cli.diff.rules.first_drain import new_nodes
 from fivespot.cli.shared.fleets.from_files import (
@@ -20,11 +26,12 @@ from fivespot.cli.shared.health.rules.checks import CheckResult, warning
 from fivespot.cli.shared.health.rules.obstacles import Obstacles
 from fivespot.cli.shared.options.cluster import ClusterAccess
 from fivespot.cli.shared.options.instants import use_sandbox_clock_if_any
-from fivespot.cli.shared.printing.output import echo_remarks
+from fivespot.cli.shared.printing.remarks import echo_remarks
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.library.fleet import DEFAULT_NAMESPACE, Document, Fleet
 from fivespot.core.library.selection import Selection
+from fivespot.core.public import remarks
 from fivespot.core.texts.phrases import join_first_names
 lazy from fivespot.adapters.kube.client.errors import ApiError
 lazy from fivespot.adapters.kube.client.gateway import Gateway
@@ -39,7 +46,7 @@ class FleetChange:
 
     Attributes:
         unselected_machines: the machines of the namespaces that are not compared.
-        guess_warnings: warnings about objects for which the result of the apply is only a guess.
+        written: `namespace/name` of the machines in the manifests, if a cluster keeps the others.
         nodes: the plain Nodes of new machines, by name; None if they were not read.
     """
 
@@ -47,7 +54,7 @@ class FleetChange:
     new: Fleet
     obstacles: Obstacles = attrs.field(factory=Obstacles)
     unselected_machines: Fleet = attrs.field(factory=Fleet)
-    guess_warnings: tuple[str, ...] = ()
+    written: frozenset[str] = frozenset()
     nodes: Mapping[str, NodeView] | None = None
 
 
@@ -127,6 +134,7 @@ async def from_cluster(
         selections = [Selection(namespace=each, all_namespaces=each is None) for each in scopes]
         old = _checked_fleet(_joined(*[await read_fleet(gateway, each, allowed) for each in selections]))
         pauses_in_manifests = applied_pauses(in_namespace(each, default_namespace) for each in documents)
+        written = machine_keys(in_namespace(each, default_namespace) for each in documents)
         namespaced_documents = (in_namespace(each, default_namespace) for each in documents)
         preview = await preview_apply(gateway, namespaced_documents, old, flags, scopes)
         new = applied(
@@ -145,9 +153,9 @@ async def from_cluster(
         others, host_warnings = await _read_unselected_machines(gateway, old, new, scopes, allowed)
         obstacles = attrs.evolve(obstacles, unread=(*obstacles.unread, *node_warnings, *host_warnings))
         await use_sandbox_clock_if_any(gateway)
-    guesses = tuple(_guess_warnings(preview, old, new, allowed))
+    echo_remarks(_guess_warnings(preview, old, new, allowed))
     new = new.with_pauses(obstacles.pauses).with_pauses(pauses_in_manifests)
-    return FleetChange(old.with_pauses(obstacles.pauses), new, obstacles, others, guesses, nodes)
+    return FleetChange(old.with_pauses(obstacles.pauses), new, obstacles, others, written, nodes)
 
 
 def _namespaces_to_compare(
@@ -206,20 +214,25 @@ async def _with_missing_providers(
     )
 
 
-def _guess_warnings(preview: Preview, old: Fleet, new: Fleet, allowed: AllowedGroups) -> Iterator[str]:
+def _guess_warnings(
+    preview: Preview, old: Fleet, new: Fleet, allowed: AllowedGroups
+) -> Iterator[remarks.Remark]:
     """Yield warnings about the objects whose result is a guess, and about the fields that kubectl keeps."""
     for why, labels in sorted(preview.guessed.items()):
-        yield f"the result for {join_first_names(sorted(labels))} is a guess: {why}"
+        names = join_first_names(labels)
+        yield remarks.warning("ResultGuessed", names, f"the result for {names} is a guess: {why}")
     if preview.unrecorded:
         # `new` is kubectl's result. In `replaced`, the manifests replace the stored specs instead. So the two
         # differ in the fields that kubectl keeps.
         replaced = applied(preview.unrecorded, old, prune=True, allowed=allowed)
         if kept := edited_specs(edited_fields(new, replaced)):
-            yield (
-                f"kubectl apply keeps the fields that NEW leaves out of {join_first_names(kept)}, "
-                "because kubectl has "
-                "recorded no earlier apply; for Flux or another server-side apply, add --server-side"
+            names = join_first_names(kept)
+            text = (
+                f"kubectl apply keeps the fields that NEW leaves out of {names}, because kubectl has "
+                "recorded no earlier apply"
             )
+            remedy = "for Flux or another server-side apply, add --server-side"
+            yield remarks.warning("FieldsKept", names, text, remedy)
 
 
 def _joined(*fleets: Fleet) -> Fleet:
@@ -241,7 +254,9 @@ def selected(old: Fleet, new: Fleet, selection: Selection) -> tuple[Fleet, Fleet
             raise click.ClickException(
                 "no ScheduledMachine matches, so nothing was compared; check -n and -l"
             )
-        echo_remarks(warnings=["no ScheduledMachine was compared; check -n and -l"])
+        echo_remarks(
+            [remarks.warning("NoMachines", "", "no ScheduledMachine was compared", "check -n and -l")]
+        )
     # Also keep each machine that shares its host with a matching machine: only one of the two can join.
     hosts = {machine.host_key for machine in matching.machines if machine.view.host}
     sharing_host = (machine for machine in _joined(old, new).machines if machine.host_key in hosts)

@@ -11,7 +11,7 @@ from typing import assert_never
 import attrs
 
 from fivespot.cli.explain.provider_tree import tree_as_lines
-from fivespot.cli.shared.printing.output import format_duration, format_local_time, instant_or_null
+from fivespot.cli.shared.printing.output import format_duration, instant_or_null
 from fivespot.cli.shared.printing.words import verdict_text
 from fivespot.core.agent.owner.load import WINDOW as LOAD_WINDOW
 from fivespot.core.api.codec import encode
@@ -26,6 +26,7 @@ from fivespot.core.protocol.request import NO_REASON
 from fivespot.core.texts.phrases import count_with_noun, join_first_names
 from fivespot.core.texts.tables import aligned_lines
 from fivespot.core.times.instant import NO_END, format_instant
+from fivespot.core.times.local_time import format_local_time
 from fivespot.core.times.zones import zone
 
 

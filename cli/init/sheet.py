@@ -63,7 +63,7 @@ from fivespot.cli.shared.printing.output import echo_in_order, echo_manifests, e
 from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.kubernetes.bodies import name_of
-from fivespot.core.library.linting.k0s_reset import harmful_reset_warnings, k0s_reset_notes
+from fivespot.core.library.linting.k0s_reset import grouped_reset_remarks
 from fivespot.core.library.linting.reservation import reserves_memory
 from fivespot.core.library.statements import grouped
 from fivespot.core.texts.phrases import count_with_noun, join_first_names, warning
@@ -106,7 +106,9 @@ def print_rows(options: InitOptions, cluster: ClusterAccess, file: BinaryIO) -> 
         last_notes = _node_notes(output.machines, reading, options.pattern, cluster)
     else:
         views = [*map(read_machine, output.machines)]
-        last_notes = [*map(warning, harmful_reset_warnings(views)), *map(note, k0s_reset_notes(views))]
+        last_notes = [
+            (note if it.level == "note" else warning)(it.message) for it in grouped_reset_remarks(views)
+        ]
     heading = count_with_noun(len(output.machines), "machine")
     with progress(f"writing {heading}"):
         echo_manifests([*output.providers, *output.machines], options.output)

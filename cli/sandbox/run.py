@@ -24,7 +24,7 @@ from fivespot.cli.sandbox.screen import Screen
 from fivespot.cli.sandbox.story import Story, names_by_kind
 from fivespot.cli.shared.printing.output import echo_remarks, hours
 from fivespot.core.library.fleet import Fleet
-from fivespot.core.library.linting.k0s_reset import harmful_reset_warnings
+from fivespot.core.library.linting.k0s_reset import grouped_reset_remarks
 from fivespot.core.library.simulation.delays import Delays
 from fivespot.core.library.simulation.deviations import deviations
 from fivespot.core.library.simulation.results import Run
@@ -204,9 +204,9 @@ def _report_deviations(fleet: Fleet, expected: Run, phases: Phases) -> int:
     settled = add_clamped(expected.start, _DELAYS.provision + _DELAYS.join + _TOLERANCE)
     deviating = deviations(expected, phases.phases_by_machine, settled=settled, tolerance=_TOLERANCE)
     # The simulation refuses these machines, too, so they do not deviate from it.
-    refusals = harmful_reset_warnings(machine.view for machine in fleet.machines)
+    refusals = grouped_reset_remarks(machine.view for machine in fleet.machines if machine.view.harm)
     for refusal in refusals:
-        click.echo(refusal, err=True)
+        click.echo(refusal.message, err=True)
     if not deviating and not refusals:
         click.echo("Every machine did what its schedule says.")
         return 0

@@ -7,6 +7,7 @@ from typing import Any, Final
 import click
 
 from fivespot.cli.shared.printing.output import yaml_text
+from fivespot.cli.shared.printing.remarks import logged_remarks, remarks_as_json
 
 _PLACEHOLDER: Final = "ENTRIES-OF-MACHINES"
 
@@ -19,13 +20,13 @@ def entry_text(value: Any, output: str) -> str:
 
 
 def echo_with_machines(value: Mapping[str, Any], entries: Iterable[str], output: str) -> None:
-    """Print `value` as JSON or YAML, and stream the results of `entry_text` into its list `machines`.
+    """Print `value` and the remarks as JSON or YAML, with the results of `entry_text` as `machines`.
 
     `value` is rendered with a placeholder in that list, and the entries are printed in its place.
     """
     entries = iter(entries)
     first = next(entries, "")
-    frame = {**value, "machines": [_PLACEHOLDER] if first else []}
+    frame = {**value, "machines": [_PLACEHOLDER] if first else [], **remarks_as_json(logged_remarks())}
     text = (
         yaml_text(frame, bulk=True)
         if output == "yaml"

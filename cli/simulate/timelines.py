@@ -9,7 +9,7 @@ from typing import NamedTuple
 import attrs
 import click
 
-from fivespot.cli.shared.printing.output import format_duration, format_local_time, hours
+from fivespot.cli.shared.printing.output import format_duration, hours
 from fivespot.cli.shared.views.rules.timelines import short_cause
 from fivespot.cli.simulate.streaming import echo_with_machines, entry_text
 from fivespot.core.decision.want.messages import VERDICT_NAMES
@@ -20,6 +20,7 @@ from fivespot.core.library.simulation.results import ProviderStory, Run
 from fivespot.core.texts.phrases import count_with_noun
 from fivespot.core.texts.tables import aligned_lines
 from fivespot.core.times.instant import format_instant
+from fivespot.core.times.local_time import format_local_time
 from fivespot.core.times.zones import zone
 
 

@@ -6,7 +6,7 @@ from typing import Any, Final
 
 import click
 
-from fivespot.cli.shared.printing.output import format_local_time, instant_or_null
+from fivespot.cli.shared.printing.output import instant_or_null
 from fivespot.cli.shared.printing.words import verdict_text
 from fivespot.cli.simulate.streaming import echo_with_machines, entry_text
 from fivespot.core.api.kinds import CAPITAL_MARKETS, TIME_BASED
@@ -15,6 +15,7 @@ from fivespot.core.library.explanation import DECIDED_BY_STORED_STATUS, Answer, 
 from fivespot.core.library.statements import grouped
 from fivespot.core.texts.tables import aligned_lines
 from fivespot.core.times.instant import format_instant
+from fivespot.core.times.local_time import format_local_time
 from fivespot.core.times.zones import zone
 lazy from fivespot.cli.shared.printing.words import name_ranges
 

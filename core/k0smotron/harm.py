@@ -41,14 +41,14 @@ class Harm:
     correction: tuple[str, ...] = ()
 
     @property
-    def explanation(self) -> str:
-        """The effect, what the controller does about it, and the remedy."""
-        return f"{self.effect}; for that reason, no loan begins: {self.remedy}"
+    def consequence(self) -> str:
+        """The effect, and what the controller does about it."""
+        return f"{self.effect}; for that reason, no loan begins"
 
     @property
     def refusal(self) -> str:
-        """The same with the field."""
-        return f"{self.field}: {self.explanation}"
+        """The same with the field and the remedy."""
+        return f"{self.field}: {self.consequence}: {self.remedy}"
 
 
 @functools.lru_cache(maxsize=256)

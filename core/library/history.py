@@ -12,6 +12,7 @@ from fivespot.core.decision.record.stretches import stretches_since
 from fivespot.core.decision.record.sums import is_sound, month_of, state_of, with_stretches
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.public.arguments import require_type
+from fivespot.core.public.remarks import Remark, warning
 from fivespot.core.public.values import short_repr
 from fivespot.core.texts.phrases import natural_order
 from fivespot.core.times.instant import format_instant, require_aware
@@ -170,12 +171,15 @@ def is_in_past(at: datetime, now: datetime) -> bool:
     return now - at > _JUST_NOW
 
 
-def past_warnings(fleet: Fleet, at: datetime, now: datetime) -> list[str]:
+def past_warnings(fleet: Fleet, at: datetime, now: datetime) -> list[Remark]:
     """Return a warning that a result for a past instant is computed, and is not what really happened.
 
     The list is empty if `at` is not in the past, or no machine has a phase, so that the fleet has never run.
     """
     if not is_in_past(at, now) or not any(each.view.status.phase for each in fleet.machines):
         return []
-    text = "this is no record: it is computed from the present schedules and statuses"
-    return [f"{format_instant(at)} is in the past, but {text}. For the record, run `5spot history`"]
+    text = (
+        f"{format_instant(at)} is in the past, but this is no record: "
+        "it is computed from the present schedules and statuses"
+    )
+    return [warning("NoRecord", "", text, "for the record, run `5spot history`")]

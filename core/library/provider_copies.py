@@ -11,6 +11,7 @@ from fivespot.core.kubernetes.bodies import value_at
 from fivespot.core.library.fleet import DEFAULT_NAMESPACE, Document, Fleet, Problem
 from fivespot.core.library.statements import grouped
 from fivespot.core.names import PROVIDER_GROUP, group_of
+from fivespot.core.public.remarks import Remark, note
 
 SAME_EDIT: Final = "if several files are meant to share it, make the same edit in each copy, and rename none"
 
@@ -37,12 +38,12 @@ def problems_of_copies(providers: Iterable[Document]) -> tuple[Problem, ...]:
     return Fleet.from_documents(repeated).problems
 
 
-def differing_copy_notes(fleet: Fleet) -> list[str]:
+def differing_copy_notes(fleet: Fleet) -> list[Remark]:
     """Return a note for each provider of which a later document was refused, because it differs."""
     # The first document has the same name and was accepted, so nothing else can be wrong with that name.
     refused = {problem.object for problem in fleet.problems if problem.field == "metadata.name"}
     return [
-        f"Note: the copies of {provider.label} differ; {SAME_EDIT}"
+        note("CopiesDiffer", provider.label, f"the copies of {provider.label} differ", SAME_EDIT)
         for provider in fleet.providers
         if provider.label in refused
         or (provider.namespace == DEFAULT_NAMESPACE and f"{provider.kind} {provider.name}" in refused)

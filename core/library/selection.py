@@ -11,6 +11,7 @@ from fivespot.core.library.machine_names import UnknownMachine as UnknownMachine
 from fivespot.core.library.machine_names import at_least_one, exactly_one
 from fivespot.core.library.simulation.schedules import Providers
 from fivespot.core.names import MACHINE_GROUP
+from fivespot.core.public.remarks import Remark, warning
 from fivespot.core.texts.phrases import join_first_names
 
 
@@ -65,7 +66,7 @@ class Selection:
         return attrs.evolve(fleet, machines=machines, providers=providers)
 
 
-def missing_namespace_warnings(documents: Iterable[Document], scope: str | None) -> Iterator[str]:
+def missing_namespace_warnings(documents: Iterable[Document], scope: str | None) -> Iterator[Remark]:
     """Yield a warning that `-n` does not select the manifests that have no namespace.
 
     That may surprise, because `kubectl apply -n` would put them into that namespace.
@@ -74,10 +75,8 @@ def missing_namespace_warnings(documents: Iterable[Document], scope: str | None)
         return
     ours = (it.body for it in documents if f"{MACHINE_GROUP}/" in str(it.body.get("apiVersion")))
     if names := [object_label(it) for it in ours if not value_at(it, "metadata", "namespace")]:
-        yield (
-            f"-n {scope} does not select objects without a namespace: {join_first_names(names, 10)}; "
-            "set their metadata.namespace, or leave out -n"
-        )
+        text = f"-n {scope} does not select objects without a namespace: {join_first_names(names, 10)}"
+        yield warning("NamespaceMissing", "-n", text, "set their metadata.namespace, or leave out -n")
 
 
 def one_called(fleet: Fleet, name: str) -> Machine:

@@ -6,6 +6,8 @@ A manifest should not set them, so that its apply does not undo what a person se
 from collections.abc import Mapping
 from typing import Any, Final
 
+from fivespot.core.public.remarks import Remark, note
+
 SWITCHES: Final = {"killSwitch": False, "enabled": True}
 """The fields of a machine's spec, with their defaults."""
 
@@ -20,7 +22,8 @@ def switches_set_to_default(machine: Mapping[str, Any]) -> tuple[str, ...]:
     return tuple(field for field, usual in SWITCHES.items() if machine["spec"].get(field) is usual)
 
 
-def switch_advice(field: str) -> str:
-    """Return the advice for a switch that a manifest sets to its default."""
+def switch_advice(field: str) -> Remark:
+    """Return the note on a switch that a manifest sets to its default."""
     other = str(not SWITCHES[field]).lower()
-    return f"this is the default, and each apply of it undoes a later `{field}: {other}`; remove the field"
+    text = f"this is the default, and each apply of it undoes a later `{field}: {other}`"
+    return note.on_field("SwitchSetToDefault", f"spec.{field}", SWITCHES[field], text, "remove the field")

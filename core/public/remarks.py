@@ -4,6 +4,7 @@ A rule returns remarks, and knows nothing of the output. Programs and tests sele
 stays the same in later releases, while its words may change.
 """
 
+import re
 from collections.abc import Iterable
 from typing import Any, Final
 
@@ -12,6 +13,9 @@ import attrs
 from fivespot.core.errors import short_repr_for_message
 from fivespot.core.public.arguments import require_type
 from fivespot.core.public.values import TextEnum, short_repr
+
+_IN_NAMESPACE: Final = re.compile(r"(?s)[A-Z]\w* ([^/ ]+)/.*")
+"""The subject of an object whose namespace is known: `Kind namespace/name`."""
 
 
 class Level(TextEnum):
@@ -79,6 +83,11 @@ class Remark:
         return self.subject
 
     @property
+    def words(self) -> str:
+        """The text and the remedy as one sentence."""
+        return "; ".join(filter(None, (self.text, self.remedy)))
+
+    @property
     def message(self) -> str:
         """The remark without its level. The subject comes first, unless the text names it."""
         return self._line("" if self.subject in self.text else self.subject)
@@ -89,16 +98,15 @@ class Remark:
         It is true if the subject's own namespace is unknown, as for a broken document.
         """
         require_type("namespace", namespace, str | None, "a name or None")
-        # The subject of an object is `Kind namespace/name`, and has no slash if the namespace is unknown.
-        return namespace is None or "/" not in self.subject or f" {namespace}/" in self.subject
+        found = _IN_NAMESPACE.fullmatch(self.subject)
+        return namespace is None or found is None or found[1] == namespace
 
     def __str__(self) -> str:
         return self._line(self.level.value, self.subject)
 
     def _line(self, *heads: str) -> str:
         value = "" if omits_value(self.file, self.value) else short_repr_for_message(self.value)
-        words = "; ".join(filter(None, (self.text, self.remedy)))
-        return located(self.file, self.line, *heads, self.field, value, words)
+        return located(self.file, self.line, *heads, self.field, value, self.words)
 
 
 Finding = Remark

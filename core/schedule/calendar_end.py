@@ -3,25 +3,28 @@
 import contextlib
 from collections.abc import Mapping, Sequence
 from datetime import date, datetime, time, timedelta
-from typing import Any, Final, NamedTuple
+from typing import Any, Final
 
 import attrs
 
 from fivespot.core.api.kinds import CAPITAL_MARKETS
 from fivespot.core.names import CALENDAR_DAYS
+from fivespot.core.public.remarks import Remark, note, warning
 from fivespot.core.times import zones
 
 WARN_BEFORE_END: Final = timedelta(days=30)
 VALID_THROUGH: Final = "spec.validThrough"
 
 _DAYS: Final = f"metadata.annotations.{CALENDAR_DAYS}"
-_ADVICE_BY_END_FIELD: Final = {
-    VALID_THROUGH: "the schedule is never active; write a later date, or remove validThrough",
-    _DAYS: "the schedule knows no holidays or events; print it again with `5spot calendar`, "
-    "from a newer export or with later --years",
+_EFFECT_AND_REMEDY: Final = {
+    VALID_THROUGH: ("the schedule is never active", "write a later date, or remove validThrough"),
+    _DAYS: (
+        "the schedule knows no holidays or events",
+        "print it again with `5spot calendar`, from a newer export or with later --years",
+    ),
 }
 HOLIDAYS: Final = "spec.holidays"
-END_FIELDS: Final = (*_ADVICE_BY_END_FIELD, HOLIDAYS)
+END_FIELDS: Final = (*_EFFECT_AND_REMEDY, HOLIDAYS)
 
 
 @attrs.frozen(kw_only=True)
@@ -38,13 +41,15 @@ class CalendarEnd:
     last_day: date
     timestamp: float
 
-    def warning(self, now: datetime) -> str | None:
-        """Return what happens and what to do, if the calendar has ended or ends within `WARN_BEFORE_END`."""
+    def warning(self, now: datetime) -> Remark | None:
+        """Return a warning if the calendar has ended or ends within `WARN_BEFORE_END`."""
         seconds_left = self.timestamp - now.timestamp()
         if seconds_left > WARN_BEFORE_END.total_seconds():
             return None
         ends = "ends" if seconds_left > 0 else "ended"
-        return f"the calendar {ends} on {self.last_day}; after that day, {_ADVICE_BY_END_FIELD[self.field]}"
+        effect, remedy = _EFFECT_AND_REMEDY[self.field]
+        text = f"the calendar {ends} on {self.last_day}; after that day, {effect}"
+        return warning.on_field("CalendarEnds", self.field, None, text, remedy)
 
 
 def calendar_end(schedule: Mapping[str, Any]) -> CalendarEnd | None:
@@ -76,37 +81,24 @@ def calendar_end(schedule: Mapping[str, Any]) -> CalendarEnd | None:
     return CalendarEnd(field=field, last_day=last_day, timestamp=last_second.timestamp() + 1)
 
 
-class EndWarning(NamedTuple):
-    """What happens after a calendar's end, and the one of `END_FIELDS` that sets this end."""
-
-    field: str
-    text: str
-
-
-def end_warning(
-    kind: str, schedule: Mapping[str, Any], start: datetime, through: datetime
-) -> EndWarning | None:
+def end_warning(kind: str, schedule: Mapping[str, Any], start: datetime, through: datetime) -> Remark | None:
     """Return a warning if a calendar ends before `through`, or within `WARN_BEFORE_END` after it.
 
     The text says "ended" only for an end before `start`. If a market names no end, the year of its last
-    holiday counts.
+    holiday counts. That is a guess, and so only a note.
     """
     if end := calendar_end(schedule):
         until_last_second = timedelta(seconds=max(end.timestamp - 1 - start.timestamp(), 0))
-        text = end.warning(start + min(until_last_second, through - start))
-        return EndWarning(end.field, text) if text else None
+        return end.warning(start + min(until_last_second, through - start))
     if kind == CAPITAL_MARKETS.name:
-        text = _missing_holidays_advice(schedule["spec"].get("holidays") or (), through)
-        return EndWarning(HOLIDAYS, text) if text else None
+        return _missing_holidays_note(schedule["spec"].get("holidays") or (), through)
     return None
 
 
-def _missing_holidays_advice(holidays: Sequence[str], now: datetime) -> str | None:
+def _missing_holidays_note(holidays: Sequence[str], now: datetime) -> Remark | None:
     # A holiday is a date, or a range `first/last`. Take the year of its last day.
     year = max((int(text.rpartition("/")[2][:4]) for text in holidays), default=None)
     if year is None or date(year, 12, 31) - now.date() >= WARN_BEFORE_END:
         return None
-    return (
-        f"the calendar has no holiday after {year}, so the market then opens on holidays, too; "
-        "add those of later years"
-    )
+    text = f"the calendar has no holiday after {year}, so the market then opens on holidays, too"
+    return note.on_field("HolidaysEnd", HOLIDAYS, None, text, "add those of later years")

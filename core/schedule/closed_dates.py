@@ -6,7 +6,10 @@ A holiday or an override closes only the windows of its own date. A night window
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
+import attrs
+
 from fivespot.core.api.schedules import TimeBasedSpec
+from fivespot.core.public.remarks import Remark, note
 from fivespot.core.schedule import grammar
 from fivespot.core.schedule.dates import Days, days_of, format_clock, format_day, index_containing
 from fivespot.core.schedule.line import DAY_SECONDS, Line
@@ -26,26 +29,25 @@ class _Closure(NamedTuple):
     seconds: tuple[int, int]
 
 
-def dates_still_open(spec: ScheduleSpec, line: Line, today: int | None) -> Iterator[tuple[str, str, str]]:
-    """Yield field, value and advice for closed dates on which `line`, the line of `spec`, is still active.
+def dates_still_open(spec: ScheduleSpec, line: Line, today: int | None) -> Iterator[Remark]:
+    """Yield notes on closed dates on which `line`, the line of `spec`, is still active.
 
-    Only the first such date in `spec.holidays` and the first in `spec.overrides` are yielded. The advice
+    Only the first such date in `spec.holidays` and the first in `spec.overrides` are yielded. The note
     counts the further ones. Dates before the day number `today` do not count.
     """
     for closures in (_holiday_closures(spec), _override_closures(spec)):
         still_open = list(_closures_still_open(spec, line, closures, today))
         if not still_open:
             continue
-        first, advice = still_open[0]
-        other_fields = {closure.field for closure, _ in still_open} - {first.field}
-        if other_fields:
-            advice += f"; the same goes for {len(other_fields)} more"
-        yield first.field, first.value, advice
+        first = still_open[0]
+        other_fields = {each.field for each in still_open} - {first.field}
+        more = f"; the same goes for {len(other_fields)} more" if other_fields else ""
+        yield attrs.evolve(first, remedy=first.remedy + more)
 
 
 def _closures_still_open(
     spec: ScheduleSpec, line: Line, closures: Iterator[_Closure], today: int | None
-) -> Iterator[tuple[_Closure, str]]:
+) -> Iterator[Remark]:
     for closure in closures:
         days = closure.days
         # Check three days of a range: the first and the last, which border on days outside the range, and
@@ -54,7 +56,7 @@ def _closures_still_open(
             if today is not None and day < today:
                 continue
             if advice := _advice_if_open(spec, line, day, *closure.seconds):
-                yield closure, advice
+                yield note.on_field("ClosedDateOpen", closure.field, closure.value, *advice)
 
 
 def _holiday_closures(spec: ScheduleSpec) -> Iterator[_Closure]:
@@ -84,8 +86,8 @@ def _override_closures(spec: ScheduleSpec) -> Iterator[_Closure]:
                 yield _Closure(f"overrides[{index}].dates[{position}]", text, days_of(text), seconds)
 
 
-def _advice_if_open(spec: ScheduleSpec, line: Line, day: int, start: int, end: int) -> str | None:
-    """Return advice if a window of the day before or after reaches into the closed time of `day`.
+def _advice_if_open(spec: ScheduleSpec, line: Line, day: int, start: int, end: int) -> tuple[str, str] | None:
+    """Return text and remedy if a window of the day before or after reaches into the closed time of `day`.
 
     That time is from `start` to `end`, in seconds after midnight.
     """
@@ -101,8 +103,8 @@ def _advice_if_open(spec: ScheduleSpec, line: Line, day: int, start: int, end: i
             until = f" until {format_clock(next_change)}"
         remedy = _override_remedy(spec, day - 1, 'close: "24:00"')
         return (
-            f"the window of the day before goes on past midnight, so {format_day(day)} is still open{until}; "
-            f"to end it at midnight, {remedy}, {_OTHER_WAY}"
+            f"the window of the day before goes on past midnight, so {format_day(day)} is still open{until}",
+            f"to end it at midnight, {remedy}, {_OTHER_WAY}",
         )
     # The day before is not the cause. So a window that is open in the closed time belongs to the next day.
     is_open_in_closed_time = is_open_at_start or (next_change is not None and next_change < midnight + end)
@@ -111,8 +113,8 @@ def _advice_if_open(spec: ScheduleSpec, line: Line, day: int, start: int, end: i
     if is_open_in_closed_time and not is_exchange:
         remedy = _override_remedy(spec, day + 1, 'open: "00:00"')
         return (
-            f"the window of the next day begins before midnight, so {format_day(day)} is open then; "
-            f"to begin it at midnight, {remedy}, {_OTHER_WAY}"
+            f"the window of the next day begins before midnight, so {format_day(day)} is open then",
+            f"to begin it at midnight, {remedy}, {_OTHER_WAY}",
         )
     return None
 

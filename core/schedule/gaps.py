@@ -6,6 +6,7 @@ from typing import Final, NamedTuple
 
 import attrs
 
+from fivespot.core.public.remarks import Remark, warning
 from fivespot.core.schedule import grammar
 from fivespot.core.schedule.dates import days_of, format_clock, weekday
 from fivespot.core.schedule.line import DAY_SECONDS, WEEK_SECONDS, Line
@@ -31,8 +32,8 @@ class _LocalWindow(NamedTuple):
     """Whether an earlier start can make it last more than 24 hours, as with `open` or `startDay`."""
 
 
-def short_gaps(spec: ScheduleSpec, line: Line) -> list[tuple[str, str, str]]:
-    """Return field, value and advice for each field that causes a short gap in `line`, the line of `spec`.
+def short_gaps(spec: ScheduleSpec, line: Line) -> list[Remark]:
+    """Return a warning for each field that causes a short gap in `line`, the line of `spec`.
 
     The search covers the usual week, and the dates of overrides.
     """
@@ -51,8 +52,8 @@ def short_gaps(spec: ScheduleSpec, line: Line) -> list[tuple[str, str, str]]:
             _gap_advice(spec, *gap)
             for gap in islice(_gaps(line, first_day * DAY_SECONDS, end_day * DAY_SECONDS), _MAX_GAPS)
         ]
-    last_by_field = {field: (field, value, advice) for field, value, advice in remarks}
-    return sorted(last_by_field.values())
+    last_by_field = {remark.field: remark for remark in remarks}
+    return [last_by_field[field] for field in sorted(last_by_field)]
 
 
 def gap_effect_text(seconds: float) -> str:
@@ -75,20 +76,21 @@ def _gaps(line: Line, local: int, end: int) -> Iterator[tuple[int, int]]:
         edge = following
 
 
-def _gap_advice(spec: ScheduleSpec, closes: int, opens: int) -> tuple[str, str, str]:
-    """Return field, value and advice for the gap between two local times. The field is empty if unknown."""
+def _gap_advice(spec: ScheduleSpec, closes: int, opens: int) -> Remark:
+    """Return the warning for the gap between two local times. The field is empty if unknown."""
     effect = f"from {format_clock(closes)} the schedule is {gap_effect_text(opens - closes)}"
     day = closes // DAY_SECONDS
     windows = [*_windows_on(spec, day), *_windows_on(spec, day - 1), *_windows_on(spec, day + 1)]
     following = [window for window in windows if window.start == opens]
     for window in windows:
         if window.end == closes and (remedy := _later_end_remedy(window, opens, following)):
-            return window.end_field, format_clock(closes), f"{effect}; {remedy}"
+            return warning.on_field("ShortGap", window.end_field, format_clock(closes), effect, remedy)
     # No window can end later, so advise an earlier start of the window after the gap.
     for window in following:
         if _can_start_at(window, closes):
-            return window.start_field, format_clock(opens), f'{effect}; write "{format_clock(closes)}"'
-    return "", format_clock(closes), f"{effect}; let the two windows touch"
+            remedy = f'write "{format_clock(closes)}"'
+            return warning.on_field("ShortGap", window.start_field, format_clock(opens), effect, remedy)
+    return warning.on_field("ShortGap", "", format_clock(closes), effect, "let the two windows touch")
 
 
 def _can_start_at(window: _LocalWindow, earlier: int) -> bool:

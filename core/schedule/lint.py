@@ -9,11 +9,10 @@ from collections.abc import Iterator, Mapping
 from datetime import datetime
 from typing import Any, Final
 
-from attrs import frozen
-
 from fivespot.core.api.pruning import without_nulls
 from fivespot.core.api.schedules import CapitalMarketsSpec, TimeBasedSpec
 from fivespot.core.api.schema import schema_of
+from fivespot.core.public.remarks import Remark, note, warning
 from fivespot.core.schedule import grammar
 from fivespot.core.schedule.closed_dates import dates_still_open
 from fivespot.core.schedule.dated import EARLIEST_DAY
@@ -33,22 +32,8 @@ _TWO_YEARS: Final = 731 * DAY_SECONDS
 _LAST_HOUR: Final = 23
 
 
-@frozen
-class Advice:
-    """One remark: the field, its value, and what it means.
-
-    `is_often_harmless` marks advice that many good schedules get. It explains how a value is read, and needs
-    no change.
-    """
-
-    field: str
-    value: object
-    text: str
-    is_often_harmless: bool = False
-
-
-def lint_schedule(kind: str, spec: object, *, at: datetime | None = None) -> list[Advice]:
-    """Return advice about the `spec` of a schedule.
+def lint_schedule(kind: str, spec: object, *, at: datetime | None = None) -> list[Remark]:
+    """Return warnings and notes about the `spec` of a schedule. Their fields are paths inside it.
 
     Args:
         kind: `TimeBasedSpotSchedule` or `CapitalMarketsSchedule`.
@@ -69,47 +54,49 @@ def lint_schedule(kind: str, spec: object, *, at: datetime | None = None) -> lis
         *_lint_timezone(checked),
         *_lint_hour_ranges(checked, written),
         *_lint_24_hour_windows(written),
-        *(Advice(*gap) for gap in short_gaps(checked, timeline)),
+        *short_gaps(checked, timeline),
         *_lint_ignored_fields(checked, written),
         *_lint_early_closes(written),
         *_lint_overrides(checked, written),
-        *(Advice(*remark, is_often_harmless=True) for remark in dates_still_open(checked, timeline, today)),
-        *(Advice(*remark, is_often_harmless=True) for remark in reopened_holidays(checked, from_today)),
+        *dates_still_open(checked, timeline, today),
+        *reopened_holidays(checked, from_today),
         *_lint_never_active(checked, timeline, at),
         *_lint_repeated_transitions(checked, timeline, at),
     ]
 
 
-def _lint_timezone(spec: ScheduleSpec) -> Iterator[Advice]:
+def _lint_timezone(spec: ScheduleSpec) -> Iterator[Remark]:
     name = spec.timezone
     preferred = zones.canonical(name)
     if fixed := re.fullmatch("Etc/GMT([+-][1-9][0-9]?)", name):
-        yield Advice("timezone", name, _reversed_sign_advice(hours_east=-int(fixed[1])))
+        yield _reversed_sign_warning(name, hours_east=-int(fixed[1]))
     elif "/" not in name and name != zones.DEFAULT_ZONE:
         instead = (
             f"IANA's name for its clock is {preferred}"
             if preferred != name
             else "write a place, such as Europe/London"
         )
-        yield Advice("timezone", name, f"IANA keeps names without a slash only for old systems; {instead}")
+        text = "IANA keeps names without a slash only for old systems"
+        yield warning.on_field("OldZoneName", "timezone", name, text, instead)
     elif preferred != name:
-        yield Advice("timezone", name, f"an old name; IANA's name for the same clock is {preferred}")
+        remedy = f"IANA's name for the same clock is {preferred}"
+        yield warning.on_field("OldZoneName", "timezone", name, "an old name", remedy)
 
 
-def _reversed_sign_advice(hours_east: int) -> str:
+def _reversed_sign_warning(name: str, hours_east: int) -> Remark:
     direction = "east" if hours_east > 0 else "west"
     places = [
         f"{zones.PLACES[offset]} for UTC{offset:+}"
         for offset in (-hours_east, hours_east)
         if offset in zones.PLACES
     ]
-    return (
-        f"the sign is reversed: this is UTC{hours_east:+}, {count_with_noun(abs(hours_east), 'hour')} "
-        f"{direction} of UTC; write your place, such as {' or '.join(places)}"
-    )
+    hours = count_with_noun(abs(hours_east), "hour")
+    text = f"the sign is reversed: this is UTC{hours_east:+}, {hours} {direction} of UTC"
+    remedy = f"write your place, such as {' or '.join(places)}"
+    return warning.on_field("ZoneSignReversed", "timezone", name, text, remedy)
 
 
-def _lint_hour_ranges(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[Advice]:
+def _lint_hour_ranges(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[Remark]:
     if checked.windows is not None:
         return
     if isinstance(checked, TimeBasedSpec):
@@ -124,102 +111,104 @@ def _lint_hour_ranges(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterato
                 # A range up to hour 23 ends at midnight, as its author expects.
                 if first < last < _LAST_HOUR:
                     text = f"the last hour is included: {first}-{last} ends at {last:02}:59:59"
-                    yield Advice(field, entry, text, is_often_harmless=True)
+                    yield note.on_field("LastHourIncluded", field, entry, text)
                 elif last < first and not every_day:  # with all seven days, no night is cut at midnight
-                    yield Advice(
+                    yield warning.on_field(
+                        "NightCutAtMidnight",
                         field,
                         entry,
                         f"hours 0 to {last} belong to the new day, not to the night before: "
-                        "the last evening ends at midnight, and the first day begins at 00:00; "
+                        "the last evening ends at midnight, and the first day begins at 00:00",
                         "for whole nights, replace the hours and their days with windows, such as "
                         f'start: "{first:02}:00", end: "{last + 1:02}:00"',
                     )
 
 
-def _lint_24_hour_windows(spec: Mapping[str, Any]) -> Iterator[Advice]:
+def _lint_24_hour_windows(spec: Mapping[str, Any]) -> Iterator[Remark]:
     listed = [("windows", spec.get("windows", ()))]
     for index, override in enumerate(spec.get("overrides", ())):
         listed.append((f"overrides[{index}].windows", override.get("windows", ())))
     for path, windows in listed:
+        # A whole day that begins where a shorter window ends is meant, as in a weekend after the nights.
+        ends = {window["end"] for window in windows if window["start"] != window["end"]}
         for index, window in enumerate(windows):
-            if window["start"] == window["end"]:
+            if window["start"] == window["end"] and window["start"] not in ends:
                 text = "the end equals the start, so the window lasts 24 hours"
-                yield Advice(f"{path}[{index}].end", window["end"], text, is_often_harmless=True)
+                yield note.on_field("WindowOf24Hours", f"{path}[{index}].end", window["end"], text)
 
 
-def _lint_ignored_fields(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[Advice]:
+def _lint_ignored_fields(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[Remark]:
     if checked.windows is None:
         return
     for name in ("daysOfWeek", "hoursOfDay", "sessions"):
         if name in spec:
-            yield Advice(
+            yield warning.on_field(
+                "FieldIgnored",
                 name,
                 spec[name],
-                "ignored, because windows is set; only programs that do not know windows use it, "
-                "so remove it unless you have such a program",
+                "ignored, because windows is set",
+                "only programs that do not know windows use it, so remove it unless you have such a program",
             )
     if isinstance(checked, CapitalMarketsSpec) and checked.early_closes:
-        text = "ignored, because windows is set; write overrides with close instead"
-        yield Advice("earlyCloses", spec["earlyCloses"], text)
+        text = "ignored, because windows is set"
+        remedy = "write overrides with close instead"
+        yield warning.on_field("FieldIgnored", "earlyCloses", spec["earlyCloses"], text, remedy)
 
 
-def _lint_early_closes(spec: Mapping[str, Any]) -> Iterator[Advice]:
+def _lint_early_closes(spec: Mapping[str, Any]) -> Iterator[Remark]:
     first_index_by_day: dict[str, int] = {}
     for index, close in enumerate(spec.get("earlyCloses", ())):
         day = close["date"]
         if day in first_index_by_day:
-            text = (
-                f"earlyCloses[{first_index_by_day[day]}] has the same date, and only the first one counts; "
-                "remove one of the two"
-            )
-            yield Advice(f"earlyCloses[{index}].date", day, text)
+            text = f"earlyCloses[{first_index_by_day[day]}] has the same date, and only the first one counts"
+            field = f"earlyCloses[{index}].date"
+            yield warning.on_field("EarlyCloseRepeated", field, day, text, "remove one of the two")
         first_index_by_day.setdefault(day, index)
 
 
-def _lint_overrides(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[Advice]:
+def _lint_overrides(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[Remark]:
     holidays = [days_of(holiday) for holiday in checked.holidays]
     for index, override in enumerate(checked.overrides):
         field = f"overrides[{index}]"
         entry = spec["overrides"][index]
         if override.windows is None and override.open is None and override.close is None:
-            yield Advice(field, entry, "changes nothing; write windows: [] if the dates are closed")
+            remedy = "write windows: [] if the dates are closed"
+            yield warning.on_field("OverrideEmpty", field, entry, "changes nothing", remedy)
         if override.open is not None and override.close is not None and override.close <= override.open:
-            yield Advice(
-                f"{field}.close",
-                entry["close"],
-                "not later than open, so the schedule is closed on these dates",
-            )
+            text = "not later than open, so the schedule is closed on these dates"
+            yield warning.on_field("CloseBeforeOpen", f"{field}.close", entry["close"], text)
         # An override without `windows` only moves the opening or closing time, and so cannot open a holiday.
         # Warn of that, unless the override has only `close: "24:00"`, which is meant to end a window.
         only_closes_at_midnight = override.open is None and override.close == "24:00"
         if override.windows is None and not only_closes_at_midnight:
             for position, days in enumerate(map(days_of, override.dates)):
                 if any(common_days(days, holiday) for holiday in holidays):
-                    text = (
-                        "open and close do not reopen a holiday; to open on a holiday, "
-                        "give the override windows"
-                    )
-                    yield Advice(f"{field}.dates[{position}]", entry["dates"][position], text)
+                    text = "open and close do not reopen a holiday"
+                    remedy = "to open on a holiday, give the override windows"
+                    path = f"{field}.dates[{position}]"
+                    yield warning.on_field("HolidayStaysClosed", path, entry["dates"][position], text, remedy)
 
 
-def _lint_never_active(checked: ScheduleSpec, timeline: Line, at: datetime | None) -> Iterator[Advice]:
+def _lint_never_active(checked: ScheduleSpec, timeline: Line, at: datetime | None) -> Iterator[Remark]:
     if isinstance(checked, TimeBasedSpec) and not checked.enabled:
-        yield Advice("enabled", checked.enabled, "never active, because this is false")
+        yield warning.on_field(
+            "NeverActive", "enabled", checked.enabled, "never active, because this is false"
+        )
         return
     schedule = Schedule(checked.timezone, timeline)
     if not schedule.active_s(FIRST_SECOND) and schedule.next_transition_s(FIRST_SECOND) is None:
-        yield Advice(_usual_hours_field(checked), None, "never active: no local time is inside")
+        text = "never active: no local time is inside"
+        yield warning.on_field("NeverActive", _usual_hours_field(checked), None, text)
     elif at is not None and not schedule.active(at) and schedule.next_transition(at) is None:
         ended = schedule.prev_transition(at)
         since = "" if ended is None else f"; the last time ended at {format_instant(ended)}"
-        yield Advice(
-            "validThrough" if checked.valid_through is not None else "", None, f"never active again{since}"
-        )
+        field = "validThrough" if checked.valid_through is not None else ""
+        yield warning.on_field("NeverActiveAgain", field, None, f"never active again{since}")
 
 
 def _lint_repeated_transitions(
     checked: ScheduleSpec, timeline: Line, at: datetime | None
-) -> Iterator[Advice]:
+) -> Iterator[Remark]:
     """Yield advice about transitions that occur twice, because the clock goes back."""
     if at is None:
         return
@@ -236,7 +225,7 @@ def _lint_repeated_transitions(
 
 def _lint_clock_change(
     checked: ScheduleSpec, timeline: Line, changes_at: int, old_offset: int, new_offset: int
-) -> Iterator[Advice]:
+) -> Iterator[Remark]:
     # If the clock goes forward, this range of local times is empty.
     repeats_from = changes_at + new_offset
     repeats_until = changes_at + old_offset
@@ -248,7 +237,8 @@ def _lint_clock_change(
             f"occur twice: the schedule changes at {format_clock(transition)}, changes back, "
             f"and changes again at the second {format_clock(transition)}"
         )
-        yield Advice(_usual_hours_field(checked), format_day(transition // DAY_SECONDS), text)
+        day = format_day(transition // DAY_SECONDS)
+        yield warning.on_field("TransitionRepeated", _usual_hours_field(checked), day, text)
 
 
 def _usual_hours_field(checked: ScheduleSpec) -> str:

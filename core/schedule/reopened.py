@@ -4,15 +4,19 @@ from collections.abc import Iterator
 from typing import Final
 
 from fivespot.core.api.schedules import TimeBasedSpec
+from fivespot.core.public.remarks import Remark, note
 from fivespot.core.schedule.dates import Days, common_days, days_of, format_days
 from fivespot.core.schedule.precedence import days_with_own_windows
 from fivespot.core.schedule.spec import ScheduleSpec
 
 _MAX_NAMED: Final = 5
+_REMEDY: Final = (
+    "to close these dates, put them into a schedule of their own, as in docs/everyday.md#an-exam-week"
+)
 
 
-def reopened_holidays(spec: ScheduleSpec, within: Days) -> Iterator[tuple[str, str, str]]:
-    """Yield field, value and advice for each holiday that an override reopens on a day in `within`."""
+def reopened_holidays(spec: ScheduleSpec, within: Days) -> Iterator[Remark]:
+    """Yield a note on each holiday that an override reopens on a day in `within`."""
     opened = [days for days, override in days_with_own_windows(spec) if override.windows]
     is_time_based = isinstance(spec, TimeBasedSpec)
     why = "its entry has no more days than the holiday" if is_time_based else "goes before holidays"
@@ -27,9 +31,5 @@ def reopened_holidays(spec: ScheduleSpec, within: Days) -> Iterator[tuple[str, s
         dates = ", ".join(map(format_days, reopened[:_MAX_NAMED]))
         if len(reopened) > _MAX_NAMED:
             dates += f" and {len(reopened) - _MAX_NAMED} more"
-        advice = (
-            f"no effect on {dates}: an override has windows then, and {why}; "
-            "to close these dates, put them into a schedule of their own, "
-            "as in docs/everyday.md#an-exam-week"
-        )
-        yield f"holidays[{index}]", text, advice
+        effect = f"no effect on {dates}: an override has windows then, and {why}"
+        yield note.on_field("HolidayReopened", f"holidays[{index}]", text, effect, _REMEDY)

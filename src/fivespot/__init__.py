@@ -42,22 +42,23 @@ def load(
     paths: Iterable[str | PathLike[str]] | str | PathLike[str],
     *,
     kustomize: bool = False,
-    strict: bool = False,
+    strict: bool = True,
 ) -> Fleet:
     """Read a fleet from files, folders and `-` (standard input), as kubectl would read them.
 
-    Write `load("fleet.yaml", strict=True)`. Without `strict`, what cannot be read, or would be refused by a
-    cluster, is left out and listed in `Fleet.problems`; an unreadable path is also logged as a warning.
-    With `kustomize`, a folder with a kustomization is built by the program kustomize or kubectl.
+    With `kustomize`, a folder with a kustomization is built by the program kustomize or kubectl. With
+    `strict=False`, as for `lint`, what cannot be read, or would be refused by a cluster, is left out and
+    listed in `Fleet.problems`.
 
     Raises:
-        FivespotError: with `strict`, if there is any problem, or neither a machine nor a provider.
+        FivespotError: with `strict`, if there is any problem, a misspelt reference to a provider, a
+            kustomization that changes the objects and was not built, or neither a machine nor a provider.
     """
-    import logging
     import os
 
     from fivespot.adapters.files.fleet import load as load_files
     from fivespot.core.errors import FivespotError
+    from fivespot.core.library.references import missing_providers
     from fivespot.core.public.arguments import one_or_many, require_flag
     from fivespot.core.texts.phrases import escape_controls
 
@@ -65,16 +66,14 @@ def load(
     require_flag("strict", strict)
     named = one_or_many("paths", paths, str | bytes | os.PathLike, "a path")
     files = [os.fsdecode(path) for path in named]
-    fleet = load_files(files, kustomize=kustomize)
-    if strict and fleet.problems:
-        raise FivespotError("\n".join(escape_controls(str(it)) for it in fleet.problems))
-    if strict and not fleet.machines and not fleet.providers:
+    fleet = load_files(files, kustomize=kustomize, as_deployed=strict)
+    if not strict:
+        return fleet
+    misspelt = (each.message for each in missing_providers(fleet, only_misspelt=True))
+    if refusals := [*map(str, fleet.problems), *misspelt]:
+        raise FivespotError("\n".join(map(escape_controls, refusals)))
+    if not fleet.machines and not fleet.providers:
         raise FivespotError(f"no ScheduledMachine and no provider in {files}; check the path")
-    for problem in fleet.problems:
-        is_about_whole_path = not problem.line and not problem.object
-        if is_about_whole_path:
-            # `warnings.warn` would raise in a program that treats warnings as errors.
-            logging.getLogger(__name__).warning("%s", escape_controls(str(problem)))
     return fleet
 
 

@@ -52,7 +52,7 @@ def _inside(root: Mapping[str, Any], schema: Mapping[str, Any], value: Any, path
         for name, below in schema["properties"].items():
             if name in value:
                 yield from _faults(root, below, value[name], f"{path}.{name}")
-    if isinstance(value, list):
+    if isinstance(value, list) and "$ref" not in schema:
         for index, item in enumerate(value):
             yield from _faults(root, schema["items"], item, f"{path}[{index}]")
 

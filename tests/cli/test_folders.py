@@ -62,10 +62,6 @@ def test_broken_file_that_names_our_kind_is_an_error(repo: Path, name: str, data
     assert f"{repo / name}:" in done.err
 
 
-def test_kustomization_without_k_gives_a_warning(repo: Path) -> None:
-    assert f"Warning: {repo}/kustomization.yaml is not applied" in run("simulate", repo).err
-
-
 @pytest.mark.slow
 def test_k_builds_the_folder_or_shows_why_not(
     repo: Path, control_plane_programs: Path, monkeypatch: pytest.MonkeyPatch

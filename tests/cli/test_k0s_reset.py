@@ -11,8 +11,6 @@ OLD = "customCleanUpCommands"
 V1BETA2 = {"spec.infrastructureSpec.apiVersion": "infrastructure.cluster.x-k8s.io/v1beta2"}
 STOP = "systemctl stop k0sworker"
 RESET = "/usr/local/bin/k0s reset"
-ONLY_K0S = "that is right if only k0s uses it"
-RUNS_ON = "k0s runs on after the loan, unless a script"
 ROOT = {f"{HOST}.user": "root"}
 
 
@@ -22,12 +20,20 @@ def lint(folder, changes, *flags):
     return done
 
 
+def notes(done):
+    return [each for each in done.remarks if each.code.startswith("Reset")]
+
+
+def said(done):
+    return "\n".join(each.words for each in notes(done))
+
+
 def advised(done):
-    return yaml.safe_load(done.err.partition(f"add to {HOST}:\n")[2].partition("\n")[0])
+    return yaml.safe_load(said(done).partition(f"add to {HOST}:\n")[2].partition("\n")[0])
 
 
 def notes_with_an_edit(done):
-    return [line for line in done.err.splitlines() if line.startswith("Note:") and ONLY_K0S not in line]
+    return [each.words for each in notes(done) if each.code != "ResetDeletesFolder"]
 
 
 def test_advised_line_ends_the_note(tmp_path, subtests):
@@ -42,12 +48,12 @@ def test_advised_line_ends_the_note(tmp_path, subtests):
     ]:
         with subtests.test(str(changes)):
             assert advised(lint(tmp_path, changes)) == {field: [STOP, reset]}
-            assert "secure_path" not in lint(tmp_path, changes | {f"{HOST}.{field}": [STOP, reset]}).err
+            assert "ResetMayFail" not in lint(tmp_path, changes | {f"{HOST}.{field}": [STOP, reset]}).codes()
 
 
 def test_own_bare_reset_gets_the_full_path(tmp_path):
     for commands in ([STOP, "k0s reset"], [f"{STOP} && sudo k0s reset"]):
-        assert f"write `{RESET}` in {HOST}.{OLD}" in lint(tmp_path, {f"{HOST}.{OLD}": commands}).err
+        assert f"write `{RESET}` in {HOST}.{OLD}" in lint(tmp_path, {f"{HOST}.{OLD}": commands}).out
 
 
 def test_other_hosts_get_no_note(tmp_path, subtests):
@@ -64,27 +70,25 @@ def test_other_hosts_get_no_note(tmp_path, subtests):
         {"spec.infrastructureSpec.kind": "DockerMachine"},
     ]:
         with subtests.test(str(changes)):
-            assert "secure_path" not in lint(tmp_path, changes).err
+            assert "ResetMayFail" not in lint(tmp_path, changes).codes()
 
 
 def test_shipped_examples_get_no_note():
-    assert "secure_path" not in run("lint", EXAMPLES).err
+    assert "ResetMayFail" not in run("lint", EXAMPLES).codes()
 
 
 def test_init_has_one_note_and_strict_lint_passes(tmp_path):
     sheet = tmp_path / "hosts.csv"
     sheet.write_text("name,address,ssh_user\na,10.0.0.1,ops\nb,10.0.0.2,root\nc,10.0.0.3,ops\n")
     done = run("init", sheet, "--cluster", "night")
-    assert "\nNote: a, c: with useSudo" in done.err
-    assert advised(done) == {"cleanUpCommands": [STOP, RESET]}
+    assert "\nNote: a, c: " in done.err
+    assert f'cleanUpCommands: ["{STOP}", "{RESET}"]' in done.err
     assert RESET not in done.out
     linted = run("lint", "--strict", written(tmp_path, *yaml.safe_load_all(done.out)))
-    assert (linted.status, advised(linted)) == (0, advised(done))
-    assert RESET not in linted.out
+    assert (linted.status, advised(linted)) == (0, {"cleanUpCommands": [STOP, RESET]})
 
 
 def test_reset_gets_the_flags_also_for_root(tmp_path, subtests):
-    before = lint(tmp_path, ROOT, "-o", "json").out
     for args, flags in [
         (["--data-dir=/d"], "--data-dir=/d"),
         (["--cri-socket", "remote:/run/c.sock", "-v"], "--cri-socket=remote:/run/c.sock"),
@@ -101,21 +105,21 @@ def test_reset_gets_the_flags_also_for_root(tmp_path, subtests):
             changes = ROOT | {f"{K0S}.args": args}
             done = lint(tmp_path, changes, "-o", "json")
             assert advised(done) == {OLD: [STOP, f"{RESET} {flags}"]}
-            assert "secure_path" not in done.err
-            assert done.out.count('"level"') == before.count('"level"')
+            assert "secure_path" not in said(done)
+            assert '"ResetMayFail"' in done.out
             assert not notes_with_an_edit(lint(tmp_path, changes | {f"{HOST}.{OLD}": advised(done)[OLD]}))
 
 
 def test_own_reset_gets_the_flag_that_it_lacks(tmp_path):
     for flag in ("--data-dir", "--kubelet-root-dir", "--cri-socket"):
         done = lint(tmp_path, {f"{K0S}.args": [f"{flag}=/d"], f"{HOST}.{OLD}": [STOP, RESET]})
-        assert f"write `{RESET} {flag}=/d` in {HOST}.{OLD}" in done.err
+        assert f"write `{RESET} {flag}=/d` in {HOST}.{OLD}" in said(done)
 
 
 def test_folder_that_the_shell_expands_is_not_copied(tmp_path):
     done = lint(tmp_path, ROOT | {f"{K0S}.args": ["--data-dir=/d/$(hostname -s)"]})
-    assert "with the same --data-dir as in" in done.err
-    assert "/d/" not in done.err
+    assert "with the same --data-dir as in" in said(done)
+    assert "/d/" not in said(done)
 
 
 def test_reset_that_needs_no_flag_gets_no_note(tmp_path, subtests):
@@ -132,13 +136,13 @@ def test_reset_that_needs_no_flag_gets_no_note(tmp_path, subtests):
     ]:
         with subtests.test(f"{arg} {commands}"):
             changes = ROOT | {f"{K0S}.args": [arg], f"{HOST}.{OLD}": commands or None}
-            assert "Note:" not in lint(tmp_path, changes).err
+            assert not notes(lint(tmp_path, changes))
 
 
 def test_shared_folder_gets_no_command_that_deletes_it(tmp_path):
     for folder in ("/", ".", "/home/", "/home/ann", "/data"):
-        said = lint(tmp_path, ROOT | {f"{K0S}.args": [f"--data-dir={folder}"]}).err
-        assert (RESET in said, "a folder that only k0s uses" in said) == (False, True)
+        words = said(lint(tmp_path, ROOT | {f"{K0S}.args": [f"--data-dir={folder}"]}))
+        assert (RESET in words, "a folder that only k0s uses" in words) == (False, True)
 
 
 def test_folder_that_k0smotron_does_not_find_is_a_note(tmp_path, subtests):
@@ -146,8 +150,7 @@ def test_folder_that_k0smotron_does_not_find_is_a_note(tmp_path, subtests):
         with subtests.test(arg):
             changes = ROOT | {f"{K0S}.args": [f"--kubelet-root-dir{arg}"]}
             done = lint(tmp_path, changes)
-            assert "the reset lacks --kubelet-root-dir" in done.err
-            assert "--kubelet-root-dir" not in done.out
+            assert "the reset lacks --kubelet-root-dir" in said(done)
             if folder:
                 assert advised(done) == {OLD: [STOP, f"{RESET} --kubelet-root-dir={folder}"]}
                 assert not notes_with_an_edit(lint(tmp_path, changes | {f"{HOST}.{OLD}": advised(done)[OLD]}))
@@ -161,9 +164,8 @@ def test_reset_that_empties_a_shared_folder_is_a_note(tmp_path, subtests):
     ]:
         with subtests.test(f"{flag} {commands}"):
             done = lint(tmp_path, ROOT | {f"{K0S}.args": [f"{flag}=/scratch"], f"{HOST}.{OLD}": commands})
-            assert "each reset deletes all of /scratch" in done.err
-            assert f"first give {flag} a folder" in done.err
-            assert "/scratch" not in done.out
+            assert "each reset deletes all of /scratch" in said(done)
+            assert f"first give {flag} a folder" in said(done)
 
 
 def test_other_folder_that_a_reset_empties_is_a_note(tmp_path, subtests):
@@ -175,11 +177,11 @@ def test_other_folder_that_a_reset_empties_is_a_note(tmp_path, subtests):
     ]:
         with subtests.test(f"{arg} {commands}"):
             done = lint(tmp_path, ROOT | {f"{K0S}.args": [arg], f"{HOST}.{OLD}": commands})
-            note = one_line(done.err, f"each reset deletes all of {folder}; {ONLY_K0S}")
-            assert folder not in done.out
+            note = done.remark("ResetDeletesFolder").words
+            assert f"each reset deletes all of {folder};" in note
             subfolder = note.partition("append ")[2].split()[0]
             followed = {f"{HOST}.{OLD}": commands and [STOP, commands[1] + subfolder]}
-            assert "Note:" not in lint(tmp_path, ROOT | {f"{K0S}.args": [arg + subfolder]} | followed).err
+            assert not notes(lint(tmp_path, ROOT | {f"{K0S}.args": [arg + subfolder]} | followed))
 
 
 def test_folder_of_k0s_or_with_other_advice_gets_no_such_note(tmp_path, subtests):
@@ -192,7 +194,10 @@ def test_folder_of_k0s_or_with_other_advice_gets_no_such_note(tmp_path, subtests
         ("--cri-socket=remote:/run/c.sock", [STOP, f"{RESET} --cri-socket=remote:/run/c.sock"]),
     ]:
         with subtests.test(f"{arg} {commands}"):
-            assert ONLY_K0S not in lint(tmp_path, {f"{K0S}.args": [arg], f"{HOST}.{OLD}": commands}).err
+            assert (
+                "ResetDeletesFolder"
+                not in lint(tmp_path, {f"{K0S}.args": [arg], f"{HOST}.{OLD}": commands}).codes()
+            )
 
 
 def test_commands_without_k0s_get_its_stop_and_reset(tmp_path, subtests):
@@ -210,17 +215,18 @@ def test_commands_without_k0s_get_its_stop_and_reset(tmp_path, subtests):
     ]:
         with subtests.test(f"{changes} {commands}"):
             done = lint(tmp_path, changes | {f"{HOST}.{OLD}": commands})
-            items = one_line(done.err, RUNS_ON, f"{HOST}.{OLD}").split("`")[1]
+            items = done.remark("ResetMayNotStop").remedy.split("`")[1]
             assert yaml.safe_load(f"[{items}]") == added
-            assert OLD not in done.out
-            assert RUNS_ON not in lint(tmp_path, changes | {f"{HOST}.{OLD}": added + commands}).err
+            assert (
+                "ResetMayNotStop" not in lint(tmp_path, changes | {f"{HOST}.{OLD}": added + commands}).codes()
+            )
 
 
 def test_reset_before_any_stop_gets_the_stop(tmp_path, subtests):
     for commands in ([RESET], [RESET, STOP], [f"{RESET} && {STOP}"], [f"{RESET} --data-dir=/home"]):
         with subtests.test(str(commands)):
             done = lint(tmp_path, {f"{HOST}.{OLD}": commands})
-            note = one_line(done.err, "k0s refuses")
+            note = done.remark("ResetMayNotStop").words
             added = yaml.safe_load(f"[{note.split('`')[1]}]")
             followed = lint(tmp_path, {f"{HOST}.{OLD}": added + commands})
             assert added == [STOP]
@@ -241,7 +247,7 @@ def test_commands_that_stop_k0s_get_no_such_note(tmp_path, subtests):
         ["rm /a", STOP],
     ):
         with subtests.test(str(commands)):
-            assert "unless a script" not in lint(tmp_path, {f"{HOST}.{OLD}": commands}).err
+            assert "ResetMayNotStop" not in lint(tmp_path, {f"{HOST}.{OLD}": commands}).codes()
 
 
 def test_diff_and_sandbox_name_a_refused_reset(tmp_path):
@@ -250,7 +256,7 @@ def test_diff_and_sandbox_name_a_refused_reset(tmp_path):
         (tmp_path / folder).mkdir()
     old = written(tmp_path / "old", time_based(), scheduled_machine())
     new = written(tmp_path / "new", time_based(), harmful)
-    assert "no loan begins" in " ".join(run("diff", old, new).out.split())
+    assert run("diff", old, new).codes() == ["HarmfulReset"]
     done = run("sandbox", new, "--for", "1m")
     assert (done.status, "Every machine did" in done.out) == (1, False)
 

@@ -5,22 +5,26 @@ from pathlib import Path
 
 import pytest
 
+from fivespot.core.public.remarks import Level
 from tests.cli.running import EXAMPLES, line_number, lines, one_line, run, written
 from tests.support import builders
 
 
-def test_shipped_examples_have_no_errors_or_warnings() -> None:
+def without_sudo(machine: builders.Manifest) -> builders.Manifest:
+    return builders.changed(machine, {"spec.infrastructureSpec.spec.user": "root"})
+
+
+def test_shipped_examples_have_no_remark() -> None:
     done = run("lint", "--strict", str(EXAMPLES))
-    assert done.status == 0
-    assert done.err.startswith("0 errors, 0 warnings, ")
-    assert done.err.endswith("a cluster accepts 4 machines and 3 providers\n")
+    assert (done.status, done.out) == (0, "")
+    assert done.err == "0 errors, 0 warnings, 0 notes; a cluster accepts 4 machines and 3 providers\n"
 
 
 def test_findings_are_sorted_by_level_and_have_a_place(tmp_path: Path) -> None:
     path = written(
         tmp_path,
         builders.time_based("unused", timezone="US/Eastern"),
-        builders.scheduled_machine("desk-1", schedule=builders.reference("missing")),
+        without_sudo(builders.scheduled_machine("desk-1", schedule=builders.reference("missing"))),
         builders.scheduled_machine("desk-2", priority=300),
     )
     done = run("lint", path)
@@ -91,13 +95,13 @@ def test_invalid_provider_is_not_reported_as_missing(tmp_path: Path) -> None:
     refused = builders.time_based(validFrom="tomorrow")
     done = run("lint", written(tmp_path, builders.scheduled_machine(), refused))
     assert done.status == 1
-    assert len(done.out.splitlines()) == 1
+    assert done.codes(Level.WARNING) == ["Refused"]
     assert "spec.validFrom" in one_line(done.out, ": error: ")
 
 
 def test_kind_of_others_is_a_note_about_its_status(tmp_path: Path) -> None:
     moon = builders.provider("MoonPhase", "full")
-    machine = builders.scheduled_machine(schedule=builders.reference("full", kind="MoonPhase"))
+    machine = without_sudo(builders.scheduled_machine(schedule=builders.reference("full", kind="MoonPhase")))
     bare = one_line(run("lint", written(tmp_path, machine, moon)).out, ": note: ")
     assert "simulations use its status: without status.active, the last known state holds" in bare
     moon["status"] = {"active": False}
@@ -122,6 +126,9 @@ def test_json_output_is_valid_json(written_as: str, value: object, tmp_path: Pat
         "field": "spec.priority",
         "value": value,
         "text": error["text"],
+        "code": "Refused",
+        "remedy": "",
+        "machines": [],
     }
 
 
@@ -161,7 +168,7 @@ def test_schedule_without_timezone_gets_only_a_note(tmp_path: Path) -> None:
 
 def test_link_to_a_folder_is_named(tmp_path: Path) -> None:
     (tmp_path / "more").symlink_to(EXAMPLES)
-    assert run("lint", tmp_path).err.startswith(f"Warning: {tmp_path}/more is not read")
+    assert run("lint", tmp_path).remark("NotRead").subject == f"{tmp_path}/more"
 
 
 @pytest.mark.quick(1)
@@ -169,8 +176,10 @@ def test_link_to_a_folder_is_named(tmp_path: Path) -> None:
 def test_namespace_flag_names_the_objects_without_one(tmp_path: Path, command: str) -> None:
     metadata = {"name": "loose"}, {"name": "in", "namespace": "lab"}, {"name": "out", "namespace": "default"}
     path = written(tmp_path, *(builders.scheduled_machine() | {"metadata": it} for it in metadata))
-    assert "without a namespace: ScheduledMachine loose;" in run(command, path, "-n", "lab").err
-    assert "without a namespace" not in run(command, path, "-n", "default").err
+    assert (
+        run(command, path, "-n", "lab").remark("NamespaceMissing").text.endswith(": ScheduledMachine loose")
+    )
+    assert "NamespaceMissing" not in run(command, path, "-n", "default").codes()
 
 
 def test_switch_at_its_default_is_a_note(tmp_path: Path) -> None:

@@ -32,7 +32,8 @@ def findings(folder: Path, *documents: Manifest, typed: str = "") -> list[dict[s
     """Lint the documents. `typed` is YAML text that takes the place of the value TYPED."""
     path = folder / "fleet.yaml"
     path.write_text(manifests(*documents).replace("TYPED", typed))
-    return json.loads(run("lint", path, "-o", "json", "--at", AT.isoformat()).out)
+    found = json.loads(run("lint", path, "-o", "json", "--at", AT.isoformat()).out)
+    return [each for each in found if each["code"] != "ResetMayFail"]
 
 
 def errors(folder: Path, machine: Manifest, typed: str = "") -> list[str]:

@@ -86,9 +86,9 @@ def test_fault_between_two_edits_of_a_script_is_named(target, wrong, right, caus
     assert warnings(right, right) == ()
 
 
-def test_event_without_effect_is_named_only_in_the_script() -> None:
+def test_event_without_effect_is_a_warning_of_the_run() -> None:
     day = _day(_fleet(*_chain(1)), script={"at": START, "release": "desk-1"})
-    assert (day.warnings, [bool(event.ignored) for event in day.script]) == ((), [True])
+    assert [each.code for each in day.remarks] == ["EventIgnored"]
 
 
 def test_warnings_come_before_what_was_left_out(tmp_path) -> None:
@@ -98,5 +98,5 @@ def test_warnings_come_before_what_was_left_out(tmp_path) -> None:
     script = tmp_path / "script.yaml"
     script.write_text("[{at: 1h, release: desk-2}, {at: 2h, release: desk-1}]")
     lines = run("simulate", path, "--script", str(script), "--only", "desk-1").err.splitlines()
-    assert [line.split()[0] for line in lines] == ["Warning:", "Warning:", "script:", "skipped"]
-    assert lines[2].endswith("1 unselected object: default/desk-2")
+    assert [line.split()[0] for line in lines] == ["Warning:", "Warning:", "skipped", "script:"]
+    assert lines[3].endswith("1 unselected object: default/desk-2")

@@ -112,7 +112,7 @@ def test_lint_advises_the_same_edit_only_for_copies(tmp_path, subtests):
         with subtests.test(str(documents)):
             done = run("lint", written(tmp_path, *documents))
             assert done.err.startswith("1 error")
-            assert (SAME_EDIT in done.err, SAME_EDIT in done.out) == (is_advised, False)
+            assert ("CopiesDiffer" in done.codes()) == is_advised
 
 
 @pytest.mark.quick(2)

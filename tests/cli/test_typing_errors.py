@@ -1,7 +1,7 @@
 """The message for a small mistake in a name or a file suggests its correction."""
 
 from tests.cli.floors import on_floors
-from tests.cli.running import one_line, run, written
+from tests.cli.running import run, written
 from tests.support import builders
 
 
@@ -19,29 +19,28 @@ def test_misspelt_kind_is_only_a_note(tmp_path, subtests):
     ]:
         with subtests.test(kind):
             done = run("lint", "--strict", written(tmp_path, *following(kind)))
-            assert one_line(done.err, "Note: ", kind, f"did you mean {meant}?")
-            assert (done.status, meant in done.out) == (0, False)
+            assert (done.status, done.remark("KindNotBuiltIn").remedy) == (0, f"did you mean {meant}?")
 
 
 def test_misspelt_kind_is_named_with_or_without_object(tmp_path):
     machine, provider = following("ManualSchedule")
     for documents in ([machine], [machine, provider]):
         for command in ("lint", "simulate"):
-            assert "did you mean ManualSpotSchedule?" in run(command, written(tmp_path, *documents)).err
+            assert "KindNotBuiltIn" in run(command, written(tmp_path, *documents)).codes()
 
 
 def test_kind_of_a_third_party_gets_no_guess(tmp_path):
     kinds = ("LockSpotSchedule", "LoadBasedSpotSchedule", "EnergyMarketsSchedule", "SpotSchedule")
     for documents in (*map(following, kinds), following("AnnualSpotSchedule", status={"active": False})):
         for command in ("lint", "simulate"):
-            assert "did you mean" not in run(command, written(tmp_path, *documents)).err
+            assert "KindNotBuiltIn" not in run(command, written(tmp_path, *documents)).codes()
 
 
 def test_simulate_suggests_only_a_near_schedule(tmp_path):
     for name, is_near in (("nihgts", True), ("exams", False)):
         machine = builders.scheduled_machine(schedule=builders.reference(name))
         done = run("simulate", "-o", "json", written(tmp_path, machine, builders.time_based("nights")))
-        assert ("did you mean nights?" in done.err, "did you mean" in done.out) == (is_near, False)
+        assert done.remark("ProviderNotFound").remedy.endswith("did you mean nights?") == is_near
 
 
 @on_floors
@@ -58,6 +57,7 @@ def test_active_of_another_type_is_named(tmp_path):
         path = written(tmp_path, *following("LockSpotSchedule", status={"active": active}))
         for command in (["lint", "--strict"], ["simulate"]):
             done = run(*command, path)
-            assert done.status == 0
-            assert ("not a boolean" in done.err) == (type(active) in (str, int))
+            is_wrong = type(active) in (str, int)
+            assert ("AnswerNotBoolean" in done.codes()) == is_wrong
+            assert done.status == int(is_wrong and "--strict" in command)
         assert ("controller running" in done.out) == (active is None)

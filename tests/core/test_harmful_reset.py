@@ -10,7 +10,6 @@ import yaml
 
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.library.linting import lint
-from fivespot.core.public.remarks import Level
 from tests.support.builders import changed, scheduled_machine, time_based
 
 HOST = "spec.infrastructureSpec.spec"
@@ -27,11 +26,11 @@ RESET = "/usr/local/bin/k0s reset"
 def warnings(changes):
     fleet = Fleet.from_documents([time_based(), changed(scheduled_machine(), changes)])
     assert not fleet.problems
-    return [each for each in lint(fleet) if each.level is Level.WARNING and "reset" in each.text]
+    return [each for each in lint(fleet) if each.code == "HarmfulReset" and "provisionJob" not in each.field]
 
 
 def advised(warning):
-    line = re.search(f"write `(.*)` in {HOST}", warning.text)[1]
+    line = re.search(f"write `(.*)` in {HOST}", warning.words)[1]
     return {f"{HOST}.{field}": commands for field, commands in yaml.safe_load(line).items()}
 
 
@@ -48,7 +47,7 @@ def test_cut_path_names_the_deleted_folder_and_commands(subtests):
             changes = {f"{K0S}.args": args}
             (warning,) = warnings(changes)
             assert (warning.field, warning.value) == (f"{K0S}.args", meant)
-            assert f"deletes all of {deleted};" in warning.text
+            assert f"deletes all of {deleted};" in warning.words
             stop, reset = advised(warning)[OLD]
             assert (stop, shlex.split(reset)) == (STOP, [*RESET.split(), f"{FLAG}={meant}"])
             assert not warnings(changes | advised(warning))
@@ -58,13 +57,13 @@ def test_flag_in_an_earlier_command_wins():
     earlier = {f"{K0S}.preStartCommands": [f"k0s reset {FLAG} /home/.old/k; true"]}
     (warning,) = warnings(earlier | {f"{K0S}.args": [f"{FLAG}=/k"]})
     assert warning.field == f"{K0S}.preStartCommands"
-    assert "deletes all of /home/;" in warning.text
+    assert "deletes all of /home/;" in warning.words
     assert advised(warning) == {OLD: [STOP, f"{RESET} {FLAG}=/k"]}
 
 
 def test_failed_installation_is_reset_with_the_cut_path():
     (warning,) = warnings({f"{K0S}.args": [f"{FLAG}=/home/.k0s/kubelet", "--labels='a"]})
-    assert "deletes all of /home/;" in warning.text
+    assert "deletes all of /home/;" in warning.words
 
 
 def test_unknown_or_shared_folder_is_left_out_of_the_commands(subtests):
@@ -76,14 +75,14 @@ def test_unknown_or_shared_folder_is_left_out_of_the_commands(subtests):
         with subtests.test(str(args)):
             changes = {f"{K0S}.args": args}
             (warning,) = warnings(changes)
-            assert f"deletes all of {deleted};" in warning.text
+            assert f"deletes all of {deleted};" in warning.words
             assert advised(warning) == {OLD: [STOP, reset]}
             assert not warnings(changes | advised(warning))
 
 
 def test_default_folder_does_not_excuse_an_earlier_flag():
     (warning,) = warnings({f"{K0S}.args": [f"{FLAG}=/home/ann/data", f"{FLAG}=/var/lib/k0s/kubelet"]})
-    assert f"all of /home/ann/data; k0smotron reads only the first {FLAG};" in warning.text
+    assert f"all of /home/ann/data; k0smotron reads only the first {FLAG};" in warning.words
     assert advised(warning) == {OLD: [STOP, RESET]}
 
 
@@ -98,14 +97,14 @@ def test_empty_list_gets_the_commands(subtests):
         with subtests.test(str(changes)):
             (warning,) = warnings(changes | {field: []})
             assert (warning.field, advised(warning)) == (field, {field: commands})
-            assert "neither stops nor resets" in warning.text
+            assert "neither stops nor resets" in warning.words
             assert not warnings(changes | advised(warning))
 
 
 def test_shared_folder_needs_a_folder_of_its_own_or_commands():
     shared = {f"{K0S}.args": [f"{FLAG}=/data"]}
     (warning,) = warnings(shared)
-    assert "deletes all of /data, where the owner may have files" in warning.text
+    assert "deletes all of /data, where the owner may have files" in warning.words
     assert not warnings(shared | advised(warning))
 
 

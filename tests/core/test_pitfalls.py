@@ -56,7 +56,7 @@ def test_each_pitfall_is_a_warning_at_its_field(subtests: pytest.Subtests) -> No
         with subtests.test(str(changes)):
             machine = Machine(view=read_machine(changed(scheduled_machine(), changes)))
             found = [each for each in lint(Fleet(machines=(machine,))) if each.field != "spec.schedule.name"]
-            found = [each for each in found if "pods may take all memory" not in each.text]
+            found = [each for each in found if each.code not in ("MemoryNotReserved", "ResetMayFail")]
             assert [(each.level, each.field) for each in found] == [
                 (Level.WARNING, field) for field in fields
             ]

@@ -8,9 +8,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from fivespot.cli.shared.printing.output import format_duration, format_local_time
+from fivespot.cli.shared.printing.output import format_duration
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.times.instant import format_instant
+from fivespot.core.times.local_time import format_local_time
 from fivespot.core.times.typed_time import parse_seconds, parse_span, parse_time
 from fivespot.core.times.zones import names, zone
 

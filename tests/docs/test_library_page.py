@@ -154,9 +154,7 @@ def test_unit_tests_pass_on_their_files(deleting) -> None:
 @pytest.mark.parametrize(
     ("headings", "right", "wrong", "failures"),
     [
-        ([UNIT_TEST], "Schedule, name: nights", "Schedule, name: night", 2),
         ([UNIT_TEST], '"19:00", end: "07:00"', '"19:00", end: "13:00"', 2),
-        ([UNIT_TEST, FREEZE], "Schedule, name: no-freeze", "Schedule, name: no-frieze", 1),
         ([UNIT_TEST, FREEZE], "2027-12-20/", "2027-12-21/", 1),
     ],
 )
@@ -165,9 +163,12 @@ def test_unit_tests_fail_for_a_mistake(headings, right, wrong, failures) -> None
     assert _failures(headings[-1]) == failures
 
 
-def test_unit_tests_refuse_an_invalid_manifest() -> None:
-    _save(_yaml_of(UNIT_TEST).replace('"19:00"', '"25:61"'))
-    with pytest.raises(FivespotError, match="25:61"):
+@pytest.mark.parametrize(
+    ("right", "wrong"), [('"19:00"', '"25:61"'), ("Schedule, name: nights", "Schedule, name: night")]
+)
+def test_unit_tests_refuse_a_wrong_manifest(right, wrong) -> None:
+    _save(_yaml_of(UNIT_TEST).replace(right, wrong))
+    with pytest.raises(FivespotError, match=wrong.split()[-1].strip('"')):
         _failures(UNIT_TEST)
 
 

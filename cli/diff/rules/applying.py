@@ -4,7 +4,7 @@ A stored object keeps its status, and the fields that neither this manifest nor 
 a kill switch, an override or a reclaim outlasts the change, as it does in a cluster.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from functools import partial
 from typing import Any, Final
 
@@ -16,10 +16,13 @@ from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 from fivespot.core.api.codec import decode_or, encode
 from fivespot.core.api.kinds import SCHEDULED_MACHINE, kind_of
 from fivespot.core.api.merge_patch import merged
+from fivespot.core.decision.lending import is_switched_off
 from fivespot.core.library.fleet import Document, Fleet, Machine, Problem, Provider, object_label
 from fivespot.core.library.pauses import Pauses
 from fivespot.core.library.provider_copies import is_provider, problems_of_copies
 from fivespot.core.names import CAPI_GROUP, MACHINE_KIND
+from fivespot.core.public.remarks import Remark, note
+from fivespot.core.texts.phrases import join_first_names
 
 _SWITCHES: Final = ("enabled", "killSwitch")
 
@@ -103,6 +106,28 @@ def applied(
         machines=tuple({each.key: each for each in all_machines}.values()),
         providers=tuple({each.key: each for each in all_providers}.values()),
     )
+
+
+def machine_keys(documents: Iterable[Document]) -> frozenset[str]:
+    """Return `namespace/name` of the machines among the documents. Each must have a namespace."""
+    labels = (object_label(each.body).partition(" ") for each in documents)
+    return frozenset(key for kind, _, key in labels if kind == MACHINE_KIND)
+
+
+def left_out_notes(stored: Iterable[Machine], written: Collection[str]) -> Iterator[Remark]:
+    """Yield a note on the machines that stay lent, although the manifests of their namespace lack them.
+
+    `written` has the keys of the machines in the manifests. These may be a part of the fleet on purpose.
+    """
+    namespaces = {key.partition("/")[0] for key in written}
+    beside = (each for each in stored if each.namespace in namespaces and each.key not in written)
+    if keys := sorted(it.key for it in beside if not (is_switched_off(it.view) or it.view.metadata.deleting)):
+        names = join_first_names(keys)
+        text = (
+            f"NEW lacks {names}; an apply deletes no machine, so their hosts are still offered and stay lent"
+        )
+        remedy = "to give such a host back, set spec.enabled: false"
+        yield note("MachinesLeftOut", names, text, remedy, keys)
 
 
 def stored_objects(fleet: Fleet) -> dict[str, Callable[[], Mapping[str, Any]]]:

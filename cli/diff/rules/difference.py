@@ -9,6 +9,7 @@ import attrs
 
 from fivespot.cli.diff.rules.edits import Edits, edited_fields, edited_specs, relabelled
 from fivespot.cli.diff.rules.group_explanations import explain_groups
+from fivespot.cli.diff.rules.lost_freezes import lost_freezes
 from fivespot.cli.diff.rules.possible_answers import MAX_COMBINED_UNKNOWNS, scenarios
 from fivespot.cli.diff.rules.protection import Loss, compare_protection
 from fivespot.cli.diff.rules.right_now import Explained, held_answers, leaving, with_answers
@@ -18,10 +19,12 @@ from fivespot.cli.shared.views.rules.timelines import Timeline, machine_hours, m
 from fivespot.core.library.fleet import Fleet, Machine
 from fivespot.core.library.intervals import Interval, hours_of, merged, within, without
 from fivespot.core.library.simulation.announcements import read_by
+from fivespot.core.library.simulation.calendar_ends import calendar_warnings
 from fivespot.core.library.simulation.delays import NO_DELAYS
 from fivespot.core.library.simulation.run import simulate
 from fivespot.core.library.simulation.unknown_answers import unknown_answers
 from fivespot.core.library.statements import grouped
+from fivespot.core.public.remarks import Remark, warning
 from fivespot.core.texts.phrases import join_first_names
 
 _NOW: Final = "right now"
@@ -64,14 +67,12 @@ class Difference:
         may_drain: the new machines that drain a plain Node under a condition, each with the condition and the
             effect.
         relabelled: the machines whose labels differ, each with the changes.
-        guesses: why the new fleet may not be what an apply stores.
         added, removed: the machines that only one fleet has.
         edited: `Kind namespace/name` of the objects whose specs differ, with or without an effect.
         fields: the edits of specs, labels and annotations.
         added_schedules, removed_schedules: `Kind namespace/name` of the providers that only one fleet has.
         lost_protection: the machines whose owners are protected less, each with the causes.
-        other_times: whether a lost or gained protection may change when a host is lent.
-        warnings: the warnings about providers of the new fleet that are missing, or cannot be computed.
+        remarks: what the comparison has assumed, and what else needs attention.
         awaits_owners: whether the hours assume that the owners of machines with `awayFor` are away.
     """
 
@@ -82,7 +83,6 @@ class Difference:
     joining: Mapping[str, str]
     added: tuple[str, ...]
     removed: tuple[str, ...]
-    warnings: tuple[str, ...]
     hours_before: float
     hours_after: float
     shifts: tuple[GainAndLoss, ...]
@@ -90,7 +90,6 @@ class Difference:
     after_pause: Mapping[str, str] = attrs.field(factory=dict)
     possible: Mapping[str, str] = attrs.field(factory=dict)
     relabelled: Mapping[str, str] = attrs.field(factory=dict)
-    guesses: tuple[str, ...] = ()
     may_drain: Mapping[str, str] = attrs.field(factory=dict)
     awaits_owners: bool = False
     edited: tuple[str, ...] = ()
@@ -98,7 +97,7 @@ class Difference:
     added_schedules: tuple[str, ...] = ()
     removed_schedules: tuple[str, ...] = ()
     lost_protection: Mapping[str, tuple[Loss, ...]] = attrs.field(factory=dict)
-    other_times: bool = False
+    remarks: tuple[Remark, ...] = ()
 
     @property
     def hours_gained(self) -> float:
@@ -112,12 +111,9 @@ class Difference:
 
     @property
     def differs(self) -> bool:
-        """Whether a machine is added, removed, or lent at other times.
-
-        A change also counts if a pause delays it, or if it depends on a provider's answer or on an owner.
-        """
-        certain = (self.leaving, self.joining, self.added, self.removed, self.shifts)
-        return any((*certain, self.after_pause, self.possible, self.other_times))
+        """Whether an object is added or removed, a spec is edited, or a loan may change."""
+        objects = (self.added, self.removed, self.added_schedules, self.removed_schedules, self.edited)
+        return any((*objects, self.leaving, self.joining, self.shifts, self.after_pause, self.possible))
 
 
 def compare(
@@ -130,7 +126,13 @@ def compare(
     old = read_by(old, start)
     new = read_by(new, start)
     difference = _with_edits(_compare_lent_time(old, new, start, end, timezone), old, new)
-    difference = attrs.evolve(difference, possible=_effects_of_other_answers(old, new, difference))
+    possible = _effects_of_other_answers(old, new, difference)
+    remarks = (
+        *lost_freezes(old, new, set(difference.edited), end),
+        *unknown_answers(new, through=end - timedelta.resolution),
+        *calendar_warnings(new, start, end - timedelta.resolution),
+    )
+    difference = attrs.evolve(difference, possible=possible, remarks=remarks)
     if old.awaits_owners or new.awaits_owners:
         difference = _if_owners_are_away(difference, new)
     return _with_pauses(difference, old, new, timezone)
@@ -165,7 +167,7 @@ def _pause_delays(machine: Machine) -> bool:
     return bool(machine.paused_by) and not (lends_plain_node and intent.kill_switch)
 
 
-def shared_host_warnings(machines: Iterable[Machine], compared: Collection[str]) -> Iterator[str]:
+def shared_host_warnings(machines: Iterable[Machine], compared: Collection[str]) -> Iterator[Remark]:
     """Yield a warning for each host or plain Node that several machines name.
 
     `compared` has the keys of the machines that the diff covers. A host that none of those names is skipped.
@@ -187,7 +189,8 @@ def shared_host_warnings(machines: Iterable[Machine], compared: Collection[str])
                 if len(namespaces) == 1
                 else "machines of different namespaces do not take turns, so both may install it at once"
             )
-        yield f"{join_first_names(sorted(keys))} name the same {shared}: {effect}; correct or delete one"
+        text = f"{join_first_names(keys)} name the same {shared}: {effect}"
+        yield warning("HostShared", shared, text, "correct or delete one", sorted(keys))
 
 
 def _if_owners_are_away(difference: Difference, new: Fleet) -> Difference:
@@ -246,7 +249,6 @@ def _effects_in_words(difference: Difference) -> dict[str, str]:
 def _with_edits(difference: Difference, old: Fleet, new: Fleet) -> Difference:
     """Return the difference with what the manifests show without a simulation."""
     fields = edited_fields(old, new)
-    losses, may_change_lent_times = compare_protection(old, new)
     before, after = ({provider.label for provider in fleet.providers} for fleet in (old, new))
     return attrs.evolve(
         difference,
@@ -255,8 +257,7 @@ def _with_edits(difference: Difference, old: Fleet, new: Fleet) -> Difference:
         relabelled=dict(relabelled(fields)),
         added_schedules=tuple(sorted(after - before)),
         removed_schedules=tuple(sorted(before - after)),
-        lost_protection=losses,
-        other_times=may_change_lent_times,
+        lost_protection=compare_protection(old, new),
     )
 
 
@@ -299,7 +300,6 @@ def _compare_lent_time(
         joining={key: new_targets[key].target.why for key in sorted(lent_after - lent_before)},
         added=tuple(sorted(new_timelines.keys() - old_timelines.keys())),
         removed=tuple(sorted(old_timelines.keys() - new_timelines.keys())),
-        warnings=unknown_answers(new, through=end - timedelta.resolution),
         hours_before=machine_hours(dict.fromkeys(old_timelines.values())),
         hours_after=machine_hours(dict.fromkeys(new_timelines.values())),
         shifts=tuple(shifts.values()),

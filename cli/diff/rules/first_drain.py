@@ -24,6 +24,7 @@ from fivespot.core.library.fleet import Fleet, Machine
 from fivespot.core.library.simulation.grouping import group_machines
 from fivespot.core.library.simulation.plain_nodes import by_node
 from fivespot.core.protocol import keys
+from fivespot.core.public.remarks import warning
 
 
 def new_nodes(old: Fleet, new: Fleet) -> set[str]:
@@ -77,12 +78,13 @@ def _with_refusal_warnings(
     """
     joining = dict(found.joining)
     possible = dict(found.possible)
-    warnings = list(found.warnings)
+    warnings = list(found.remarks)
     for machine in machines:
         intent = machine.view.intent
         if not intent.in_own_cluster or not (refused := _refusal_of(machine, nodes)):
             continue
-        warnings.append(f"{machine.key} lends nothing: {refused.message}")
+        text = f"{machine.key} lends nothing: {refused.message}"
+        warnings.append(warning(refused.reason, machine.key, text, machines=[machine.key]))
         node_exists = intent.node_name in nodes
         join_reason = joining.pop(machine.key, None)
         if join_reason and not node_exists:
@@ -90,7 +92,7 @@ def _with_refusal_warnings(
         # With `awayFor`, the join depends on the owner's absence, so the simulation lists it in `possible`.
         if intent.away_for is not None and node_exists:
             possible.pop(machine.key, None)
-    return attrs.evolve(found, joining=joining, possible=possible, warnings=tuple(warnings))
+    return attrs.evolve(found, joining=joining, possible=possible, remarks=tuple(warnings))
 
 
 def _drain_conditions(

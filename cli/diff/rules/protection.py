@@ -26,17 +26,15 @@ class Loss(NamedTuple):
     why: str
 
 
-def compare_protection(old: Fleet, new: Fleet) -> tuple[dict[str, tuple[Loss, ...]], bool]:
-    """Return the edits that protect each machine's owner less, and whether the times of loans may change.
+def compare_protection(old: Fleet, new: Fleet) -> dict[str, tuple[Loss, ...]]:
+    """Return the edits that protect each machine's owner less.
 
-    The second result is true if any machine loses or gains a protection that affects when its host is lent.
     Each new machine is compared with the old machine that had the same host, else with the old machine of the
     same name. So a new name or address hides no loss.
     """
     by_key = {it.key: it.view for it in old.machines}
     by_host = {it.view.host: it.view for it in old.machines if it.view.host}
     losses = {}
-    changes_lent_times = False
     for machine in new.machines:
         former = by_key.get(machine.key)
         if former is None or former.host != machine.view.host:
@@ -45,13 +43,9 @@ def compare_protection(old: Fleet, new: Fleet) -> tuple[dict[str, tuple[Loss, ..
         after = machine.view.spec
         if before is None or after is None or before == after:
             continue
-        lengthening = tuple(_longer_loans(before, after))
-        # An edit shortens loans if undoing it would lengthen them.
-        shortening = _longer_loans(old=after, new=before)
-        changes_lent_times = changes_lent_times or bool(lengthening) or any(shortening)
-        if machine_losses := (*lengthening, *_other_losses(before, after)):
+        if machine_losses := (*_longer_loans(before, after), *_other_losses(before, after)):
             losses[machine.key] = machine_losses
-    return dict(sorted(losses.items())), changes_lent_times
+    return dict(sorted(losses.items()))
 
 
 def _longer_loans(old: ScheduledMachineSpec, new: ScheduledMachineSpec) -> Iterator[Loss]:

@@ -86,7 +86,7 @@ def endless_hold_warnings(output: Output, allowed: AllowedGroups, now: datetime)
     }
     fleet = Fleet.from_documents([*output.providers, *one_for_each_schedule.values()], allowed=allowed)
     return [
-        warning(f"{text}, as --rejoin 2h does")
-        for _, field, _, text in timing_pitfalls(fleet, Providers(fleet.providers), now)
-        if field == "spec.reclaim.rejoin"
+        warning(f"{each.text}; {each.remedy}, as --rejoin 2h does")
+        for each in timing_pitfalls(fleet, Providers(fleet.providers), now)
+        if each.code == "RejoinNeverComes"
     ]

@@ -215,7 +215,7 @@ def _lint_problems(
         field = finding.field.partition("[")[0]  # cut off a list index
         column = _column_of_field(field)
         if finding.level is Level.ERROR or (finding.level is Level.WARNING and column in row.cells):
-            remedy = finding.text
+            remedy = finding.words
             if column in ("name", "namespace", "labels") and has_other_alphabet(str(finding.value)):
                 remedy += "; Kubernetes accepts only the Latin letters a-z here"
             column = _label_column(row, label_columns, finding) or column

@@ -19,7 +19,7 @@ from fivespot.cli.init.rules.spelling import as_label, as_name, is_placeholder, 
 from fivespot.core.agent.config.mistakes import may_be_list
 from fivespot.core.errors import short_repr_for_message
 from fivespot.core.kubernetes.bodies import value_at
-from fivespot.core.library.linting.program_names import program_name_notes
+from fivespot.core.library.linting.program_names import doubtful_entries
 from fivespot.core.texts.phrases import WarningText, count_with_noun, warning
 
 _MAX_EXAMPLES: Final = 10
@@ -59,7 +59,9 @@ def unprotected_notes(rows: Sequence[SheetRow], pattern: Mapping[str, Any]) -> l
 
 def program_notes(machines: Iterable[Mapping[str, Any]]) -> list[str]:
     """Return the notes on programs that may never match."""
-    return [*map(note, program_name_notes(machine["spec"].get("killIfCommands") for machine in machines))]
+    return [
+        note(it.message) for it in doubtful_entries(each["spec"].get("killIfCommands") for each in machines)
+    ]
 
 
 def replacement_notes(

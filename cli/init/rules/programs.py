@@ -1,25 +1,22 @@
 """The programs that `5spot init` refuses, because they would leave the owner without protection.
 
-`lint` accepts them, since a process may have any command line. But in a sheet or an option, people write the
-name of a product, or a word that refers to the row above.
+A cluster accepts them, since a process may have any command line. But in a sheet or an option, people
+write the name of a product, or a word that refers to the row above.
 """
 
 import re
-import shlex
 from collections.abc import Collection, Iterable
 from typing import Final
 
 from fivespot.cli.init.rules.existing import MAX_NAMES_PER_NOTE, Manifest, host_of
-from fivespot.core.agent.config.mistakes import may_be_list, mistakes
+from fivespot.core.agent.config.mistakes import mistakes
 from fivespot.core.agent.config.patterns import ARGV_PREFIX, EXACT, read_entry
-from fivespot.core.agent.config.titles import file_title
 from fivespot.core.errors import FivespotError
+from fivespot.core.library.linting.program_names import product_name_remark
+from fivespot.core.public.remarks import Level
 from fivespot.core.texts.phrases import join_first_names
 
 _SAME_AS_ABOVE: Final = re.compile(r"(same|ditto)( .*)?", re.IGNORECASE)
-_WORD_AND_NUMBER: Final = re.compile(r"[^\W\d_]+ [0-9][0-9.]*")
-_HAS_FILE: Final = re.compile(r"^\S*[/\\]|\w\.[A-Za-z]{1,3}(\s|$)")
-"""Begins with a path, or names a file, as `Rscript fit.R` does. Such an entry is a command."""
 
 
 def why_no_program(entry: str) -> str:
@@ -30,20 +27,8 @@ def why_no_program(entry: str) -> str:
     if _SAME_AS_ABOVE.fullmatch(entry):
         literal = ARGV_PREFIX if " " in entry else EXACT
         return f"it would be read as a program; write the programs themselves, or else {literal}{entry}"
-    if not (may_be_list(entry) and _is_product_name(pattern.text)):
-        return ""
-    return (
-        "an entry with a blank is searched in the command line, which seldom has a product's name; "
-        f"while the program runs, `5spot-agent match --program {shlex.quote(entry)}` on its host shows what "
-        f"to write. If it is a command, write {pattern.qualifiers}{ARGV_PREFIX}{pattern.text}"
-    )
-
-
-def _is_product_name(text: str) -> bool:
-    first_word, blank, _ = text.partition(" ")
-    if not blank or _HAS_FILE.search(text) or file_title(text):
-        return False
-    return any(map(str.isupper, first_word)) or bool(_WORD_AND_NUMBER.fullmatch(text))
+    remark = product_name_remark(entry)
+    return remark.message if remark is not None and remark.level is Level.WARNING else ""
 
 
 def require_no_programs_on_windows(machines: Iterable[Manifest], windows_nodes: Collection[str]) -> None:

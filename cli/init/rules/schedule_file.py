@@ -130,7 +130,7 @@ def _lint_warnings(providers: Sequence[Provider], followed: Sequence[Provider], 
     fleet = Fleet(providers=tuple(providers), machines=Fleet.from_documents(followers).machines)
     labels = {provider.label for provider in providers}
     findings = [it for it in lint(fleet, at=now) if it.object in labels and it.level is not Level.NOTE]
-    return [f"{each.object}: {each.field}: {each.text}" for each in findings]
+    return [f"{each.object}: {each.field}: {each.words}" for each in findings]
 
 
 def _require_mapping_as_spec(provider: Provider, file: str) -> None:

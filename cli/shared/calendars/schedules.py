@@ -260,7 +260,7 @@ def _instant(at: datetime | None) -> datetime:
 def _end_warnings(manifest: Mapping[str, Any], now: datetime) -> tuple[str, ...]:
     end = calendar_end(manifest)
     text = end.warning(now) if end else None
-    return (text,) if text else ()
+    return (f"{text.text}; {text.remedy}",) if text else ()
 
 
 def _warnings_among(remarks: Sequence[str]) -> list[str]:

@@ -1,16 +1,16 @@
 """For commands that read manifests: PATH, `-f` and `-k`, loading, and refusing a fleet with problems."""
 
 import functools
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Callable, Sequence
 from typing import Any, Final, cast
 
 import click
 
 from fivespot.adapters.options import F
-from fivespot.cli.shared.printing.output import echo_remarks
+from fivespot.cli.shared.printing.remarks import echo_remarks
 from fivespot.cli.shared.printing.terminal import progress
-from fivespot.core.texts.phrases import count_with_noun, join_first_names
+from fivespot.core.public.remarks import Remark, info
+from fivespot.core.texts.phrases import count_with_noun
 lazy from fivespot.adapters.files.collector import without_garbage_collection
 lazy from fivespot.adapters.files.fleet import read_contents
 lazy from fivespot.adapters.files.paths import Text
@@ -21,10 +21,8 @@ lazy from fivespot.core.library.selection import missing_namespace_warnings
 
 PATH: Final = click.Path(allow_dash=True, readable=False)
 """The click type of a path, for shell completion. `load_documents` reports a path that cannot be read."""
-# Keys in `click.Context.meta`.
 _KUSTOMIZE: Final = "fivespot.kustomize"
-_DEFERRED_NOTES: Final = "fivespot.advice"
-_READER_WARNINGS: Final = "fivespot.unread"
+"""A key in `click.Context.meta`."""
 
 
 def kustomize_option(command: F) -> F:
@@ -101,63 +99,29 @@ def file_options(command: F) -> F:
     return cast("F", gathered)
 
 
-@contextmanager
-def defer_skip_notes() -> Iterator[None]:
-    """Hold back the notes on skipped files and objects, and print them at the end of the block.
-
-    They then follow the command's warnings.
-    """
-    meta = click.get_current_context().meta
-    meta[_DEFERRED_NOTES] = []
-    try:
-        yield
-    finally:
-        echo_remarks(meta.pop(_DEFERRED_NOTES))
-
-
-def _echo_skip_note(text: str) -> None:
-    ctx = click.get_current_context(silent=True)
-    if ctx is not None and _DEFERRED_NOTES in ctx.meta:
-        ctx.meta[_DEFERRED_NOTES].append(text)
-    else:
-        echo_remarks([text])
-
-
 def load_documents(
-    paths: Sequence[str], on_text: Callable[[Text], None] | None = None
+    paths: Sequence[str], on_text: Callable[[Text], None] | None = None, *, as_deployed: bool = True
 ) -> tuple[list[Document], list[Problem]]:
     """Read manifests; return the objects of all kinds, and the problems with what cannot be read.
 
-    Print warnings about files that were not read and kustomizations that were not applied, and keep them for
-    `reader_warnings`. Print a note about files that are no manifests. `on_text` is called with the text of
-    each file. If the command has got `-k`, folders are built with kustomize.
+    Print the remarks on files that were left out. `on_text` is called with the text of each file. If the
+    command has got `-k`, folders are built with kustomize. For `as_deployed`, see `read_contents`.
     """
     ctx = click.get_current_context(silent=True)
+    kustomize = ctx is not None and ctx.meta.get(_KUSTOMIZE, False)
     with progress("reading manifests"):
-        contents = read_contents(
-            paths, kustomize=ctx is not None and ctx.meta.get(_KUSTOMIZE, False), seen=on_text
-        )
-    warnings = [*map(str, contents.unread)]
-    if files := contents.ignored_kustomizations:
-        warnings.append(
-            f"{join_first_names(files)} {'is' if len(files) == 1 else 'are'} not applied, "
-            "so a cluster may get other objects; use -k with the folder of the kustomization that you deploy"
-        )
-    echo_remarks(warnings=warnings)
-    if ctx is not None:
-        ctx.meta[_READER_WARNINGS] = (*reader_warnings(), *warnings)
-    if files := contents.skipped_files:
-        count = count_with_noun(len(files), "file that is no manifest", "files that are no manifests")
-        _echo_skip_note(f"skipped {count}: {join_first_names(files)}")
+        contents = read_contents(paths, kustomize=kustomize, as_deployed=as_deployed, seen=on_text)
+    echo_remarks(contents.remarks)
     return contents.documents, contents.problems
 
 
-def reader_warnings() -> tuple[str, ...]:
-    """Return the warnings that `load_documents` has printed during this command."""
-    return tuple(click.get_current_context().meta.get(_READER_WARNINGS, ()))
-
-
-def load_fleet(paths: Sequence[str], allowed: AllowedGroups | None = None, scope: str | None = None) -> Fleet:
+def load_fleet(
+    paths: Sequence[str],
+    allowed: AllowedGroups | None = None,
+    scope: str | None = None,
+    *,
+    as_deployed: bool = True,
+) -> Fleet:
     """Read manifests. Print on standard error how many objects of other kinds were skipped.
 
     Args:
@@ -165,15 +129,16 @@ def load_fleet(paths: Sequence[str], allowed: AllowedGroups | None = None, scope
         allowed: the API groups whose kinds machines may use; None for the defaults.
         scope: the value of the command's `-n`, if any. It only serves to warn that `-n` does not select the
             objects that have no namespace.
+        as_deployed: as for `read_contents`.
     """
     with progress("reading manifests"), without_garbage_collection():
-        documents, problems = load_documents(paths)
+        documents, problems = load_documents(paths, as_deployed=as_deployed)
         fleet = Fleet.from_documents(documents, problems, allowed or DEFAULT_GROUPS)
-        echo_remarks(warnings=missing_namespace_warnings(documents, scope))
+        echo_remarks(missing_namespace_warnings(documents, scope))
         del documents  # free them now, so that the next garbage collection need not scan them
     if fleet.skipped:
         counts = ", ".join(f"{count} {kind}" for kind, count in fleet.skipped.items())
-        _echo_skip_note(f"skipped objects of other kinds: {counts}")
+        echo_remarks([info("KindsSkipped", "", f"skipped objects of other kinds: {counts}")])
     return fleet
 
 
@@ -194,7 +159,7 @@ def require_no_fleet_problems(fleet: Fleet, done: str) -> None:
     require_no_problems(fleet.problems, done, differing_copy_notes(fleet))
 
 
-def require_no_problems(problems: Sequence[Problem], done: str, notes: Sequence[str] = ()) -> None:
+def require_no_problems(problems: Sequence[Problem], done: str, notes: Sequence[Remark] = ()) -> None:
     """Print the problems with the input and the notes on them, and end the command if there is one.
 
     `done` is a past participle such as `simulated`, for the message `nothing was simulated`.

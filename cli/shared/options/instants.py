@@ -6,10 +6,10 @@ from typing import Final
 
 import click
 
-from fivespot.cli.shared.printing.output import format_local_time
 from fivespot.core.errors import InvalidSpec, short_repr_for_message
 from fivespot.core.times import typed_time
 from fivespot.core.times.instant import format_instant
+from fivespot.core.times.local_time import format_local_time
 from fivespot.core.times.typed_time import TypedTime
 from fivespot.core.times.zones import DEFAULT_ZONE, zone
 lazy from fivespot.adapters.kube.client.gateway import Gateway

@@ -5,7 +5,7 @@ import json
 import re
 import sys
 from collections.abc import Callable, Iterable
-from datetime import datetime, timedelta, tzinfo
+from datetime import datetime, timedelta
 from typing import Any, Final
 
 import click
@@ -17,7 +17,6 @@ from fivespot.core.texts.phrases import WarningText, warning
 from fivespot.core.times.instant import format_instant
 lazy from fivespot.adapters.files.scalars import Loader
 
-_DAYS: Final = ("Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun")
 _CLOCK_OR_DATE: Final = re.compile("[0-9]+[:-][0-9:/-]+")
 _UNITS: Final = (("d", 86_400), ("h", 3600), ("m", 60), ("s", 1))
 
@@ -124,26 +123,6 @@ def _yaml_writer(*, bulk: bool) -> Callable[[Any], str]:
 def instant_or_null(at: datetime | None) -> str | None:
     """Return an instant as RFC 3339 text for JSON and YAML, or None for None."""
     return format_instant(at) if at is not None else None
-
-
-def format_local_time(at: datetime, zone: tzinfo) -> str:
-    """Format an instant in a zone's local time, with weekday and offset: `Mon 2026-03-02 09:00:00 +00:00`.
-
-    If the local time is before year 1 or after year 9999, UTC is shown.
-    """
-    try:
-        local = at.astimezone(zone)
-    except OverflowError:
-        local = at
-    # strftime is slow, and writes the year 900 with three digits.
-    offset_seconds = round((local.utcoffset() or timedelta()).total_seconds())
-    minutes, seconds = divmod(abs(offset_seconds), 60)
-    sign = "-" if offset_seconds < 0 else "+"
-    offset = f"{sign}{minutes // 60:02}:{minutes % 60:02}"
-    if seconds:
-        offset += f":{seconds:02}"
-    day = f"{_DAYS[local.weekday()]} {local.year:04}-{local.month:02}-{local.day:02}"
-    return f"{day} {local.hour:02}:{local.minute:02}:{local.second:02} {offset}"
 
 
 @functools.lru_cache(maxsize=4096)

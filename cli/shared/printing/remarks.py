@@ -6,7 +6,7 @@ and HTML take theirs from there, so they have all that a terminal shows.
 
 import os
 import sys
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from typing import Any, Final
 
@@ -17,8 +17,11 @@ from fivespot.adapters.streams import styled
 from fivespot.cli.shared.printing.terminal import terminal_width
 from fivespot.core.errors import as_json_scalar
 from fivespot.core.public.remarks import Level, Remark, by_severity, messages_of
+from fivespot.core.texts.phrases import one_line
 
 _PREFIXES: Final = {Level.ERROR: "Error: ", Level.WARNING: "Warning: ", Level.NOTE: "Note: ", Level.INFO: ""}
+_MAX_IN_REPORT: Final = 10
+"""Of each level. A comment on GitHub has at most 65,536 characters."""
 
 
 @attrs.define
@@ -89,6 +92,15 @@ def take_deferred(at_least: Level) -> list[Remark]:
 def logged_remarks() -> list[Remark]:
     """Return all remarks of this command so far, the most severe first."""
     return by_severity(_log().remarks)
+
+
+def report_lines(remarks: Sequence[Remark], quoted: Callable[[str], str]) -> Iterator[str]:
+    """Yield a line for each of the first warnings and notes. `quoted` escapes markup."""
+    for level in (Level.WARNING, Level.NOTE):
+        messages = messages_of(remarks, level)
+        yield from (_PREFIXES[level] + quoted(one_line(each)) for each in messages[:_MAX_IN_REPORT])
+        if len(messages) > _MAX_IN_REPORT:
+            yield f"-o json has all {len(messages)} {level}s"
 
 
 def remark_as_json(remark: Remark, **keys: str) -> dict[str, Any]:

@@ -7,7 +7,6 @@ import attrs
 
 from fivespot.cli.shared.views.page import page_of
 from fivespot.cli.shared.views.rules.overview import of_run
-from fivespot.cli.shared.views.run_remarks import warnings_of
 from fivespot.core.library.simulation.results import Run
 from fivespot.core.public.arguments import require_type
 
@@ -43,10 +42,6 @@ def page_of_run(run: Run, timezone: str | None) -> Page:
     require_type("timezone", timezone, str | None, "the name of a time zone, such as Europe/London")
     shown_keys = {machine.key for machine in run.machines}
     fleet = attrs.evolve(run.fleet, machines=tuple(it for it in run.fleet.machines if it.key in shown_keys))
-    # Show the manifests that could not be simulated, so that the page is not mistaken for the whole fleet.
-    refused = [f"not simulated: {problem}" for problem in run.problems[:_MOST_ROWS]]
-    if len(run.problems) > _MOST_ROWS:
-        refused.append("run.problems has more")
-    overview = of_run(fleet, run, (*refused, *warnings_of(attrs.evolve(run, fleet=fleet), timezone)))
+    overview = of_run(fleet, run, tuple(each.message for each in run.remarks))
     rows = min(len(overview.groups) + len(overview.warnings), _MOST_ROWS)
     return Page(html=page_of(overview, timezone), height=_HEIGHT_ABOVE_ROWS + _ROW_HEIGHT * rows)

@@ -10,22 +10,21 @@ from datetime import datetime
 
 from fivespot.core.api.kinds import PROMETHEUS
 from fivespot.core.api.machine_spec import ScheduleReference
-from fivespot.core.library.fleet import Fleet, Machine
+from fivespot.core.library.fleet import Fleet, about
 from fivespot.core.library.simulation.schedules import Providers
 from fivespot.core.provider.answer import Members
 from fivespot.core.provider.composite import Composite
 from fivespot.core.provider.kinds import PROVIDER_KIND_BY_NAME
 from fivespot.core.provider.nesting import answer_if_badly_nested
 from fivespot.core.provider.timed import Timed
+from fivespot.core.public.remarks import Remark, note
 
 
-def unknown_hours(
-    fleet: Fleet, providers: Providers, at: datetime | None
-) -> Iterator[tuple[Machine, str, str]]:
-    """Yield machine, `spec.notice` and advice for each such machine. `at` is the present, if it is known."""
+def unknown_hours(fleet: Fleet, providers: Providers, at: datetime | None) -> Iterator[Remark]:
+    """Yield a note on each such machine. `at` is the present, if it is known."""
 
     @functools.cache
-    def advice(namespace: str, reference: ScheduleReference) -> str | None:
+    def advice(namespace: str, reference: ScheduleReference) -> tuple[str, str] | None:
         return _advice(reference, providers.members(namespace), at)
 
     for machine in fleet.machines:
@@ -34,10 +33,10 @@ def unknown_hours(
         if spec is None or spec.notice is None or key is None or key not in providers:
             continue
         if found := advice(machine.view.metadata.namespace, spec.schedule):
-            yield machine, spec.notice.text, found
+            yield about(machine, note.on_field("HoursLeftUnknown", "spec.notice", spec.notice.text, *found))
 
 
-def _advice(root: ScheduleReference, members: Members, at: datetime | None) -> str | None:
+def _advice(root: ScheduleReference, members: Members, at: datetime | None) -> tuple[str, str] | None:
     if root.kind == PROMETHEUS.name:
         return None  # timing.py already warns about a machine that follows a query directly
     if answer_if_badly_nested([root], members):
@@ -47,14 +46,15 @@ def _advice(root: ScheduleReference, members: Members, at: datetime | None) -> s
     if query is None:
         foreign = min((it.label for it in providers if it.kind not in PROVIDER_KIND_BY_NAME), default=None)
         text = f"hours-left is known only while {foreign} publishes nextTransitionTime or activeAtLeastUntil"
-        return text if foreign else None
+        return (text, "") if foreign else None
     if _has_scheduled_end(root, members, at):
-        return f"{query} announces no end, so it can remove the Node earlier than its label hours-left says"
-    return (
+        text = f"{query} announces no end, so it can remove the Node earlier than its label hours-left says"
+        return text, ""
+    text = (
         f"{query} announces no end, so while the machine depends on it, the Node can lack the label "
-        "hours-left, and pods that ask for it stay Pending; let them select only the label lent, or limit "
-        f"{root.label} with a time window in allOf"
+        "hours-left, and pods that ask for it stay Pending"
     )
+    return text, f"let them select only the label lent, or limit {root.label} with a time window in allOf"
 
 
 def _with_all_members(root: ScheduleReference, members: Members) -> frozenset[ScheduleReference]:

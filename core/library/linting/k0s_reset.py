@@ -6,12 +6,12 @@ notes. The controller refuses a reset whose harm is certain (`k0smotron/harm.py`
 
 import posixpath
 import re
-from collections import defaultdict
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Final
 
 import attrs
 
+from fivespot.core.api import reasons
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading.machine import reset_in
 from fivespot.core.k0smotron.flags import (
@@ -25,6 +25,8 @@ from fivespot.core.k0smotron.flags import (
 )
 from fivespot.core.k0smotron.harm import HOST_SPEC, advice_on_commands, begin_with
 from fivespot.core.k0smotron.reset import CleanUp, Installation
+from fivespot.core.library.statements import grouped
+from fivespot.core.public.remarks import Remark, note, warning
 from fivespot.core.texts.phrases import escape_controls, join_first_names
 
 _SERVICES: Final = {"K0sWorkerConfig": "k0sworker", "K0sControllerConfig": "k0scontroller"}
@@ -82,62 +84,64 @@ class _Reset:
         return flags_in(" ; ".join(filter(_ANY_RESET.search, self.commands)))
 
 
-def harmful_reset_warnings(machines: Iterable[MachineView]) -> list[str]:
-    """Return a text for each group of machines with the same harmful reset."""
-    return _by_machines(machines, lambda machine: [machine.harm.refusal] if machine.harm else [])
-
-
-def k0s_reset_notes(machines: Iterable[MachineView]) -> list[str]:
-    """Return each note once, with the machines that it concerns. A note may have several lines."""
-    return _by_machines(machines, _notes)
-
-
-def _by_machines(machines: Iterable[MachineView], texts: Callable[[MachineView], list[str]]) -> list[str]:
-    names_by_text = defaultdict(list)
-    for machine in machines:
-        for text in filter(None, texts(machine)):
-            names_by_text[text].append(machine.metadata.name)
-    return [f"{join_first_names(names)}: {text}" for text, names in names_by_text.items()]
-
-
-def _notes(machine: MachineView) -> list[str]:
-    if machine.spec is None or machine.harm is not None:
+def reset_remarks(machine: MachineView) -> list[Remark]:
+    """Return the warning on a machine's harmful reset, or else the notes on its risks."""
+    if (harm := machine.harm) is not None:
+        return [
+            warning.on_field(reasons.HARMFUL_RESET, harm.field, harm.value, harm.consequence, harm.remedy)
+        ]
+    if machine.spec is None or machine.spec.node is not None:
         return []
     installation, clean_up = reset_in(machine.spec)
     if not installation.is_k0s or clean_up is None or clean_up.awaits_pool:
         return []
-    return [note(_Reset(installation, clean_up)) for note in (_stop_note, _edit_note, _folder_note)]
+    reset = _Reset(installation, clean_up)
+    return [each for rule in (_stop_note, _edit_note, _folder_note) if (each := rule(reset))]
 
 
-def _stop_note(reset: _Reset) -> str:
+def grouped_reset_remarks(machines: Iterable[MachineView]) -> list[Remark]:
+    """Return each of the `reset_remarks` once, with the machines that it concerns."""
+    found = ((attrs.evolve(each, value=None), it.metadata) for it in machines for each in reset_remarks(it))
+    return [
+        attrs.evolve(
+            remark,
+            subject=join_first_names([meta.name for _, meta in group]),
+            machines=tuple(meta.key for _, meta in group),
+        )
+        for remark, group in grouped(found, lambda pair: pair[0]).items()
+    ]
+
+
+def _stop_note(reset: _Reset) -> Remark | None:
     if not reset.may_leave_k0s_running:
-        return ""
+        return None
     if reset.has_own_reset:
-        return (
+        text = (
             f"{reset.field} reset k0s before they stop it, and k0s refuses that, so pods run on "
-            "after the loan, unless a script stops k0s first; "
-            f"{begin_with(reset.k0s.stop_commands())}; {_IF_LENT}"
+            "after the loan, unless a script stops k0s first"
         )
-    return (
-        f"{reset.field} replace k0smotron's stop and reset, so k0s runs on after the loan, "
-        f"unless a script among them stops it; {advice_on_commands(reset.k0s, reset.clean_up)}; {_IF_LENT}"
-    )
+        remedy = begin_with(reset.k0s.stop_commands())
+    else:
+        text = (
+            f"{reset.field} replace k0smotron's stop and reset, so k0s runs on after the loan, "
+            "unless a script among them stops it"
+        )
+        remedy = advice_on_commands(reset.k0s, reset.clean_up)
+    return note.on_field("ResetMayNotStop", HOST_SPEC, None, text, f"{remedy}; {_IF_LENT}")
 
 
-def _edit_note(reset: _Reset) -> str:
-    if not (risks := list(_risks(reset))):
-        return ""
+def _edit_note(reset: _Reset) -> Remark | None:
+    if not (risks := "; ".join(_risks(reset))):
+        return None
     k0s = reset.k0s
-    if remedy := _remedy_without_command(reset):
-        return "; ".join([*risks, remedy])
     if reset.commands:
-        return "; ".join(
-            [*risks, f"write `{escape_controls(k0s.reset_command(k0s.flags))}` in {reset.field}"]
-        )
-    return "; ".join([*risks, f"add to {HOST_SPEC}:\n  {reset.clean_up.line(k0s.stop_and_reset(k0s.flags))}"])
+        edit = f"write `{escape_controls(k0s.reset_command(k0s.flags))}` in {reset.field}"
+    else:
+        edit = f"add to {HOST_SPEC}:\n  {reset.clean_up.line(k0s.stop_and_reset(k0s.flags))}"
+    return note.on_field("ResetMayFail", HOST_SPEC, None, risks, _remedy_without_command(reset) or edit)
 
 
-def _folder_note(reset: _Reset) -> str:
+def _folder_note(reset: _Reset) -> Remark | None:
     """Name the emptied folders that are not known as shared, and whose path does not say whose they are."""
     passed = reset.passed_flags()
     folders = {
@@ -146,12 +150,11 @@ def _folder_note(reset: _Reset) -> str:
         if flag in OWN_FOLDERS and flag not in shared_folders(passed) and not is_folder_of_k0s(path)
     }
     if not folders:
-        return ""
+        return None
     edits = " and ".join(f"/{posixpath.basename(OWN_FOLDERS[flag])} to each {flag}" for flag in folders)
-    return (
-        f"each reset deletes all of {' and '.join(folders.values())}; that is right if only k0s uses it; "
-        f"otherwise append {edits}; a lent host keeps its old reset, see docs/cluster-api.md"
-    )
+    text = f"each reset deletes all of {' and '.join(folders.values())}; that is right if only k0s uses it"
+    remedy = f"otherwise append {edits}; a lent host keeps its old reset, see docs/cluster-api.md"
+    return note.on_field("ResetDeletesFolder", HOST_SPEC, None, text, remedy)
 
 
 def _risks(reset: _Reset) -> Iterator[str]:

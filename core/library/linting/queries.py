@@ -3,6 +3,8 @@
 import re
 from typing import Final
 
+from fivespot.core.public.remarks import Remark, warning
+
 _NOT_CODE: Final = re.compile(r"""\"(?:\\.|[^\"\\])*\"|'(?:\\.|[^'\\])*'|`[^`]*`|\{[^}]*\}|\#[^\n]*""")
 """Strings, label matchers and comments."""
 _COMPARISON_WITHOUT_BOOL: Final = re.compile(
@@ -15,7 +17,7 @@ _SET_OPERATOR: Final = re.compile(r"\b(?:and|or|unless)\b")
 _OR_FALLBACK: Final = re.compile(r"\bor\b[^<>=]*$")
 
 
-def query_advice(query: str, *, hold_if_empty: bool) -> str | None:
+def query_advice(query: str, *, hold_if_empty: bool) -> Remark | None:
     """Return a warning if a comparison without `bool` makes the query answer wrongly; else None.
 
     `hold_if_empty` means `onEmpty: Hold`: the schedule keeps its last answer if the query returns nothing.
@@ -30,17 +32,17 @@ def query_advice(query: str, *, hold_if_empty: bool) -> str | None:
         effect = "can return the value 0, which counts as false"
     else:
         return None
-    text = f"`{operator}` {effect}; write `{operator} bool`, which returns 1 or 0"
+    remedy = f"write `{operator} bool`, which returns 1 or 0"
     counts_series = _without_counts(code) != code
     # With `bool`, a false comparison keeps its series, so set operators and counts have to change, too.
     # Arithmetic drops a series that only one side has. `or` brings it back.
     if _SET_OPERATOR.search(code) or counts_series:
-        text += (
+        remedy += (
             "; do so in each comparison, and write `(a) * (b)` for `a and b`, "
             "`(a) + (b) or (a) or (b)` for `a or b`, `(a) * ((b) == bool 0) or (a)` for `a unless b`, "
             "and sum for count"
         )
-    return text
+    return warning.on_field("ComparisonWithoutBool", "spec.query", query, f"`{operator}` {effect}", remedy)
 
 
 def comparison_that_keeps_zero(query: str) -> str | None:

@@ -24,8 +24,8 @@ def as_lines(findings: Sequence[Remark], *, piped: bool) -> Iterator[str]:
             yield f"  {_repeats_line(finding, same[1:])}"
 
 
-def _repeat_key(finding: Remark) -> tuple[Level, str, str]:
-    return finding.level, finding.field, finding.text
+def _repeat_key(finding: Remark) -> tuple[Level, str, str, str]:
+    return finding.level, finding.field, finding.text, finding.remedy
 
 
 def _repeats_line(first: Remark, others: Sequence[Remark]) -> str:
@@ -36,6 +36,6 @@ def _repeats_line(first: Remark, others: Sequence[Remark]) -> str:
     if values_differ:
         count += ", each with its own value"
     examples = ", ".join(
-        f"{it.object} ({located(it.file, it.line)})" for it in others[: MAX_LISTED_SINGLY - 1]
+        f"{it.subject} ({located(it.file, it.line)})" for it in others[: MAX_LISTED_SINGLY - 1]
     )
     return f"{count}, such as {examples}; -o json lists all"

@@ -4,9 +4,11 @@ Otherwise, when memory runs out, the kernel kills the owner's programs before th
 """
 
 import re
+from collections.abc import Iterator
 from typing import Final
 
 from fivespot.core.api.machine_spec import EmbeddedTemplate, ScheduledMachineSpec
+from fivespot.core.public.remarks import Remark, note, warning
 
 _RESTORE_DEFAULT: Final = "remove spec.reclaim.ownerFirst: false"
 _RESERVED: Final = (
@@ -27,33 +29,32 @@ def reserves_memory(bootstrap: object) -> bool:
     return reserves(bootstrap, "memory")
 
 
-def load_advice(spec: ScheduledMachineSpec) -> str:
-    """Return a warning if the machine has `onLoad` without `ownerFirst`; else "".
+def load_advice(spec: ScheduledMachineSpec) -> Iterator[Remark]:
+    """Yield a warning if the machine has `onLoad` without `ownerFirst`.
 
     Busy pods can then take so much CPU that the owner's programs never reach the load that triggers `onLoad`.
     """
-    if spec.reclaim is None or spec.reclaim.on_load is None or spec.puts_owner_first:
-        return ""
-    return f"beside busy pods, the owner's programs may never get this many cores; {_RESTORE_DEFAULT}"
+    if spec.reclaim is not None and spec.reclaim.on_load is not None and not spec.puts_owner_first:
+        text = "beside busy pods, the owner's programs may never get this many cores"
+        yield warning.on_field("LoadUnreachable", "spec.reclaim.onLoad", None, text, _RESTORE_DEFAULT)
 
 
-def memory_advice(spec: ScheduledMachineSpec) -> str:
-    """Return a note if a machine accepts reclaims, but has neither `ownerFirst` nor reserved memory; else "".
+def memory_advice(spec: ScheduledMachineSpec) -> Iterator[Remark]:
+    """Yield a note if a machine accepts reclaims, but has neither `ownerFirst` nor reserved memory.
 
     A reservation in a worker profile of k0s, or in a file on the host, is not seen.
     """
-    if not spec.accepts_reclaims or spec.puts_owner_first:
-        return ""
-    if reserves_memory(spec.bootstrap_spec.spec):
-        return ""
+    if not spec.accepts_reclaims or spec.puts_owner_first or reserves_memory(spec.bootstrap_spec.spec):
+        return
     reserve = _reservation_remedy(spec.bootstrap_spec)
     # The kubelet of a plain Node may reserve memory already: its flags are in no manifest.
     unless = "unless the kubelet reserves some, " if spec.node is not None else ""
-    return (
-        f"{unless}pods may take all memory, and then the kernel kills the owner's open programs; "
-        f"{f'{_RESTORE_DEFAULT}, or ' if spec.has_agent else ''}{reserve}, "
-        "with the size that the owner needs"
+    text = f"{unless}pods may take all memory, and then the kernel kills the owner's open programs"
+    remedy = (
+        f"{f'{_RESTORE_DEFAULT}, or ' if spec.has_agent else ''}{reserve}, with the size that the owner needs"
     )
+    field = "spec.node" if spec.node else "spec.bootstrapSpec"
+    yield note.on_field("MemoryNotReserved", field, None, text, remedy)
 
 
 def _reservation_remedy(bootstrap: EmbeddedTemplate) -> str:

@@ -9,8 +9,8 @@ from collections.abc import Iterator
 from typing import Any, Final
 
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
-from fivespot.core.library.linting.embedded import Pitfall
 from fivespot.core.names import AGENT_TAINT
+from fivespot.core.public.remarks import Remark, warning
 
 KUBELET_TAINTS: Final = {
     "K0sWorkerConfig": "args",
@@ -26,8 +26,8 @@ _ENTRIES: Final = {
 }
 
 
-def startup_taint_pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
-    """Yield a pitfall if the machine requires its agent, but its bootstrap spec lacks the start-up taint."""
+def startup_taint_pitfalls(spec: ScheduledMachineSpec) -> Iterator[Remark]:
+    """Yield a warning if the machine requires its agent, but its bootstrap spec lacks the start-up taint."""
     bootstrap = spec.bootstrap_spec.spec
     kind = spec.bootstrap_spec.kind
     if spec.requires_agent and not has_taint(bootstrap, AGENT_TAINT):
@@ -40,7 +40,7 @@ def startup_taint_pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
         else:
             remedy = f"start the kubelet with --register-with-taints={_TAINT}"
         effect = "the kubelet registers without the start-up taint, so pods may start before the node agent"
-        yield Pitfall(field="spec.bootstrapSpec", value=None, effect=effect, remedy=remedy)
+        yield warning.on_field("StartupTaintMissing", "spec.bootstrapSpec", None, effect, remedy)
 
 
 def has_taint(spec: object, key: str, value: str | None = None) -> bool:

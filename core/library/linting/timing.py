@@ -6,15 +6,14 @@ from datetime import datetime, timedelta
 
 from fivespot.core.api.kinds import PROMETHEUS
 from fivespot.core.decision.owner.next_window import LEAST_GAP
-from fivespot.core.library.fleet import Fleet, Machine
+from fivespot.core.library.fleet import Fleet, Machine, about
 from fivespot.core.library.simulation.periods import periods
 from fivespot.core.library.simulation.schedules import ProviderKey, Providers
+from fivespot.core.public.remarks import Remark, note, warning
 
 
-def timing_pitfalls(
-    fleet: Fleet, providers: Providers, at: datetime | None
-) -> Iterator[tuple[Machine, str, str, str]]:
-    """Yield machine, field, value and advice for each `notice` or `rejoin` that cannot work.
+def timing_pitfalls(fleet: Fleet, providers: Providers, at: datetime | None) -> Iterator[Remark]:
+    """Yield a remark on each `notice` or `rejoin` that cannot work.
 
     A notice needs a provider that announces the end of its windows, and a window that is longer than the
     notice. A rejoin needs a gap of an hour between two windows. The windows and gaps are measured from `at`
@@ -33,27 +32,26 @@ def timing_pitfalls(
             provider_kind, _, _ = key
             # One second more, because a window exactly as long as the notice is also too short.
             longer_than_notice = timedelta(seconds=spec.notice.seconds + 1)
+            on_notice = functools.partial(warning.on_field, field="spec.notice", value=spec.notice.text)
             if provider_kind == PROMETHEUS.name:
-                text = (
-                    f"{name} announces no end, so the Node gets neither label nor taint; remove spec.notice"
-                )
-                yield machine, "spec.notice", spec.notice.text, text
+                text = f"{name} announces no end, so the Node gets neither label nor taint"
+                yield about(machine, on_notice("NoticeWithoutEnd", text=text, remedy="remove spec.notice"))
             elif longest_window := longest_if_too_short(key, longer_than_notice, active=True):
-                text = (
-                    f"no window of {name} is longer, so the Node is always tainted and gets no pods; "
-                    f"shorten spec.notice to less than {longest_window // timedelta(minutes=1)}m"
-                )
-                yield machine, "spec.notice", spec.notice.text, text
+                text = f"no window of {name} is longer, so the Node is always tainted and gets no pods"
+                remedy = f"shorten spec.notice to less than {longest_window // timedelta(minutes=1)}m"
+                yield about(machine, on_notice("NoticeTooLong", text=text, remedy=remedy))
         if rejoin is not None and longest_if_too_short(key, LEAST_GAP, active=False) is not None:
-            yield machine, "spec.reclaim.rejoin", rejoin.value, _rejoin_advice(machine, name)
+            yield about(machine, _rejoin_remark(machine, rejoin.value, name))
 
 
-def _rejoin_advice(machine: Machine, provider_name: str) -> str:
-    hold = "the hold of a request by hand" if machine.view.intent.away_for else "the hold"
-    return (
-        f"{provider_name} is never inactive for an hour, so no window ends {hold}; "
-        "replace rejoin with spec.reclaim.rejoinAfter"
+def _rejoin_remark(machine: Machine, rejoin: str, provider_name: str) -> Remark:
+    # With `awayFor`, most holds end when the owner is away again.
+    remark, hold = (
+        (note, "the hold of a request by hand") if machine.view.intent.away_for else (warning, "the hold")
     )
+    text = f"{provider_name} is never inactive for an hour, so no window ends {hold}"
+    remedy = "replace rejoin with spec.reclaim.rejoinAfter"
+    return remark.on_field("RejoinNeverComes", "spec.reclaim.rejoin", rejoin, text, remedy)
 
 
 def _longest_if_too_short(

@@ -10,7 +10,7 @@ from fivespot.core.times.instant import format_instant
 
 
 def as_json(run: Run) -> Mapping[str, Any]:
-    """Return the run as `5spot simulate -o json` prints it; see docs/simulate.schema.json."""
+    """Return the run as docs/simulate.schema.json describes it, without the remarks."""
     events = [{"at": format_instant(it.at), "event": str(it), "ignored": it.ignored} for it in run.script]
     return {
         "from": format_instant(run.start),
@@ -43,7 +43,6 @@ def as_json(run: Run) -> Mapping[str, Any]:
             }
             for problem in run.problems
         ],
-        **({"warnings": list(run.warnings)} if run.warnings else {}),
         **({"script": events} if events else {}),
     }
 

@@ -13,6 +13,7 @@ from fivespot.core.library.simulation.records import records_of
 from fivespot.core.library.simulation.script.events import ScriptEvent
 from fivespot.core.library.statements import grouped
 from fivespot.core.public.arguments import require_type
+from fivespot.core.public.remarks import Level, Remark, messages_of
 from fivespot.core.public.values import short_repr
 
 
@@ -43,8 +44,8 @@ class Run:
     """The outcome of a simulation over the half-open range from `start` to `end`.
 
     Attributes:
-        warnings: a sentence for each provider that has no answer or cannot be computed, and for each calendar
-            that has ended by 30 days after `end`.
+        remarks: what the simulation has assumed or left out, such as a provider without an answer, a pause,
+            an event without effect, or a calendar that has ended by 30 days after `end`.
         script: the events of the script, in order of time.
         fleet: the fleet that was simulated.
     """
@@ -54,11 +55,16 @@ class Run:
     machines: tuple[MachineStory, ...]
     providers: tuple[ProviderStory, ...]
     problems: tuple[Problem, ...] = ()
-    warnings: tuple[str, ...] = ()
+    remarks: tuple[Remark, ...] = ()
     script: tuple[ScriptEvent, ...] = ()
     fleet: Fleet = attrs.field(factory=Fleet, eq=False, repr=False)
 
     __repr__ = short_repr()
+
+    @property
+    def warnings(self) -> tuple[str, ...]:
+        """A sentence for each of the `remarks` that is a warning."""
+        return messages_of(self.remarks, Level.WARNING)
 
     @property
     def groups(self) -> tuple[tuple[MachineStory, ...], ...]:

@@ -11,9 +11,10 @@ from fivespot.core.decision.want.verdict import Verdict
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.library.history import is_in_past
 from fivespot.core.library.simulation.schedules import Providers
+from fivespot.core.public.remarks import Remark, warning
 
 
-def stored_verdict_warnings(fleet: Fleet, at: datetime, now: datetime) -> Iterator[str]:
+def stored_verdict_warnings(fleet: Fleet, at: datetime, now: datetime) -> Iterator[Remark]:
     """Yield a warning for each computed provider whose stored status gives another verdict for `at`."""
     providers = Providers(fleet.providers)
     stored = {key: it.verdict for key, it in providers.items() if it.logic is not None and it.view.status}
@@ -25,12 +26,13 @@ def stored_verdict_warnings(fleet: Fleet, at: datetime, now: datetime) -> Iterat
         computed = providers[key].verdict.active
         if computed is not verdict.active and _applies_at(verdict, at, now):
             reason = "" if verdict.resolved else f" ({verdict.reason})"
-            yield (
-                f"{providers[key].provider.label} is computed as {VERDICT_NAMES[computed]}, "
-                f"but its stored status is {VERDICT_NAMES[verdict.active]}{reason}. "
-                "The controller reads the stored status; "
-                "for its decision, run `5spot explain MACHINE` without --at"
+            label = providers[key].provider.label
+            text = (
+                f"{label} is computed as {VERDICT_NAMES[computed]}, but its stored status is "
+                f"{VERDICT_NAMES[verdict.active]}{reason}. The controller reads the stored status"
             )
+            remedy = "for its decision, run `5spot explain MACHINE` without --at"
+            yield warning("StoredVerdictDiffers", label, text, remedy)
 
 
 def _applies_at(stored: Verdict, at: datetime, now: datetime) -> bool:

@@ -9,6 +9,7 @@ from fivespot.core.library.intervals import Interval, clipped, hours_of, merged,
 from fivespot.core.library.simulation.machine_story import MachineStory
 from fivespot.core.library.simulation.results import ProviderStory, Run
 from fivespot.core.library.simulation.schedules import ProviderKey, Providers
+from fivespot.core.public.remarks import Remark, warning
 from fivespot.core.texts.phrases import count_with_noun, join_first_names
 from fivespot.core.times.instant import format_instant
 
@@ -31,7 +32,9 @@ def followed_providers(
             yield key, start, end
 
 
-def unanswered_warnings(run: Run, providers: Providers, reported: Collection[ProviderKey]) -> Iterator[str]:
+def unanswered_warnings(
+    run: Run, providers: Providers, reported: Collection[ProviderKey]
+) -> Iterator[Remark]:
     """Yield a warning, with the times, for each provider that leaves its machines without an answer.
 
     Another warning says that the providers in `reported` have no answer. The times that they explain, also as
@@ -60,11 +63,13 @@ def unanswered_warnings(run: Run, providers: Providers, reported: Collection[Pro
     for key in sorted(times):
         spans = merged(times[key])
         machines = count_with_noun(machine_counts[key], "machine")
-        yield (
-            f"{providers[key].provider.label} has no answer for {machines} "
+        label = providers[key].provider.label
+        text = (
+            f"{label} has no answer for {machines} "
             f"{_in_words(spans)}{_cause(key, spans, providers, silent)}; "
             "meanwhile, machines keep their state, so a lent host stays lent"
         )
+        yield warning("NoAnswer", label, text)
 
 
 def _in_words(intervals: Sequence[Interval]) -> str:

@@ -10,9 +10,12 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from datetime import datetime
 from typing import Final
 
+import attrs
+
 from fivespot.core.api import reasons
 from fivespot.core.decision.want.verdict import pending_change
 from fivespot.core.library.fleet import Fleet, Provider
+from fivespot.core.library.provider_names import provider_hints
 from fivespot.core.library.simulation.announcements import announcement_in_words
 from fivespot.core.library.simulation.plain_nodes import awaits_absence
 from fivespot.core.library.simulation.schedules import ProviderKey, Providers, SimulatedProvider
@@ -20,28 +23,30 @@ from fivespot.core.names import CAPI_PAUSED_ANNOTATION
 from fivespot.core.provider.composite import Composite
 from fivespot.core.provider.manual import Manual
 from fivespot.core.provider.nesting import answer_if_badly_nested
+from fivespot.core.public.remarks import Remark, warning
 from fivespot.core.texts.phrases import count_with_noun, join_first_names
 from fivespot.core.times.instant import NO_END, format_instant
 
+_ADD_MANIFEST: Final = "add its manifest, or export all kinds with `kubectl get fivespot -A -o yaml`"
 _REMEDIES: Final = {
     reasons.REFERENCE_CYCLE: "remove the last of these references",
     reasons.REFERENCES_TOO_DEEP: "move members of the lower composites into higher ones",
 }
 
 
-def unknown_answers(fleet: Fleet, *, through: datetime = NO_END) -> tuple[str, ...]:
+def unknown_answers(fleet: Fleet, *, through: datetime = NO_END) -> tuple[Remark, ...]:
     """Return warnings of what a forecast cannot know: some providers' answers, and the end of a pause."""
     return (*provider_warnings(fleet, through=through), *paused_cluster_warnings(fleet))
 
 
-def provider_warnings(fleet: Fleet, *, through: datetime = NO_END) -> Iterator[str]:
+def provider_warnings(fleet: Fleet, *, through: datetime = NO_END) -> Iterator[Remark]:
     """Yield a warning for each needed provider that has no answer, or cannot be computed."""
     return iter(warnings_by_provider(fleet, (), through).values())
 
 
 def warnings_by_provider(
     fleet: Fleet, scripted: Collection[ProviderKey], through: datetime
-) -> dict[ProviderKey, str]:
+) -> dict[ProviderKey, Remark]:
     """Return a warning for each needed provider whose answer a simulation lacks, by the provider's key."""
     counts = Counter(key for machine in fleet.machines if (key := machine.provider_key) is not None)
     return dict(_warnings(Providers(fleet.providers), counts, scripted, through))
@@ -52,54 +57,54 @@ def warnings_between_edits(
     counts: Counter[ProviderKey],
     scripted: Collection[ProviderKey],
     known: Collection[ProviderKey],
-) -> dict[ProviderKey, str]:
+) -> dict[ProviderKey, Remark]:
     """Return a warning for each provider with a fault that one scripted edit causes and a later one ends.
 
     `versions` has all providers, at the start and after each edit of a composite. `counts` says how many
     machines have followed each provider at some time. Those in `known` have a warning for the start or the
     end, and get no second one.
     """
-    warnings: dict[ProviderKey, str] = {}
+    warnings: dict[ProviderKey, Remark] = {}
     for at, providers in versions.items():
-        for key, text in _warnings(Providers(providers), counts, scripted, at):
+        for key, each in _warnings(Providers(providers), counts, scripted, at):
             if key not in known:
-                warnings.setdefault(key, f"between two edits of the script, {text}")
+                warnings.setdefault(
+                    key, attrs.evolve(each, text=f"between two edits of the script, {each.text}")
+                )
     return warnings
 
 
 def _warnings(
     providers: Providers, counts: Counter[ProviderKey], scripted: Collection[ProviderKey], through: datetime
-) -> Iterator[tuple[ProviderKey, str]]:
+) -> Iterator[tuple[ProviderKey, Remark]]:
     roots = set(counts or providers)  # the providers that are needed for themselves, not only as members
     abstentions = _abstention_times(providers)
+    hint = provider_hints(providers)
     for key, composites in sorted(_needed_providers(providers, roots).items()):
         kind, namespace, name = key
         label = f"{kind} {namespace}/{name}"
         if key not in providers:
             needed_by = _needed_by_clause(counts[key], composites)
-            remedy = "add its manifest, or export all kinds with `kubectl get fivespot -A -o yaml`"
-            yield key, f"{label} is missing, so there is no answer{needed_by}; {remedy}"
+            remedy = "; ".join(filter(None, (_ADD_MANIFEST, hint(key))))
+            text = f"{label} is missing, so there is no answer{needed_by}"
+            yield key, warning(reasons.PROVIDER_NOT_FOUND, label, text, remedy)
         elif providers[key].logic is None and key not in scripted:
-            yield key, f"{label} {_not_computed_warning(providers[key], through)}"
+            remedy = "" if providers[key].refusal else "a script of `5spot simulate` can give its answers"
+            text = f"{label} {_not_computed_text(providers[key], through)}"
+            yield key, warning("NotComputed", label, text, remedy)
         # A nesting fault of a member is also a fault of each composite above it. So report only the roots.
         elif key in roots and (fault := nesting_fault(providers, key)):
-            yield key, f"{label} never has an answer{_needed_by_clause(counts[key], composites=())}: {fault}"
+            text = f"{label} never has an answer{_needed_by_clause(counts[key], composites=())}: {fault}"
+            yield key, warning("NeverAnswers", label, text)
         elif key in abstentions and abstentions[key] <= through:
-            text = _abstention_warning(providers, abstentions[key], counts[key], composites)
-            if text:
-                yield key, f"{label} {text}"
-
-
-def _abstention_warning(
-    providers: Providers, since: datetime, machine_count: int, composites: Collection[ProviderKey]
-) -> str:
-    """Return "" if only composites with `firstOf` use the provider: they fall back on their next member."""
-    without_fallback = [each for each in composites if not _is_first_of(providers[each])]
-    if composites and not without_fallback and not machine_count:
-        return ""
-    needed_by = _needed_by_clause(machine_count, without_fallback)
-    remedy = "use `then: Abstain` only in firstOf, before a schedule that always answers"
-    return f"abstains from {format_instant(since)}, and then has no answer{needed_by}; {remedy}"
+            # A composite with `firstOf` falls back on its next member.
+            without_fallback = [each for each in composites if not _is_first_of(providers[each])]
+            if without_fallback or counts[key] or not composites:
+                since = format_instant(abstentions[key])
+                needed_by = _needed_by_clause(counts[key], without_fallback)
+                text = f"{label} abstains from {since}, and then has no answer{needed_by}"
+                remedy = "use `then: Abstain` only in firstOf, before a schedule that always answers"
+                yield key, warning("Abstains", label, text, remedy)
 
 
 def nesting_fault(providers: Providers, key: ProviderKey) -> str:
@@ -127,20 +132,19 @@ def _needed_by_clause(machines: int, composites: Collection[ProviderKey]) -> str
     return f" for {join_first_names(users)}" if users else ""
 
 
-def _not_computed_warning(provider: SimulatedProvider, through: datetime) -> str:
+def _not_computed_text(provider: SimulatedProvider, through: datetime) -> str:
     verdict = provider.verdict
     effect = "its stored status counts for the whole time" if verdict.resolved else "it has no answer"
     if provider.refusal:
         return f"cannot be computed, so {effect}: {provider.refusal}"
-    remedy = "a script of `5spot simulate` can give its answers"
     change_at = pending_change(verdict)
     if change_at is None or change_at > through:
         cause = f" ({verdict.message})" if provider.view.status and not verdict.resolved else ""
-        return f"cannot be computed, so {effect}{cause}; {remedy}"
+        return f"cannot be computed, so {effect}{cause}"
     if provider.announced_at is None:
         passed = f"the change that it has announced for {format_instant(change_at)} is in the past"
-        return f"cannot be computed, and {passed}, so that change is not simulated; {remedy}"
-    return f"cannot be computed, but {announcement_in_words(verdict, change_at)}; {remedy}"
+        return f"cannot be computed, and {passed}, so that change is not simulated"
+    return f"cannot be computed, but {announcement_in_words(verdict, change_at)}"
 
 
 def _abstention_times(providers: Providers) -> dict[ProviderKey, datetime]:
@@ -161,34 +165,32 @@ def _is_first_of(provider: SimulatedProvider) -> bool:
     return isinstance(provider.logic, Composite) and provider.logic.operator == "firstOf"
 
 
-def paused_machine_warnings(fleet: Fleet) -> tuple[str, ...]:
-    """Return a warning that names the machines with the pause annotation; nothing if there are none."""
-    paused = [it.key for it in fleet.machines if CAPI_PAUSED_ANNOTATION in it.view.metadata.annotations]
-    return (
-        (f"the annotation {CAPI_PAUSED_ANNOTATION} keeps {join_first_names(paused)} from joining or leaving",)
-        if paused
-        else ()
-    )
+def paused_machine_warnings(fleet: Fleet) -> Iterator[Remark]:
+    """Yield a warning that names the machines with the pause annotation, if there are any."""
+    if paused := [it.key for it in fleet.machines if CAPI_PAUSED_ANNOTATION in it.view.metadata.annotations]:
+        names = join_first_names(paused)
+        text = f"the annotation {CAPI_PAUSED_ANNOTATION} keeps {names} from joining or leaving"
+        yield warning(reasons.PAUSED, names, text, machines=paused)
 
 
-def unknown_absence_warnings(fleet: Fleet) -> tuple[str, ...]:
-    """Return a warning if machines wait for their owners' absence, which a simulation cannot predict."""
-    if not (waiting := [it.key for it in fleet.machines if awaits_absence(it.view)]):
-        return ()
-    text = (
-        f"it is not known when the owners of {join_first_names(waiting)} leave; "
-        "the simulation assumes that they do "
-        "at its start, or never if AgentReady reports a problem"
-    )
-    return (text,)
+def unknown_absence_warnings(fleet: Fleet) -> Iterator[Remark]:
+    """Yield a warning if machines wait for their owners' absence, which a simulation cannot predict."""
+    if waiting := [it.key for it in fleet.machines if awaits_absence(it.view)]:
+        names = join_first_names(waiting)
+        text = (
+            f"it is not known when the owners of {names} leave; the simulation assumes that they do "
+            "at its start, or never if AgentReady reports a problem"
+        )
+        yield warning("AbsenceAssumed", names, text, machines=waiting)
 
 
-def paused_cluster_warnings(fleet: Fleet) -> Iterator[str]:
+def paused_cluster_warnings(fleet: Fleet) -> Iterator[Remark]:
     """Yield a warning for each paused Cluster: a simulation cannot know when the pause ends."""
     paused = (it.view for it in fleet.machines if it.cluster is not None and it.cluster.paused)
     counts = Counter(f"{view.metadata.namespace}/{view.intent.cluster_name}" for view in paused)
     for cluster, count in counts.items():
-        yield (
+        text = (
             f"a pause keeps {count_with_noun(count, 'machine')} of Cluster {cluster} from joining or leaving "
             "for the whole time; one without a status counts as not lent"
         )
+        yield warning(reasons.PAUSED, f"Cluster {cluster}", text)

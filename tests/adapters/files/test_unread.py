@@ -16,13 +16,13 @@ def test_entries_that_may_hold_manifests_are_named(tmp_path: Path) -> None:
     os.mkfifo(folder / "pipe.yaml")
     contents = read_contents([folder])
     assert (len(contents.documents), contents.problems) == (1, [])
-    assert {Path(entry.file).name: entry.reason for entry in contents.unread} == {
+    assert {Path(it.subject).name: it.text.partition("because ")[2] for it in contents.remarks} == {
         ".old": "it is a hidden folder",
         "link": "it is a link to a folder",
         "pipe.yaml": "it is a named pipe",
         **dict.fromkeys(("b.YAML", "c", "f.yaml.txt"), "its name ends in none of .yaml, .yml, .json"),
     }
-    assert str(folder / "link") in load(folder).skipped_files
+    assert load(folder).remarks == tuple(contents.remarks)
 
 
 def test_foreign_and_otherwise_read_entries_are_spared(tmp_path: Path) -> None:
@@ -35,9 +35,10 @@ def test_foreign_and_otherwise_read_entries_are_spared(tmp_path: Path) -> None:
         (folder / name).symlink_to(to)
     os.mkfifo(folder / "pipe")
     contents = read_contents([folder, folder / "link", folder / "b.txt"])
-    assert (len(contents.documents), contents.unread) == (3, [])
+    assert (len(contents.documents), contents.remarks) == (3, [])
 
 
 def test_empty_file_of_a_folder_is_named(tmp_path: Path) -> None:
     empty = put(tmp_path / "failed-export.yaml", "")
-    assert load(tmp_path).skipped_files == (str(empty),)
+    (remark,) = load(tmp_path).remarks
+    assert (remark.code, remark.text.endswith(str(empty))) == ("FilesSkipped", True)

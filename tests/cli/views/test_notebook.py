@@ -29,5 +29,5 @@ def test_notebook_shows_the_page_of_the_command(tmp_path: Path) -> None:
 
 
 def test_page_names_what_was_not_simulated(tmp_path: Path) -> None:
-    result = simulate(load(tmp_path / "typo.yaml"), start=START, end=START + timedelta(days=1))
+    result = simulate(load(tmp_path / "typo.yaml", strict=False), start=START, end=START + timedelta(days=1))
     assert f"not simulated: {result.problems[0]}" in show(result).html

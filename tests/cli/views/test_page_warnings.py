@@ -39,7 +39,7 @@ def test_page_and_notebook_have_the_warnings_of_a_run(tmp_path: Path) -> None:
     pause, event, holiday = on_page(done.out)
     assert [pause, event, holiday] == on_terminal(done.err)
     assert "keeps default/desk-2" in pause
-    assert event.startswith("Mon 2026-03-02 10:00:00 +09:00 release: default/desk-1 has no effect")
+    assert event.startswith("Mon 2026-03-02 01:00:00 +00:00 release: default/desk-1 has no effect")
     assert "no effect on 2026-03-03" in holiday
     entries = [{"at": "1h", "release": "desk-1"}]
     result = simulate(load(path), start=START, end=START + timedelta(weeks=1), script=entries)
@@ -50,9 +50,9 @@ def test_page_warns_of_files_and_the_past_as_text(tmp_path: Path) -> None:
     folder = tmp_path / "<em>&amp;"
     folder.mkdir()
     written(folder, *stored([nights(), *desks(1)]))
-    (folder / "kustomization.yaml").write_text("resources: [fleet.yaml]\nnamePrefix: a-\n")
+    (folder / "kustomization.yaml").write_text("resources: [fleet.yaml, ../base]\n")
     done = run("simulate", folder, "--from", "2020-03-02T00:00:00Z", "-o", "html")
     kustomization, past = on_page(done.out)
     assert [kustomization, past] == on_terminal(done.err)
-    assert "<em>&amp;/kustomization.yaml is not applied" in kustomization
+    assert "<em>&amp;/kustomization.yaml has resources" in kustomization
     assert "is in the past" in past

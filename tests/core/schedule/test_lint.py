@@ -119,7 +119,7 @@ def test_plain_schedule_has_no_advice(kind, spec):
 )
 def test_advice_names_its_field(kind, spec, field, text):
     found = [advice for advice in lint_schedule(kind, spec, at=NOW) if advice.field == field]
-    assert any(text in advice.text for advice in found), found
+    assert any(text in advice.words for advice in found), found
 
 
 def test_window_inside_a_skipped_hour_is_never_active():
@@ -158,7 +158,7 @@ def test_only_schedules_without_intervals_are_never_active(
 ):
     kind, spec = schedule
     advice = lint_schedule(kind, spec, at=NOW)
-    called = any(entry.text.startswith("never active:") for entry in advice)
+    called = any(entry.code == "NeverActive" and entry.field != "enabled" for entry in advice)
     start, end = datetime(2025, 12, 1, tzinfo=UTC), datetime(2027, 6, 1, tzinfo=UTC)
     assert called == (next(compile_schedule(kind, spec).intervals(start, end), None) is None)
 
@@ -197,10 +197,17 @@ WHOLE_DAY = {"start": "00:00", "end": "24:00"}
 )
 def test_closed_date_that_is_still_open_gets_a_note(window, dated, remedy):
     spec = {"windows": [window], **dated}
-    found = [it for it in lint_schedule(TIME_BASED, spec, at=NOW) if "no effect" not in it.text]
-    assert [it.is_often_harmless for it in found] == [True] * bool(remedy)
+    found = [it for it in lint_schedule(TIME_BASED, spec, at=NOW) if it.code != "HolidayReopened"]
+    assert [(it.level, it.code) for it in found] == [("note", "ClosedDateOpen")] * bool(remedy)
     if remedy:
         day, field, time = remedy
-        assert f'give {day} an override with {field}: "{time}"' in found[0].text
+        assert f'give {day} an override with {field}: "{time}"' in found[0].remedy
         spec["overrides"] = [*dated.get("overrides", ()), {"dates": [day], field: time}]
         assert lint_schedule(TIME_BASED, spec, at=NOW) == []
+
+
+def test_whole_day_after_a_night_gets_no_note():
+    nights = {"days": ["mon-fri"], "start": "19:00", "end": "07:00"}
+    for start, codes in (("07:00", []), ("09:00", ["WindowOf24Hours"])):
+        spec = {"windows": [nights, {"days": ["sat-sun"], "start": start, "end": start}]}
+        assert [each.code for each in lint_schedule(TIME_BASED, spec)] == codes

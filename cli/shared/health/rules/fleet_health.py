@@ -32,9 +32,10 @@ from fivespot.core.decision.status.return_deadline import return_deadline_of
 from fivespot.core.decision.want.verdict import TRANSITION_OVERDUE_AFTER, missed_change
 from fivespot.core.decision.ways import Way, way_of
 from fivespot.core.library.fleet import Machine
-from fivespot.core.library.linting.embedded import Pitfall, pitfalls
+from fivespot.core.library.linting.embedded import pitfalls
 from fivespot.core.library.linting.startup_taint import startup_taint_pitfalls
 from fivespot.core.library.statements import MachineMessage, Statement, statements, summarized_message
+from fivespot.core.public.remarks import Remark
 from fivespot.core.reconcile.hosts import killed_by
 from fivespot.core.times.instant import add_clamped, format_instant
 
@@ -71,7 +72,7 @@ def problems(
             )
         for pitfall in _pitfalls(machine.view):
             topic = _Topic(CheckLevel.WARNING, pitfall.field, pitfall.remedy)
-            message = MachineMessage(key, message=pitfall.effect, summary=pitfall.effect)
+            message = MachineMessage(key, message=pitfall.text, summary=pitfall.text)
             messages_by_topic.setdefault(topic, {}).setdefault(key, message)
     results: list[CheckResult] = []
     for topic, message_by_machine in messages_by_topic.items():
@@ -263,6 +264,6 @@ def _describe_command(namespace: str, *names: str) -> str:
     return f"kubectl describe sm {' '.join(names)} -n {namespace}"
 
 
-def _pitfalls(machine: MachineView) -> tuple[Pitfall, ...]:
+def _pitfalls(machine: MachineView) -> tuple[Remark, ...]:
     spec = machine.spec
     return (*pitfalls(spec), *startup_taint_pitfalls(spec)) if spec is not None and spec.node is None else ()

@@ -34,16 +34,18 @@ def test_renamed_machine_leaves_and_joins() -> None:
 
 
 @pytest.mark.quick(0)
-def test_edit_without_an_effect_is_named_but_no_difference() -> None:
+def test_edit_without_an_effect_is_a_difference() -> None:
     found = difference(stored([nights(), *desks(2)]), [nights(), *desks(1, priority=7)])
-    assert (found.differs, found.edited) == (False, ("ScheduledMachine default/desk-01",))
+    assert (found.differs, found.edited) == (True, ("ScheduledMachine default/desk-01",))
 
 
 @pytest.mark.parametrize("form", [stored, list])
 def test_machine_of_a_missing_schedule_stays_lent(form: Callable[[list[Manifest]], list[Manifest]]) -> None:
     found = difference(form([nights(), *desks(1)]), desks(1, schedule=reference("typo")))
     assert (found.leaving, found.hours_after) == ({}, 168)
-    assert "default/typo is missing" in found.warnings[0]
+    assert [(it.code, it.subject) for it in found.remarks] == [
+        ("ProviderNotFound", "TimeBasedSpotSchedule default/typo")
+    ]
 
 
 def test_unchanged_query_keeps_its_stored_answer() -> None:

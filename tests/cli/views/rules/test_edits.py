@@ -99,38 +99,37 @@ def reclaim(**fields: Any) -> dict:
 
 
 LOSSES = (
-    # The field, the stronger and the weaker spec, and whether the times of loans may differ.
-    ("killIfCommands", programs("java", "gimp"), programs("java"), True),
-    ("killIfCommands", programs("java"), programs("java", "except:Gradle"), True),
-    ("killIfCommands", programs("java"), programs("exact:java"), True),
-    ("killIfCommands", programs("nocase:Java"), programs("java"), True),
-    ("killIfCommands", programs("java", "except:exact:a"), programs("java", "except:a"), True),
-    ("reclaim", {"reclaim": {"rejoinAfter": "1h"}}, {}, True),
-    ("reclaim.onUnlock", reclaim(onUnlock=True, awayFor="5m"), reclaim(awayFor="5m"), True),
-    ("reclaim.awayFor", reclaim(onUnlock=True), reclaim(onUnlock=True, awayFor="1m"), True),
-    ("reclaim.awayFor", reclaim(onUnlock=True, awayFor="1h"), reclaim(onUnlock=True), True),
-    ("reclaim.onLoad", reclaim(onLoad="1", awayFor="1h"), reclaim(awayFor="1h"), True),
-    ("reclaim.onLoad", reclaim(onLoad="500m", awayFor="1h"), reclaim(onLoad="2", awayFor="1h"), True),
-    ("reclaim.awayFor", reclaim(awayFor="1h"), programs("java"), True),
-    ("reclaim.awayFor", reclaim(awayFor="1h"), reclaim(awayFor="5m"), True),
-    ("reclaim.rejoinAfter", reclaim(rejoinAfter="1h"), reclaim(rejoinAfter="5m"), True),
-    ("reclaim.rejoinAfter", reclaim(rejoin="NextWindow"), reclaim(rejoinAfter="5m"), True),
-    ("reclaim.rejoin", reclaim(), reclaim(rejoin="NextWindow"), True),
-    ("onDrainTimeout", {}, {"onDrainTimeout": "Hold"}, True),
-    ("reclaim.ownerFirst", reclaim(), reclaim(ownerFirst=False), False),
-    ("reclaim.requireAgent", reclaim(), reclaim(requireAgent=False), False),
-    ("gracefulShutdownTimeout", {}, {"gracefulShutdownTimeout": "1h"}, False),
-    ("nodeDrainTimeout", {"nodeDrainTimeout": "1m"}, {}, False),
+    # The field, and the stronger and the weaker spec.
+    ("killIfCommands", programs("java", "gimp"), programs("java")),
+    ("killIfCommands", programs("java"), programs("java", "except:Gradle")),
+    ("killIfCommands", programs("java"), programs("exact:java")),
+    ("killIfCommands", programs("nocase:Java"), programs("java")),
+    ("killIfCommands", programs("java", "except:exact:a"), programs("java", "except:a")),
+    ("reclaim", {"reclaim": {"rejoinAfter": "1h"}}, {}),
+    ("reclaim.onUnlock", reclaim(onUnlock=True, awayFor="5m"), reclaim(awayFor="5m")),
+    ("reclaim.awayFor", reclaim(onUnlock=True), reclaim(onUnlock=True, awayFor="1m")),
+    ("reclaim.awayFor", reclaim(onUnlock=True, awayFor="1h"), reclaim(onUnlock=True)),
+    ("reclaim.onLoad", reclaim(onLoad="1", awayFor="1h"), reclaim(awayFor="1h")),
+    ("reclaim.onLoad", reclaim(onLoad="500m", awayFor="1h"), reclaim(onLoad="2", awayFor="1h")),
+    ("reclaim.awayFor", reclaim(awayFor="1h"), programs("java")),
+    ("reclaim.awayFor", reclaim(awayFor="1h"), reclaim(awayFor="5m")),
+    ("reclaim.rejoinAfter", reclaim(rejoinAfter="1h"), reclaim(rejoinAfter="5m")),
+    ("reclaim.rejoinAfter", reclaim(rejoin="NextWindow"), reclaim(rejoinAfter="5m")),
+    ("reclaim.rejoin", reclaim(), reclaim(rejoin="NextWindow")),
+    ("onDrainTimeout", {}, {"onDrainTimeout": "Hold"}),
+    ("reclaim.ownerFirst", reclaim(), reclaim(ownerFirst=False)),
+    ("reclaim.requireAgent", reclaim(), reclaim(requireAgent=False)),
+    ("gracefulShutdownTimeout", {}, {"gracefulShutdownTimeout": "1h"}),
+    ("nodeDrainTimeout", {"nodeDrainTimeout": "1m"}, {}),
 )
 
 
 def test_loss_is_named_and_gain_is_not(subtests: pytest.Subtests) -> None:
-    for field, strong, weak, other_times in LOSSES:
+    for field, strong, weak in LOSSES:
         with subtests.test(f"{strong} to {weak}"):
             old, new = fleets(plain_desk("desk", **strong), plain_desk("desk", **weak))
-            losses, differs = compare_protection(old, new)
-            assert ([it.field for it in losses["default/desk"]], differs) == ([f"spec.{field}"], other_times)
-            assert compare_protection(new, old) == ({}, other_times)
+            assert [it.field for it in compare_protection(old, new)["default/desk"]] == [f"spec.{field}"]
+            assert compare_protection(new, old) == {}
 
 
 def test_each_field_of_reclaim_is_judged() -> None:
@@ -140,18 +139,18 @@ def test_each_field_of_reclaim_is_judged() -> None:
 
 def test_same_programs_in_other_words_lose_nothing() -> None:
     lists = programs("java", "exact:nocase:gimp"), programs("nocase:exact: gimp", "java", "exact:java")
-    assert compare_protection(*fleets(*(plain_desk("desk", **it) for it in lists))) == ({}, False)
+    assert compare_protection(*fleets(*(plain_desk("desk", **it) for it in lists))) == {}
 
 
 def test_case_is_ignored_as_the_agent_ignores_it() -> None:
     lists = programs("nocase:straße"), programs("nocase:STRASSE")
-    assert compare_protection(*fleets(*(plain_desk("desk", **it) for it in lists))) == ({}, False)
+    assert compare_protection(*fleets(*(plain_desk("desk", **it) for it in lists))) == {}
 
 
 def test_new_name_for_a_host_hides_no_loss() -> None:
     old = plain_desk("a", "pc", **programs("java"))
-    assert list(compare_protection(*fleets(old, plain_desk("b", "pc")))[0]) == ["default/b"]
-    assert not compare_protection(*fleets(old, plain_desk("b", "other")))[0]
+    assert list(compare_protection(*fleets(old, plain_desk("b", "pc")))) == ["default/b"]
+    assert not compare_protection(*fleets(old, plain_desk("b", "other")))
 
 
 def test_swapped_hosts_hide_no_loss() -> None:
@@ -159,12 +158,12 @@ def test_swapped_hosts_hide_no_loss() -> None:
         Fleet.from_documents([plain_desk("a", one, **programs("java")), plain_desk("b", other)])
         for one, other in ("xy", "yx")
     )
-    assert list(compare_protection(old, new)[0]) == ["default/b"]
+    assert list(compare_protection(old, new)) == ["default/b"]
 
 
 def test_next_window_may_come_before_a_long_hold_ends() -> None:
     specs = reclaim(rejoinAfter="24h"), reclaim(rejoin="NextWindow")
-    (loss,) = compare_protection(*fleets(*(plain_desk("desk", **it) for it in specs)))[0]["default/desk"]
+    (loss,) = compare_protection(*fleets(*(plain_desk("desk", **it) for it in specs)))["default/desk"]
     assert "sooner than 24h" in loss.why
 
 
@@ -182,6 +181,6 @@ def test_removed_setting_of_the_kubelet_is_a_loss(removed: str, named: str) -> N
     args += " --taints=5spot.finos.org/agent-not-ready:NoSchedule"
     specs = ({"spec.bootstrapSpec.spec.args": it.split()} for it in (args, args.replace(removed, "")))
     old, new = fleets(*(changed(scheduled_machine(), it) for it in specs))
-    ((loss,),) = compare_protection(old, new)[0].values()
+    ((loss,),) = compare_protection(old, new).values()
     assert named in loss.why
-    assert not compare_protection(new, old)[0]
+    assert not compare_protection(new, old)

@@ -19,7 +19,7 @@ from tests.support import builders
 from tests.support.builders import ABSENT, Manifest, changed, composite, reference, scheduled_machine
 
 AT = datetime(2026, 3, 2, tzinfo=UTC)
-UNPROTECTED = "pods may take all memory"
+UNPROTECTED = "MemoryNotReserved"
 COMPOSITE = "CompositeSpotSchedule"
 
 
@@ -28,8 +28,8 @@ def findings(*documents: Manifest, at: datetime = AT) -> list[Remark]:
     kind, name = documents[0]["kind"], documents[0]["metadata"]["name"]
     machine = [] if kind == "ScheduledMachine" else [scheduled_machine(schedule=reference(name, kind))]
     found = lint(Fleet.from_documents([*documents, *machine]), at=at)
-    others = ("lasts 24 hours", UNPROTECTED, "without the start-up taint")
-    return [it for it in found if not any(text in it.text for text in others)]
+    others = ("WindowOf24Hours", UNPROTECTED, "StartupTaintMissing", "ResetMayFail")
+    return [it for it in found if it.code not in others]
 
 
 def windows(*written: str, name: str = "nights", **spec: Any) -> Manifest:
@@ -61,7 +61,7 @@ def test_advised_time_closes_a_short_gap(subtests: pytest.Subtests) -> None:
     ]:
         with subtests.test(str(schedule["spec"])):
             (found,) = findings(schedule)
-            assert (found.field, advised(found.text)) == (f"spec.{field}", [better])
+            assert (found.field, advised(found.words)) == (f"spec.{field}", [better])
             assert findings(changed(schedule, {found.field: better})) == []
 
 
@@ -69,7 +69,7 @@ def test_gap_between_members_is_found_in_the_composite() -> None:
     both = composite(anyOf=[reference("nights"), reference("early")])
     early = windows("tue 00:00 06:00", name="early")
     (found,) = findings(both, early, windows("mon 18:00 23:59"))
-    assert (found.field, advised(f"write {found.text}")) == ("spec.anyOf", ["24:00", "00:00"])
+    assert (found.field, advised(f"write {found.words}")) == ("spec.anyOf", ["24:00", "00:00"])
     assert findings(both, early, windows("mon 18:00 24:00")) == []
 
 
@@ -118,7 +118,7 @@ def test_doubtful_program_gets_entries_that_work(subtests: pytest.Subtests) -> N
     }.items():
         with subtests.test(entry):
             (found,) = findings(scheduled_machine(killIfCommands=["steam", entry]), NIGHTS)
-            assert (found.field, advised(found.text)) == ("spec.killIfCommands[1]", better)
+            assert (found.field, advised(found.words)) == ("spec.killIfCommands[1]", better)
             assert mistakes(("steam", *better)) == ()
 
 
@@ -140,7 +140,7 @@ def test_title_of_a_file_gets_only_a_note(subtests: pytest.Subtests) -> None:
     for entry in titles:
         with subtests.test(entry):
             (found,) = findings(scheduled_machine(killIfCommands=[entry]), NIGHTS)
-            assert (found.level, "one file" in found.text) == (Level.NOTE, True)
+            assert (found.level, found.code) == (Level.NOTE, "EntryReadAsFile")
 
 
 def test_apostrophe_in_a_title_is_no_quote() -> None:
@@ -183,7 +183,7 @@ def test_address_of_no_host_is_found(subtests: pytest.Subtests) -> None:
         for address in addresses.split():
             with subtests.test(address):
                 (found,) = at_address(address)
-                assert (found.value, kind in found.text) == (address, True)
+                assert (found.value, kind in found.words) == (address, True)
 
 
 def test_unusual_address_of_a_host_passes() -> None:
@@ -197,7 +197,7 @@ def test_known_kind_in_another_letter_case_is_found() -> None:
     (found,) = findings(
         changed(scheduled_machine(), {"spec.infrastructureSpec.kind": "Remotemachine"}), NIGHTS
     )
-    assert found.text.endswith("write RemoteMachine")
+    assert found.words.endswith("write RemoteMachine")
 
 
 @seed(1)
@@ -219,7 +219,7 @@ def test_advised_zone_has_the_offset_that_was_meant(subtests: pytest.Subtests) -
     for name, hours in meant.items():
         with subtests.test(name):
             (found,) = findings(changed(NIGHTS, {"spec.timezone": name}))
-            better = re.findall(r"\w+/\w+", found.text)[0]
+            better = re.findall(r"\w+/\w+", found.words)[0]
             assert AT.astimezone(zones.zone(better)).utcoffset() == timedelta(hours=hours)
             assert findings(changed(NIGHTS, {found.field: better})) == []
 
@@ -234,7 +234,7 @@ def test_calendar_is_reported_from_30_days_before_its_end(end: dict[str, Any]) -
     assert findings(schedule, at=notice - timedelta(seconds=1)) == []
     for days, word in ((0, "ends"), (30, "ended"), (400, "ended")):
         (found,) = findings(schedule, at=notice + timedelta(days=days))
-        assert f"{word} on 2026-12-31" in found.text
+        assert f"{word} on 2026-12-31" in found.words
 
 
 @pytest.mark.quick(0)
@@ -244,7 +244,7 @@ def test_cycles_and_long_chains_are_reported() -> None:
         names = [*(f"c{index}" for index in range(length)), last]
         chain = [composite(names[at], anyOf=[reference(names[at + 1], COMPOSITE)]) for at in range(length)]
         first = next(it for it in findings(machine, *chain) if it.object.endswith("/c0"))
-        assert text in first.text
+        assert text in first.words
 
 
 HOST = "spec.infrastructureSpec.spec"
@@ -324,7 +324,7 @@ FOLLOWED: list[tuple[list[Manifest], str, dict[str, Any]]] = [
 def test_followed_advice_leaves_no_finding(subtests: pytest.Subtests) -> None:
     for (first, *others), advice, change in FOLLOWED:
         with subtests.test(advice):
-            assert advice in findings(first, *others)[0].text
+            assert advice in findings(first, *others)[0].words
             assert findings(changed(first, change), *others) == []
 
 
@@ -349,4 +349,4 @@ def test_only_a_desk_without_protection_gets_a_note(subtests: pytest.Subtests) -
     ):
         with subtests.test(str(change)):
             found = lint(Fleet.from_documents([changed(scheduled_machine(), change), NIGHTS]))
-            assert [it.level.value for it in found if UNPROTECTED in it.text] == ["note"] * noted
+            assert [it.level.value for it in found if it.code == UNPROTECTED] == ["note"] * noted

@@ -1,0 +1,115 @@
+"""A folder is never read as if its kustomization changed nothing."""
+
+import json
+from pathlib import Path
+
+import pytest
+import yaml
+
+from fivespot import load
+from fivespot.core import FivespotError, lint
+from tests.cli.running import run, written
+from tests.support.builders import changed
+from tests.support.desks import nights, plain_desk
+
+NIGHTS = changed(nights(), {"metadata.namespace": "default"})
+DESK = changed(plain_desk("desk"), {"metadata.namespace": "default"})
+MAP = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "map"}, "data": {"zone": "Asia/Tokyo"}}
+TO_TOKYO = json.dumps([{"op": "add", "path": "/spec/timezone", "value": "Asia/Tokyo"}])
+IN_TOKYO = NIGHTS | {"spec": {"timezone": "Asia/Tokyo"}}
+NAMES_US = json.dumps([{"op": "add", "path": "/data/kind", "value": "kind: ScheduledMachine"}])
+FILES = {"tokyo.yaml": yaml.safe_dump(IN_TOKYO), "operations.json": TO_TOKYO, "map.yaml": yaml.safe_dump(MAP)}
+CHANGING = (
+    {"patches": [{"target": {"kind": "TimeBasedSpotSchedule"}, "patch": TO_TOKYO}]},
+    {"patches": [{"target": {"kind": "TimeBasedSpotSchedule"}, "path": "operations.json"}]},
+    {"patches": [{"target": {"kind": "TimeBased.*"}, "patch": TO_TOKYO}]},
+    {"patches": [{"target": {"name": "nights"}, "patch": TO_TOKYO}]},
+    {"patches": [{"path": "tokyo.yaml"}]},
+    {"patches": [{"patch": json.dumps(IN_TOKYO)}]},
+    {"patchesStrategicMerge": ["tokyo.yaml"]},
+    {"patchesStrategicMerge": [yaml.safe_dump(IN_TOKYO)]},
+    {
+        "replacements": [
+            {
+                "source": {"kind": "ConfigMap", "fieldPath": "data.zone"},
+                "targets": [{"select": {"kind": "TimeBasedSpotSchedule"}, "fieldPaths": ["spec.timezone"]}],
+            }
+        ]
+    },
+    {"namespace": "lab"},
+    {"namePrefix": "lab-"},
+    {"labels": [{"pairs": {"site": "lab"}}]},
+)
+HARMLESS = (
+    {},
+    {"namespace": "default"},
+    {"images": [{"name": "a", "newTag": "b"}]},
+    {"patches": [{"target": {"kind": "ConfigMap"}, "patch": NAMES_US}]},
+    {"patches": [{"path": "map.yaml"}]},
+)
+
+
+def overlay(root: Path, edits: dict) -> Path:
+    """Write a base, and an overlay with these edits. Return the folder of both."""
+    for name in ("base", "overlay"):
+        (root / name).mkdir(parents=True)
+    written(root / "base", NIGHTS, DESK, MAP)
+    (root / "base/kustomization.yaml").write_text("resources: [fleet.yaml]")
+    (root / "overlay/kustomization.yaml").write_text(yaml.safe_dump({"resources": ["../base"], **edits}))
+    for name, text in FILES.items():
+        if name in str(edits):
+            (root / "overlay" / name).write_text(text)
+    return root
+
+
+def test_kustomization_that_changes_our_objects_is_refused(tmp_path, subtests):
+    for index, edits in enumerate(CHANGING):
+        folder = overlay(tmp_path / str(index), edits)
+        with subtests.test(str(edits)):
+            with pytest.raises(
+                FivespotError, match=f"overlay/kustomization.yaml: {next(iter(edits))}: .* -k"
+            ):
+                load(folder)
+            assert [each.code for each in lint(load(folder, strict=False))] == ["KustomizationNotApplied"]
+
+
+def test_kustomization_that_leaves_our_objects_gets_no_remark(tmp_path, subtests):
+    for index, edits in enumerate(HARMLESS):
+        with subtests.test(str(edits)):
+            assert lint(load(overlay(tmp_path / str(index), edits))) == ()
+
+
+def test_edit_of_all_spares_objects_that_are_not_listed(tmp_path):
+    written(tmp_path, NIGHTS, DESK)
+    written(tmp_path, MAP, name="map.yaml")
+    (tmp_path / "kustomization.yaml").write_text("{resources: [map.yaml], namePrefix: a-}")
+    assert lint(load(tmp_path)) == ()
+
+
+def test_unread_resource_or_kustomization_is_a_warning(tmp_path, subtests):
+    written(tmp_path, NIGHTS, DESK)
+    for text, code in (("resources: [fleet.yaml, ../base]", "ResourcesNotRead"), ("resources: [", "NotRead")):
+        with subtests.test(text):
+            (tmp_path / "kustomization.yaml").write_text(text)
+            assert [(each.level, each.code) for each in lint(load(tmp_path))] == [("warning", code)]
+
+
+def test_commands_refuse_and_lint_and_migrate_warn(tmp_path):
+    folder = overlay(tmp_path, CHANGING[0])
+    for *command, status in (("simulate", 1), ("explain", "desk", 1), ("diff", folder / "base", 2)):
+        done = run(*command, folder)
+        assert (done.status, done.out, "use -k" in done.err) == (status, "", True)
+    for *command, status in (("lint", 0), ("lint", "--strict", 1), ("migrate", 0)):
+        done = run(*command, folder)
+        assert (done.status, done.codes()) == (status, ["KustomizationNotApplied"])
+
+
+@pytest.mark.slow
+def test_kustomize_changes_exactly_the_refused_folders(
+    tmp_path, control_plane_programs, monkeypatch, subtests
+):
+    monkeypatch.setenv("PATH", str(control_plane_programs))
+    for index, edits in enumerate((*CHANGING, *HARMLESS)):
+        with subtests.test(str(edits)):
+            built = load(overlay(tmp_path / str(index), edits) / "overlay", kustomize=True, strict=False)
+            assert (built.providers[0].body == NIGHTS) == (edits in HARMLESS)
