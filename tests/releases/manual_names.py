@@ -30,9 +30,16 @@ def _words_in_code(text: str) -> set[str]:
 
 
 def shown_in(manual: str, lines: Iterable[str]) -> set[str]:
-    """Return the lines whose names all occur in the manual, in any case: kubectl prints `Age` as AGE."""
+    """Return the lines whose names all occur in the manual, in any case: kubectl prints `Age` as AGE.
+
+    The manual promises the codes of all remarks, without a list.
+    """
     words = set(_WORD.findall(manual.lower()))
-    return {line for line in lines if all(name.lower() in words for name in names_of(line))}
+    return {
+        line
+        for line in lines
+        if line.startswith("code ") or all(name.lower() in words for name in names_of(line))
+    }
 
 
 def lost(released: Iterable[str], today: set[str]) -> list[str]:

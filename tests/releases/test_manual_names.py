@@ -9,6 +9,7 @@ from tests.cli.running import ROOT
 from tests.docs.sections import newest_changelog_section
 from tests.releases.last import MANUAL
 from tests.releases.manual_names import lost, names_of, shown_in, without_step
+from tests.releases.surface import codes
 
 
 def test_each_name_of_the_last_manual_exists_or_has_a_step() -> None:
@@ -42,6 +43,10 @@ def test_line_is_a_path_of_names(line: str, names: str) -> None:
 def test_name_outside_the_manual_is_no_promise() -> None:
     shown = {"py Fleet", "py Fleet.load"}
     assert shown_in("A `Fleet` has `load()`.", {*shown, "py Fleet.find", "py Other.load"}) == shown
+
+
+def test_codes_of_remarks_are_recorded_with_a_release() -> None:
+    assert shown_in("", codes()) >= {"code CalendarEnds", "code FreezeLost", "code Refused"}
 
 
 def test_removal_and_new_requirement_are_losses() -> None:
