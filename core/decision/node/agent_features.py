@@ -4,10 +4,10 @@ from collections.abc import Iterable
 from datetime import datetime, timedelta
 from typing import Final
 
-from fivespot.core.agent.config.digest import expected_heartbeat, list_digest
+from fivespot.core.agent.config.digest import list_digest
 from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
-from fivespot.core.decision.node.agent_setup import agent_file
+from fivespot.core.decision.node.agent_setup import agent_file, programs_digest
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.names import (
     AGENT_CONFIG_ANNOTATION,
@@ -56,7 +56,7 @@ def features_to_confirm(spec: ScheduledMachineSpec, node: NodeView) -> tuple[Age
 
 def watches_programs_of_spec(spec: ScheduledMachineSpec, beat: Heartbeat) -> bool:
     """Whether the heartbeat shows that the agent watches the list of programs in the spec."""
-    return beat.digest == expected_heartbeat(agent_file(spec)).digest
+    return beat.digest == programs_digest(spec.kill_if_commands)
 
 
 def confirms_owner_detection(spec: ScheduledMachineSpec, beat: Heartbeat) -> bool:

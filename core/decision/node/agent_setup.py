@@ -8,6 +8,7 @@ import functools
 
 from fivespot.core.agent.config.commands import config_from, entry_patterns, render
 from fivespot.core.agent.config.config_map import for_older_agents
+from fivespot.core.agent.config.digest import list_digest
 from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
@@ -122,6 +123,12 @@ def _rendered(commands: tuple[str, ...], triggers: tuple[Trigger, ...], *, comme
     entries = entry_patterns(commands)
     text = render(config_from(entries, AgentConfig(triggers=triggers)), entries if comments else ())
     return text if comments else for_older_agents(text)
+
+
+@functools.lru_cache(maxsize=512)
+def programs_digest(commands: tuple[str, ...] | None) -> str:
+    """Return the digest that an agent reports for this `killIfCommands`, without parsing `agent_file`."""
+    return list_digest(config_from(entry_patterns(commands or ())))
 
 
 def needs_agent_config(machine: MachineView, node: NodeView | None) -> bool:

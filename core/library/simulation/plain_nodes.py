@@ -7,13 +7,12 @@ from typing import Final
 import attrs
 
 from fivespot.core import names
-from fivespot.core.agent.config.digest import expected_heartbeat
 from fivespot.core.agent.owner.presence import presence_heartbeat
 from fivespot.core.api import reasons
 from fivespot.core.api.common import Condition
 from fivespot.core.api.machine_status import reason_of
 from fivespot.core.decision.node.agent_readiness import OWNER_UNSEEN_REASONS
-from fivespot.core.decision.node.agent_setup import agent_file
+from fivespot.core.decision.node.agent_setup import programs_digest
 from fivespot.core.decision.observation import FoundTaint, MachineView, NodeView
 from fivespot.core.decision.owner.ends import ends_of_hold
 from fivespot.core.decision.owner.host import stored_kept_until
@@ -24,6 +23,7 @@ from fivespot.core.decision.reclaim.manual import reclaimed
 from fivespot.core.library.fleet import Machine
 from fivespot.core.library.simulation.agents import ALWAYS_AWAY, SimulatedOwner
 from fivespot.core.library.statements import grouped
+from fivespot.core.protocol.heartbeat import Heartbeat
 from fivespot.core.protocol.node_metadata import LONGEST_KEEP
 from fivespot.core.times.instant import add_clamped, format_instant
 
@@ -93,7 +93,9 @@ def with_simulated_heartbeat(machine: MachineView, node: NodeView | None, now: d
     """
     if node is None or machine.spec is None or machine.intent.away_for is None:
         return node
-    beat = expected_heartbeat(agent_file(machine.spec)) | presence_heartbeat(away=not awaits_absence(machine))
+    digest = programs_digest(machine.spec.kill_if_commands)
+    confirmation = Heartbeat(digest=digest, fulfilled=frozenset(machine.spec.triggers))
+    beat = confirmation | presence_heartbeat(away=not awaits_absence(machine))
     annotations = {
         names.AWAY_FOR_ANNOTATION: machine.intent.away_for.text,
         # An agent reports only while the controller asks, so let the ask end in the future.

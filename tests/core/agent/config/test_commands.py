@@ -16,6 +16,7 @@ from fivespot.core.agent.config.commands import (
 )
 from fivespot.core.agent.config.digest import expected_heartbeat, list_digest
 from fivespot.core.agent.config.file import AgentConfig, Scope, parse
+from fivespot.core.decision.node.agent_setup import programs_digest
 
 
 @pytest.mark.parametrize(
@@ -111,3 +112,14 @@ def test_only_an_unedited_installed_file_is_recognized() -> None:
     assert is_installed_file(text)
     for other in (text.replace(b"steam", b"java"), text + b"# mine\n", text.partition(b"\n")[2], b"\n"):
         assert not is_installed_file(other)
+
+
+_PARTS = st.sampled_from(["except:", "exact:", "nocase:", "argv:", " ", "/", "-", "java", "R"])
+
+
+@given(entries=st.lists(st.lists(_PARTS | st.text(max_size=3), max_size=5).map("".join), max_size=5))
+def test_controller_expects_the_digest_of_the_parsed_file(entries: list[str]) -> None:
+    patterns = entry_patterns(entries)
+    assert (
+        programs_digest(tuple(entries)) == expected_heartbeat(render(config_from(patterns), patterns)).digest
+    )

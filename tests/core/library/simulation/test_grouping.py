@@ -34,11 +34,12 @@ def test_only_the_machine_with_a_harmful_reset_is_not_lent():
 
 
 @pytest.mark.quick(0)
-def test_passed_dry_runs_and_node_names_split_no_group():
+def test_dry_runs_sizes_and_node_names_split_no_group():
     schedule, *machines = stored([nights(), *desks(4)])
     edits = [
         {
             "status.specCheck": {"digest": f"{n}", "reason": "DryRunPassed"},
+            "status.lastSize": {"millicores": 8000, "memoryBytes": 2**35 - n},
             "status.nodeRef.name": f"host-{n}",
             "status.message": f"Node host-{n} is Ready",
         }
@@ -84,6 +85,47 @@ def test_only_metadata_that_decides_splits_a_group():
         builders.scheduled_machine(name) | {"metadata": {"name": name, **marks[name]}} for name in marks
     ]
     assert groups_of(Fleet.from_documents([*machines, builders.time_based()])) == [["a", "b"], ["c"]]
+
+
+DETECTIONS = {
+    "a": {"killIfCommands": ["java"]},
+    "b": {"killIfCommands": ["steam", "exact:code"]},
+    "c": {"killIfCommands": ["except:java"]},
+    "d": {"killIfCommands": ["argv:x"]},  # too short, so the agent leaves it out
+    "e": {"killIfCommands": ["java"], "reclaim": {"awayFor": "10m"}},
+    "f": {"killIfCommands": ["steam"], "reclaim": {"awayFor": "10m"}},
+    "g": {"killIfCommands": ["java"], "reclaim": {"awayFor": "10m", "onUnlock": True}},
+    "h": {"reclaim": {"awayFor": "10m", "onLoad": "2"}},
+    "i": {"reclaim": {"awayFor": "10m", "onUnlock": True}},
+    "j": {"reclaim": {}},
+    "k": {},
+}
+
+
+@pytest.mark.quick(1)
+@pytest.mark.parametrize(
+    ("event", "expected"),
+    [
+        (None, "abc d efghi j k"),
+        ({"reclaim": [*DETECTIONS]}, "abc d efghi j k"),
+        ({"present": [*DETECTIONS], "for": "1h"}, "abc d ef g h i j k"),
+        ({"edit": [*DETECTIONS], "spec": {"enabled": False}}, "abc d ef g h i j k"),
+        ({"edit": [*DETECTIONS], "spec": {"killIfCommands": ["java"]}}, "a b c d e f g h i j k"),
+    ],
+)
+def test_programs_and_triggers_split_only_if_they_matter(event, expected):
+    fleet = Fleet.from_documents([nights(), *(plain_desk(name, **spec) for name, spec in DETECTIONS.items())])
+    run = checked(fleet, START, [{"at": "22:00", **event}] if event else [], length=timedelta(hours=13))
+    assert " ".join("".join(story.name for story in group) for group in run.groups) == expected
+
+
+@pytest.mark.quick(0)
+def test_nodes_that_are_about_to_open_do_so_in_a_group():
+    spec = {"reclaim": {"onUnlock": True}}
+    schedule, *machines = stored([nights(), plain_desk("desk-1", **spec), plain_desk("desk-2", **spec)])
+    opening = {"status.phase": "Pending", "status.lentSince": "2026-03-02T18:44:59Z"}
+    fleet = Fleet.from_documents([schedule, *(builders.changed(it, opening) for it in machines)])
+    assert groups_of(fleet, EVENING) == [["desk-1", "desk-2"]]
 
 
 @pytest.mark.quick(0)
