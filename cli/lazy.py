@@ -7,8 +7,8 @@ from typing import Any, NamedTuple
 import click
 
 from fivespot.adapters.help import HintingGroup
-from fivespot.cli.shared.printing.terminal import echo_warning
-from fivespot.core.texts.phrases import warning
+lazy from fivespot.cli.shared.printing.remarks import echo_remark
+lazy from fivespot.core.public.remarks import warning
 
 
 class Lazy(NamedTuple):
@@ -84,7 +84,9 @@ class LazyGroup(HintingGroup):
         name, command, rest = super().resolve_command(ctx, args)
         if command is not None and not ctx.resilient_parsing:
             for option in _repeated_options(ctx, command, rest):
-                echo_warning(warning(f"{option} takes one value; only the last one applies"))
+                echo_remark(
+                    warning("OptionRepeated", option, f"{option} takes one value; only the last one applies")
+                )
         return name, command, rest
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:

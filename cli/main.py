@@ -14,7 +14,7 @@ from fivespot.adapters.streams import drop_output
 from fivespot.cli.lazy import Lazy, LazyGroup
 from fivespot.cli.shared.printing.terminal import escaped_output
 lazy from fivespot.cli.shared.installation.needed_role import noting_roles
-lazy from fivespot.cli.shared.printing.remarks import RemarkLog
+lazy from fivespot.cli.shared.printing.remarks import RemarkLog, echo_remarks
 lazy from fivespot.core.errors import FivespotError
 
 _NAME = "5spot"
@@ -130,10 +130,11 @@ def run(arguments: list[str], log: RemarkLog | None = None) -> int:
 
     This replaces click's `main`, which fails if the output is a closed pipe. `log` gets the remarks.
     """
-    notes: list[str] = []
     try:
-        with cli.make_context(_NAME, arguments, obj=log) as context, noting_roles(arguments, notes):
-            cli.invoke(context)
+        with cli.make_context(_NAME, arguments) as context:
+            log = context.obj = log or RemarkLog()  # not earlier: --help and --version need not import it
+            with noting_roles(arguments, log):
+                cli.invoke(context)
         if sys.stdout is not None:
             # Flush here: Python's flush at exit may fail, too, but with a message that is not ours.
             sys.stdout.flush()
@@ -159,8 +160,9 @@ def run(arguments: list[str], log: RemarkLog | None = None) -> int:
             raise
         return _failed(str(error))
     finally:
-        for note in notes:
-            click.echo(f"Note: {note}", err=True)
+        if log is not None:
+            with click.Context(cli, obj=log):  # the command's own context is closed
+                echo_remarks(log.closing())
     return 0
 
 

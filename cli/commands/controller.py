@@ -23,11 +23,12 @@ lazy from fivespot.adapters.kube.control.machine.controller import MachineContro
 lazy from fivespot.adapters.kube.runtime.manager import Election, Process, lead
 lazy from fivespot.cli.controller.warning import warn_of_lent_nodes
 lazy from fivespot.cli.shared.health.kinds import examine_kind
-lazy from fivespot.cli.shared.health.rules.checks import CheckLevel, kind_missing
+lazy from fivespot.cli.shared.health.rules.checks import KIND_NOT_SERVED
 lazy from fivespot.core.api.allowed import AllowedGroups
 lazy from fivespot.core.api.kinds import scheduled_machine
 lazy from fivespot.core.decision.observation import MachineView
 lazy from fivespot.core.decision.policy import Policy
+lazy from fivespot.core.public.remarks import Level
 lazy from fivespot.core.reconcile.caps import Caps, Stage
 
 _LOG = logging.getLogger(__name__)
@@ -162,8 +163,8 @@ def run(
         kind = scheduled_machine(allowed)
         crd_check = await examine_kind(running.gateway, kind, needed=True)
         # Do not warn of a missing CRD here: the controller exits with its own message about that.
-        if crd_check.level is not CheckLevel.OK and crd_check != kind_missing(kind, needed=True):
-            _LOG.warning("%s: %s; %s", crd_check.subject, crd_check.message, crd_check.fix)
+        if crd_check.level >= Level.WARNING and crd_check.code != KIND_NOT_SERVED:
+            _LOG.warning("%s: %s; %s", crd_check.subject, crd_check.text, crd_check.remedy)
         controller = MachineController(
             running.gateway,
             SystemClock(),

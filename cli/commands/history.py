@@ -8,7 +8,6 @@ import click
 from fivespot.cli.history import tables
 from fivespot.cli.history.rules import HistoryReport
 from fivespot.cli.shared.fleets.from_files import file_options, load_fleet, require_valid_fleet
-from fivespot.cli.shared.health.findings import warn_of_outages
 from fivespot.cli.shared.health.rules.outages import Outages
 from fivespot.cli.shared.options.cluster import ClusterAccess, cluster_and_user_options
 from fivespot.cli.shared.options.election import lease_options
@@ -21,7 +20,14 @@ from fivespot.cli.shared.options.instants import (
     use_sandbox_clock_if_any,
 )
 from fivespot.cli.shared.options.selection import machines_argument, selection_options
-from fivespot.cli.shared.printing.output import echo_json, echo_remarks, output_option
+from fivespot.cli.shared.printing.output import echo_json, output_option
+from fivespot.cli.shared.printing.remarks import (
+    deferred_remarks,
+    echo_remarks,
+    logged_remarks,
+    on_one_line,
+    remarks_as_json,
+)
 from fivespot.cli.shared.printing.terminal import progress
 from fivespot.cli.shared.printing.words import format_day_and_time
 from fivespot.core.decision.record.sums import month_before, month_of
@@ -29,6 +35,7 @@ from fivespot.core.library.fleet import Fleet
 from fivespot.core.library.history import histories, last_write
 from fivespot.core.library.selection import Selection, UnknownMachine, zones_of
 from fivespot.core.names import LEADER_LEASE
+from fivespot.core.public.remarks import Remark, note, warning
 from fivespot.core.texts.phrases import count_with_noun, join_first_names
 from fivespot.core.times.instant import format_instant
 from fivespot.core.times.zones import zone
@@ -122,42 +129,38 @@ def command(
         label=label,
         timezone=display_tz or (zones.pop() if len(zones) == 1 else "UTC"),
     )
-    _print(
-        report,
-        output,
-        by_month=bool(month or label),
-        is_named=bool(selection.names) and len(machine_histories) == 1,
-    )
-    warnings = [*map(str, fleet.problems)]
+    remarks = [*outages.warnings, *(warning("ObjectUnreadable", "", str(each)) for each in fleet.problems)]
     if without_record := [each.machine for each in machine_histories if not each.windows]:
         count = count_with_noun(len(without_record), "machine has", "machines have")
-        warnings.append(f"{count} no record: {join_first_names(without_record)}. {_NO_RECORD}")
+        text = f"{count} no record: {join_first_names(without_record)}. {_NO_RECORD}"
+        remarks.append(warning("RecordMissing", "", text, machines=without_record))
     if label and not any(label in each.labels for each in machine_histories):
-        warnings.append(f"no machine has the label {label!r}; see `kubectl get sm --show-labels`")
+        text = f"no machine has the label {label!r}"
+        remarks.append(warning("LabelNotFound", "", text, "see `kubectl get sm --show-labels`"))
     shows_month = output != "csv" or bool(month or label)
     if shows_month and month in (None, "this", "last"):
-        warnings += _other_month_warnings(
-            report, month or "this", current_time() if paths else at, display_tz
-        )
-    warn_of_outages(outages)
-    has_export = bool(paths) and last_write(fleet) is not None
-    notes = [_counted_until(report, is_given=exported_at is not None)] if has_export else []
-    echo_remarks(notes, warnings=warnings)
+        remarks += _other_month_warnings(report, month or "this", current_time() if paths else at, display_tz)
+    if paths and last_write(fleet) is not None:
+        remarks.append(_counted_until(report, is_given=exported_at is not None))
+    is_named = bool(selection.names) and len(machine_histories) == 1
+    with deferred_remarks():
+        echo_remarks(map(on_one_line, remarks))
+        _print(report, output, by_month=bool(month or label), is_named=is_named)
 
 
-def _counted_until(report: HistoryReport, *, is_given: bool) -> str:
-    until = f"{format_day_and_time(report.at, report.timezone, year=True)} ({report.timezone})"
+def _counted_until(report: HistoryReport, *, is_given: bool) -> Remark:
+    text = f"counted until {format_day_and_time(report.at, report.timezone, year=True)} ({report.timezone})"
     if is_given:
-        return f"Note: counted until {until}"
-    return (
-        f"Note: counted until {until}, the last change in the export. "
-        "Later hours and windows are missing; to count until the export was made, add --exported-at TIME"
+        return note("CountedUntilExport", "", text)
+    text += ", the last change in the export. Later hours and windows are missing"
+    return note(
+        "CountedUntilLastChange", "", text, "to count until the export was made, add --exported-at TIME"
     )
 
 
 def _other_month_warnings(
     report: HistoryReport, word: str, now: datetime, display_tz: str | None
-) -> list[str]:
+) -> list[Remark]:
     """Return a warning if `this` or `last` month is not the one that the user's calendar shows today."""
     today = now.astimezone(zone(display_tz) if display_tz else None)
     if (today.year, today.month) == (month_of(report.at).year, month_of(report.at).month):
@@ -166,16 +169,17 @@ def _other_month_warnings(
         why = f"months are in UTC, where it is {now.astimezone(UTC):%d %B}"
     else:
         why = f"the export is counted until {format_instant(report.at)}"
-    return [f"{word} month means {tables.month_name(report.month)} here, because {why}"]
+    text = f"{word} month means {tables.month_name(report.month)} here, because {why}"
+    return [warning("MonthDiffers", "", text)]
 
 
 def _print(report: HistoryReport, output: str, *, by_month: bool, is_named: bool) -> None:
     if output == "json":
-        echo_json(tables.as_json(report))
+        echo_json(tables.as_json(report) | remarks_as_json(logged_remarks()))
     elif output == "csv":
         click.echo("\n".join(tables.as_csv(report, by_month=by_month)))
     elif output == "html":
-        click.echo(page_of_history(report))
+        click.echo(page_of_history(report, logged_remarks()))
     elif by_month:
         click.echo("\n".join(tables.month_table(report)))
     elif is_named:

@@ -22,7 +22,7 @@ from fivespot.cli.shared.changes.machines import (
 )
 from fivespot.cli.shared.changes.rules.keeping_out import kill_switch_change, lasting_keep_out_advice
 from fivespot.cli.shared.changes.rules.machine_changes import current_override
-from fivespot.cli.shared.fleets.rules.appliers import needs_ownership, undo_warning
+from fivespot.cli.shared.fleets.rules.appliers import needs_ownership, undo_warnings
 from fivespot.cli.shared.health.rules.outages import GIVE_BACK_BY_HAND_REMEDY, why_pods_stay
 from fivespot.cli.shared.options.cluster import ClusterAccess
 from fivespot.cli.shared.options.instants import current_time
@@ -86,7 +86,7 @@ def command(
             key,
             "changed" if is_changed else "unchanged",
             f"{'would have' if dry_run else 'has'} its kill switch {state}",
-            warning=undo_warning(stored, change, alternative),
+            remarks=undo_warnings(stored, change, alternative),
         )
 
     lease = (lease_namespace, lease_name)

@@ -8,8 +8,10 @@ from fivespot.cli.shared.fleets.from_files import (
     path_arguments,
     require_valid_fleet,
 )
-from fivespot.cli.shared.printing.output import echo_manifests, echo_remarks, output_option
-from fivespot.core.texts.phrases import join_first_names, one_line
+from fivespot.cli.shared.printing.output import echo_manifests, output_option
+from fivespot.cli.shared.printing.remarks import echo_remarks, on_one_line
+from fivespot.core.public.remarks import note
+from fivespot.core.texts.phrases import join_first_names
 lazy from fivespot.adapters.files.comments import has_comments
 lazy from fivespot.cli.migrate.rules import loss_warning, migrate, without_credentials
 lazy from fivespot.core.library.fleet import Fleet
@@ -45,12 +47,10 @@ def command(paths: tuple[str, ...], output: str) -> None:
     require_valid_fleet(Fleet.from_documents(migrated, problems), paths, "migrated")
     converted = [without_credentials(document.body) for document in without_copies(migrated)]
     echo_manifests((body for body, _ in converted), output)
-    notes = [note for _, note in converted if note]
+    losses = [loss_warning(document.body) for document in without_copies(documents)]
+    remarks = [*losses, *(flags_note for _, flags_note in converted)]
     files = {document.origin.file for document in documents}
     if with_comments := [file for file in files if has_comments(content_by_file[file])]:
-        notes.append(
-            f"Note: the comments of {join_first_names(with_comments, limit=10)} are left out; "
-            "copy those that you need"
-        )
-    losses = filter(None, (loss_warning(document.body) for document in without_copies(documents)))
-    echo_remarks(map(one_line, notes), warnings=map(one_line, losses))
+        text = f"the comments of {join_first_names(with_comments, limit=10)} are left out"
+        remarks.append(note("CommentsLeftOut", "", text, "copy those that you need"))
+    echo_remarks(map(on_one_line, filter(None, remarks)))

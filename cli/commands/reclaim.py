@@ -33,7 +33,7 @@ from fivespot.cli.shared.changes.rules.machine_changes import (
     node_for_request,
     returns_by_itself,
 )
-from fivespot.cli.shared.fleets.rules.appliers import annotation_change, undo_warning
+from fivespot.cli.shared.fleets.rules.appliers import annotation_change, undo_warnings
 from fivespot.cli.shared.health.rules.outages import GIVE_BACK_BY_HAND_REMEDY, why_pods_stay
 from fivespot.cli.shared.options.cluster import ClusterAccess
 from fivespot.cli.shared.options.instants import current_time
@@ -46,6 +46,7 @@ from fivespot.core.errors import FivespotError
 from fivespot.core.library.selection import Selection
 from fivespot.core.names import RECLAIM_FIELD_MANAGER, RECLAIM_RELEASE
 from fivespot.core.protocol.node_metadata import node_patch
+from fivespot.core.public.remarks import note
 lazy from fivespot.adapters.kube.client.errors import Invalid, NotFound
 lazy from fivespot.adapters.kube.client.gateway import Gateway
 lazy from fivespot.adapters.kube.client.resources import NODES
@@ -176,16 +177,13 @@ async def _request(
         effect = "end the pods on its closed Node that are not terminating yet, without a hold"
     text = f"{'would' if dry_run else 'will'} {effect}: {reason}"
     override = current_override(machine, current_time())
-    note = (
-        f"has the override '{override}'; a reclaim has precedence over it"
-        if override and override.active
-        else ""
-    )
+    overruled = f"has the override '{override}'; a reclaim has precedence over it"
+    notes = [note("OverrideOverruled", "", overruled)] if override and override.active else []
     blocked_text = (
         f"{'would have' if dry_run else 'has'} a request on its Node that no controller answers now: {reason}"
     )
     return MachineResult(
-        key, "changed", text, details={"node": node_name}, note=note, text_if_blocked=blocked_text
+        key, "changed", text, details={"node": node_name}, remarks=notes, text_if_blocked=blocked_text
     )
 
 
@@ -193,12 +191,13 @@ def _nothing_to_request(machine: MachineView) -> MachineResult:
     state = text_for_way_of_lending(
         machine, "is out of its cluster already, or is leaving it", "is not lent, or is reclaimed"
     )
-    note = "will be lent again by itself; to keep it out, use `5spot override` with off"
+    keep_out = "to keep it out, use `5spot override` with off"
+    returns = note("LentAgainByItself", "", "will be lent again by itself", keep_out)
     return MachineResult(
         machine.metadata.key,
         "unchanged",
         state,
-        note=note if returns_by_itself(machine) else "",
+        remarks=[returns] if returns_by_itself(machine) else [],
         text_if_blocked=f"{state}, according to a status that may be out of date",
     )
 
@@ -249,12 +248,12 @@ async def _release(
         return _nothing_to_release(machine)
     # `reclaim.release` is the annotation value that releases this particular reclaim.
     change = annotation_change(RECLAIM_RELEASE, reclaim.release, RECLAIM_FIELD_MANAGER)
-    warning = undo_warning(stored, change)
+    warnings = undo_warnings(stored, change)
     if dry_run:
         owner_caveat = owner_first(machine) if reclaim.kept_until else ""
         text = f"would be released from its reclaim: {reclaim.reason}{owner_caveat}"
         blocked_text = "would have its release, but that has no effect now"
-        return MachineResult(key, "changed", text, warning=warning, text_if_blocked=blocked_text)
+        return MachineResult(key, "changed", text, remarks=warnings, text_if_blocked=blocked_text)
     machine = await patch_machine(gateway, machine, stored, change)
     if reclaim.leaving:
         leaving = text_for_way_of_lending(machine, "leaving its cluster", "closing its Node")
@@ -267,8 +266,7 @@ async def _release(
         key,
         "changed",
         text,
-        note=f"was reclaimed: {reclaim.reason}",
-        warning=warning,
+        remarks=[note("WasReclaimed", "", f"was reclaimed: {reclaim.reason}"), *warnings],
         text_if_blocked="has its release, but that has no effect now",
     )
 

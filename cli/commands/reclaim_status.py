@@ -1,17 +1,25 @@
 """`5spot reclaim status`: list the reclaimed machines, and in an outage the owners whose requests wait."""
 
 import asyncio
+from collections.abc import Iterator
 
 import attrs
 import click
 
-from fivespot.cli.shared.changes.machines import MachineResult, Outcomes, echo_notes, text_for_way_of_lending
+from fivespot.cli.shared.changes.machines import (
+    MachineResult,
+    Outcomes,
+    echo_notes,
+    machine_remarks,
+    text_for_way_of_lending,
+)
 from fivespot.cli.shared.health.findings import outages_as_json
 from fivespot.cli.shared.health.rules.outages import Outages, WaitingOwner, node_outage
 from fivespot.cli.shared.options.cluster import ClusterAccess, cluster_and_user_options, local_child_option
 from fivespot.cli.shared.options.election import lease_options
 from fivespot.cli.shared.options.selection import machines_argument, selection_options
-from fivespot.cli.shared.printing.output import echo_json, echo_remarks, instant_or_null, output_option
+from fivespot.cli.shared.printing.output import echo_json, instant_or_null, output_option
+from fivespot.cli.shared.printing.remarks import echo_remarks, on_one_line
 from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
@@ -21,7 +29,8 @@ from fivespot.core.decision.reclaim.manual import ReclaimedMachine, reclaimed, r
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.library.selection import Selection
 from fivespot.core.names import LEADER_LEASE
-from fivespot.core.texts.phrases import join_first_names, one_line
+from fivespot.core.public.remarks import Remark, info, warning
+from fivespot.core.texts.phrases import join_first_names
 from fivespot.core.texts.tables import aligned_lines
 from fivespot.core.times.instant import format_instant
 lazy from fivespot.cli.shared.fleets.in_cluster import read_machines
@@ -62,33 +71,34 @@ def command(
                 )
 
     fleet, outages = asyncio.run(read())
-    for problem in fleet.problems:
-        echo_remarks(warnings=[str(problem)])
+    echo_remarks(warning("ObjectUnreadable", "", str(problem)) for problem in fleet.problems)
     machines = [each.view for each in fleet.machines]
     with_states = []
     for machine in machines:
         reclaim = reclaimed(machine)
         if reclaim is not None:
             with_states.append((reclaim, _state(machine, reclaim)))
+    # `echo_notes` prints the warnings of commands that change machines, so report each machine as unchanged.
+    results = [
+        MachineResult(machine.metadata.key, "unchanged", "", remarks=[outage.remark])
+        for machine in machines
+        if (outage := node_outage(machine))
+    ]
+    running_pods = [on_one_line(remark) for machine in machines for remark in _running_pods(machine)]
+    waiting = [on_one_line(attrs.evolve(each.finding, subject="", remedy="")) for each in outages.waiting]
     if output == "json":
         echo_json(
             {
                 "machines": [_as_json(reclaim, state) for reclaim, state in with_states],
-                **_outages_as_json(machines, outages),
+                **outages_as_json(outages, [*machine_remarks(results), *waiting, *running_pods]),
+                **_causes_as_json(machines, outages),
             }
         )
     else:
         _print_table(with_states, outages)
-        for machine in machines:
-            _print_running_pods(machine)
-    # `echo_notes` prints the warnings of commands that change machines, so report each machine as unchanged.
-    node_warnings = [
-        MachineResult(machine.metadata.key, "unchanged", "", warning=outage.warning)
-        for machine in machines
-        if (outage := node_outage(machine))
-    ]
-    echo_notes(Outcomes(node_warnings, outages))
-    echo_remarks(warnings=(one_line(each.finding.message) for each in outages.waiting))
+        echo_remarks(running_pods)
+    echo_notes(Outcomes(results, outages))
+    echo_remarks(waiting)
 
 
 def _state(machine: MachineView, reclaim: ReclaimedMachine) -> str:
@@ -98,12 +108,12 @@ def _state(machine: MachineView, reclaim: ReclaimedMachine) -> str:
     return "leaving" if reclaim.leaving else "out"
 
 
-def _outages_as_json(machines: list[MachineView], outages: Outages) -> dict[str, object]:
+def _causes_as_json(machines: list[MachineView], outages: Outages) -> dict[str, object]:
     fields = {
         "outages": {each.metadata.key: causes for each in machines if (causes := outages.causes(each))},
         "waiting": [*map(_waiting_as_json, outages.waiting)],
     }
-    return outages_as_json(outages) | {key: values for key, values in fields.items() if values}
+    return {key: values for key, values in fields.items() if values}
 
 
 def _waiting_as_json(owner: WaitingOwner) -> dict[str, object]:
@@ -161,18 +171,19 @@ def _print_table(with_states: list[tuple[ReclaimedMachine, str]], outages: Outag
         click.echo("No machine is reclaimed.")
 
 
-def _print_running_pods(machine: MachineView) -> None:
-    """Print on standard error which pods may still run on the Node of a reclaimed machine.
+def _running_pods(machine: MachineView) -> Iterator[Remark]:
+    """Yield which pods may still run on the Node of a reclaimed machine.
 
     The table alone would suggest that the owner has the whole host back.
     """
     if (reclaim := reclaimed(machine)) is None:
         return
-    # On a plain Node, a hold begins before the kubelet has confirmed that the pods have ended. Print the
+    key = machine.metadata.key
+    # On a plain Node, a hold begins before the kubelet has confirmed that the pods have ended. Quote the
     # condition NodeUndisturbed too, because it is set while the closed Node has pods.
     if undisturbed := condition(machine.status.conditions, reasons.NODE_UNDISTURBED):
-        click.echo(f"{machine.metadata.key}: {one_line(undisturbed.message)}", err=True)
+        yield info(undisturbed.reason, "", f"{key}: {undisturbed.message}", machines=[key])
     if pods := reclaim.running_pods:
         on_plain_node = f"these pods may still run on the closed Node: {join_first_names(pods, 10)}"
         text = text_for_way_of_lending(machine, messages.running_until_reset(pods), on_plain_node)
-        click.echo(f"{machine.metadata.key}: {one_line(text)}", err=True)
+        yield info("PodsMayStillRun", "", f"{key}: {text}", machines=[key])

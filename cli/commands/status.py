@@ -15,6 +15,7 @@ from fivespot.cli.shared.options.groups import group_options
 from fivespot.cli.shared.options.instants import ZONE, current_time, use_sandbox_clock_if_any
 from fivespot.cli.shared.options.selection import machines_argument, selection_options
 from fivespot.cli.shared.printing.output import output_option
+from fivespot.cli.shared.printing.remarks import deferred_remarks, echo_remarks, record_remarks
 from fivespot.cli.shared.printing.terminal import progress
 from fivespot.cli.shared.views.rules.overview import Overview, of_cluster
 from fivespot.cli.status.screen import StatusScreen
@@ -22,6 +23,7 @@ from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.errors import FivespotError
 from fivespot.core.library.selection import Selection
 from fivespot.core.names import LEADER_LEASE
+from fivespot.core.public.remarks import info
 from fivespot.core.texts.phrases import join_first_names
 
 _REFRESH_SECONDS: Final = 2.0
@@ -86,9 +88,11 @@ def command(
                     del first  # free its memory, since the refresh never returns
                     await _refresh_forever(read, screen)
             else:
-                screen.show(first)
-                if not first.fleet.machines and not selection.all_namespaces:
-                    click.echo("To look in all namespaces, add -A.", err=True)
+                with deferred_remarks():
+                    if not first.fleet.machines and not selection.all_namespaces:
+                        echo_remarks([info("NoMachines", "", "To look in all namespaces, add -A.")])
+                    screen.show(first)
+                record_remarks(first.remarks)
 
     asyncio.run(run())
 

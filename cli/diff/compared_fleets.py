@@ -16,7 +16,6 @@ from fivespot.cli.shared.fleets.from_files import (
     require_no_problems,
     require_valid_fleet,
 )
-from fivespot.cli.shared.health.rules.checks import CheckResult, warning
 from fivespot.cli.shared.health.rules.obstacles import Obstacles
 from fivespot.cli.shared.options.cluster import ClusterAccess
 from fivespot.cli.shared.options.instants import use_sandbox_clock_if_any
@@ -25,6 +24,7 @@ from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.library.fleet import DEFAULT_NAMESPACE, Document, Fleet
 from fivespot.core.library.selection import Selection
+from fivespot.core.public.remarks import Remark, warning
 from fivespot.core.texts.phrases import join_first_names
 lazy from fivespot.adapters.kube.client.errors import ApiError
 lazy from fivespot.adapters.kube.client.gateway import Gateway
@@ -169,7 +169,7 @@ def _namespaces_to_compare(
 
 async def _read_unselected_machines(
     gateway: Gateway, old: Fleet, new: Fleet, scopes: Sequence[str | None], allowed: AllowedGroups
-) -> tuple[Fleet, tuple[CheckResult, ...]]:
+) -> tuple[Fleet, tuple[Remark, ...]]:
     """Return the machines outside the compared namespaces `scopes`, and warnings about a failed read.
 
     Such a machine may have the same host as a machine that the change from `old` to `new` adds. So a failed
@@ -185,7 +185,9 @@ async def _read_unselected_machines(
         adds_host = any(each.view.host not in old_hosts for each in new.machines)
         if not adds_host:
             return Fleet(), ()
-        return Fleet(), (warning("hosts of other namespaces", f"could not be checked: {error}", ""),)
+        return Fleet(), (
+            warning("CouldNotCheck", "hosts of other namespaces", f"could not be checked: {error}"),
+        )
 
 
 async def _with_missing_providers(

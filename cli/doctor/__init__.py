@@ -1,7 +1,7 @@
 """`5spot doctor`: check that the clusters have all that the controller needs, and say how to fix the rest.
 
 It reads the management cluster and the child clusters as the controller does. It writes nothing: the server
-stores neither dry runs nor access reviews. Each check returns `CheckResult`s. A read that fails usually gives
+stores neither dry runs nor access reviews. Each check returns `Remark`s. A read that fails usually gives
 the warning "could not be checked", and the other checks go on.
 
 `rules` is pure, and judges objects. The modules beside it read them, often for the rule of the same name.

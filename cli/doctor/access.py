@@ -13,8 +13,9 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Object, Resource
 from fivespot.cli.doctor.rules import authorization
 from fivespot.cli.doctor.rules.permissions import Right, denials
-from fivespot.cli.shared.health.rules.checks import CheckResult, failed, ok, warning
 from fivespot.cli.shared.health.unchecked import could_not_check
+from fivespot.core.api import reasons
+from fivespot.core.public.remarks import Remark, failure, info, warning
 
 _SUBJECT: Final = "API server"
 _CONNECT_SECONDS: Final = 5.0
@@ -29,7 +30,7 @@ _ACCESS_OF_OTHERS: Final = Resource(
 )
 
 
-async def check_connection(gateway: Gateway) -> CheckResult:
+async def check_connection(gateway: Gateway) -> Remark:
     """Return the server's version and our identity there, or the step that failed."""
     begun = time.monotonic()
     try:
@@ -37,12 +38,23 @@ async def check_connection(gateway: Gateway) -> CheckResult:
         seconds = time.monotonic() - begun
         user = await identity(gateway)
     except Unauthorized as error:
-        return failed(_SUBJECT, f"{gateway.server} refuses the credentials: {error.message}", error.advice())
+        return failure(
+            "CredentialsRefused",
+            _SUBJECT,
+            f"{gateway.server} refuses the credentials: {error.message}",
+            error.advice(),
+        )
     except Unavailable as error:
         return await _diagnose_unreachable(gateway.server, error)
     except ApiError as error:
-        return failed(_SUBJECT, str(error), error.advice() or "does the kubeconfig have the right address?")
-    return ok(
+        return failure(
+            "ServerFailed",
+            _SUBJECT,
+            str(error),
+            error.advice() or "does the kubeconfig have the right address?",
+        )
+    return info(
+        "ServerReached",
         _SUBJECT,
         f"{gateway.server} is Kubernetes {version}, and answers {user} in {1000 * seconds:.0f} ms",
     )
@@ -60,34 +72,39 @@ async def identity(gateway: Gateway) -> str:
     return str(review.get("status", {}).get("userInfo", {}).get("username", "an unknown user"))
 
 
-async def _diagnose_unreachable(server: str, error: Unavailable) -> CheckResult:
+async def _diagnose_unreachable(server: str, error: Unavailable) -> Remark:
     """Find the step at which a server cannot be reached: DNS, TCP, TLS or HTTP."""
     host, port = host_and_port(server)
     try:
         await asyncio.get_running_loop().getaddrinfo(host, port, type=socket.SOCK_STREAM)
     except OSError, UnicodeError:  # UnicodeError: the name is invalid
         fix = "is the server's address in the kubeconfig right, and does DNS work here?"
-        return failed(_SUBJECT, f"DNS: the name {host} does not resolve", fix)
+        return failure("NameNotResolved", _SUBJECT, f"DNS: the name {host} does not resolve", fix)
     try:
         async with asyncio.timeout(_CONNECT_SECONDS):
             _, writer = await asyncio.open_connection(host, port)
         writer.close()
     except TimeoutError:
         fix = "is a firewall or a network policy in between, and is the network (a VPN) up?"
-        return failed(
-            _SUBJECT, f"TCP: no answer from {host} port {port} within {_CONNECT_SECONDS:.0f} s", fix
+        return failure(
+            "ConnectionTimedOut",
+            _SUBJECT,
+            f"TCP: no answer from {host} port {port} within {_CONNECT_SECONDS:.0f} s",
+            fix,
         )
     except OSError as refused:
         fix = "is the server up, and is the port right?"
-        return failed(_SUBJECT, f"TCP: {host} port {port}: {refused.strerror or refused}", fix)
+        return failure(
+            "ConnectionFailed", _SUBJECT, f"TCP: {host} port {port}: {refused.strerror or refused}", fix
+        )
     if _is_tls_error(error):
         fix = (
             "is certificate-authority-data in the kubeconfig that of this server, "
             "and is its certificate valid today?"
         )
-        return failed(_SUBJECT, f"TLS: {error.message}", fix)
+        return failure("TLSFailed", _SUBJECT, f"TLS: {error.message}", fix)
     fix = "does an API server listen there, and does its etcd work?"
-    return failed(_SUBJECT, f"HTTP: {error.message}", fix)
+    return failure("HTTPFailed", _SUBJECT, f"HTTP: {error.message}", fix)
 
 
 def _is_tls_error(error: BaseException | None) -> bool:
@@ -109,7 +126,7 @@ async def check_permissions(
     subject: str,
     account: tuple[str, str] | None = None,
     remedy: str = "",
-) -> list[CheckResult]:
+) -> list[Remark]:
     """Check each right with an access review, and return the results.
 
     If all rights are granted, return a single result. Otherwise return a result for each resource with a
@@ -128,16 +145,22 @@ async def check_permissions(
         return [could_not_check(subject, error)]
     denied = [right for right, allowed in zip(distinct, granted, strict=True) if not allowed]
     if not denied:
-        return [ok(subject, f"all {len(distinct)} are granted to {user}")]
+        return [info("PermissionsGranted", subject, f"all {len(distinct)} are granted to {user}")]
     required = [right for right in denied if not right.effect_if_denied]
     optional = [right for right in denied if right.effect_if_denied]
     prefix = f"{user} " if other_account else ""
-    failures = [failed(subject, prefix + missing, remedy or fix) for missing, fix in denials(required)]
-    warnings = [warning(subject, prefix + missing, remedy or fix) for missing, fix in denials(optional)]
+    failures = [
+        failure(reasons.PERMISSION_DENIED, subject, prefix + missing, remedy or fix)
+        for missing, fix in denials(required)
+    ]
+    warnings = [
+        warning(reasons.PERMISSION_DENIED, subject, prefix + missing, remedy or fix)
+        for missing, fix in denials(optional)
+    ]
     return failures + warnings
 
 
-async def check_authorization(gateway: Gateway, subject_suffix: str = "") -> list[CheckResult]:
+async def check_authorization(gateway: Gateway, subject_suffix: str = "") -> list[Remark]:
     """Warn if every ServiceAccount may do everything."""
     subject = f"{authorization.SUBJECT}{subject_suffix}"
     try:

@@ -18,10 +18,10 @@ from fivespot.cli.shared.fleets.child_gateway import child_gateway
 from fivespot.cli.shared.fleets.server_time import sandbox_time
 from fivespot.cli.shared.health.policies import admission_policies
 from fivespot.cli.shared.health.rules import admission
-from fivespot.cli.shared.health.rules.checks import CheckLevel, CheckResult, failed
 from fivespot.cli.shared.health.unchecked import could_not_check
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.errors import FivespotError
+from fivespot.core.public.remarks import Level, Remark, failure
 from fivespot.core.texts.phrases import count_with_noun
 
 _AT_ONCE: Final = 8
@@ -30,7 +30,7 @@ _AT_ONCE: Final = 8
 
 async def child_clusters(
     management: Gateway, machines: list[MachineView], *, allow_local: bool
-) -> list[CheckResult]:
+) -> list[Remark]:
     """Check the Secret, the connection and the permissions of each cluster that machines join."""
     by_cluster: dict[ChildKey, list[MachineView]] = {}
     for machine in machines:
@@ -39,7 +39,7 @@ async def child_clusters(
             by_cluster.setdefault(child_key(machine), []).append(machine)
     slots = asyncio.Semaphore(_AT_ONCE)
 
-    async def check(key: ChildKey) -> list[CheckResult]:
+    async def check(key: ChildKey) -> list[Remark]:
         async with slots:
             return await _check_child_cluster(management, key, by_cluster[key], allow_local=allow_local)
 
@@ -50,7 +50,7 @@ async def child_clusters(
 
 async def _check_child_cluster(
     management: Gateway, key: ChildKey, machines: list[MachineView], *, allow_local: bool
-) -> list[CheckResult]:
+) -> list[Remark]:
     subject = f"Secret {key.namespace}/{key.secret}"
     try:
         gateway = await child_gateway(management, key, allow_local=allow_local)
@@ -59,19 +59,19 @@ async def _check_child_cluster(
     # A tenant may have written anything into the Secret. An error must not stop the other checks.
     except Exception as error:  # noqa: BLE001
         own_error = error if isinstance(error, FivespotError) else None
-        failure = unreachable(own_error, str(error) or type(error).__name__)
+        cause = unreachable(own_error, str(error) or type(error).__name__)
         fix = "put a kubeconfig with inline credentials there, as Cluster API does"
         machines_need = count_with_noun(len(machines), "machine needs", "machines need")
-        return [failed(subject, f"{failure.reason}: {failure.why}; {machines_need} it", fix)]
+        return [failure(cause.reason, subject, f"{cause.reason}: {cause.why}; {machines_need} it", fix)]
     async with gateway:
         # These refusals concern the account in the Secret. No role of our user would mend them.
         with reported_denials():
             return await _check_connected(gateway, machines, subject)
 
 
-async def _check_connected(gateway: Gateway, machines: list[MachineView], subject: str) -> list[CheckResult]:
+async def _check_connected(gateway: Gateway, machines: list[MachineView], subject: str) -> list[Remark]:
     reached = attrs.evolve(await check_connection(gateway), subject=subject)
-    if reached.level is CheckLevel.FAILED:
+    if reached.level is Level.ERROR:
         return [reached]
     findings = await check_permissions(gateway, node_cluster_rights(machines), f"permissions by {subject}")
     if await sandbox_time(gateway) is None:

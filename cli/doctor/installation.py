@@ -21,11 +21,11 @@ from fivespot.cli.doctor.rules.deployments import (
 from fivespot.cli.shared.health.outages import check_lease
 from fivespot.cli.shared.health.policies import admission_policies
 from fivespot.cli.shared.health.rules import admission, checks
-from fivespot.cli.shared.health.rules.checks import CheckLevel, CheckResult, failed, ok
 from fivespot.cli.shared.health.unchecked import could_not_check
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.names import CONTROLLER_ACCOUNT, CONTROLLER_TOKEN
 from fivespot.core.ports import Clock
+from fivespot.core.public.remarks import Level, Remark, failure, info
 
 _DEPLOYMENTS: Final = Resource("apps", "v1", "deployments", "Deployment", namespaced=True)
 
@@ -40,7 +40,7 @@ class Running:
         movable: False if no Node would take a new pod of a Deployment.
     """
 
-    findings: list[CheckResult]
+    findings: list[Remark]
     account: str | None = None
     outside: bool = False
     movable: bool = True
@@ -66,7 +66,7 @@ class InstallationCheck:
         """
         leader = await self._check_leader()
         other_leaders = await self._check_other_installations()
-        installed = await self._check_deployments(machines, has_leader=leader.level is CheckLevel.OK)
+        installed = await self._check_deployments(machines, has_leader=leader.level is Level.INFO)
         policies = await admission_policies(
             self.gateway,
             admission.MANAGEMENT_CLUSTER_POLICIES,
@@ -89,7 +89,9 @@ class InstallationCheck:
             deployments = await self.deployments()
         except ApiError as error:
             if isinstance(error, Forbidden) and await self.is_controller():
-                return Running([ok("Deployments", "not checked: only other accounts may read them")])
+                return Running(
+                    [info("CheckSkipped", "Deployments", "not checked: only other accounts may read them")]
+                )
             # The controller's ServiceAccount cannot be read from its Deployment, so assume the default one.
             return Running([could_not_check("Deployments", error)], account=CONTROLLER_ACCOUNT)
         findings = list(replicas(deployments, self.namespace, has_leader=has_leader))
@@ -133,7 +135,7 @@ class InstallationCheck:
         service_account_prefix = user_of(self.namespace, name="")
         return user.startswith(service_account_prefix)
 
-    async def _check_leader(self) -> CheckResult:
+    async def _check_leader(self) -> Remark:
         name = f"{self.namespace}/{self.lease}"
         try:
             body = await self.gateway.get(LEASES, self.namespace, self.lease)
@@ -143,7 +145,7 @@ class InstallationCheck:
             return could_not_check(f"Lease {name}", error)
         return check_lease(body, "controller", self.clock.now())
 
-    async def _check_other_installations(self) -> list[CheckResult]:
+    async def _check_other_installations(self) -> list[Remark]:
         """Look for the Leases of other installations, each of which has its own namespace."""
         try:
             listed = await self.gateway.list(LEASES, field_selector=f"metadata.name={self.lease}")
@@ -157,5 +159,9 @@ class InstallationCheck:
             duration = timedelta(seconds=lease.duration)
             if checks.is_renewed(lease.renewed, duration, self.clock.now()) and lease.holder:
                 text = f"{lease.holder} is the leader in another namespace: 5-Spot is installed twice"
-                findings.append(failed(f"Lease {namespace}/{self.lease}", text, "uninstall one of the two"))
+                findings.append(
+                    failure(
+                        "InstalledTwice", f"Lease {namespace}/{self.lease}", text, "uninstall one of the two"
+                    )
+                )
         return findings

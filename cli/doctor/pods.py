@@ -8,14 +8,14 @@ from fivespot.adapters.kube.client.resources import NODES, PODS
 from fivespot.cli.doctor.rules import grace_periods, spread
 from fivespot.cli.shared.health.policies import admission_policies, policies_named
 from fivespot.cli.shared.health.rules.admission import GRACE_POLICY
-from fivespot.cli.shared.health.rules.checks import CheckResult
 from fivespot.cli.shared.health.unchecked import could_not_check
 from fivespot.core.decision.observation import MachineView
+from fivespot.core.public.remarks import Remark
 
 
 async def check_pods(
     gateway: Gateway, machines: Sequence[MachineView], subject_suffix: str = ""
-) -> list[CheckResult]:
+) -> list[Remark]:
     """Check the pods on and beside the machines' Nodes, which are in the cluster of `gateway`.
 
     If the optional policy for grace periods is installed there, also check that it is enforced.

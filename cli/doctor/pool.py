@@ -6,14 +6,14 @@ from fivespot.adapters.kube.client.resources import CONFIG_MAPS
 from fivespot.cli.doctor.access import check_permissions
 from fivespot.cli.doctor.rules import pool
 from fivespot.cli.shared.fleets.server_time import sandbox_time
-from fivespot.cli.shared.health.rules.checks import CheckLevel, CheckResult
 from fivespot.cli.shared.health.unchecked import could_not_check
 from fivespot.core.names import FIELD_MANAGER, POOL_CONFIG_MAP, SYSTEM_NAMESPACE
+from fivespot.core.public.remarks import Level, Remark
 
 
 async def check_pool(
     gateway: Gateway, subject_suffix: str = "", account: tuple[str, str] | None = None, remedy: str = ""
-) -> list[CheckResult]:
+) -> list[Remark]:
     """Return why the cluster of `gateway` has no pool; nothing if the controller can write it.
 
     `remedy` is that of `check_permissions`.
@@ -22,7 +22,7 @@ async def check_pool(
         return []  # it refuses nothing
     subject = f"{pool.SUBJECT}{subject_suffix}"
     results = await check_permissions(gateway, pool.POOL_RIGHTS, subject, account, remedy)
-    if denied := [each for each in results if each.level is not CheckLevel.OK]:
+    if denied := [each for each in results if each.level >= Level.WARNING]:
         return denied
     body = {"metadata": {"name": POOL_CONFIG_MAP, "namespace": SYSTEM_NAMESPACE}, "data": {"summary": ""}}
     try:

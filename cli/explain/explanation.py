@@ -23,6 +23,7 @@ from fivespot.core.library.explanation import Explanation
 from fivespot.core.names import OVERRIDE
 from fivespot.core.protocol.features import AWAY_FOR, KEEP_AWAKE, WAKE_UP, events_of
 from fivespot.core.protocol.request import NO_REASON
+from fivespot.core.public.remarks import Remark
 from fivespot.core.texts.phrases import count_with_noun, join_first_names
 from fivespot.core.texts.tables import aligned_lines
 from fivespot.core.times.instant import NO_END, format_instant
@@ -30,11 +31,7 @@ from fivespot.core.times.zones import zone
 
 
 def as_lines(
-    explained: Explanation,
-    timezone: str,
-    warnings: Sequence[str],
-    last_window: str,
-    notes: Sequence[str] = (),
+    explained: Explanation, timezone: str, remarks: Sequence[Remark], last_window: str
 ) -> Iterator[str]:
     """Yield the result, the facts behind it, and the rules by precedence.
 
@@ -52,8 +49,7 @@ def as_lines(
     facts = [
         ("at", f"{format_instant(explained.at)} ({format_local_time(explained.at, local)}, {local.key})"),
         *_state_facts(explained, instant),
-        *(("warning", text) for text in (*warnings, explained.agent_report)),
-        *(("note", text) for text in notes),
+        *((each.level.value, each.message) for each in remarks),
         *_notice_facts(explained.notice, instant),
         *_removal_facts(explained.stored.shutdown, instant),
         *_reclaim_facts(explained, instant),

@@ -1,6 +1,6 @@
 """`5spot history -o html`: one file without a script, with a month's hours and each host's windows."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Final
 
 from fivespot.cli.history.rules import HistoryReport
@@ -12,6 +12,7 @@ from fivespot.cli.shared.views.windows import hours, window_name
 from fivespot.core.api.machine_record import Period
 from fivespot.core.decision.record.sums import MAX_RECORDED_WINDOWS
 from fivespot.core.library.history import is_lost, longest_faults, worst_first
+from fivespot.core.public.remarks import Level, Remark
 
 _USES: Final = {
     "lent": "Lent",
@@ -26,14 +27,15 @@ _OPEN_ROWS: Final = 50
 """So many hosts are shown at first. The others are one click away."""
 
 
-def page_of_history(report: HistoryReport) -> str:
-    """Return the report as one HTML page."""
+def page_of_history(report: HistoryReport, remarks: Iterable[Remark] = ()) -> str:
+    """Return the report, with the command's warnings and notes, as one HTML page."""
     # The month's seconds of all hosts together. Without any record, an empty period shows zeros.
     sums = report.month_total() or Period(start=report.month, end=report.month)
     hosts = worst_first(report.histories)
     return template_named("history.html").render(
         style=template_file("page.css") + template_file("history.css"),
         report=report,
+        notes=[each for each in remarks if each.level >= Level.NOTE],
         title="Lent computers",
         range=month_name(report.month),
         made=format_day_and_time(report.at, report.timezone, year=True),

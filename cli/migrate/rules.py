@@ -10,6 +10,7 @@ from fivespot.core.api.providers import PrometheusSpec
 from fivespot.core.decision.reading.fields import mapping_field
 from fivespot.core.library.fleet import Document, Origin, object_label
 from fivespot.core.names import FINALIZER, LAST_APPLIED, MACHINE_API_VERSION, MACHINE_KIND, OLD_API_VERSION
+from fivespot.core.public.remarks import Remark, info, warning
 
 _MANIFEST_METADATA_KEYS: Final = ("name", "namespace", "labels", "annotations")
 _SERVER_METADATA_KEYS: Final = (
@@ -39,8 +40,8 @@ def migrate(documents: Iterable[Document]) -> Iterator[Document]:
             yield document
 
 
-def loss_warning(body: Mapping[str, Any]) -> str:
-    """Return a warning on the fields that the conversion of a document leaves out or replaces, or "".
+def loss_warning(body: Mapping[str, Any]) -> Remark | None:
+    """Return a warning on the fields that the conversion of a document leaves out or replaces, or None.
 
     Fields that the API server or the controller writes again are no loss.
     """
@@ -52,7 +53,10 @@ def loss_warning(body: Mapping[str, Any]) -> str:
         remedy = "give the provider the flags below"
     elif _has_own_schedule(body):
         lost = _fields_lost_in_split(body)
-    return f"{object_label(body)} loses {', '.join(lost)}; {remedy}" if lost else ""
+    if not lost:
+        return None
+    label = object_label(body)
+    return warning("FieldsLost", label, f"{label} loses {', '.join(lost)}", remedy)
 
 
 def _fields_lost_in_split(body: Mapping[str, Any]) -> list[str]:
@@ -83,20 +87,20 @@ def _is_prometheus(body: Mapping[str, Any]) -> bool:
     return (body["apiVersion"], body["kind"]) == (PROMETHEUS.api_version, PROMETHEUS.name)
 
 
-def without_credentials(body: Mapping[str, Any]) -> tuple[Mapping[str, Any], str]:
-    """Return `body` without Prometheus credentials, and a note on the flags that the provider needs, or "".
+def without_credentials(body: Mapping[str, Any]) -> tuple[Mapping[str, Any], Remark | None]:
+    """Return `body` without Prometheus credentials, and the flags that the provider needs, if any.
 
     `body` must be valid. `spec.url` stays: without it, the query would go to the server in the provider's
     flags, which may be another one.
     """
     if not _is_prometheus(body):
-        return body, ""
+        return body, None
     flags = decode_valid(body["spec"], PrometheusSpec).flags()
     metadata = body["metadata"]
     spec = {key: value for key, value in body["spec"].items() if key not in CREDENTIAL_FIELDS}
     name = "/".join(filter(None, (metadata.get("namespace"), metadata["name"])))
-    note = f"{PROMETHEUS.name} {name}: start `5spot provider run` with {flags}" if flags else ""
-    return {**body, "spec": spec}, note
+    step = info("ProviderNeedsFlags", f"{PROMETHEUS.name} {name}", f"start `5spot provider run` with {flags}")
+    return {**body, "spec": spec}, step if flags else None
 
 
 def _split_off_schedule(body: Mapping[str, Any], origin: Origin) -> Iterator[Document]:

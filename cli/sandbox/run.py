@@ -22,7 +22,8 @@ from fivespot.cli.sandbox.paste import agent_command, export_command
 from fivespot.cli.sandbox.phases import Phases
 from fivespot.cli.sandbox.screen import Screen
 from fivespot.cli.sandbox.story import Story, names_by_kind
-from fivespot.cli.shared.printing.output import echo_remarks, hours
+from fivespot.cli.shared.printing.output import hours
+from fivespot.cli.shared.printing.remarks import echo_remark
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.library.linting.k0s_reset import harmful_reset_warnings
 from fivespot.core.library.simulation.delays import Delays
@@ -31,6 +32,7 @@ from fivespot.core.library.simulation.results import Run
 from fivespot.core.library.simulation.run import simulate
 from fivespot.core.library.simulation.schedules import Providers
 from fivespot.core.library.simulation.script.events import ScriptEvent
+from fivespot.core.public.remarks import info, warning
 from fivespot.core.texts.phrases import count_with_noun
 from fivespot.core.times.instant import add_clamped
 
@@ -70,7 +72,7 @@ def run(options: SandboxOptions, manifests: Manifests) -> int:
     selector = IdleSelector(clock, options.speed or (_SPEED if on_terminal else None))
     if on_terminal:
         return run_loop(lambda: _run_with_live_table(options, manifests, clock, selector), selector)
-    with redirected_warnings(lambda text: echo_remarks(warnings=[text]), tracebacks=True):
+    with redirected_warnings(lambda text: echo_remark(warning("Logged", "", text)), tracebacks=True):
         return run_loop(lambda: _run_with_log(options, manifests, clock, selector), selector)
 
 
@@ -133,7 +135,8 @@ def _print_introduction(running: Sandbox, options: SandboxOptions, fleet: Fleet)
     if options.speed is not None or options.kubeconfig is not None:
         click.echo(f"In another terminal: kubectl --kubeconfig {running.kubeconfig} get sm -A -w")
         export = " ".join(export_command(running.kubeconfig))
-        echo_remarks([f"For kubectl and 5spot:\n  {export}", _agent_step(running, options, fleet)])
+        echo_remark(info("SandboxKubeconfig", "", f"For kubectl and 5spot:\n  {export}"))
+        echo_remark(info("SandboxAgent", "", _agent_step(running, options, fleet)))
     click.echo()
     sys.stdout.flush()
 

@@ -106,7 +106,9 @@ Finding = Remark
 
 
 @attrs.frozen
-class _Maker:
+class Maker:
+    """Makes the remarks of one level."""
+
     level: Level
 
     def __call__(
@@ -122,10 +124,10 @@ class _Maker:
         return Remark(level=self.level, code=code, field=field, value=value, text=text, remedy=remedy)
 
 
-failure: Final = _Maker(Level.ERROR)
-warning: Final = _Maker(Level.WARNING)
-note: Final = _Maker(Level.NOTE)
-info: Final = _Maker(Level.INFO)
+failure: Final = Maker(Level.ERROR)
+warning: Final = Maker(Level.WARNING)
+note: Final = Maker(Level.NOTE)
+info: Final = Maker(Level.INFO)
 
 
 def by_severity(remarks: Iterable[Remark]) -> list[Remark]:

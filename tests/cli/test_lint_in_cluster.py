@@ -12,6 +12,7 @@ import pytest
 from fivespot.cli.shared.health.rules.lint_warnings import lint_warnings
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.names import CALENDAR_DAYS
+from fivespot.core.public.remarks import Level
 from tests.cli.running import on_terminal, run
 from tests.support import builders
 from tests.support.desks import desks, nights, serving, stored
@@ -29,7 +30,9 @@ def warned(*documents: dict) -> list[tuple[str, str]]:
     fleet = Fleet.from_documents(documents)
     assert not fleet.problems
     return [
-        (it.subject, it.message) for it in lint_warnings(fleet, NOW, has_all_machines=True) if not it.is_note
+        (it.subject, it.text)
+        for it in lint_warnings(fleet, NOW, has_all_machines=True)
+        if it.level is not Level.NOTE
     ]
 
 
@@ -53,7 +56,7 @@ def test_member_is_named_once_and_unused_calendar_never() -> None:
 
 def test_machines_share_one_note() -> None:
     (found,) = lint_warnings(Fleet.from_documents([nights(), *desks(30, notice="13h")]), NOW)
-    assert (found.is_note, len(found.machines), "gets no pods" in found.message) == (True, 30, True)
+    assert (found.level is Level.NOTE, len(found.machines), "gets no pods" in found.text) == (True, 30, True)
 
 
 def words(text: str) -> str:
@@ -115,7 +118,7 @@ def test_invalid_schedule_is_left_to_its_condition() -> None:
 def test_harmful_reset_that_no_status_reports_yet_is_a_warning() -> None:
     harmful = builders.changed(desks(1)[0], {"spec.bootstrapSpec.spec.args": ["--kubelet-root-dir=/data"]})
     (result,) = lint_warnings(Fleet.from_documents([nights(), harmful]), NOW)
-    assert "deletes all of /data" in result.message
+    assert "deletes all of /data" in result.text
 
 
 @pytest.mark.quick(0)

@@ -103,8 +103,8 @@ def test_owner_first_is_reported_until_it_is_in_force() -> None:
             reported = "ownerFirst is not in force" in here.condition("AgentReady")["message"]
             assert bool(here.condition("OwnerFirst")) is reported
             assert (state(here), reported) == (WATCHING, not in_force)
-            subjects = [it.subject for it in problems([read_machine(here.machine())], {}, here.clock.now())]
-            assert ("OwnerNotFirst" in subjects) is reported
+            codes = [it.code for it in problems([read_machine(here.machine())], {}, here.clock.now())]
+            assert ("OwnerNotFirst" in codes) is reported
 
     run(story)
 
@@ -151,9 +151,9 @@ def test_each_problem_shows_within_five_minutes() -> None:
     async def story(here: Lab) -> None:
         def reported() -> list[str]:
             found = [
-                it.subject
+                it.code
                 for it in problems([read_machine(here.machine())], {}, here.clock.now())
-                if it.subject.startswith("Agent")
+                if it.code.startswith("Agent")
             ]
             assert metrics.registry.get_sample_value("fivespot_machines_agent_not_ready") == len(found)
             return found

@@ -5,9 +5,9 @@ from collections.abc import Collection
 from typing import Final, NamedTuple
 
 from fivespot.cli.doctor.rules.scheduling import Object
-from fivespot.cli.shared.health.rules.checks import CheckResult, warning
 from fivespot.core.kubernetes.bodies import labels_of
 from fivespot.core.kubernetes.distributions import K3S_BALANCER_LABEL, K3S_BALANCER_NODE_LABEL
+from fivespot.core.public.remarks import Remark, warning
 from fivespot.core.texts.phrases import join_first_names
 
 
@@ -51,14 +51,14 @@ def is_k3s_balancer(daemon_set: Object) -> bool:
     return K3S_BALANCER_LABEL in labels_of(daemon_set)
 
 
-def k3s_balancer_warning(subject: str, names: Collection[str]) -> CheckResult:
+def k3s_balancer_warning(subject: str, names: Collection[str]) -> Remark:
     """Warn that these DaemonSets of ServiceLB can have a pod on a lent Node."""
     text = f"ServiceLB can take its Services' ports on a lent host, also by day: {join_first_names(names)}"
     fix = (
         "label each Node that should receive their traffic, and no lent one: "
         f"kubectl label node NAME {K3S_BALANCER_NODE_LABEL}=true"
     )
-    return warning(subject, text, fix)
+    return warning("ServiceLBOnLentNode", subject, text, fix)
 
 
 def serves_pods(daemon_set: Object) -> bool:

@@ -4,8 +4,8 @@ from typing import Final
 
 from fivespot.cli.doctor.rules.permissions import Right
 from fivespot.cli.doctor.rules.scheduling import Object
-from fivespot.cli.shared.health.rules.checks import CheckResult, warning
 from fivespot.core.kubernetes.distributions import MICROK8S_ENABLE_RBAC
+from fivespot.core.public.remarks import Remark, warning
 
 SUBJECT: Final = "authorization"
 EVERYTHING: Final = Right("*", "*", "*")
@@ -13,25 +13,29 @@ ANY_ACCOUNT: Final = ("5spot-no-such-namespace", "no-such-account")
 """No binding names this ServiceAccount or its namespace, so it has only the rights that all of them have."""
 
 
-def open_cluster_warnings(review: Object, subject: str) -> list[CheckResult]:
+def open_cluster_warnings(review: Object, subject: str) -> list[Remark]:
     """Judge the status of the access `review` that asks whether ANY_ACCOUNT may do EVERYTHING."""
     if review.get("allowed") is True:
         return [_allowed_warning(subject, review.get("reason", ""))]
     if error := review.get("evaluationError"):
-        return [warning(subject, f"could not be checked: {error}", "see the log of the API server")]
+        return [
+            warning(
+                "CouldNotCheck", subject, f"could not be checked: {error}", "see the log of the API server"
+            )
+        ]
     return []
 
 
-def _allowed_warning(subject: str, reason: str) -> CheckResult:
+def _allowed_warning(subject: str, reason: str) -> Remark:
     text = (
         "every ServiceAccount may do everything, so each pod can get root on a lent host, "
         "and read its owner's files"
     )
     if reason:  # RBAC names the binding. AlwaysAllow gives no reason.
         fix = "give each workload the rights that it needs, and then remove this grant"
-        return warning(subject, f"{text} ({reason})", fix)
+        return warning("ServiceAccountsUnrestricted", subject, f"{text} ({reason})", fix)
     fix = (
         "start the API server with --authorization-mode=Node,RBAC instead of AlwaysAllow; "
         f"on MicroK8s: {MICROK8S_ENABLE_RBAC}"
     )
-    return warning(subject, text, fix)
+    return warning("AuthorizationOff", subject, text, fix)

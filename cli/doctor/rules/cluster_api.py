@@ -5,10 +5,11 @@ from collections.abc import Iterable, Mapping, Sequence
 from datetime import datetime, timedelta
 from typing import Any, Final
 
-from fivespot.cli.shared.health.rules.checks import CheckResult, failed, ok, warning
+from fivespot.core.api import reasons
 from fivespot.core.decision.knowledge import Known, Unknown, value_of
 from fivespot.core.decision.observation import CapiMachineView, ClusterView, MachineView
 from fivespot.core.names import CAPI_GROUP
+from fivespot.core.public.remarks import Remark, failure, info, warning
 from fivespot.core.texts.phrases import count_with_noun
 
 _MAX_WAIT_FOR_CAPI_PHASE: Final = timedelta(minutes=2)
@@ -17,11 +18,11 @@ _MAX_WAIT_FOR_CAPI_PHASE: Final = timedelta(minutes=2)
 
 def check_clusters(
     machines: Iterable[MachineView], found: Mapping[tuple[str, str], Known[ClusterView]]
-) -> list[CheckResult]:
+) -> list[Remark]:
     """Check that each Cluster which a machine names exists, and is neither paused nor being deleted.
 
-    `found` has the Clusters by namespace and name. Return the problems. If there is no problem, return one OK
-    result, unless no machine names a Cluster.
+    `found` has the Clusters by namespace and name. Return the problems. If there is no problem, return one
+    info, unless no machine names a Cluster.
     """
     # A machine without the name of a Cluster is skipped. If it needs a Cluster, the check `specs` reports it.
     machine_counts = Counter(
@@ -36,38 +37,40 @@ def check_clusters(
     problems = sorted((finding for finding in checked if finding is not None), key=lambda each: each.subject)
     if problems or not machine_counts:
         return problems
-    return [ok("Clusters", f"{len(machine_counts)} in use")]
+    return [info("ClustersInUse", "Clusters", f"{len(machine_counts)} in use")]
 
 
-def _cluster_problem(subject: str, count: int, known: Known[ClusterView] | None) -> CheckResult | None:
+def _cluster_problem(subject: str, count: int, known: Known[ClusterView] | None) -> Remark | None:
     cluster = value_of(known)
     if known is None:
         text = f"does not exist, but {count_with_noun(count, 'machine refers', 'machines refer')} to it"
         fix = "create it, or correct spec.clusterName; until then, no machine is created"
-        return failed(subject, text, fix)
+        return failure("ClusterNotFound", subject, text, fix)
     if isinstance(known, Unknown):
-        return warning(subject, known.why, "correct it")
+        return warning("ObjectUnreadable", subject, known.why, "correct it")
     if cluster is not None and cluster.deleting:
         text = f"is being deleted, together with {count_with_noun(count, 'machine')}"
-        return warning(subject, text, "none, if this is intended")
+        return warning("ClusterDeleting", subject, text, "none, if this is intended")
     if cluster is not None and cluster.paused:
         text = f"is paused, which also pauses {count_with_noun(count, 'machine')}"
-        return warning(subject, text, "set spec.paused to false to continue")
+        return warning(reasons.PAUSED, subject, text, "set spec.paused to false to continue")
     return None
 
 
-def cluster_api_missing(why: str, *, needed: bool) -> CheckResult:
+def cluster_api_missing(why: str, *, needed: bool) -> Remark:
     """Return the result that Cluster API is not installed: a failure if it is `needed`, else a warning.
 
     Before the first machine exists, it may not be needed.
     """
     fix = "install Cluster API: clusterctl init"
     if needed:
-        return failed("Cluster API", why, fix)
-    return warning("Cluster API", why, f"none, if every machine will have spec.node; else {fix}")
+        return failure("ClusterAPIMissing", "Cluster API", why, fix)
+    return warning(
+        "ClusterAPIMissing", "Cluster API", why, f"none, if every machine will have spec.node; else {fix}"
+    )
 
 
-def check_cluster_api_runs(machines: Sequence[CapiMachineView], now: datetime) -> CheckResult:
+def check_cluster_api_runs(machines: Sequence[CapiMachineView], now: datetime) -> Remark:
     """Check whether the manager of Cluster API runs. It sets a phase on every Machine."""
     unhandled = [
         view.metadata.key
@@ -79,16 +82,23 @@ def check_cluster_api_runs(machines: Sequence[CapiMachineView], now: datetime) -
     if unhandled:
         machines_have = count_with_noun(len(unhandled), "Machine has", "Machines have")
         fix = "is its manager running? kubectl get deployments -A -l cluster.x-k8s.io/provider"
-        return failed(
-            "Cluster API", f"{machines_have} had no phase for minutes, for example {unhandled[0]}", fix
+        return failure(
+            "ClusterAPIStopped",
+            "Cluster API",
+            f"{machines_have} had no phase for minutes, for example {unhandled[0]}",
+            fix,
         )
     handled = sum(bool(view.phase) for view in machines)
     if not handled:
-        return ok("Cluster API", "not checked: no Machine of 5-Spot has a phase yet")
-    return ok("Cluster API", f"it has set the phase of {count_with_noun(handled, 'Machine')} of 5-Spot")
+        return info("CheckSkipped", "Cluster API", "not checked: no Machine of 5-Spot has a phase yet")
+    return info(
+        "ClusterAPIRuns",
+        "Cluster API",
+        f"it has set the phase of {count_with_noun(handled, 'Machine')} of 5-Spot",
+    )
 
 
-def check_contract_label(definition: Mapping[str, Any]) -> CheckResult | None:
+def check_contract_label(definition: Mapping[str, Any]) -> Remark | None:
     """Return a failure if a Cluster API provider's CRD lacks the contract label; else None.
 
     Cluster API uses that label to find the version of the kind that it reads.
@@ -98,4 +108,4 @@ def check_contract_label(definition: Mapping[str, Any]) -> CheckResult | None:
         return None
     text = f"its CRD has no label {CAPI_GROUP}/<contract>=<versions>, so Cluster API ignores the kind"
     fix = "install the CRD from the release manifests of the provider"
-    return failed(str(metadata.get("name", "")), text, fix)
+    return failure("ContractLabelMissing", str(metadata.get("name", "")), text, fix)

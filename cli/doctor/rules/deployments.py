@@ -6,9 +6,9 @@ from typing import Any, Final
 import attrs
 
 from fivespot.cli.doctor.rules.scheduling import Object, blocking_taints, selects, tolerates
-from fivespot.cli.shared.health.rules.checks import CheckResult, failed, ok, warning
 from fivespot.core.kubernetes.bodies import labels_of, name_of
 from fivespot.core.names import CONSENT_LABEL
+from fivespot.core.public.remarks import Remark, failure, info, warning
 from fivespot.core.texts.phrases import join_first_names
 
 _CONTROLLER: Final = "5spot-controller"
@@ -64,7 +64,7 @@ def our_deployments(found: Sequence[Deployment]) -> list[Deployment]:
     return [each for each in found if each.app in APPS]
 
 
-def replicas(found: Sequence[Deployment], namespace: str, *, has_leader: bool) -> Iterator[CheckResult]:
+def replicas(found: Sequence[Deployment], namespace: str, *, has_leader: bool) -> Iterator[Remark]:
     """Check that the Deployments of the controller and the providers exist and have available replicas.
 
     `has_leader` says that a controller holds the leader's Lease. A missing Deployment is then no failure,
@@ -77,7 +77,7 @@ def replicas(found: Sequence[Deployment], namespace: str, *, has_leader: bool) -
                 "start `5spot controller run --with-providers` or its service, or install it in the cluster; "
                 "if it has another namespace, name that with --lease-namespace"
             )
-            yield failed("controller", text, fix)
+            yield failure("ControllerNotFound", "controller", text, fix)
         return
     for app in APPS:
         matching = [each for each in found if each.app == app]
@@ -85,13 +85,13 @@ def replicas(found: Sequence[Deployment], namespace: str, *, has_leader: bool) -
         if not matching:
             install = "kubectl apply -k deploy/, or name its namespace with --lease-namespace"
             fix = f"none, if it runs outside the cluster; else {install}"
-            report = warning if has_leader else failed
-            yield report(f"Deployment {namespace}/{app}", "does not exist", fix)
+            report = warning if has_leader else failure
+            yield report("DeploymentNotFound", f"Deployment {namespace}/{app}", "does not exist", fix)
 
 
 def check_placement(
     found: Sequence[Deployment], nodes: Sequence[Object], lent: Collection[str], namespace: str
-) -> Iterator[CheckResult]:
+) -> Iterator[Remark]:
     """Yield a warning for each Deployment of 5-Spot whose next pod could not be scheduled on any Node.
 
     The Nodes named in `lent` count as lent, even if they do not have the consent label yet.
@@ -110,7 +110,12 @@ def check_placement(
                 "keep one Node that is not lent, and let the pods select it and tolerate its taints; "
                 "or run the controller outside the cluster"
             )
-            yield warning(f"pods of {namespace}/{deployment.name}", f"no Node may take them ({why})", fix)
+            yield warning(
+                "DeploymentUnschedulable",
+                f"pods of {namespace}/{deployment.name}",
+                f"no Node may take them ({why})",
+                fix,
+            )
 
 
 def _why_unschedulable(pod: Object, node: Object, lent: Collection[str]) -> str:
@@ -127,16 +132,16 @@ def _why_unschedulable(pod: Object, node: Object, lent: Collection[str]) -> str:
     return "cordoned" if node.get("spec", {}).get("unschedulable") else ""
 
 
-def _check_availability(deployment: Deployment, namespace: str) -> CheckResult:
+def _check_availability(deployment: Deployment, namespace: str) -> Remark:
     subject = f"Deployment {namespace}/{deployment.name}"
     if not deployment.wanted:
         fix = f"kubectl scale deployment {deployment.name} -n {namespace} --replicas=2"
-        return failed(subject, "is scaled to 0, so schedules have no effect", fix)
+        return failure("DeploymentScaledToZero", subject, "is scaled to 0, so schedules have no effect", fix)
     text = f"{deployment.available} of {deployment.wanted} replicas available"
     if deployment.failure:
         text = f"{text}: {deployment.failure}"
     elif deployment.available >= deployment.wanted:
-        return ok(subject, text)
+        return info("DeploymentAvailable", subject, text)
     fix = f"see why: kubectl describe pods -n {namespace} -l app={deployment.app}"
-    report = warning if deployment.available else failed
-    return report(subject, text, fix)
+    report = warning if deployment.available else failure
+    return report("DeploymentUnavailable", subject, text, fix)

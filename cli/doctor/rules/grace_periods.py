@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from typing import Final
 
 from fivespot.cli.doctor.rules.scheduling import Object
-from fivespot.cli.shared.health.rules.checks import CheckResult, shortened, warning
+from fivespot.cli.shared.health.rules.checks import shortened
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.decision.lending import is_lent
@@ -17,6 +17,7 @@ from fivespot.core.decision.observation import MachineView, PodView
 from fivespot.core.decision.plain_node.consent import NODE_LEFT_ALONE_REASONS
 from fivespot.core.decision.reading.child_cluster import read_pod
 from fivespot.core.kubernetes.bodies import value_at
+from fivespot.core.public.remarks import Remark, warning
 
 SUBJECT: Final = "grace periods"
 _FIX_RUNNING: Final = (
@@ -28,7 +29,7 @@ _FIX_TERMINATING: Final = f"if the owner needs the host, {reasons.how_to_end_gra
 
 def long_grace_warnings(
     pods: Iterable[Object], machines: Iterable[MachineView], subject: str
-) -> list[CheckResult]:
+) -> list[Remark]:
     """Warn of each pod whose grace period is longer than the drain of its Node, the longest first.
 
     `machines` are those of the pods' cluster.
@@ -51,7 +52,15 @@ def long_grace_warnings(
                 f"{drain} s; a reclaim or the kill switch cannot shorten a grace period that has begun"
             )
             found.append(
-                (grace, warning(subject, message, _FIX_TERMINATING if pod.deleting else _FIX_RUNNING))
+                (
+                    grace,
+                    warning(
+                        "LongGracePeriod",
+                        subject,
+                        message,
+                        _FIX_TERMINATING if pod.deleting else _FIX_RUNNING,
+                    ),
+                )
             )
     found.sort(key=lambda each: -each[0])
     return list(shortened(result for _grace, result in found))

@@ -14,7 +14,6 @@ from fivespot.cli.doctor.rules.add_ons import (
 from fivespot.cli.doctor.rules.deployments import APPS
 from fivespot.cli.doctor.rules.scheduling import Barrier, Object, blocking_taints, selects, tolerates
 from fivespot.cli.shared.health.rules import unreported_agents
-from fivespot.cli.shared.health.rules.checks import CheckResult, ok, warning
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_spec import ScheduledMachineSpec, TaintEffect
 from fivespot.core.api.machine_status import reason_of
@@ -31,6 +30,7 @@ from fivespot.core.names import (
     LENT_LABEL_AND_TAINT,
     MEMORY_TAINT,
 )
+from fivespot.core.public.remarks import Remark, info, warning
 from fivespot.core.texts.phrases import count_with_noun, join_first_names
 
 TEMPORARY_TAINTS: Final = frozenset({CLOSED_TAINT, LEAVING_TAINT, AGENT_TAINT, MEMORY_TAINT})
@@ -48,7 +48,7 @@ class LentNode(NamedTuple):
 
 def check_daemon_sets(
     found: Iterable[Object], nodes: Sequence[Object], subject: str, machines: Iterable[MachineView] = ()
-) -> list[CheckResult]:
+) -> list[Remark]:
     """Warn of DaemonSets that our taints keep off lent Nodes, that reboot hosts, or whose rollout can stall.
 
     `found` are the DaemonSets of a cluster, and `nodes` are its Nodes that `machines` lend.
@@ -89,7 +89,7 @@ def check_daemon_sets(
     text = (
         f"{len(on_lent_nodes)} on {count_with_noun(len(nodes), 'Node')} of spec.node, and none needs a change"
     )
-    return [ok(subject, text)]
+    return [info("DaemonSetsFit", subject, text)]
 
 
 def _untolerated_by_node(daemon_set: Object, lent_nodes: Iterable[LentNode]) -> dict[str, set[str]]:
@@ -114,7 +114,7 @@ def _nodes_that_can_have_pod(daemon_set: Object, untolerated_by_node: Mapping[st
     ]
 
 
-def _rollout_warnings(subject: str, on_lent_nodes: Iterable[Object]) -> list[CheckResult]:
+def _rollout_warnings(subject: str, on_lent_nodes: Iterable[Object]) -> list[Remark]:
     # Our agent is exempt: it runs only on lent Nodes, so its stalled rollout affects no other Node.
     names = [name_of(each) for each in on_lent_nodes if _rolls_one_by_one(each) and not is_agent(each)]
     if not names:
@@ -124,7 +124,7 @@ def _rollout_warnings(subject: str, on_lent_nodes: Iterable[Object]) -> list[Che
         f"{join_first_names(names, _MAX_NAMES)}"
     )
     fix = "set updateStrategy.rollingUpdate.maxUnavailable above the number of Nodes that may sleep"
-    return [warning(subject, text, fix)]
+    return [warning("RolloutCanStall", subject, text, fix)]
 
 
 def is_agent(daemon_set: Object) -> bool:
@@ -134,7 +134,7 @@ def is_agent(daemon_set: Object) -> bool:
 
 def check_own_pod_placement(
     pods: Iterable[Object], nodes: Iterable[Object], *, movable: bool = True
-) -> list[CheckResult]:
+) -> list[Remark]:
     """Return a warning for each pod of the controller or the providers on a Node that consents to be lent.
 
     The node affinity of these pods avoids such Nodes, but does not move a running pod. So the fix is to
@@ -145,6 +145,7 @@ def check_own_pod_placement(
     consenting = {node["metadata"]["name"] for node in nodes if CONSENT_LABEL in labels_of(node)}
     return [
         warning(
+            "OwnPodOnLentNode",
             f"Pod {name_of(pod)}",
             f"is on Node {node}, which consents to be lent: 5-Spot would end its own pod",
             f"{step_before}kubectl delete pod {pod['metadata']['name']} -n {pod['metadata']['namespace']}",
@@ -154,7 +155,7 @@ def check_own_pod_placement(
     ]
 
 
-def check_unconfirmed_agents(machines: Iterable[MachineView]) -> list[CheckResult]:
+def check_unconfirmed_agents(machines: Iterable[MachineView]) -> list[Remark]:
     """Report the plain Nodes whose node agent is not confirmed, although no condition shows a fault.
 
     A closed Node gets a note, because its agent need not report. An open Node whose agent has yet to confirm
@@ -166,9 +167,16 @@ def check_unconfirmed_agents(machines: Iterable[MachineView]) -> list[CheckResul
         uses_away_for = any(each.intent.away_for for each in with_agent)
         or_when_asked = ", or while a loan waits for the owner to leave" if uses_away_for else ""
         text = f"not checked on {join_first_names(closed)}: it reports only while lent{or_when_asked}"
-        results.append(ok("node agent", f"{text}; on the host, run: 5spot-agent check"))
+        results.append(info("CheckSkipped", "node agent", f"{text}; on the host, run: 5spot-agent check"))
     if lent := list(filter(unreported_agents.awaits_agent, with_agent)):
-        results.append(warning("node agent", unreported_agents.unconfirmed_text(lent), unreported_agents.FIX))
+        results.append(
+            warning(
+                "AgentUnconfirmed",
+                "node agent",
+                unreported_agents.unconfirmed_text(lent),
+                unreported_agents.FIX,
+            )
+        )
     return results
 
 
@@ -202,17 +210,15 @@ def with_taints_split(node: Object, spec: ScheduledMachineSpec | None) -> LentNo
     return LentNode(node, ours, present - ours)
 
 
-def _reboot_warning(subject: str, name: str, add_on: Rebooter, nodes: Sequence[str]) -> CheckResult:
+def _reboot_warning(subject: str, name: str, add_on: Rebooter, nodes: Sequence[str]) -> Remark:
     text = (
         f"{name} reboots a host {add_on.when}, which ends its owner's open programs; "
         f"it can run on {join_first_names(nodes, _MAX_NAMES)}"
     )
-    return warning(subject, text, add_on.remedy.format(nodes=" ".join(nodes)))
+    return warning("DaemonSetRebootsHost", subject, text, add_on.remedy.format(nodes=" ".join(nodes)))
 
 
-def _kept_off_warning(
-    subject: str, keys: frozenset[str], names: Sequence[str], *, is_needed: bool
-) -> CheckResult:
+def _kept_off_warning(subject: str, keys: frozenset[str], names: Sequence[str], *, is_needed: bool) -> Remark:
     if lasting := keys - TEMPORARY_TAINTS:
         effect = (
             f"select a lent Node, but get no new pod there, because of the taint {join_first_names(lasting)}"
@@ -229,7 +235,7 @@ def _kept_off_warning(
             "keep them off these Nodes with a node affinity. Only if the pods of a host need one, "
             f"and it never reboots a host, {add}"
         )
-    return warning(subject, f"these {effect}: {join_first_names(names, _MAX_NAMES)}", fix)
+    return warning("DaemonSetKeptOff", subject, f"these {effect}: {join_first_names(names, _MAX_NAMES)}", fix)
 
 
 def _pod_spec(daemon_set: Object) -> Object:

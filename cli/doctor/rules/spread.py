@@ -13,11 +13,12 @@ import attrs
 
 from fivespot.cli.doctor.rules.plain_nodes import TEMPORARY_TAINTS, with_taints_split
 from fivespot.cli.doctor.rules.scheduling import Barrier, Object, blocking_taints, meets, selects, tolerates
-from fivespot.cli.shared.health.rules.checks import CheckResult, shortened, warning
+from fivespot.cli.shared.health.rules.checks import shortened
 from fivespot.core.decision.node.labels import LOAN_LABELS_REMOVAL
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.kubernetes.bodies import labels_of, name_of, value_at
 from fivespot.core.names import CLOSED_TAINT
+from fivespot.core.public.remarks import Remark, warning
 from fivespot.core.texts.phrases import join_first_names
 
 SUBJECT: Final = "spread constraints"
@@ -70,7 +71,7 @@ def find_spreads(pods: Iterable[Object]) -> list[Spread]:
 
 def spread_warnings(
     spreads: Iterable[Spread], nodes: Iterable[Object], machines: Iterable[MachineView], subject: str
-) -> list[CheckResult]:
+) -> list[Remark]:
     """Warn of each constraint that has more pods than places, because of our taints.
 
     `nodes` has all Nodes of the machines' cluster.
@@ -82,7 +83,7 @@ def spread_warnings(
     return list(shortened(dict.fromkeys(found)))
 
 
-def _warnings(spread: Spread, nodes: Sequence[_Node], subject: str) -> Iterator[CheckResult]:
+def _warnings(spread: Spread, nodes: Sequence[_Node], subject: str) -> Iterator[Remark]:
     spec = spread.spec
     keys = {each["topologyKey"] for each in spec[_CONSTRAINTS]}
     # The scheduler neither counts nor uses a Node that lacks the key of any one constraint.
@@ -110,7 +111,7 @@ def _warnings(spread: Spread, nodes: Sequence[_Node], subject: str) -> Iterator[
                 f"{join_first_names(empty)}; beyond that, new pods stay Pending"
             )
             fix = f"in its {_CONSTRAINTS}, set {changes}, or whenUnsatisfiable: ScheduleAnyway"
-            yield warning(subject, text, fix)
+            yield warning("SpreadLeavesPodsPending", subject, text, fix)
 
 
 def _changes(constraint: Object, domains: int) -> str:

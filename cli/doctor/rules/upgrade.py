@@ -7,9 +7,6 @@ last release reports AgentReady without acting on it, so that condition shows wh
 from collections.abc import Collection, Iterable, Iterator
 from typing import Final, NamedTuple
 
-import attrs
-
-from fivespot.cli.shared.health.rules.checks import CheckResult, warning
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_spec import IMPLIED_AWAY_FOR, ReclaimPolicy
 from fivespot.core.api.machine_status import reason_of
@@ -17,6 +14,7 @@ from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.node.agent_readiness import AGENT_PROBLEMS
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.names import AGENT_PROGRAM
+from fivespot.core.public.remarks import Remark, warning
 
 _NEW_FIELD: Final = "status.lastHost"
 _CHECK: Final = f"sudo {AGENT_PROGRAM} check"
@@ -26,27 +24,32 @@ _WITHOUT_HEARTBEAT: Final = (
 
 
 class _Risk(NamedTuple):
-    message: str
-    fix: str
+    code: str
+    text: str
+    remedy: str
 
 
 _NO_NEW_PODS: Final = _Risk(
+    "UpgradeStopsPods",
     "these will take no new pods, because no agent confirms their programs and triggers",
     f"install the agent, or run `{_CHECK}` on the host; to lend without a heartbeat, {_WITHOUT_HEARTBEAT}",
 )
 _NEVER_AWAY: Final = _Risk(
+    "UpgradeClosesNode",
     "the Nodes of these will not open again, and may be drained now, because onUnlock will need an agent "
     "that confirms the spec and reports the owner as away",
     f"install the agent, or run `{_CHECK}` on the host; to lend without a heartbeat, remove "
     f"spec.reclaim.onUnlock, and {_WITHOUT_HEARTBEAT}",
 )
 _AGENT_UNKNOWN: Final = _Risk(
+    "UpgradeNeedsAgent",
     "these will take pods only while an agent confirms their programs and triggers, and their status does "
     "not show now whether one does",
     f"run doctor again five minutes into a loan, or `{_CHECK}` on the host; to lend without a heartbeat, "
     f"{_WITHOUT_HEARTBEAT}",
 )
 _LOCK_UNKNOWN: Final = _Risk(
+    "UpgradeNeedsLock",
     f"the Nodes of these will open only after their desktops have been locked for {IMPLIED_AWAY_FOR.text}, "
     "and a desktop that is unlocked or reports no lock will end a running loan; the cluster does not show "
     "which desktops report their lock",
@@ -63,7 +66,7 @@ def awaits_upgrade(missing_fields: Collection[str]) -> bool:
     return _NEW_FIELD in missing_fields
 
 
-def upgrade_warnings(machines: Iterable[MachineView]) -> list[CheckResult]:
+def upgrade_warnings(machines: Iterable[MachineView]) -> list[Remark]:
     """Return a warning for each risk, which names all its machines. The last release wrote their statuses."""
     keys_by_risk: dict[_Risk, list[str]] = {
         risk: [] for risk in (_NO_NEW_PODS, _NEVER_AWAY, _AGENT_UNKNOWN, _LOCK_UNKNOWN)
@@ -72,7 +75,7 @@ def upgrade_warnings(machines: Iterable[MachineView]) -> list[CheckResult]:
         for risk in _risks(machine):
             keys_by_risk[risk].append(machine.metadata.key)
     return [
-        attrs.evolve(warning("upgrade", f"{risk.message}: {', '.join(keys)}", risk.fix), machines=tuple(keys))
+        warning(risk.code, "upgrade", f"{risk.text}: {', '.join(keys)}", risk.remedy, keys)
         for risk, keys in keys_by_risk.items()
         if keys
     ]

@@ -6,8 +6,9 @@ from typing import Final
 import attrs
 
 from fivespot.cli.doctor.rules.scheduling import Object, matches
-from fivespot.cli.shared.health.rules.checks import CheckResult, shortened, warning
+from fivespot.cli.shared.health.rules.checks import shortened
 from fivespot.core.kubernetes.bodies import labels_of, name_of
+from fivespot.core.public.remarks import Remark, warning
 from fivespot.core.texts.phrases import join_first_names
 
 _UNUSED: Final = ("Released", "Failed")
@@ -55,9 +56,7 @@ def tied_volumes(
     return tied
 
 
-def tied_volume_warnings(
-    tied: Iterable[TiedVolume], claims: Iterable[Object], subject: str
-) -> list[CheckResult]:
+def tied_volume_warnings(tied: Iterable[TiedVolume], claims: Iterable[Object], subject: str) -> list[Remark]:
     """Warn of each volume that only lent Nodes can mount: its pods run nowhere while these are closed.
 
     `claims` are PersistentVolumeClaims. A volume whose claim ends with its pod, as that of an ephemeral
@@ -70,7 +69,7 @@ def tied_volume_warnings(
     }
     # Volumes with a claim come first, because `shortened` cuts off the end of a long list.
     lasting = sorted((each for each in tied if each.claim not in ephemeral), key=lambda each: not each.claim)
-    return list(shortened(warning(subject, _message(each), _FIX) for each in lasting))
+    return list(shortened(warning("VolumeTiedToLentNode", subject, _message(each), _FIX) for each in lasting))
 
 
 def _message(volume: TiedVolume) -> str:

@@ -9,7 +9,6 @@ import attrs
 from fivespot.cli.init.rules.nodes import machine_name
 from fivespot.cli.init.rules.reclaim import waits_for_agent
 from fivespot.cli.init.rules.report import Command, Step, note
-from fivespot.cli.shared.health.rules.checks import CheckLevel
 from fivespot.cli.shared.health.rules.tainted_nodes import as_sentence, taint_remarks
 from fivespot.core.api.codec import decode
 from fivespot.core.api.common import Metadata
@@ -22,6 +21,7 @@ from fivespot.core.decision.plain_node.consent import refusal
 from fivespot.core.decision.plain_node.steps import is_closed
 from fivespot.core.kubernetes.bodies import value_at
 from fivespot.core.names import CLOSED_TAINT, CONSENT_LABEL
+from fivespot.core.public.remarks import Level
 from fivespot.core.texts.phrases import count_with_noun, join_first_names, warning
 
 _MAX_PODS_NAMED: Final = 10
@@ -73,7 +73,7 @@ def foreign_taint_notes(nodes: Iterable[NodeView], machine: Mapping[str, Any]) -
     """Name the foreign taints that keep a borrower's pod off. `machine` is the pattern's, and valid."""
     in_spec = [decode(each, NodeTaint) for each in machine["spec"].get("nodeTaints") or ()]
     results = taint_remarks((node, taint) for node in nodes for taint in foreign_taints(node, in_spec))
-    return [(note if it.level is CheckLevel.OK else warning)(as_sentence(it)) for it in results]
+    return [(note if it.level is Level.NOTE else warning)(as_sentence(it).message) for it in results]
 
 
 def drain_notes(nodes: Sequence[NodeView], pods: Mapping[str, Sequence[PodView] | None]) -> list[str]:

@@ -8,20 +8,21 @@ import asyncio
 import sys
 from collections import Counter
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
-from typing import Any, Final, Literal, TextIO
+from typing import Any, Final, Literal
 
 import attrs
 import click
 
 from fivespot.adapters.options import F, with_options
 from fivespot.cli.shared.changes.rules.machine_changes import owner_precedence_text, why_overruled
-from fivespot.cli.shared.health.findings import outages_as_json, warn_of_outages
+from fivespot.cli.shared.health.findings import outages_as_json
 from fivespot.cli.shared.health.rules.outages import Outages, node_outage
 from fivespot.cli.shared.options.cluster import ClusterAccess, cluster_and_user_options
 from fivespot.cli.shared.options.election import lease_options
 from fivespot.cli.shared.options.instants import current_time, use_sandbox_clock_if_any
 from fivespot.cli.shared.options.selection import require_one_scope, selection_options
-from fivespot.cli.shared.printing.output import echo_json, echo_remarks, output_option
+from fivespot.cli.shared.printing.output import echo_json, output_option
+from fivespot.cli.shared.printing.remarks import echo_remarks, on_one_line
 from fivespot.cli.shared.printing.terminal import progress
 from fivespot.cli.shared.printing.words import name_ranges
 from fivespot.core.decision.observation import MachineView
@@ -31,6 +32,7 @@ from fivespot.core.library.fleet import Fleet
 from fivespot.core.library.selection import Selection
 from fivespot.core.library.statements import grouped
 from fivespot.core.names import LEADER_LEASE
+from fivespot.core.public.remarks import Level, Remark, messages_of
 from fivespot.core.texts.phrases import count_with_noun
 lazy from fivespot.adapters.kube.client.gateway import Gateway
 lazy from fivespot.cli.shared.fleets.in_cluster import get_by_patch, read_machines
@@ -64,9 +66,8 @@ class MachineResult:
         machine: the machine, as `NAMESPACE/NAME`.
         text: the error, or else the result as a sentence without its subject, such as `has no override`.
         details: more fields for the JSON output.
-        note: what the command replaces or keeps, also without a subject. It is printed on standard error.
-        warning: says, also without a subject, that another tool will undo the change, or that the
-            controller cannot act on the Node.
+        remarks: their texts have no subject either. A note says what the command replaces or keeps. A warning
+            says that another tool will undo the change, or that the controller cannot act on the Node.
         text_if_blocked: replaces `text` if an outage blocks the change, and `text` would be false then.
     """
 
@@ -74,8 +75,7 @@ class MachineResult:
     result: Literal["changed", "unchanged", "failed"]
     text: str
     details: Mapping[str, Any] = attrs.field(factory=dict)
-    note: str = ""
-    warning: str = ""
+    remarks: Sequence[Remark] = ()
     text_if_blocked: str = ""
 
     @property
@@ -185,9 +185,7 @@ def _adjusted_for_outages(result: MachineResult, machine: MachineView, outages: 
     # Do not quote the same cause twice.
     if outage is None or outage.why in result.text:
         return result
-    # A warning is printed after the machine's name, so two warnings read "<name> <first>. It also <second>".
-    warnings = filter(None, (outage.warning, result.warning))
-    return attrs.evolve(result, warning=". It also ".join(warnings))
+    return attrs.evolve(result, remarks=[outage.remark, *result.remarks])
 
 
 def print_outcomes(outcomes: Outcomes, selection: Selection, output: str, *, dry_run: bool) -> None:
@@ -199,10 +197,12 @@ def print_outcomes(outcomes: Outcomes, selection: Selection, output: str, *, dry
     results = outcomes.results
     if output == "json":
         entries = [_result_as_json(result) for result in results]
-        echo_json({"dryRun": dry_run, "machines": entries, **outages_as_json(outcomes.outages)})
+        outages = outages_as_json(outcomes.outages, machine_remarks(results))
+        echo_json({"dryRun": dry_run, "machines": entries, **outages})
     else:
         shown_states = ("changed", "unchanged") if selection.names else ("changed",)
-        for line in _lines_for(sys.stdout, [one for one in results if one.result in shown_states]):
+        shown = [one for one in results if one.result in shown_states]
+        for line in merged_messages(shown) if sys.stdout.isatty() else (one.message for one in shown):
             click.echo(line)
     echo_notes(outcomes)
     for one in results:
@@ -214,8 +214,8 @@ def print_outcomes(outcomes: Outcomes, selection: Selection, output: str, *, dry
 
 def _result_as_json(result: MachineResult) -> dict[str, Any]:
     entry = {"machine": result.machine, "result": result.result, "message": result.message, **result.details}
-    if result.warning:
-        entry["warning"] = _sentence([result.machine], result.warning)
+    if warnings := messages_of(result.remarks, Level.WARNING):
+        entry["warning"] = _sentence([result.machine], ". It also ".join(warnings))
     return entry
 
 
@@ -228,22 +228,23 @@ def _totals_line(results: Sequence[MachineResult], *, dry_run: bool) -> str:
     )
 
 
-def _lines_for(stream: TextIO, results: Sequence[MachineResult]) -> Iterable[str]:
-    """Return the messages of the results. On a terminal, machines with the same text share a line."""
-    if stream.isatty():
-        return merged_messages(results)
-    return [one.message for one in results]
-
-
 def echo_notes(outcomes: Outcomes) -> None:
-    """Print on standard error the outages of the cluster, and each machine's warning and note."""
-    warn_of_outages(outcomes.outages)
-    results = outcomes.results
-    # Wrap each text as a result, so that it is printed as a sentence. Any state but "failed" would do.
-    notes = [MachineResult(one.machine, "unchanged", one.note) for one in results if one.note]
-    warnings = [MachineResult(one.machine, "unchanged", one.warning) for one in results if one.warning]
-    note_lines = (f"Note: {line}" for line in _lines_for(sys.stderr, notes))
-    echo_remarks(note_lines, warnings=_lines_for(sys.stderr, warnings))
+    """Print on standard error the outages of the cluster, and the remarks of each machine."""
+    of_machines = machine_remarks(outcomes.results, merged=sys.stderr.isatty())
+    echo_remarks([*map(on_one_line, outcomes.outages.warnings), *of_machines])
+
+
+def machine_remarks(results: Iterable[MachineResult], *, merged: bool = False) -> list[Remark]:
+    """Return the results' remarks as whole sentences. With `merged`, equal ones of a namespace share one."""
+    machines_by_remark: dict[tuple[str, Remark], list[str]] = {}
+    for one in results:
+        scope = one.machine.partition("/")[0] if merged else one.machine
+        for remark in one.remarks:
+            machines_by_remark.setdefault((scope, remark), []).append(one.machine)
+    return [
+        attrs.evolve(remark, text=_sentence(machines, remark.text), machines=tuple(machines))
+        for (_, remark), machines in machines_by_remark.items()
+    ]
 
 
 def merged_messages(outcomes: Sequence[MachineResult]) -> Iterator[str]:

@@ -8,8 +8,9 @@ from fivespot.adapters.kube.client.errors import ApiError, NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.cli.shared.changes.rules.override_schedules import KINDS, Undo, override_reference, plan_undo
 from fivespot.cli.shared.fleets.in_cluster import resource_of
-from fivespot.cli.shared.printing.output import echo_remarks
+from fivespot.cli.shared.printing.remarks import echo_remark
 from fivespot.core.decision.observation import MachineView
+from fivespot.core.public.remarks import warning
 
 
 async def find_undo(gateway: Gateway, machine: MachineView) -> Undo:
@@ -43,7 +44,9 @@ async def delete_schedules(gateway: Gateway, undo: Undo) -> None:
             with contextlib.suppress(NotFound):
                 await gateway.delete(resource_of(kind), meta.namespace, meta.name, meta.uid)
         except ApiError as error:
-            echo_remarks(warnings=[f"{shown} is unused, but was not deleted: {error}"])
+            echo_remark(
+                warning("ScheduleNotDeleted", shown, f"{shown} is unused, but was not deleted: {error}")
+            )
         else:
             # A schedule without an owner reference comes from manifests that were printed for Git.
             in_git = "" if meta.owners else "; if the override is in Git, revert it there too"

@@ -6,12 +6,12 @@ from fivespot.adapters.kube.client.errors import ApiError, Forbidden, KindNotSer
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import CRDS, Resource
 from fivespot.cli.shared.health.rules import checks
-from fivespot.cli.shared.health.rules.checks import CheckResult
 from fivespot.cli.shared.health.unchecked import could_not_check
 from fivespot.core.api.kinds import Kind
+from fivespot.core.public.remarks import Remark
 
 
-async def examine_kind(gateway: Gateway, kind: Kind, *, needed: bool) -> CheckResult:
+async def examine_kind(gateway: Gateway, kind: Kind, *, needed: bool) -> Remark:
     """Check whether the cluster serves a kind of ours, with all of its fields.
 
     `needed` says whether the fleet uses the kind, which decides how serious its absence is.

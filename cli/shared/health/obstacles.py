@@ -12,7 +12,6 @@ import attrs
 from fivespot.adapters.kube.client.errors import ApiError, KindNotServed, NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.cli.shared.health.outages import nodes_named, read_outages, with_waiting_owners
-from fivespot.cli.shared.health.rules.checks import CheckResult
 from fivespot.cli.shared.health.rules.obstacles import Obstacles
 from fivespot.cli.shared.health.rules.unreported_agents import due_to_report, unreported_agents
 from fivespot.cli.shared.health.unchecked import not_checked
@@ -21,6 +20,7 @@ from fivespot.core.decision.observation import NodeView
 from fivespot.core.library.fleet import Machine
 from fivespot.core.library.pauses import Pauses
 from fivespot.core.names import CAPI_GROUP, MACHINE_LABEL, V1BETA2
+from fivespot.core.public.remarks import Remark
 
 
 async def read_obstacles(
@@ -62,7 +62,7 @@ async def with_unreported_agents(
     return attrs.evolve(obstacles, unread=(*obstacles.unread, *unreported_agents(due, nodes)))
 
 
-async def read_pauses(gateway: Gateway, machines: Iterable[Machine]) -> tuple[Pauses, list[CheckResult]]:
+async def read_pauses(gateway: Gateway, machines: Iterable[Machine]) -> tuple[Pauses, list[Remark]]:
     """Read which Clusters and CAPI Machines in the machines' namespaces are paused.
 
     Cluster API does not act on paused objects, so a schedule has no effect there. The second result has a
@@ -92,7 +92,7 @@ async def _add_pauses(pauses: Pauses, gateway: Gateway, kind: str, namespace: st
 
 async def read_nodes(
     gateway: Gateway, names: Collection[str]
-) -> tuple[dict[str, NodeView] | None, list[CheckResult]]:
+) -> tuple[dict[str, NodeView] | None, list[Remark]]:
     """Return those of these Nodes that exist; or None and a warning, if they cannot be read."""
     try:
         return await nodes_named(gateway, names), []

@@ -18,7 +18,6 @@ from fivespot.adapters.kube.client.resources import LEASES, NODES, Object
 from fivespot.adapters.kube.runtime.election.lease import read_lease
 from fivespot.cli.shared.fleets.server_time import sandbox_time
 from fivespot.cli.shared.health.rules import checks
-from fivespot.cli.shared.health.rules.checks import CheckResult
 from fivespot.cli.shared.health.rules.outages import (
     Outages,
     WaitingOwner,
@@ -33,6 +32,7 @@ from fivespot.core.decision.observation import MachineView, NodeView
 from fivespot.core.decision.reading.child_cluster import read_node
 from fivespot.core.library.statements import grouped
 from fivespot.core.names import LEADER_LEASE, PROVIDER_LEASE
+from fivespot.core.public.remarks import Remark, warning
 from fivespot.core.texts.phrases import join_first_names, one_line
 lazy from fivespot.adapters.kube.control.machine.children import ChildKey, child_key
 lazy from fivespot.cli.shared.fleets.child_gateway import child_gateway
@@ -85,7 +85,7 @@ async def why_no_leader(gateway: Gateway, lease_namespace: str, lease: str | Non
     if not leases:
         return f"Lease {lease_namespace}/{lease} does not exist"
     results = [check_lease(each, "controller", datetime.now(UTC)) for each in leases]
-    return f"{results[0].subject}: {results[0].message}" if missing_leader(results) else ""
+    return f"{results[0].subject}: {results[0].text}" if missing_leader(results) else ""
 
 
 async def _read_provider_outages(
@@ -119,10 +119,10 @@ async def with_waiting_owners(
         _read_waiting_owners(gateway, cluster, members, allow_local=allow_local)
         for cluster, members in grouped(blocked, child_key).items()
     ]
-    warnings: list[CheckResult] = []
+    warnings: list[Remark] = []
     owners: list[WaitingOwner] = []
     for result in await asyncio.gather(*reads):
-        if isinstance(result, CheckResult):
+        if isinstance(result, Remark):
             warnings.append(result)
         else:
             owners += result
@@ -156,7 +156,7 @@ async def cluster_gateway(
 
 async def _read_waiting_owners(
     gateway: Gateway, cluster: ChildKey, machines: Sequence[MachineView], *, allow_local: bool
-) -> list[WaitingOwner] | CheckResult:
+) -> list[WaitingOwner] | Remark:
     names = {each.host_node_name for each in machines}
     reached = gateway
     try:
@@ -169,8 +169,11 @@ async def _read_waiting_owners(
             why = one_line(str(error)) or f"no answer within {_CHILD_TIMEOUT:g} s"
     where = f" in the cluster of Secret {cluster.namespace}/{cluster.secret}" if cluster.secret else ""
     fix = "look for the annotation 5spot.finos.org/reclaim-requested on these Nodes, or ask their owners"
-    return checks.warning(
-        f"requests on the Nodes {join_first_names(names)}{where}", f"could not be checked: {why}", fix
+    return warning(
+        "CouldNotCheck",
+        f"requests on the Nodes {join_first_names(names)}{where}",
+        f"could not be checked: {why}",
+        fix,
     )
 
 
@@ -194,7 +197,7 @@ async def _lease_if_exists(gateway: Gateway, namespace: str, name: str) -> list[
     return []
 
 
-def check_lease(body: Object, process: str, now: datetime) -> CheckResult:
+def check_lease(body: Object, process: str, now: datetime) -> Remark:
     """Check whether a `process`, "controller" or "provider", holds this Lease and still renews it."""
     lease = read_lease(body)
     name = f"{body['metadata']['namespace']}/{body['metadata']['name']}"

@@ -8,9 +8,9 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Resource
 from fivespot.cli.shared.fleets.server_time import sandbox_time
 from fivespot.cli.shared.health.rules.admission import ShippedPolicy, check_enforcement, partly_installed
-from fivespot.cli.shared.health.rules.checks import CheckResult, ok
 from fivespot.cli.shared.health.unchecked import could_not_check
 from fivespot.core.kubernetes.bodies import name_of
+from fivespot.core.public.remarks import Remark, info
 
 _GROUP: Final = "admissionregistration.k8s.io"
 _KINDS: Final = (
@@ -44,7 +44,7 @@ async def admission_policies(
     *,
     as_controller: bool,
     optional: bool = False,
-) -> list[CheckResult]:
+) -> list[Remark]:
     """Check that the cluster enforces the admission policies that 5-Spot ships.
 
     `as_controller` says that the check runs with the controller's account. That account needs no permission
@@ -55,7 +55,7 @@ async def admission_policies(
         policies, bindings = [list((await gateway.list(kind)).each()) for kind in _KINDS]
     except ApiError as error:
         if as_controller and isinstance(error, Forbidden):
-            return [ok(subject, "not checked: only other accounts may read them")]
+            return [info("CheckSkipped", subject, "not checked: only other accounts may read them")]
         is_sandbox = await sandbox_time(gateway) is not None
         # The sandbox imitates an API server without admission policies, so it needs no check.
         return [] if is_sandbox else [could_not_check(subject, error)]

@@ -6,7 +6,7 @@ and HTML take theirs from there, so they have all that a terminal shows.
 
 import os
 import sys
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from typing import Any, Final
 
@@ -17,6 +17,7 @@ from fivespot.adapters.streams import styled
 from fivespot.cli.shared.printing.terminal import terminal_width
 from fivespot.core.errors import as_json_scalar
 from fivespot.core.public.remarks import Level, Remark, by_severity, messages_of
+from fivespot.core.texts.phrases import one_line
 
 _PREFIXES: Final = {Level.ERROR: "Error: ", Level.WARNING: "Warning: ", Level.NOTE: "Note: ", Level.INFO: ""}
 
@@ -27,6 +28,8 @@ class RemarkLog:
 
     remarks: dict[Remark, None] = attrs.field(factory=dict)
     deferred: list[Remark] | None = None
+    closing: Callable[[], Iterable[Remark]] = tuple
+    """Returns the remarks that will follow the command's output, as far as they are known."""
 
 
 def _log() -> RemarkLog:
@@ -88,7 +91,13 @@ def take_deferred(at_least: Level) -> list[Remark]:
 
 def logged_remarks() -> list[Remark]:
     """Return all remarks of this command so far, the most severe first."""
-    return by_severity(_log().remarks)
+    log = _log()
+    return by_severity([*log.remarks, *log.closing()])
+
+
+def on_one_line(remark: Remark) -> Remark:
+    """Return a remark that quotes a cluster or a file, so that the quote cannot begin a line of its own."""
+    return attrs.evolve(remark, subject=one_line(remark.subject), text=one_line(remark.text))
 
 
 def remark_as_json(remark: Remark, **keys: str) -> dict[str, Any]:

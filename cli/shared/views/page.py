@@ -2,7 +2,7 @@
 
 import base64
 import hashlib
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta
 from importlib.resources import files
 
@@ -13,14 +13,18 @@ from fivespot.cli.shared.views.page_data import NAMES_OF_STYLES, UNANSWERED, Pag
 from fivespot.cli.shared.views.rules.activity import Activity
 from fivespot.cli.shared.views.rules.overview import Overview
 from fivespot.cli.shared.views.rules.timelines import machine_hours, main_zone
+from fivespot.core.public.remarks import Level, Remark, by_severity
 from fivespot.core.texts.phrases import count_with_noun, one_line
 from fivespot.core.times.zones import zone
 
 
-def page_of(overview: Overview, display_tz: str | None, scope: str = "") -> str:
+def page_of(
+    overview: Overview, display_tz: str | None, scope: str = "", logged: Sequence[Remark] = ()
+) -> str:
     """Return the overview as an HTML page, with times in `display_tz` or else the zone of most machines.
 
-    `scope` says which part of a cluster the page shows, such as `namespace floor-2`.
+    `scope` says which part of a cluster the page shows, such as `namespace floor-2`. `logged` are the
+    remarks that the command prints on standard error.
     """
     timezone = display_tz or main_zone(overview.groups)
     data = PageData(overview, timezone)
@@ -33,6 +37,7 @@ def page_of(overview: Overview, display_tz: str | None, scope: str = "") -> str:
         title="Fleet status and forecast" if overview.live else "Fleet simulation",
         range=f"{start} to {end}",
         overview=overview,
+        notes=[each for each in by_severity([*logged, *overview.notes]) if each.level >= Level.NOTE],
         scope=scope,
         start=start,
         timezone=timezone,

@@ -7,7 +7,7 @@ from fivespot.cli.shared.fleets.rules.appliers import (
     needs_ownership,
     replaced_values_annotation,
     tools_that_would_undo,
-    undo_warning,
+    undo_warnings,
 )
 from fivespot.cli.shared.fleets.rules.apply_patch import with_last_applied
 from fivespot.core.names import OVERRIDE, REPLACED_VALUES
@@ -35,6 +35,10 @@ def machine(*entries, on=False, annotations=None):
 WITHOUT_FIELD = entry(FLUX, field="schedule")
 
 
+def undo_codes(stored, change):
+    return [each.code for each in undo_warnings(stored, change)]
+
+
 def test_manifest_with_another_value_undoes_the_change():
     for on, change, same in ((False, ON, OFF), (True, OFF, ON)):
         for tool, stored in (
@@ -44,7 +48,7 @@ def test_manifest_with_another_value_undoes_the_change():
             ("Argo CD", machine(entry("argocd-controller"), on=on)),
             ("Argo CD", with_last_applied(machine(entry("argocd-controller", "Update"), on=on))),
         ):
-            assert (tools_that_would_undo(stored, change), undo_warning(stored, same)) == ({tool: on}, "")
+            assert (tools_that_would_undo(stored, change), undo_codes(stored, same)) == ({tool: on}, [])
 
 
 def test_field_that_no_manifest_sets_has_no_warning():
@@ -56,7 +60,7 @@ def test_field_that_no_manifest_sets_has_no_warning():
         machine(WITHOUT_FIELD, entry(ON.manager)),
         machine(entry(FLUX), annotations={"kustomize.toolkit.fluxcd.io/ssa": "IfNotPresent"}),
     ):
-        assert undo_warning(stored, ON) == "", stored
+        assert undo_codes(stored, ON) == [], stored
 
 
 def test_record_counts_until_the_next_apply():
@@ -79,7 +83,7 @@ def test_only_kubectls_value_under_flux_is_taken_over():
     by_hand = entry("kubectl-patch", "Update")
     patched = machine(WITHOUT_FIELD, by_hand, on=True)
     assert (needs_ownership(patched, ON), needs_ownership(patched, OFF)) == (True, False)
-    assert "hides whether its manifest has the field" in undo_warning(patched, ON)
+    assert undo_codes(patched, ON) == ["ApplyMayUndoChange"]
     for entries in ([by_hand], [entry(FLUX)], [WITHOUT_FIELD], [WITHOUT_FIELD, by_hand, entry(ON.manager)]):
         assert not needs_ownership(machine(*entries, on=True), ON)
 
@@ -99,7 +103,7 @@ def test_helm_release_may_undo_what_it_has_written():
         annotations=replaced_values_annotation(written, ON),
     )
     for stored in (written, taken):
-        assert ("Flux may undo" in undo_warning(stored, ON), undo_warning(stored, OFF)) == (True, "")
-    assert "will undo" in undo_warning(machine(entry("helm-controller")), ON)
+        assert (undo_codes(stored, ON), undo_codes(stored, OFF)) == (["HelmReleaseMayUndoChange"], [])
+    assert undo_codes(machine(entry("helm-controller")), ON) == ["ApplyUndoesChange"]
     for spared in (entry("helm", "Update"), entry("helm-controller", "Update", "schedule")):
-        assert undo_warning(machine(spared), ON) == ""
+        assert undo_codes(machine(spared), ON) == []

@@ -12,7 +12,7 @@ from fivespot.cli.shared.health.rules.admission import (
     check_enforcement,
     partly_installed,
 )
-from fivespot.cli.shared.health.rules.checks import CheckLevel
+from fivespot.core.public.remarks import Level
 from tests.cli.running import ROOT
 from tests.support.builders import changed
 
@@ -29,7 +29,7 @@ def warnings(objects: dict[tuple[str, str], Any]) -> list[str]:
     kinds = (
         [each for each in objects.values() if each and each["kind"] == kind] for kind in (POLICY, BINDING)
     )
-    return [each.message for each in check_enforcement(SHIPPED, *kinds) if each.level is not CheckLevel.OK]
+    return [each.text for each in check_enforcement(SHIPPED, *kinds) if each.level >= Level.WARNING]
 
 
 def test_every_shipped_policy_is_checked() -> None:
@@ -43,7 +43,7 @@ def test_every_shipped_policy_is_checked() -> None:
 
 
 def test_policy_that_was_never_applied_has_no_again() -> None:
-    fixes = [each.fix.partition(";")[0] for each in check_enforcement(SHIPPED, [], [])]
+    fixes = [each.remedy.partition(";")[0] for each in check_enforcement(SHIPPED, [], [])]
     assert fixes == [f"apply {each.file}" for each in SHIPPED]
 
 

@@ -9,11 +9,11 @@ def test_denial_gets_no_line() -> None:
 
 def test_failed_authorizer_is_no_all_clear() -> None:
     (found,) = open_cluster_warnings({"allowed": False, "evaluationError": "timeout"}, "authorization")
-    assert found.message == "could not be checked: timeout"
+    assert found.text == "could not be checked: timeout"
 
 
 def test_rbac_is_advised_only_if_no_binding_allows() -> None:
     (always,) = open_cluster_warnings({"allowed": True}, "authorization")
     (bound,) = open_cluster_warnings({"allowed": True, "reason": "RBAC: allowed by lax"}, "authorization")
-    assert always.fix.endswith("microk8s enable rbac")
-    assert ("lax" in bound.message, "RBAC" in bound.fix) == (True, False)
+    assert always.remedy.endswith("microk8s enable rbac")
+    assert ("lax" in bound.text, "RBAC" in bound.remedy) == (True, False)

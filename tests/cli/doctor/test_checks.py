@@ -9,13 +9,14 @@ import pytest
 
 from fivespot.cli.doctor.rules.cluster_api import check_cluster_api_runs, check_clusters, check_contract_label
 from fivespot.cli.shared.health.rules import checks
-from fivespot.cli.shared.health.rules.checks import CheckLevel, ok, shortened
+from fivespot.cli.shared.health.rules.checks import shortened
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.api.kinds import KINDS, SCHEDULED_MACHINE, crd
 from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.decision.knowledge import Absent, Present, Unknown
 from fivespot.core.decision.observation import ClusterView, MachineView, ProviderView
 from fivespot.core.decision.reading import read_capi_machine, read_machine
+from fivespot.core.public.remarks import Level, info
 from tests.support import builders
 
 NOW = datetime(2026, 3, 2, 12, tzinfo=UTC)
@@ -40,7 +41,7 @@ def schema_of(definition: dict[str, Any]) -> dict[str, Any]:
 
 @pytest.mark.parametrize("kind", KINDS, ids=lambda kind: kind.name)
 def test_crd_of_this_version_is_complete(kind: Any) -> None:
-    assert checks.kind_installed(kind, crd(kind)).level is CheckLevel.OK
+    assert checks.kind_installed(kind, crd(kind)).level is Level.INFO
 
 
 def test_fields_that_an_older_crd_would_drop_are_named() -> None:
@@ -49,35 +50,35 @@ def test_fields_that_an_older_crd_would_drop_are_named() -> None:
     del properties["status"]["properties"]["reclaim"]
     del properties["spec"]["properties"]["nodeTaints"]["items"]["properties"]["effect"]
     found = checks.kind_installed(SCHEDULED_MACHINE, old)
-    assert found.level is CheckLevel.FAILED
-    assert "lacks spec.nodeTaints.effect, status.reclaim, which" in found.message
-    assert "5spot crds" in found.fix
+    assert found.level is Level.ERROR
+    assert "lacks spec.nodeTaints.effect, status.reclaim, which" in found.text
+    assert "5spot crds" in found.remedy
 
 
 def test_lax_or_newer_schema_is_accepted() -> None:
     lax = copy.deepcopy(crd(SCHEDULED_MACHINE))
     schema_of(lax)["properties"]["status"] = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
     schema_of(lax)["properties"]["spec"]["properties"]["invented"] = {"type": "string"}
-    assert checks.kind_installed(SCHEDULED_MACHINE, lax).level is CheckLevel.OK
+    assert checks.kind_installed(SCHEDULED_MACHINE, lax).level is Level.INFO
 
 
 def test_crd_with_other_api_groups_is_a_warning() -> None:
     allowed = AllowedGroups(infrastructure=("infra.example.com",))
     own = attrs.evolve(SCHEDULED_MACHINE, allowed=allowed)
-    assert checks.kind_installed(own, crd(own)).level is CheckLevel.OK
+    assert checks.kind_installed(own, crd(own)).level is Level.INFO
     for kind, installed in ((own, SCHEDULED_MACHINE), (SCHEDULED_MACHINE, own)):
         found = checks.kind_installed(kind, crd(installed))
-        assert found.level is CheckLevel.WARNING
-        assert "spec.infrastructureSpec.apiVersion" in found.message
+        assert found.level is Level.WARNING
+        assert "spec.infrastructureSpec.apiVersion" in found.text
     found = checks.kind_installed(own, crd(SCHEDULED_MACHINE))
-    assert "5spot crds --bootstrap-group bootstrap.cluster.x-k8s.io" in found.fix
-    assert "--infrastructure-group infra.example.com |" in found.fix
+    assert "5spot crds --bootstrap-group bootstrap.cluster.x-k8s.io" in found.remedy
+    assert "--infrastructure-group infra.example.com |" in found.remedy
 
 
 def test_missing_version_of_a_crd_is_a_failure() -> None:
     other = copy.deepcopy(crd(SCHEDULED_MACHINE))
     other["spec"]["versions"][0]["name"] = "v1alpha1"
-    assert checks.kind_installed(SCHEDULED_MACHINE, other).level is CheckLevel.FAILED
+    assert checks.kind_installed(SCHEDULED_MACHINE, other).level is Level.ERROR
 
 
 # Who leads
@@ -86,24 +87,24 @@ def test_missing_version_of_a_crd_is_a_failure() -> None:
 @pytest.mark.parametrize(
     ("holder", "ago", "level", "words"),
     [
-        ("", 0, CheckLevel.WARNING, "no controller is the leader"),
-        ("box_1", 3, CheckLevel.OK, "box_1 is the leader"),
-        ("box_1", 45, CheckLevel.OK, "box_1 is the leader"),
+        ("", 0, Level.WARNING, "no controller is the leader"),
+        ("box_1", 3, Level.INFO, "box_1 is the leader"),
+        ("box_1", 45, Level.INFO, "box_1 is the leader"),
         (
             "box_1",
             46,
-            CheckLevel.WARNING,
+            Level.WARNING,
             "box_1 is the leader, but has not renewed the Lease since 2026-03-02T11:59:14Z",
         ),
-        ("box_1", None, CheckLevel.WARNING, "box_1 is the leader, but has not renewed the Lease yet"),
+        ("box_1", None, Level.WARNING, "box_1 is the leader, but has not renewed the Lease yet"),
     ],
 )
 def test_lease_shows_whether_a_controller_leads(
-    holder: str, ago: int | None, level: CheckLevel, words: str
+    holder: str, ago: int | None, level: Level, words: str
 ) -> None:
     renewed = None if ago is None else NOW - timedelta(seconds=ago)
     found = checks.leader("5spot-system/5spot-leader", holder, renewed, timedelta(seconds=15), NOW)
-    assert (found.level, found.message) == (level, words)
+    assert (found.level, found.text) == (level, words)
 
 
 # Machines and Clusters
@@ -112,15 +113,15 @@ def test_lease_shows_whether_a_controller_leads(
 def test_invalid_spec_is_reported_with_its_field() -> None:
     bad = machine("odd", clusterName="", nodeTaints=[{"key": "a", "effect": "Never"}])
     (found,) = checks.specs([machine(), bad])
-    assert found.level is CheckLevel.FAILED
-    assert found.message.startswith("floor/odd: spec.")
+    assert found.level is Level.ERROR
+    assert found.text.startswith("floor/odd: spec.")
 
 
 def test_equal_findings_are_shortened_after_ten() -> None:
     found = list(shortened(checks.specs([machine(f"odd-{n}", clusterName="") for n in range(14)])))
     assert len(found) == 11
-    assert found[-1].message == "and 4 more like this"
-    assert found[-1].level is CheckLevel.FAILED
+    assert found[-1].text == "and 4 more like this"
+    assert found[-1].level is Level.ERROR
 
 
 def test_missing_paused_or_deleting_cluster_is_reported() -> None:
@@ -132,18 +133,18 @@ def test_missing_paused_or_deleting_cluster_is_reported() -> None:
         ("floor", "odd"): Unknown("ReferencesInvalid", "it cannot be decoded"),
         ("elsewhere", "gone"): Present(ClusterView()),
     }
-    found = {finding.subject: (finding.level, finding.message) for finding in check_clusters(machines, known)}
+    found = {finding.subject: (finding.level, finding.text) for finding in check_clusters(machines, known)}
     assert found == {
-        "Cluster floor/gone": (CheckLevel.FAILED, "does not exist, but 1 machine refers to it"),
-        "Cluster floor/paused": (CheckLevel.WARNING, "is paused, which also pauses 1 machine"),
-        "Cluster floor/going": (CheckLevel.WARNING, "is being deleted, together with 1 machine"),
-        "Cluster floor/odd": (CheckLevel.WARNING, "it cannot be decoded"),
+        "Cluster floor/gone": (Level.ERROR, "does not exist, but 1 machine refers to it"),
+        "Cluster floor/paused": (Level.WARNING, "is paused, which also pauses 1 machine"),
+        "Cluster floor/going": (Level.WARNING, "is being deleted, together with 1 machine"),
+        "Cluster floor/odd": (Level.WARNING, "it cannot be decoded"),
     }
 
 
 def test_healthy_clusters_are_counted() -> None:
     found = list(check_clusters([machine(), machine("desk-2")], {("floor", "grid"): Present(ClusterView())}))
-    assert found == [ok("Clusters", "1 in use")]
+    assert found == [info("ClustersInUse", "Clusters", "1 in use")]
 
 
 # Cluster API
@@ -158,11 +159,11 @@ def capi(name: str, age: float, phase: str) -> Any:
 def test_machines_without_a_phase_show_a_stopped_cluster_api() -> None:
     seen = [capi("a", 3600, "Running"), capi("b", 121, ""), capi("c", 119, "")]
     found = check_cluster_api_runs(seen, NOW)
-    assert found.level is CheckLevel.FAILED
-    assert found.message == "1 Machine has had no phase for minutes, for example floor/b"
-    assert check_cluster_api_runs([seen[0], seen[2]], NOW).level is CheckLevel.OK
-    assert check_cluster_api_runs([], NOW) == ok(
-        "Cluster API", "not checked: no Machine of 5-Spot has a phase yet"
+    assert found.level is Level.ERROR
+    assert found.text == "1 Machine has had no phase for minutes, for example floor/b"
+    assert check_cluster_api_runs([seen[0], seen[2]], NOW).level is Level.INFO
+    assert check_cluster_api_runs([], NOW) == info(
+        "CheckSkipped", "Cluster API", "not checked: no Machine of 5-Spot has a phase yet"
     )
 
 
@@ -173,7 +174,7 @@ def test_crd_without_a_contract_label_is_a_failure() -> None:
     for none in ({}, {"labels": None}, {"labels": {"cluster.x-k8s.io/provider": "k0smotron"}}):
         found = check_contract_label({"metadata": {"name": name, **none}})
         assert found is not None
-        assert (found.level, found.subject) == (CheckLevel.FAILED, name)
+        assert (found.level, found.subject) == (Level.ERROR, name)
 
 
 # Schedules
@@ -186,36 +187,36 @@ def published(**status: Any) -> Present[ProviderView]:
 @pytest.mark.parametrize(
     ("provider", "level", "words"),
     [
-        (published(active=True), CheckLevel.OK, "1 in use, with an answer"),
-        (Absent(live=True, why="ProviderNotFound"), CheckLevel.FAILED, "does not exist"),
+        (published(active=True), Level.INFO, "1 in use, with an answer"),
+        (Absent(live=True, why="ProviderNotFound"), Level.ERROR, "does not exist"),
         (
             Absent(live=True, why="ProviderCRDNotInstalled"),
-            CheckLevel.FAILED,
+            Level.ERROR,
             "does not serve the kind TimeBasedSpotSchedule",
         ),
-        (Unknown("ProviderUnreadable", "403"), CheckLevel.FAILED, "could not be read: 403"),
-        (published(), CheckLevel.FAILED, "is neither true nor false"),
+        (Unknown("ProviderUnreadable", "403"), Level.ERROR, "could not be read: 403"),
+        (published(), Level.ERROR, "is neither true nor false"),
         (
             published(active=True, nextTransitionTime="2026-03-02T11:56:00Z"),
-            CheckLevel.OK,
+            Level.INFO,
             "1 in use, with an answer",
         ),
         (
             published(active=True, nextTransitionTime="2026-03-02T11:55:00Z"),
-            CheckLevel.FAILED,
+            Level.ERROR,
             "should have changed at 2026-03-02T11:55:00Z, but has not",
         ),
     ],
 )
-def test_provider_without_a_current_answer_is_reported(provider: Any, level: CheckLevel, words: str) -> None:
+def test_provider_without_a_current_answer_is_reported(provider: Any, level: Level, words: str) -> None:
     (found,) = checks.providers({("floor", NIGHTS): provider}, NOW)
     assert found.level is level
-    assert words in found.message
+    assert words in found.text
 
 
 def test_missing_kind_is_a_failure_only_if_needed() -> None:
-    assert checks.kind_missing(SCHEDULED_MACHINE, needed=True).level is CheckLevel.FAILED
-    assert checks.kind_missing(SCHEDULED_MACHINE, needed=False).level is CheckLevel.WARNING
+    assert checks.kind_missing(SCHEDULED_MACHINE, needed=True).level is Level.ERROR
+    assert checks.kind_missing(SCHEDULED_MACHINE, needed=False).level is Level.WARNING
 
 
 def test_empty_cluster_name_is_reported_only_as_invalid_spec() -> None:

@@ -5,13 +5,13 @@ from typing import Any
 import pytest
 
 from fivespot.cli.doctor.rules.grace_periods import long_grace_warnings
-from fivespot.cli.shared.health.rules.checks import CheckLevel, CheckResult
 from fivespot.core.api import reasons
 from fivespot.core.decision.observation import CUT_GRACE
 from fivespot.core.decision.plain_node.messages import pods_in_grace
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.reading.child_cluster import read_pod
 from fivespot.core.names import MIRROR_POD
+from fivespot.core.public.remarks import Level, Remark
 from tests.support.builders import Manifest, changed, scheduled_machine
 from tests.support.desks import plain_desk
 
@@ -26,7 +26,7 @@ PROBE = {"terminationGracePeriodSeconds": 900}
 DESK = plain_desk("desk-7")
 
 
-def warnings(machine: Manifest, *changes: dict[str, Any]) -> list[CheckResult]:
+def warnings(machine: Manifest, *changes: dict[str, Any]) -> list[Remark]:
     pods = [changed(POD, each) for each in changes]
     return long_grace_warnings(pods, [read_machine(machine)], "grace periods")
 
@@ -64,10 +64,10 @@ def test_pod_is_named_only_if_it_can_outlast_a_drain(subtests: pytest.Subtests) 
     for change, said in rows:
         with subtests.test(str(change)):
             found = warnings(DESK, change)
-            assert [each.level for each in found] == ([CheckLevel.WARNING] if said else [])
+            assert [each.level for each in found] == ([Level.WARNING] if said else [])
             for each in found:
-                assert each.message.startswith(f"pod ci/runner on Node pc-7 {said}")
-                assert (reasons.how_to_end_grace_period() in each.fix) is ("terminating" in said)
+                assert each.text.startswith(f"pod ci/runner on Node pc-7 {said}")
+                assert (reasons.how_to_end_grace_period() in each.remedy) is ("terminating" in said)
 
 
 def test_each_machine_has_its_own_node_and_drain(subtests: pytest.Subtests) -> None:
@@ -85,14 +85,14 @@ def test_each_machine_has_its_own_node_and_drain(subtests: pytest.Subtests) -> N
     }
     for name, (machine, drain) in rows.items():
         with subtests.test(name):
-            found = [f"a drain ends after {drain} s" in each.message for each in warnings(machine, {})]
+            found = [f"a drain ends after {drain} s" in each.text for each in warnings(machine, {})]
             assert found == ([True] if drain else [])
 
 
 def test_long_list_keeps_the_longest_periods() -> None:
     found = warnings(DESK, *({GRACE: 1000 + number} for number in range(25)))
-    assert "1024 s" in found[0].message
-    assert found[-1].message == "and 15 more like this"
+    assert "1024 s" in found[0].text
+    assert found[-1].text == "and 15 more like this"
 
 
 def test_condition_has_the_same_remedy_for_a_real_pod() -> None:

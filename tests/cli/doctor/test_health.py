@@ -12,12 +12,12 @@ from fivespot.cli.doctor.rules.deployments import (
     read_deployment,
     replicas,
 )
-from fivespot.cli.shared.health.rules.checks import CheckLevel
 from fivespot.cli.shared.health.rules.fleet_health import dry_run_problem, problems
 from fivespot.core.api.machine_status import SpecCheck
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.names import CONSENT_LABEL
+from fivespot.core.public.remarks import Level
 from tests.cli.running import ROOT
 from tests.support.builders import changed, scheduled_machine
 from tests.support.desks import EVENING
@@ -41,29 +41,29 @@ def false(reason: str, *types: str) -> dict[str, Any]:
 
 
 def test_deployment_without_replicas_fails(subtests: pytest.Subtests) -> None:
-    rows: list[tuple[dict[str, Any], CheckLevel, str]] = [
-        (RUNNING, CheckLevel.OK, "2 of 2"),
-        ({"status.availableReplicas": 1}, CheckLevel.WARNING, "1 of 2"),
-        (RUNNING | false("ProgressDeadlineExceeded", "Progressing"), CheckLevel.WARNING, "available: why"),
-        ({}, CheckLevel.FAILED, "0 of 2"),
-        ({"spec.replicas": 0}, CheckLevel.FAILED, "scaled to 0"),
+    rows: list[tuple[dict[str, Any], Level, str]] = [
+        (RUNNING, Level.INFO, "2 of 2"),
+        ({"status.availableReplicas": 1}, Level.WARNING, "1 of 2"),
+        (RUNNING | false("ProgressDeadlineExceeded", "Progressing"), Level.WARNING, "available: why"),
+        ({}, Level.ERROR, "0 of 2"),
+        ({"spec.replicas": 0}, Level.ERROR, "scaled to 0"),
     ]
     for changes, level, words in rows:
         with subtests.test(words):
             both = [shipped("controller", changes), shipped("providers", changes)]
             found = replicas(both, "5spot-system", has_leader=True)
-            assert [each.level for each in found if words in each.message] == [level, level]
+            assert [each.level for each in found if words in each.text] == [level, level]
 
 
 def test_missing_deployment_fails_only_without_a_leader() -> None:
     half = [shipped("controller", RUNNING)]
     assert [each.level for each in replicas(half, "ns", has_leader=False)] == [
-        CheckLevel.OK,
-        CheckLevel.FAILED,
+        Level.INFO,
+        Level.ERROR,
     ]
     assert [each.level for each in replicas(half, "ns", has_leader=True)] == [
-        CheckLevel.OK,
-        CheckLevel.WARNING,
+        Level.INFO,
+        Level.WARNING,
     ]
 
 
@@ -71,8 +71,8 @@ def test_controller_outside_the_cluster_needs_only_to_lead() -> None:
     other = [shipped("controller", {"spec.selector.matchLabels.app": "other"})]
     assert list(replicas(other, "ns", has_leader=True)) == []
     (found,) = replicas(other, "ns", has_leader=False)
-    assert (found.level, found.subject) == (CheckLevel.FAILED, "controller")
-    assert "5spot controller run" in found.fix
+    assert (found.level, found.subject) == (Level.ERROR, "controller")
+    assert "5spot controller run" in found.remedy
 
 
 def test_our_pods_are_named_if_no_node_takes_them(subtests: pytest.Subtests) -> None:
@@ -95,9 +95,9 @@ def test_our_pods_are_named_if_no_node_takes_them(subtests: pytest.Subtests) -> 
             nodes = [{"metadata": {"name": "desk"}}, changed({"metadata": {"name": "server"}}, of_server)]
             both = [shipped("controller", of_pods), shipped("providers", of_pods)]
             found = [
-                (each.level, words in each.message) for each in check_placement(both, nodes, {"desk"}, "ns")
+                (each.level, words in each.text) for each in check_placement(both, nodes, {"desk"}, "ns")
             ]
-            assert found == ([(CheckLevel.WARNING, True)] * 2 if words else [])
+            assert found == ([(Level.WARNING, True)] * 2 if words else [])
 
 
 def test_account_of_a_renamed_installation_is_found() -> None:
@@ -106,15 +106,15 @@ def test_account_of_a_renamed_installation_is_found() -> None:
 
 
 def test_only_problems_of_machines_are_reported(subtests: pytest.Subtests) -> None:
-    rows: list[tuple[dict[str, Any], list[CheckLevel]]] = [
+    rows: list[tuple[dict[str, Any], list[Level]]] = [
         (false("ScheduleInactive", "Ready", "Scheduled"), []),
         (false("Broken", "OfAnotherController"), []),
-        (false("ProvisioningTimedOut", "Ready", "MachineReady"), [CheckLevel.WARNING]),
-        (false("EmergencyReclaimDisabledSchedule", "Scheduled"), [CheckLevel.WARNING]),
-        (false("PermissionDenied", "ChildClusterReachable"), [CheckLevel.FAILED]),
-        (false("PatchFailed", "Ready", "MachineReady") | {"status.phase": "Error"}, [CheckLevel.FAILED]),
-        (false("ReferencesInvalid", "Ready") | {"metadata.generation": 2}, [CheckLevel.WARNING]),
-        ({"spec.infrastructureSpec.spec.useSudo": False}, [CheckLevel.WARNING]),
+        (false("ProvisioningTimedOut", "Ready", "MachineReady"), [Level.WARNING]),
+        (false("EmergencyReclaimDisabledSchedule", "Scheduled"), [Level.WARNING]),
+        (false("PermissionDenied", "ChildClusterReachable"), [Level.ERROR]),
+        (false("PatchFailed", "Ready", "MachineReady") | {"status.phase": "Error"}, [Level.ERROR]),
+        (false("ReferencesInvalid", "Ready") | {"metadata.generation": 2}, [Level.WARNING]),
+        ({"spec.infrastructureSpec.spec.useSudo": False}, [Level.WARNING]),
     ]
     for changes, levels in rows:
         with subtests.test(str(changes)):
@@ -123,18 +123,18 @@ def test_only_problems_of_machines_are_reported(subtests: pytest.Subtests) -> No
 
 def test_problem_of_many_machines_is_one_finding() -> None:
     (found,) = problems([machine(false("NodeNotReady", "Ready"), f"d{n}") for n in range(9)], {}, EVENING)
-    assert found.message == "floor/d0: why (also floor/d1, floor/d2, floor/d3 and 5 more)"
-    assert found.fix.endswith("kubectl describe sm d0 d1 d2 d3 d4 d5 d6 d7 d8 -n floor")
+    assert found.text == "floor/d0: why (also floor/d1, floor/d2, floor/d3 and 5 more)"
+    assert found.remedy.endswith("kubectl describe sm d0 d1 d2 d3 d4 d5 d6 d7 d8 -n floor")
 
 
 def test_dry_run_fails_only_if_the_machine_cannot_join(subtests: pytest.Subtests) -> None:
     new, from_before_the_upgrade = machine({}), machine({"status.phase": "Inactive"})
     for view, reason, level in (
         (new, "DryRunPassed", None),
-        (new, "DryRunUnanswered", CheckLevel.WARNING),
-        (new, "DryRunRefused", CheckLevel.FAILED),
-        (new, "UnknownFields", CheckLevel.FAILED),
-        (from_before_the_upgrade, "UnknownFields", CheckLevel.WARNING),
+        (new, "DryRunUnanswered", Level.WARNING),
+        (new, "DryRunRefused", Level.ERROR),
+        (new, "UnknownFields", Level.ERROR),
+        (from_before_the_upgrade, "UnknownFields", Level.WARNING),
     ):
         with subtests.test(reason):
             found = dry_run_problem(view, SpecCheck(digest=view.digest, reason=reason))
@@ -148,4 +148,4 @@ def test_start_up_taint_is_not_asked_of_a_plain_node() -> None:
     for document, warned in ((joining, True), (plain, False)):
         view = read_machine(document)
         assert view.spec is not None
-        assert ("start-up taint" in str(problems([view], {}, EVENING))) is warned
+        assert any("start-up taint" in each.text for each in problems([view], {}, EVENING)) is warned

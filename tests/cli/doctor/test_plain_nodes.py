@@ -12,11 +12,11 @@ from fivespot.cli.doctor.rules.plain_nodes import (
     check_own_pod_placement,
     check_unconfirmed_agents,
 )
-from fivespot.cli.shared.health.rules.checks import CheckLevel
 from fivespot.core import names
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.names import AGENT_TAINT, CLOSED_TAINT, CONSENT_LABEL, LEAVING_TAINT
+from fivespot.core.public.remarks import Level
 from tests.support.builders import changed, scheduled_machine
 
 CLOSED, STUCK = "keep", "set"
@@ -74,9 +74,9 @@ def test_daemon_set_is_named_only_if_it_needs_a_change(subtests: pytest.Subtests
     for changes, fixes in rows:
         with subtests.test(str(changes)):
             found = check_daemon_sets([changed(NETWORK, changes)], [DESK], "DaemonSets")
-            warnings = [each for each in found if each.level is not CheckLevel.OK]
-            assert [each.fix.split()[0] for each in warnings] == fixes
-            assert all(each.message.endswith(": kube-system/network") for each in warnings)
+            warnings = [each for each in found if each.level >= Level.WARNING]
+            assert [each.remedy.split()[0] for each in warnings] == fixes
+            assert all(each.text.endswith(": kube-system/network") for each in warnings)
 
 
 def lender(status: dict[str, Any] | None = None, **spec: Any) -> MachineView:
@@ -110,13 +110,11 @@ def test_each_taint_of_ours_is_named_with_its_toleration(subtests: pytest.Subtes
         with subtests.test(str((spec, of_node))):
             cluster = ([changed(DESK, of_node)], "DaemonSets", [lender(**spec)])
             (found,) = check_daemon_sets([changed(NETWORK, {f"{POD}.tolerations": tolerated})], *cluster)
-            assert (found.level is CheckLevel.WARNING, "kube-system/network" in found.message) == (
-                bool(keys),
-            ) * 2
-            assert re.findall(r"key: (\S+),", found.fix) == keys
+            assert (found.level is Level.WARNING, "kube-system/network" in found.text) == (bool(keys),) * 2
+            assert re.findall(r"key: (\S+),", found.remedy) == keys
             advised = [*tolerated, *({"key": key, "operator": "Exists"} for key in keys)]
             (after,) = check_daemon_sets([changed(NETWORK, {f"{POD}.tolerations": advised})], *cluster)
-            assert after.level is CheckLevel.OK
+            assert after.level is Level.INFO
 
 
 @pytest.mark.quick(0)
@@ -126,19 +124,19 @@ def test_our_own_daemon_set_needs_no_change(folder: str) -> None:
     stored = changed(agent, {"spec.updateStrategy.type": "RollingUpdate", "status.desiredNumberScheduled": 3})
     desk = changed(DESK, {"metadata.labels": {names.AGENT_LABEL: names.AGENT_LABEL_VALUE}})
     (found,) = check_daemon_sets([stored], [desk], "DaemonSets", [lender(notice="30m", nodeTaints=[LENT])])
-    assert found.message == "1 on 1 Node of spec.node, and none needs a change"
+    assert found.text == "1 on 1 Node of spec.node, and none needs a change"
 
 
 @pytest.mark.parametrize(
     ("phase", "reason", "levels"),
     [
-        ("Active", "AgentStarting", [CheckLevel.WARNING]),
+        ("Active", "AgentStarting", [Level.WARNING]),
         ("Active", "AgentWatching", []),
         ("Pending", "AgentStarting", []),
     ],
 )
 def test_open_node_without_a_heartbeat_gets_no_all_clear(
-    phase: str, reason: str, levels: list[CheckLevel]
+    phase: str, reason: str, levels: list[Level]
 ) -> None:
     ready = {"type": "AgentReady", "status": "Unknown", "reason": reason}
     lent = lender(
@@ -159,8 +157,8 @@ def test_only_our_pods_on_consenting_nodes_are_named() -> None:
         for name, (app, node) in placed.items()
     ]
     (found,) = check_own_pod_placement(pods, [DESK, {"metadata": {"name": "server"}}])
-    assert (found.subject, found.fix) == ("Pod ours/a", "kubectl delete pod a -n ours")
-    assert check_own_pod_placement(pods, [DESK], movable=False)[0].fix.startswith(
+    assert (found.subject, found.remedy) == ("Pod ours/a", "kubectl delete pod a -n ours")
+    assert check_own_pod_placement(pods, [DESK], movable=False)[0].remedy.startswith(
         "first let another Node take it"
     )
 
@@ -171,9 +169,9 @@ def test_tolerations_are_advised_only_for_what_pods_need() -> None:
 
     paths = {"cni": "/etc/cni/net.d", "csi": "/var/lib/k0s/kubelet/plugins_registry", "logs": "/var/log"}
     needed, other = check_daemon_sets([mounting(*each) for each in paths.items()], [DESK], "DaemonSets")
-    assert needed.message.endswith(": kube-system/cni, kube-system/csi")
-    assert needed.fix.startswith("the pods of a host need them")
-    assert (other.message.endswith(": kube-system/logs"), other.fix.startswith("keep them off")) == (
+    assert needed.text.endswith(": kube-system/cni, kube-system/csi")
+    assert needed.remedy.startswith("the pods of a host need them")
+    assert (other.text.endswith(": kube-system/logs"), other.remedy.startswith("keep them off")) == (
         True,
         True,
     )
@@ -197,8 +195,8 @@ def test_add_on_that_reboots_is_named_only_where_it_runs(name: str, pulled: str,
         (TOLERANT | required(role("NotIn", "desk")), DESK, False),
     ):
         (found,) = check_daemon_sets([changed(add_on, changes)], [desk], "DaemonSets")
-        assert ("reboots a host" in found.message, remedy in found.fix) == (warns, warns)
-        assert "toleration" not in found.fix
+        assert ("reboots a host" in found.text, remedy in found.remedy) == (warns, warns)
+        assert "toleration" not in found.remedy
 
 
 def test_k3s_balancer_gets_a_label_and_no_edit(subtests: pytest.Subtests) -> None:
@@ -218,5 +216,5 @@ def test_k3s_balancer_gets_a_label_and_no_edit(subtests: pytest.Subtests) -> Non
         with subtests.test(str(changes)):
             balancer = changed(NETWORK, generated | changes)
             (found,) = check_daemon_sets([balancer], [DESK], "DaemonSets", [lender(nodeTaints=[LENT])])
-            assert found.level is (CheckLevel.WARNING if warns else CheckLevel.OK)
-            assert found.fix.endswith(f"{label}=true") is warns
+            assert found.level is (Level.WARNING if warns else Level.INFO)
+            assert found.remedy.endswith(f"{label}=true") is warns

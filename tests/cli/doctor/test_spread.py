@@ -8,9 +8,9 @@ import yaml
 
 from fivespot.adapters.files.installation import shipped_objects
 from fivespot.cli.doctor.rules.spread import find_spreads, spread_warnings
-from fivespot.cli.shared.health.rules.checks import CheckResult, warning
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.names import LENT_LABEL_AND_TAINT
+from fivespot.core.public.remarks import Remark, warning
 from tests.cli.doctor.spread_cases import CASES, HOST, NODES, SERVERS, Case, node
 from tests.cli.running import ROOT
 from tests.support.builders import Manifest, changed, scheduled_machine
@@ -25,7 +25,7 @@ AT_NIGHT = [*SERVERS, *(node(f"pc-{n}", LENT, role="desk", **LOAN_LABELS) for n 
 
 def warnings(
     pods: Sequence[Manifest], nodes: Sequence[Manifest] = NODES, machines: Sequence[Manifest] = DESKS
-) -> list[CheckResult]:
+) -> list[Remark]:
     return spread_warnings(find_spreads(pods), nodes, map(read_machine, machines), "spread")
 
 
@@ -34,7 +34,7 @@ def test_workload_is_named_only_if_pods_stay_pending(subtests: pytest.Subtests) 
     for name, case in CASES.items():
         with subtests.test(name):
             found = warnings(case.pods())
-            figures = re.findall(r"room for (\d+) of (\d+)", str(found))
+            figures = re.findall(r"room for (\d+) of (\d+)", " ".join(each.text for each in found))
             assert [int(pods) - int(room) for room, pods in figures] == (
                 [case.pending] if case.pending else []
             )
@@ -49,6 +49,7 @@ def test_warning_names_workload_node_and_remedy(kind: str, named: str) -> None:
     owned = {"metadata.ownerReferences": [owner], "metadata.labels.pod-template-hash": "5d8"}
     assert warnings([changed(each, owned) for each in PODS]) == [
         warning(
+            "SpreadLeavesPodsPending",
             "spread",
             f"{named}: the spread over {HOST} has room for 2 of 3 pods while a taint of 5-Spot "
             "keeps them off pc-7; beyond that, new pods stay Pending",
@@ -60,7 +61,7 @@ def test_warning_names_workload_node_and_remedy(kind: str, named: str) -> None:
 
 def test_remedy_lowers_min_domains() -> None:
     (found,) = warnings(Case(1, {"minDomains": 3}).pods())
-    assert "set nodeTaintsPolicy: Honor and minDomains: 2," in found.fix
+    assert "set nodeTaintsPolicy: Honor and minDomains: 2," in found.remedy
 
 
 def test_pods_count_as_for_the_scheduler(subtests: pytest.Subtests) -> None:
@@ -92,17 +93,17 @@ def test_taint_of_others_is_not_blamed_on_us() -> None:
     reserved = node("server-3", {"key": "reserved", "effect": "NoSchedule"})
     assert not warnings(PODS, [*SERVERS, reserved])
     (found,) = warnings(PODS, [*NODES, reserved])
-    assert "room for 2 of 3 pods while a taint of 5-Spot keeps them off pc-7;" in found.message
+    assert "room for 2 of 3 pods while a taint of 5-Spot keeps them off pc-7;" in found.text
 
 
 def test_borrower_is_named_if_it_selects_closed_nodes() -> None:
-    def borrower(selector: dict[str, str]) -> list[CheckResult]:
+    def borrower(selector: dict[str, str]) -> list[Remark]:
         return warnings(Case(0, spec={"tolerations": [LENT], "nodeSelector": selector}).pods(), AT_NIGHT)
 
     assert not borrower({LENT_LABEL_AND_TAINT: "true"})
     assert not borrower({HOST: "pc-7"})
     (found,) = borrower({"role": "desk"})
-    assert "room for 1 of 3 pods while a taint of 5-Spot keeps them off one of pc-7, pc-8;" in found.message
+    assert "room for 1 of 3 pods while a taint of 5-Spot keeps them off one of pc-7, pc-8;" in found.text
 
 
 def test_our_deployments_and_examples_are_spared() -> None:

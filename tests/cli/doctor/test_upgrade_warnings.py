@@ -60,7 +60,7 @@ def test_only_machines_that_may_stop_are_named(subtests: pytest.Subtests) -> Non
         ("onUnlock, not required", machine("AgentNotSeen", onUnlock=True, requireAgent=False), [CLOSES]),
     ):
         with subtests.test(name):
-            found = [each.message for each in upgrade_warnings([view])]
+            found = [each.text for each in upgrade_warnings([view])]
             assert len(found) == len(words), found
             assert all(word in text for word, text in zip(words, found, strict=True)), found
 
@@ -68,7 +68,7 @@ def test_only_machines_that_may_stop_are_named(subtests: pytest.Subtests) -> Non
 def test_no_machine_of_a_large_fleet_is_left_out() -> None:
     (found,) = upgrade_warnings(machine("AgentSilent", name=f"desk-{number}") for number in range(40))
     assert len(found.machines) == 40
-    assert found.message.endswith(", ".join(found.machines))
+    assert found.text.endswith(", ".join(found.machines))
 
 
 def test_only_the_crd_of_the_last_release_awaits_upgrade(tmp_path: Path) -> None:

@@ -63,7 +63,7 @@ def test_only_an_agent_without_an_answer_needs_a_person(subtests: pytest.Subtest
     for name in (*HEALTHY, *FAULTY):
         with subtests.test(name):
             machine = read_machine(fleet()[name])
-            assert " ".join(it.subject for it in problems([machine], {}, NOW)) == FAULTY.get(name, "")
+            assert " ".join(it.code for it in problems([machine], {}, NOW)) == FAULTY.get(name, "")
             counted = {key for key, count in gauges(machine, NOW).items() if count} - {"machines_by_phase"}
             expected = set() if name in ("held", "kept-lent") else {"machines_waiting_for_owner"}
             alerts = {"machines_agent_not_ready", "machine_faults"} if name in ("silent", "older") else set()
@@ -76,7 +76,7 @@ def test_only_an_agent_without_an_answer_needs_a_person(subtests: pytest.Subtest
 def test_keep_that_has_passed_is_no_all_clear() -> None:
     for name in ("kept", "kept-lent"):
         (found,) = problems([read_machine(fleet()[name])], {}, NOW + timedelta(hours=10))
-        assert found.message.endswith(f"has ended at {END}")
+        assert found.text.endswith(f"has ended at {END}")
 
 
 @pytest.mark.quick(0)

@@ -7,7 +7,6 @@ import pytest
 
 from fivespot.adapters.telemetry.fleet import FleetGauges
 from fivespot.cli.shared.health.rules.attention import needs_attention
-from fivespot.cli.shared.health.rules.checks import CheckLevel
 from fivespot.cli.shared.health.rules.fleet_health import problems
 from fivespot.core.api.codec import encode
 from fivespot.core.api.common import Condition
@@ -16,6 +15,7 @@ from fivespot.core.decision.actions import Event
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.status.judge import as_wanted, find_troubles
 from fivespot.core.library.fleet import Fleet
+from fivespot.core.public.remarks import Level
 from tests.core.decision.machine_gauges import Stopped, gauges
 from tests.model.scenarios import Told
 from tests.model.situations import SITUATIONS
@@ -25,9 +25,9 @@ from tests.support.desks import EVENING, desks, nights, stored
 
 SCHEDULE, DESK = stored([nights(), *desks(1)])
 LEVELS = {
-    ReasonSeverity.WARNING: CheckLevel.WARNING,
-    ReasonSeverity.FAULT: CheckLevel.WARNING,
-    ReasonSeverity.FAILURE: CheckLevel.FAILED,
+    ReasonSeverity.WARNING: Level.WARNING,
+    ReasonSeverity.FAULT: Level.WARNING,
+    ReasonSeverity.FAILURE: Level.ERROR,
 }
 MORNING = EVENING + timedelta(hours=11, minutes=45)
 MINUTE = timedelta(minutes=1)
@@ -71,7 +71,7 @@ def test_all_agree_on_every_reason(subtests: pytest.Subtests) -> None:
             assert gauges(machine, EVENING)["machine_faults"] == fault
             doctor = problems([machine], {}, EVENING)
             assert [each.level for each in doctor] == ([LEVELS[severity]] if severity else [])
-            assert all(each.fix.startswith(REASONS[reason].remedy.partition("{")[0]) for each in doctor)
+            assert all(each.remedy.startswith(REASONS[reason].remedy.partition("{")[0]) for each in doctor)
             # `status` finds a hold in status.reclaim.
             if reason != "EmergencyReclaimDisabledSchedule":
                 assert [*needs_attention(Fleet.from_documents([SCHEDULE, document]), EVENING)] == doctor
@@ -103,14 +103,14 @@ def test_all_agree_on_every_situation(situation: str) -> None:
         step(told)
     machine, now = told.life.fake.machine, told.life.now
     counted = gauges(machine, now)
-    doctor = {each.subject: each.level for each in problems([machine], {}, now) if each.subject in REASONS}
+    doctor = {each.code: each.level for each in problems([machine], {}, now) if each.code in REASONS}
     assert bool(counted["machine_faults"]) is (state == "False")
     assert bool(doctor) is (state == "False" or situation in NO_FAULT_BUT_LISTED)
     assert "status" not in {each.subject for each in problems([machine], {}, now)}
     if state == "False":
         assert doctor[reason] is LEVELS[REASONS[reason].severity]
     else:
-        assert CheckLevel.FAILED not in doctor.values()
+        assert Level.ERROR not in doctor.values()
     assert counted["machines_not_joining"] == (situation in NOT_JOINING)
     assert counted["machines_drain_blocked"] == (situation == "drain blocked") == ("DrainBlocked" in doctor)
     assert counted["machines_lent_too_long"] == (situation == "late") == ("LentTooLong" in doctor)

@@ -15,6 +15,7 @@ from fivespot.core.decision.reading.fields import mapping_field, text_of
 from fivespot.core.decision.reading.managed_fields import edits
 from fivespot.core.kubernetes.bodies import value_at
 from fivespot.core.names import REPLACED_VALUES
+from fivespot.core.public.remarks import Remark, warning
 
 _FLUX: Final = "kustomize-controller"
 _HELM_RELEASE: Final = "helm-controller"
@@ -88,39 +89,39 @@ def _manifest_values_by_manager(machine: Mapping[str, Any], change: FieldChange)
     return values
 
 
-def undo_warning(machine: Mapping[str, Any], change: FieldChange, meanwhile: str = "") -> str:
-    """Return a warning if a tool may undo the change, with advice on making it last; else "".
+def undo_warnings(machine: Mapping[str, Any], change: FieldChange, meanwhile: str = "") -> list[Remark]:
+    """Return a warning if a tool may undo the change, with advice on making it last.
 
     The text has no subject: the caller puts the machine before it. `meanwhile` is a further sentence of
     advice.
     """
     values_by_tool = tools_that_would_undo(machine, change)
     if not values_by_tool:
-        return _possible_undo_warning(machine, change)
+        return _possible_undo_warnings(machine, change)
     manifests = " and ".join(
         f"`{change.field}: {json.dumps(value)}` in the last manifest from {tool}"
         for tool, value in values_by_tool.items()
     )
     further_advice = f". {meanwhile}" if meanwhile else ""
-    return (
-        f"has {manifests}. The next apply of that manifest will undo this change, or fail with a conflict. "
-        f"To make the change last, remove that line from the manifest{further_advice}"
-    )
+    text = f"has {manifests}. The next apply of that manifest will undo this change, or fail with a conflict"
+    remedy = f"to make the change last, remove that line from the manifest{further_advice}"
+    return [warning("ApplyUndoesChange", "", text, remedy)]
 
 
-def _possible_undo_warning(machine: Mapping[str, Any], change: FieldChange) -> str:
-    """Return a warning if `managedFields` leave open whether a manifest has the field; else ""."""
+def _possible_undo_warnings(machine: Mapping[str, Any], change: FieldChange) -> list[Remark]:
+    """Return a warning if `managedFields` leave open whether a manifest has the field."""
     if _may_be_drift(machine, change):
-        return (
+        text = (
             f"has {change.field} from a HelmRelease of Flux. If its chart sets the field, "
-            "Flux may undo this change as drift. To make the change last, remove that line from the chart"
+            "Flux may undo this change as drift"
         )
+        remedy = "to make the change last, remove that line from the chart"
+        return [warning("HelmReleaseMayUndoChange", "", text, remedy)]
     if _hides_manifest(machine, change):
-        return (
-            f"has {change.field} from an edit with kubectl, which hides whether its manifest has the field. "
-            "If it has, remove that line, or the next apply may undo this change"
-        )
-    return ""
+        text = f"has {change.field} from an edit with kubectl, which hides whether its manifest has the field"
+        remedy = "if it has, remove that line, or the next apply may undo this change"
+        return [warning("ApplyMayUndoChange", "", text, remedy)]
+    return []
 
 
 def replaced_values_annotation(machine: Mapping[str, Any], change: FieldChange) -> dict[str, str | None]:

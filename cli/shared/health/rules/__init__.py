@@ -1,1 +1,1 @@
-"""Judge a fleet and its controllers. Start at `checks`, which has `CheckResult`."""
+"""Judge a fleet and its controllers. Each check returns `Remark`s: an info if it has passed."""

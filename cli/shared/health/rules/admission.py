@@ -3,8 +3,8 @@
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, Final, NamedTuple
 
-from fivespot.cli.shared.health.rules.checks import CheckResult, ok, warning
 from fivespot.core.names import RECLAIM_HOLD
+from fivespot.core.public.remarks import Remark, info, warning
 from fivespot.core.texts.phrases import join_first_names
 
 SUBJECT: Final = "admission policies"
@@ -51,8 +51,8 @@ def check_enforcement(
     policies: Sequence[Mapping[str, Any]],
     bindings: Sequence[Mapping[str, Any]],
     subject: str = SUBJECT,
-) -> list[CheckResult]:
-    """Return a warning for each shipped policy that is not enforced or is outdated; else one OK result."""
+) -> list[Remark]:
+    """Return a warning for each shipped policy that is not enforced or is outdated; else one info."""
     installed = [each["metadata"]["name"] for each in policies]
     names = []
     warnings = []
@@ -61,7 +61,8 @@ def check_enforcement(
         again = " again" if partly_installed([policy], [*policies, *bindings]) else ""
         fix = f"apply {policy.file}{again}; until then, {policy.risk}"
         warnings += [
-            warning(subject, gap, fix) for gap in _why_not_enforced(policy.name, installed, bindings)
+            warning("PolicyNotEnforced", subject, gap, fix)
+            for gap in _why_not_enforced(policy.name, installed, bindings)
         ]
         specs = [str(each.get("spec")) for each in policies if policy.name in each["metadata"]["name"]]
         if specs and not any(policy.newest_guarded_key in spec for spec in specs):
@@ -69,8 +70,10 @@ def check_enforcement(
                 f"ValidatingAdmissionPolicy {policy.name} is outdated: "
                 f"it does not guard {policy.newest_guarded_key}"
             )
-            warnings.append(warning(subject, message, f"apply {policy.file} of this release"))
-    return warnings or [ok(subject, f"enforced: {join_first_names(names)}")]
+            warnings.append(
+                warning("PolicyOutdated", subject, message, f"apply {policy.file} of this release")
+            )
+    return warnings or [info("PoliciesEnforced", subject, f"enforced: {join_first_names(names)}")]
 
 
 def partly_installed(

@@ -4,7 +4,6 @@ from collections.abc import Iterator, Sequence
 from datetime import datetime
 
 from fivespot.cli.shared.health.rules import checks, fleet_health
-from fivespot.cli.shared.health.rules.checks import CheckLevel, CheckResult, warning
 from fivespot.cli.shared.health.rules.groups import commands_per_namespace, limited_statements, sentence
 from fivespot.cli.shared.health.rules.slow_reclaims import slow_reclaims
 from fivespot.core.api import reasons
@@ -16,9 +15,10 @@ from fivespot.core.decision.want.verdict import verdict_of
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.library.simulation.schedules import simulated_provider_of
 from fivespot.core.library.statements import summarized_message
+from fivespot.core.public.remarks import Level, Remark, by_severity, failure, warning
 
 
-def needs_attention(fleet: Fleet, now: datetime) -> tuple[CheckResult, ...]:
+def needs_attention(fleet: Fleet, now: datetime) -> tuple[Remark, ...]:
     """Return the problems of a fleet as check results with remedies, failures first.
 
     No result quotes a refused value, which may be a secret such as a key.
@@ -26,15 +26,18 @@ def needs_attention(fleet: Fleet, now: datetime) -> tuple[CheckResult, ...]:
     machines = [each.view for each in fleet.machines]
     needed = _needed_providers(fleet)
     provider_problems = [
-        each for each in checks.providers(needed, now, by_kind=True) if each.level is not CheckLevel.OK
+        each for each in checks.providers(needed, now, by_kind=True) if each.level >= Level.WARNING
     ]
     # Report a provider without an answer once, in `provider_problems`, and not again for its machines.
-    covered_subjects = _unresolved_reasons(machines) if provider_problems else set()
-    covered_subjects.add(fleet_health.HELD)  # `_awaiting_release` reports the holds, with a shorter text
+    covered_codes = _unresolved_reasons(machines) if provider_problems else set()
+    covered_codes.add(fleet_health.HELD)  # `_awaiting_release` reports the holds, with a shorter text
     results = [
         *(
             warning(
-                each.object, f"{each.field} cannot be read, so the forecast may be wrong".strip(), each.remedy
+                "ObjectUnreadable",
+                each.object,
+                f"{each.field} cannot be read, so the forecast may be wrong".strip(),
+                each.remedy,
             )
             for each in fleet.problems
         ),
@@ -43,15 +46,15 @@ def needs_attention(fleet: Fleet, now: datetime) -> tuple[CheckResult, ...]:
         *(
             each
             for each in fleet_health.problems(fleet.machines, needed, now, once=True)
-            if each.subject not in covered_subjects
+            if each.code not in covered_codes
         ),
         *_awaiting_release(machines),
         *slow_reclaims(machines, now),
     ]
-    return tuple(sorted(checks.shortened(results), key=lambda each: each.level is not CheckLevel.FAILED))
+    return tuple(by_severity(checks.shortened(results)))
 
 
-def holdups(fleet: Fleet, now: datetime) -> tuple[CheckResult, ...]:
+def holdups(fleet: Fleet, now: datetime) -> tuple[Remark, ...]:
     """Return check results for machines that lag behind their target, and for providers that are overdue.
 
     `5spot explain` shows these results, because its forecast may then differ from what the cluster does.
@@ -63,10 +66,10 @@ def holdups(fleet: Fleet, now: datetime) -> tuple[CheckResult, ...]:
         if verdict_of(provider, reference).resolved
     }
     # A provider that has an answer can fail `checks.providers` only because it, or a member, is overdue.
-    overdue = (each for each in checks.providers(answering_now, now) if each.level is not CheckLevel.OK)
-    lag_subjects = (reasons.STATUS_OUTDATED, reasons.LENT_TOO_LONG, reasons.PAUSED)
+    overdue = (each for each in checks.providers(answering_now, now) if each.level >= Level.WARNING)
+    lag_codes = (reasons.STATUS_OUTDATED, reasons.LENT_TOO_LONG, reasons.PAUSED)
     problems = fleet_health.problems(fleet.machines, needed, now)
-    return (*overdue, *(each for each in problems if each.subject in lag_subjects))
+    return (*overdue, *(each for each in problems if each.code in lag_codes))
 
 
 def _needed_providers(fleet: Fleet) -> checks.Providers:
@@ -94,23 +97,19 @@ def _unresolved_reasons(machines: Sequence[MachineView]) -> set[str | None]:
     return unresolved - {reasons.PROVIDER_UNREADABLE}
 
 
-def _level_of_reason(reason: str) -> CheckLevel:
-    return checks.level_of(reasons.row_of(reason).severity)
-
-
-def _invalid_specs(machines: Sequence[MachineView]) -> Iterator[CheckResult]:
+def _invalid_specs(machines: Sequence[MachineView]) -> Iterator[Remark]:
     """Yield a check result for the first invalid field of each machine."""
     for machine in machines:
         for problem in machine.problems[:1]:
-            yield CheckResult(
-                _level_of_reason(reasons.REFERENCES_INVALID),
+            yield failure(
+                reasons.REFERENCES_INVALID,
                 machine.metadata.key,
                 f"{problem.field} is invalid",
                 problem.remedy,
             )
 
 
-def _awaiting_release(machines: Sequence[MachineView]) -> Iterator[CheckResult]:
+def _awaiting_release(machines: Sequence[MachineView]) -> Iterator[Remark]:
     machine_messages = [
         summarized_message(machine, fleet_health.HELD, f"stays out until it is released: {hold.reason}")
         for machine in machines
@@ -119,4 +118,4 @@ def _awaiting_release(machines: Sequence[MachineView]) -> Iterator[CheckResult]:
     for each in limited_statements(machine_messages, fleet_health.HELD):
         message = sentence(each, glue=" ")
         fix = commands_per_namespace(each.machines, release_command)
-        yield CheckResult(_level_of_reason(fleet_health.HELD), "Reclaimed", message, fix, each.machines)
+        yield warning(fleet_health.HELD, "Reclaimed", message, fix, each.machines)

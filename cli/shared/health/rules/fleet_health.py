@@ -4,14 +4,7 @@ from collections.abc import Iterable, Iterator
 from datetime import datetime
 from typing import Final, NamedTuple
 
-from fivespot.cli.shared.health.rules.checks import (
-    CheckLevel,
-    CheckResult,
-    Providers,
-    failed,
-    level_of,
-    warning,
-)
+from fivespot.cli.shared.health.rules.checks import Providers, maker_for
 from fivespot.cli.shared.health.rules.groups import commands_per_namespace, limited_statements, sentence
 from fivespot.cli.shared.health.rules.overdue_providers import has_only_overdue_members
 from fivespot.core.api import reasons
@@ -35,6 +28,7 @@ from fivespot.core.library.fleet import Machine
 from fivespot.core.library.linting.embedded import Pitfall, pitfalls
 from fivespot.core.library.linting.startup_taint import startup_taint_pitfalls
 from fivespot.core.library.statements import MachineMessage, Statement, statements, summarized_message
+from fivespot.core.public.remarks import Maker, Remark, failure, warning
 from fivespot.core.reconcile.hosts import killed_by
 from fivespot.core.times.instant import add_clamped, format_instant
 
@@ -48,14 +42,15 @@ _NOT_READ: Final = Unknown(reasons.PROVIDER_UNREADABLE)
 class _Topic(NamedTuple):
     """A problem that machines can share: a condition's reason, or a field of the spec with its remedy."""
 
-    level: CheckLevel
+    maker: Maker
+    code: str
     reason_or_field: str
     remedy: str = ""
 
 
 def problems(
     machines: Iterable[Machine | MachineView], providers: Providers, now: datetime, *, once: bool = False
-) -> list[CheckResult]:
+) -> list[Remark]:
     """Return the problems in the machines' statuses and specs. Machines with the same one share a result.
 
     With `once`, a machine does not repeat that its own provider is overdue.
@@ -65,28 +60,28 @@ def problems(
         machine = given if isinstance(given, Machine) else Machine(view=given)
         key = machine.key
         for each in _troubles(machine, providers, now, once=once):
-            topic = _Topic(level_of(each.severity), each.reason)
+            topic = _Topic(maker_for(each.severity), each.reason, each.reason)
             messages_by_topic.setdefault(topic, {}).setdefault(
                 key, summarized_message(machine.view, each.reason, each.message)
             )
         for pitfall in _pitfalls(machine.view):
-            topic = _Topic(CheckLevel.WARNING, pitfall.field, pitfall.remedy)
+            topic = _Topic(warning, "SpecPitfall", pitfall.field, pitfall.remedy)
             message = MachineMessage(key, message=pitfall.effect, summary=pitfall.effect)
             messages_by_topic.setdefault(topic, {}).setdefault(key, message)
-    results: list[CheckResult] = []
+    results: list[Remark] = []
     for topic, message_by_machine in messages_by_topic.items():
         results += _results_on(topic, list(message_by_machine.values()))
     return results
 
 
-def _results_on(topic: _Topic, machine_messages: list[MachineMessage]) -> Iterator[CheckResult]:
+def _results_on(topic: _Topic, machine_messages: list[MachineMessage]) -> Iterator[Remark]:
     reason_or_field = topic.reason_or_field
     # An example message of a hold would add only the command that releases a single machine.
     quotes_example = reason_or_field != HELD
     for statement in _statements_on(topic, machine_messages):
         message = sentence(statement, example=quotes_example)
         fix = topic.remedy or _remedy_with_command(reason_or_field, statement)
-        yield CheckResult(topic.level, reason_or_field, message, fix, statement.machines)
+        yield topic.maker(topic.code, reason_or_field, message, fix, statement.machines)
 
 
 def _statements_on(topic: _Topic, machine_messages: list[MachineMessage]) -> list[Statement]:
@@ -96,7 +91,7 @@ def _statements_on(topic: _Topic, machine_messages: list[MachineMessage]) -> lis
     return limited_statements(machine_messages, topic.reason_or_field)
 
 
-def dry_run_problem(machine: MachineView, result: SpecCheck) -> CheckResult | None:
+def dry_run_problem(machine: MachineView, result: SpecCheck) -> Remark | None:
     """Return a check result for a machine's dry run that did not pass, as the controller would report it.
 
     It is a failure if the machine cannot join, else a warning. Return None if there is nothing to report.
@@ -106,8 +101,10 @@ def dry_run_problem(machine: MachineView, result: SpecCheck) -> CheckResult | No
     if state is None or result.reason == reasons.DRY_RUN_PASSED:
         return None
     cannot_join = state.reason == reasons.DRY_RUN_REFUSED or blocks_creation(check)
-    report = failed if cannot_join else warning
-    return report(f"dry run of {machine.metadata.key}", state.message, reasons.row_of(state.reason).remedy)
+    report = failure if cannot_join else warning
+    return report(
+        state.reason, f"dry run of {machine.metadata.key}", state.message, reasons.row_of(state.reason).remedy
+    )
 
 
 def awaiting_release(machine: MachineView) -> ReclaimedMachine | None:

@@ -4,17 +4,17 @@ from collections.abc import Iterable, Iterator
 from datetime import datetime, timedelta
 from typing import Final
 
-from fivespot.cli.shared.health.rules.checks import CheckLevel, CheckResult
 from fivespot.core.api import reasons
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.record.sums import is_sound, state_of
 from fivespot.core.library.history import fault_reasons, is_lost
+from fivespot.core.public.remarks import Remark, warning
 from fivespot.core.texts.phrases import join_first_names
 
 _RECENT: Final = timedelta(days=7)
 
 
-def lost_windows(machines: Iterable[MachineView], now: datetime) -> Iterator[CheckResult]:
+def lost_windows(machines: Iterable[MachineView], now: datetime) -> Iterator[Remark]:
     """Yield a warning for each kind of fault that has cost hosts their last window.
 
     Only a window that has ended recently counts. If the window is still open, the machine's conditions name
@@ -35,6 +35,4 @@ def lost_windows(machines: Iterable[MachineView], now: datetime) -> Iterator[Che
         row = reasons.row_of(reason)
         whose = "its" if len(keys) == 1 else "their"
         message = f"{join_first_names(keys)} lost {whose} last window to {reason}: {row.meaning}"
-        yield CheckResult(
-            CheckLevel.WARNING, "Last window", message, "for the hours, run: 5spot history -A", tuple(keys)
-        )
+        yield warning("WindowLost", "Last window", message, "for the hours, run: 5spot history -A", keys)

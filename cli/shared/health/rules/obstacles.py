@@ -2,9 +2,9 @@
 
 import attrs
 
-from fivespot.cli.shared.health.rules.checks import CheckResult
 from fivespot.cli.shared.health.rules.outages import Outages
 from fivespot.core.library.pauses import Pauses
+from fivespot.core.public.remarks import Remark
 
 
 @attrs.frozen(kw_only=True)
@@ -15,11 +15,11 @@ class Obstacles:
     """
 
     pauses: Pauses = attrs.field(factory=Pauses)
-    unread: tuple[CheckResult, ...] = ()
+    unread: tuple[Remark, ...] = ()
     outages: Outages = attrs.field(factory=Outages)
 
     @property
-    def unchecked(self) -> tuple[CheckResult, ...]:
+    def unchecked(self) -> tuple[Remark, ...]:
         """The checks that could not be made. If there are any, `5spot status` does not say all is well."""
         # Unreadable Nodes count only if no controller leads. A leader reports a Node that it cannot read as a
         # fault of the machine, with more detail.

@@ -11,7 +11,6 @@ from typing import Final, NamedTuple
 
 import attrs
 
-from fivespot.cli.shared.health.rules.checks import CheckLevel, CheckResult, warning
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.api.kinds import COMPOSITE
@@ -23,6 +22,7 @@ from fivespot.core.decision.want.messages import provider_commands
 from fivespot.core.names import PROVIDER_LEASE
 from fivespot.core.protocol.request import Request
 from fivespot.core.provider.kinds import PROVIDER_KIND_BY_NAME, PROVIDER_KINDS
+from fivespot.core.public.remarks import Level, Remark, warning
 from fivespot.core.times.instant import format_instant
 
 GIVE_BACK_BY_HAND_REMEDY: Final = (
@@ -50,15 +50,16 @@ class NodeOutage(NamedTuple):
     """False for a machine of Cluster API between two loans."""
 
     @property
-    def warning(self) -> str:
+    def remark(self) -> Remark:
         """The warning, as a sentence without its subject: the caller puts the machine before it."""
         if self.cause is OutageCause.NODE_LEFT_ALONE:
             fact = "has a Node that the controller may not touch"
         else:
             fact = "belongs to a cluster that the controller cannot reach"
         if not self.has_node:
-            return f"{fact}, so it may be unable to join: {self.why}"
-        return f"{fact}, so no pod is ended there: {self.why}; {GIVE_BACK_BY_HAND_REMEDY}"
+            return warning(self.cause.value, "", f"{fact}, so it may be unable to join: {self.why}")
+        text = f"{fact}, so no pod is ended there: {self.why}"
+        return warning(self.cause.value, "", text, GIVE_BACK_BY_HAND_REMEDY)
 
 
 class WaitingOwner(NamedTuple):
@@ -69,11 +70,11 @@ class WaitingOwner(NamedTuple):
     request: Request
 
     @property
-    def finding(self) -> CheckResult:
+    def finding(self) -> Remark:
         """A warning for `status` and `doctor` that an owner wants the host back, and has got no answer."""
         since = f" since {format_instant(at)}" if (at := self.request.at) else ""
         text = f"{self.machine} is requested back{since}, without an answer: {self.request.reason}"
-        return CheckResult(CheckLevel.WARNING, "Owner waits", text, GIVE_BACK_BY_HAND_REMEDY, (self.machine,))
+        return warning("OwnerWaits", "Owner waits", text, GIVE_BACK_BY_HAND_REMEDY, (self.machine,))
 
 
 @attrs.frozen(kw_only=True)
@@ -90,33 +91,32 @@ class Outages:
             there.
     """
 
-    no_leader: tuple[CheckResult, ...] = ()
+    no_leader: tuple[Remark, ...] = ()
     led_until: datetime | None = None
-    no_provider: tuple[CheckResult, ...] = ()
+    no_provider: tuple[Remark, ...] = ()
     waiting: tuple[WaitingOwner, ...] = ()
-    unchecked: tuple[CheckResult, ...] = ()
-    unread_nodes: tuple[CheckResult, ...] = ()
+    unchecked: tuple[Remark, ...] = ()
+    unread_nodes: tuple[Remark, ...] = ()
 
     @property
-    def findings(self) -> tuple[CheckResult, ...]:
+    def findings(self) -> tuple[Remark, ...]:
         """The check results for the stopped controller and providers, and for the waiting owners."""
         return (*self.no_leader, *self.no_provider, *(each.finding for each in self.waiting))
 
     @property
-    def warnings(self) -> list[str]:
-        """A sentence for each stopped controller or provider, with what to do, for a command's warnings."""
-        of_controller = [
-            (
-                f"{result.subject}: {result.message}. Start the controller; {_OLD_LEASE_REMEDY}; "
-                f"{GIVE_BACK_BY_HAND_REMEDY}"
-            )
-            for result in self.no_leader
+    def stopped(self) -> list[Remark]:
+        """A warning for each stopped controller or provider, with the remedy for a command that it delays."""
+        start_controller = f"start the controller; {_OLD_LEASE_REMEDY}; {GIVE_BACK_BY_HAND_REMEDY}"
+        start_provider = f"start the provider; {_OLD_PROVIDER_LEASE}"
+        return [
+            *(attrs.evolve(each, remedy=start_controller) for each in self.no_leader),
+            *(attrs.evolve(each, remedy=start_provider) for each in self.no_provider),
         ]
-        of_providers = [
-            f"{result.subject}: {result.message}. Start the provider; {_OLD_PROVIDER_LEASE}"
-            for result in self.no_provider
-        ]
-        return of_controller + of_providers
+
+    @property
+    def warnings(self) -> list[Remark]:
+        """The warnings of a command that prints no findings: `stopped`, and the checks that were not made."""
+        return [*self.stopped, *self.unchecked, *self.unread_nodes]
 
     def causes(self, machine: MachineView) -> list[OutageCause]:
         """Return the outages that affect this machine."""
@@ -179,29 +179,35 @@ def why_pods_stay(machine: MachineView) -> str:
     return outage.why if may_have_pods else ""
 
 
-def missing_leader(leases: Sequence[CheckResult]) -> tuple[CheckResult, ...]:
+def missing_leader(leases: Sequence[Remark]) -> tuple[Remark, ...]:
     """Return a warning for each of the controller's Leases if none of them has a leader; else nothing.
 
     `leases` has the check result of the Lease in each namespace.
     """
-    if any(each.level is CheckLevel.OK for each in leases):
+    if any(each.level is Level.INFO for each in leases):
         return ()
     effect = "without a leader, no machine joins or leaves"
     return tuple(
-        warning(it.subject, f"{it.message}; {effect}", f"{it.fix}; {_OLD_LEASE_REMEDY}") for it in leases
+        warning(it.code, it.subject, f"{it.text}; {effect}", f"{it.remedy}; {_OLD_LEASE_REMEDY}")
+        for it in leases
     )
 
 
-def no_lease(name: str) -> CheckResult:
+def no_lease(name: str) -> Remark:
     """Return the warning that the controller's Lease does not exist, so that the leader is unknown.
 
     This is no failure: a controller without leader election has no Lease.
     """
     fix = (
-        "none, if the controller runs with --no-leader-elect; else start it, "
+        "unless the controller runs with --no-leader-elect, start it, "
         "or name its Lease with --lease-name and --lease-namespace"
     )
-    return warning(f"leader (Lease {name})", "the Lease does not exist, so no controller may be running", fix)
+    return warning(
+        "LeaseNotFound",
+        f"leader (Lease {name})",
+        "the Lease does not exist, so no controller may be running",
+        fix,
+    )
 
 
 def provider_of(machine: MachineView) -> str:
@@ -215,8 +221,8 @@ def provider_of(machine: MachineView) -> str:
 
 
 def stopped_providers(
-    leases: Sequence[tuple[str, CheckResult]], machines: Sequence[MachineView]
-) -> Iterator[CheckResult]:
+    leases: Sequence[tuple[str, Remark]], machines: Sequence[MachineView]
+) -> Iterator[Remark]:
     """Yield a warning for each provider Lease without a leader, if a machine needs that provider.
 
     There is no warning if the provider runs under another Lease.
@@ -224,7 +230,7 @@ def stopped_providers(
     `leases` has the name and the check result of each Lease. A provider that never had a Lease gets no
     warning here: either it runs without an election, or it has never run and its schedules have no answer.
     """
-    leases_with_leader = [lease for lease, result in leases if result.level is CheckLevel.OK]
+    leases_with_leader = [lease for lease, result in leases if result.level is Level.INFO]
     stopped = {
         kind.name
         for kind in PROVIDER_KINDS
@@ -233,11 +239,11 @@ def stopped_providers(
     for lease, result in leases:
         affected = _providers_affected(lease, stopped)
         if stalled := [each for each in machines if provider_of(each) in affected]:
-            message = f"{result.message}; without a provider, no window opens or closes"
+            message = f"{result.text}; without a provider, no window opens or closes"
             kinds = {each.intent.schedule.kind for each in stalled if each.intent.schedule}
-            fix = f"{result.fix}, or start it{provider_commands(*kinds)}; {_OLD_PROVIDER_LEASE}"
+            fix = f"{result.remedy}, or start it{provider_commands(*kinds)}; {_OLD_PROVIDER_LEASE}"
             keys = tuple(each.metadata.key for each in stalled)
-            yield CheckResult(CheckLevel.WARNING, result.subject, message, fix, keys)
+            yield warning(result.code, result.subject, message, fix, keys)
 
 
 def _providers_affected(lease: str, stopped: set[str]) -> set[str]:

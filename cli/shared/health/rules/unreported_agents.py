@@ -4,15 +4,13 @@ from collections.abc import Iterable, Mapping, Sequence
 from datetime import datetime, timedelta
 from typing import Final
 
-import attrs
-
-from fivespot.cli.shared.health.rules.checks import CheckResult, note
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_status import reason_of
 from fivespot.core.decision.observation import MachineView, NodeView
 from fivespot.core.decision.phase import Phase
 from fivespot.core.names import AGENT_PROGRAM
 from fivespot.core.protocol import keys
+from fivespot.core.public.remarks import Remark, note
 from fivespot.core.texts.phrases import join_first_names
 
 FIX: Final = f"none, if it is just starting; else install it, or run on the host: sudo {AGENT_PROGRAM} check"
@@ -49,7 +47,7 @@ def _effect(machines: Iterable[MachineView]) -> str:
     return "the owner may not get the host back" if is_open else "the Node stays closed"
 
 
-def unreported_agents(due: Sequence[MachineView], nodes: Mapping[str, NodeView] | None) -> list[CheckResult]:
+def unreported_agents(due: Sequence[MachineView], nodes: Mapping[str, NodeView] | None) -> list[Remark]:
     """Return one note for the Nodes without any heartbeat. `nodes` is None if they cannot be read."""
     if nodes is None:
         text = unconfirmed_text(due)
@@ -58,4 +56,4 @@ def unreported_agents(due: Sequence[MachineView], nodes: Mapping[str, NodeView] 
         due = [each for each in due if each.intent.node_name in silent]
         text = f"none has reported from {join_first_names(silent)} yet, so {_effect(due)}"
     machines = tuple(each.metadata.key for each in due)
-    return [attrs.evolve(note("node agent", text, FIX), machines=machines)] if due else []
+    return [note("AgentUnconfirmed", "node agent", text, FIX, machines)] if due else []

@@ -10,14 +10,15 @@ from fivespot.core.library.simulation.results import Run
 from fivespot.core.library.simulation.schedules import ProviderKey, Providers, SimulatedProvider
 from fivespot.core.library.simulation.unanswered import unanswered_intervals
 from fivespot.core.library.statements import grouped
+from fivespot.core.public.remarks import Remark, warning
 from fivespot.core.texts.phrases import count_with_noun, join_first_names
 from fivespot.core.times.instant import format_instant
 
 
-def forecast_caveats(run: Run) -> tuple[str, ...]:
-    """Return a sentence for each assumption about a provider on which a machine's forecast depends.
+def forecast_caveats(run: Run) -> tuple[Remark, ...]:
+    """Return a warning for each assumption about a provider on which a machine's forecast depends.
 
-    The sentences do not change with `run.start`, so that `status --watch` can compare them.
+    The warnings do not change with `run.start`, so that `status --watch` can compare them.
     """
     providers = Providers(run.fleet.providers)
     machines = (each for each in run.fleet.machines if not is_switched_off(each.view))
@@ -33,14 +34,17 @@ def forecast_caveats(run: Run) -> tuple[str, ...]:
     }
     alike = grouped(assumptions, assumptions.__getitem__)
     caveats = [
-        f"{'each of ' if len(labels) > 1 else ''}{join_first_names(labels)} {text}"
+        warning(
+            "AnswerAssumed", "", f"{'each of ' if len(labels) > 1 else ''}{join_first_names(labels)} {text}"
+        )
         for text, labels in alike.items()
     ]
     if keys := [key for root in _without_current_answer(run, providers) for key in followers.get(root, ())]:
-        caveats.append(
+        text = (
             f"the hours and changes of {count_with_noun(len(keys), 'machine')} are unknown while a schedule "
             f"has no readable answer, or is late with an announced change: {join_first_names(keys)}"
         )
+        caveats.append(warning("ForecastUnknown", "", text, machines=sorted(keys)))
     return tuple(caveats)
 
 

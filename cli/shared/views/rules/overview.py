@@ -9,7 +9,7 @@ from typing import Final
 import attrs
 
 from fivespot.cli.shared.health.rules.attention import needs_attention
-from fivespot.cli.shared.health.rules.checks import CheckLevel, CheckResult, shortened
+from fivespot.cli.shared.health.rules.checks import shortened
 from fivespot.cli.shared.health.rules.lint_warnings import lint_warnings
 from fivespot.cli.shared.health.rules.lost_windows import lost_windows
 from fivespot.cli.shared.health.rules.obstacles import Obstacles
@@ -25,6 +25,7 @@ from fivespot.core.library.simulation.announcements import read_by
 from fivespot.core.library.simulation.results import Run
 from fivespot.core.library.simulation.run import simulate
 from fivespot.core.library.statements import grouped, statements, summarized_message
+from fivespot.core.public.remarks import Level, Remark, by_severity, warning
 
 FORECAST: Final = timedelta(days=7)
 _AT_REST: Final = (Activity.LENT, Activity.NOT_LENT)
@@ -59,11 +60,16 @@ class Overview:
     live: bool
     totals: Mapping[Activity, int]
     groups: tuple[Timeline, ...]
-    attention: tuple[CheckResult, ...] = ()
-    unchecked: tuple[CheckResult, ...] = ()
-    notes: tuple[CheckResult, ...] = ()
+    attention: tuple[Remark, ...] = ()
+    unchecked: tuple[Remark, ...] = ()
+    notes: tuple[Remark, ...] = ()
     scripted: bool = False
-    warnings: tuple[str, ...] = ()
+    warnings: tuple[Remark, ...] = ()
+
+    @property
+    def remarks(self) -> tuple[Remark, ...]:
+        """All remarks, of each section."""
+        return (*self.attention, *self.unchecked, *self.warnings, *self.notes)
 
     def explanations(self) -> Mapping[Timeline, Explanation]:
         """Return why each timeline's machines are lent or out at `start`.
@@ -123,7 +129,7 @@ def of_run(fleet: Fleet, run: Run, warnings: tuple[str, ...] = ()) -> Overview:
         totals=totals,
         groups=groups,
         scripted=bool(run.script),
-        warnings=warnings,
+        warnings=tuple(warning("SimulationWarning", "", text) for text in warnings),
     )
 
 
@@ -157,7 +163,7 @@ def of_cluster(fleet: Fleet, now: datetime, obstacles: Obstacles | None = None) 
     statuses = (each.view.status for each in fleet.machines)
     lost = lost_windows((each.view for each in fleet.machines), now)
     linted = list(shortened(lint_warnings(fleet, now)))
-    urgent = (each for each in linted if not each.is_note)
+    urgent = (each for each in linted if each.level is not Level.NOTE)
     findings = (*shortened(obstacles.outages.findings), *needs_attention(fleet, now), *urgent, *lost)
     run = simulate(read_by(fleet, now), start=now, end=now + FORECAST)
     unwatched = {each.key for each in fleet.machines if is_unwatched(each.view)}
@@ -171,8 +177,8 @@ def of_cluster(fleet: Fleet, now: datetime, obstacles: Obstacles | None = None) 
         live=True,
         totals=Counter(activity_of(status.phase, status.decided_by) for status in statuses),
         groups=tuple(without_lent_time(timelines(run, causes), unwatched)),
-        attention=tuple(sorted(findings, key=lambda each: each.level is not CheckLevel.FAILED)),
+        attention=tuple(by_severity(findings)),
         unchecked=obstacles.unchecked,
-        notes=tuple(each for each in linted if each.is_note),
+        notes=tuple(each for each in linted if each.level is Level.NOTE),
         warnings=(*forecast_caveats(run), *unwatched_caveats(unwatched)),
     )

@@ -16,6 +16,7 @@ from fivespot.core.decision.node.agent_readiness import AGENT_PROBLEMS
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.library.history import fault_reasons, is_lost
 from fivespot.core.names import AGENT_TAINT
+from fivespot.core.public.remarks import Remark, warning
 from fivespot.core.texts.phrases import count_with_noun, join_first_names
 
 
@@ -50,10 +51,11 @@ def without_lent_time(groups: Iterable[Timeline], unwatched: Collection[str]) ->
             yield group
 
 
-def unwatched_caveats(unwatched: Collection[str]) -> tuple[str, ...]:
-    """Return the sentence that names the machines whose hours are left out; none without any."""
+def unwatched_caveats(unwatched: Collection[str]) -> tuple[Remark, ...]:
+    """Return the warning that names the machines whose hours are left out; none without any."""
     if not unwatched:
         return ()
     machines = count_with_noun(len(unwatched), "machine")
     names = join_first_names(sorted(unwatched))
-    return (f"the hours leave out {machines} whose node agent did not watch when last needed: {names}",)
+    text = f"the hours leave out {machines} whose node agent did not watch when last needed: {names}"
+    return (warning("UnwatchedHoursLeftOut", "", text, machines=sorted(unwatched)),)

@@ -7,7 +7,6 @@ from typing import Any
 import pytest
 
 from fivespot.cli.shared.health.rules.attention import needs_attention
-from fivespot.cli.shared.health.rules.checks import CheckResult
 from fivespot.cli.shared.health.rules.fleet_health import HELD, problems
 from fivespot.cli.shared.views.rules.overview import of_cluster, of_run
 from fivespot.core.api import reasons
@@ -17,6 +16,7 @@ from fivespot.core.library.fleet import Fleet, Machine
 from fivespot.core.library.simulation.run import simulate
 from fivespot.core.library.simulation.script.reading import read_script
 from fivespot.core.library.statements import statements, summarized_message
+from fivespot.core.public.remarks import Remark
 from tests.support.builders import changed, scheduled_machine
 from tests.support.desks import EVENING, WEEK, desks, nights, reclaimed, stored
 from tests.support.sizes import seeds, sized
@@ -38,7 +38,7 @@ def held(key: str, why: str) -> MachineView:
     return troubled(key, HELD, f"{why}; release {key}", {f"status.{it}": hold[it] for it in hold})
 
 
-def of_both(machines: list[MachineView]) -> list[list[CheckResult]]:
+def of_both(machines: list[MachineView]) -> list[list[Remark]]:
     """Return the findings of `doctor` and of `status` about the statuses."""
     fleet = Fleet(machines=tuple(Machine(view=each) for each in machines))
     views = (problems(machines, {}, EVENING), needs_attention(fleet, EVENING))
@@ -65,28 +65,30 @@ def test_each_statement_holds_for_each_member(seed: int) -> None:
     doctor, status = of_both(machines)
     assert sorted(key for each in doctor for key in each.machines) == sorted(facts)
     for finding in (*doctor, *status):
-        of_all, _, example = finding.message.partition(". For example, ")
+        of_all, _, example = finding.text.partition(". For example, ")
         for key in finding.machines:
             assert set(re.findall(r"fact-\d+x", of_all)) <= {facts[key]}, finding
         if example:
             assert facts[example.partition(":")[0]] in example
         if len(finding.machines) > 1:
             assert not re.search(r"x(; release| on) ", of_all), finding
-        assert len(finding.machines) > 20 or named_by(finding.fix) in (set(), set(finding.machines)), finding
+        assert len(finding.machines) > 20 or named_by(finding.remedy) in (set(), set(finding.machines)), (
+            finding
+        )
 
 
 def test_each_desk_keeps_the_reason_of_its_reclaim() -> None:
     machines = [held(f"a/desk-{n}", "game started") for n in range(5)] + [held("b/lab", "disk is failing")]
     for games, disk in of_both(machines):
-        assert "game started" in games.message
-        assert named_by(games.fix) == {f"a/desk-{n}" for n in range(5)}
-        assert ("disk is failing" in disk.message, named_by(disk.fix)) == (True, {"b/lab"})
+        assert "game started" in games.text
+        assert named_by(games.remedy) == {f"a/desk-{n}" for n in range(5)}
+        assert ("disk is failing" in disk.text, named_by(disk.remedy)) == (True, {"b/lab"})
 
 
 def test_each_missing_cluster_is_a_finding() -> None:
     machines = [troubled(f"a/desk-{n}", reasons.REFERENCES_INVALID, f"no c{n % 2}") for n in range(4)]
     for found in of_both(machines):
-        assert [each.message for each in found] == [
+        assert [each.text for each in found] == [
             "a/desk-0: no c0 (also a/desk-2)",
             "a/desk-1: no c1 (also a/desk-3)",
         ]
@@ -96,7 +98,7 @@ def test_risky_specs_share_a_finding_only_with_one_remedy() -> None:
     field = "spec.bootstrapSpec.spec.version"
     machines = [troubled(f"a/d{n}", "Resolved", "", {field: f"v1.3{n}.0-k0s.0"}) for n in range(2)]
     for found in of_both(machines):
-        assert [each.fix for each in found] == ["write v1.30.0+k0s.0", "write v1.31.0+k0s.0"]
+        assert [each.remedy for each in found] == ["write v1.30.0+k0s.0", "write v1.31.0+k0s.0"]
 
 
 def test_many_desks_give_few_short_findings() -> None:
@@ -108,8 +110,8 @@ def test_many_desks_give_few_short_findings() -> None:
     ):
         for found in of_both(machines):
             assert (len(found), sum(len(each.machines) for each in found)) == (count, len(keys))
-            assert max(len(each.message + each.fix) for each in found) < 400
-            assert "NAME -n a; repeat it for each" in found[-1].fix
+            assert max(len(each.text + each.remedy) for each in found) < 400
+            assert "NAME -n a; repeat it for each" in found[-1].remedy
 
 
 def test_wording_of_a_routine_message_changes_no_group() -> None:

@@ -29,7 +29,7 @@ def test_totals_are_those_of_the_statuses_not_of_the_forecast() -> None:
     fleet = Fleet.from_documents([*stored([nights(), *desks(2)]), *desks(1, "new")])
     noon = of_cluster(fleet, EVENING + timedelta(hours=17))
     assert noon.totals == {Activity.LENT: 2, Activity.UNKNOWN: 1}
-    assert "should have changed at 2026-03-03T06:30:00Z" in noon.attention[0].message
+    assert "should have changed at 2026-03-03T06:30:00Z" in noon.attention[0].text
 
 
 @pytest.mark.quick(0)
@@ -43,7 +43,7 @@ def test_next_changes_include_the_end_of_a_hold() -> None:
 
 def test_each_cause_is_one_finding_with_its_remedy() -> None:
     found = overview_of(*map(reclaimed, desks(2)), *desks(2, "lost", schedule=builders.reference("missing")))
-    assert [(each.subject, each.fix.partition(";")[0]) for each in found.attention] == [
+    assert [(each.subject, each.remedy.partition(";")[0]) for each in found.attention] == [
         ("TimeBasedSpotSchedule default/missing", "create it, or correct spec.schedule"),
         ("Reclaimed", "5spot reclaim release sm/desk-01 sm/desk-02 -n default"),
     ]

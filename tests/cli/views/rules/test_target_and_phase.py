@@ -67,7 +67,7 @@ def test_every_change_of_the_target_is_noticed(subtests: pytest.Subtests) -> Non
         with subtests.test(name):
             fleet = Fleet.from_documents([schedule, changed(desk, changes), *others])
             for found in (needs_attention(fleet, now), holdups(fleet, now)):
-                assert any(words in each.message for each in found), found
+                assert any(words in each.text for each in found), found
     for documents, now in ((lent, EVENING), (out, NOON), (on, NOON), (off, EVENING)):
         assert not needs_attention(Fleet.from_documents(documents), now)
 
@@ -76,7 +76,7 @@ def test_host_is_late_from_the_end_of_its_override() -> None:
     end = NOON + HOUR
     fleet = Fleet.from_documents(stored([nights(), overridden(f"on until {format_instant(end)}")], NOON))
     for now, late in ((end + HOUR / 60, False), (end + 3 * HOUR, True)):
-        assert ("LentTooLong" in {each.subject for each in needs_attention(fleet, now)}) is late
+        assert ("LentTooLong" in {each.code for each in needs_attention(fleet, now)}) is late
 
 
 @pytest.mark.quick(0)
@@ -89,7 +89,7 @@ def test_paused_machine_is_not_promised_to_leave(by: str) -> None:
         for edit in ({}, {"spec.enabled": False}, {"spec.killSwitch": True})
     )
     overview = of_cluster(old, EVENING)
-    assert [(each.subject, by in each.message) for each in overview.attention] == [("Paused", True)]
+    assert [(each.code, by in each.text) for each in overview.attention] == [("Paused", True)]
     assert not list(overview.next_changes())
     found = compare(old, new, EVENING, EVENING + WEEK)
     assert (found.leaving, found.differs) == ({}, True)
@@ -110,7 +110,7 @@ def test_change_that_a_pause_hides_still_differs() -> None:
 @pytest.mark.parametrize("switch", [{"spec.enabled": False}, {"spec.killSwitch": True}], ids=str)
 def test_switched_off_machine_needs_no_schedule(switch: Manifest) -> None:
     def subjects(desk: Manifest) -> list[str]:
-        return [each.subject for each in needs_attention(Fleet.from_documents([desk]), EVENING)]
+        return [each.code for each in needs_attention(Fleet.from_documents([desk]), EVENING)]
 
     missing = "TimeBasedSpotSchedule default/nights"
     assert subjects(*stored([changed(DESK, switch)])) == []
