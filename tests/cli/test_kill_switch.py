@@ -82,10 +82,10 @@ def test_node_out_of_reach_is_not_called_closed(tmp_path, reason: str) -> None:
 @on_floors
 def test_kill_switch_warns_if_no_controller_leads(floors: Floors) -> None:
     line = "kill-switch tokyo/desk-1 --lease-namespace tokyo"
-    assert one_line(floors.run(line).err, "Warning", "no controller may be running")
+    assert floors.run(line).codes() == ["LeaseNotFound"]
     lease = {"metadata": {"name": LEADER_LEASE}, "spec": {}}
     floors.server.create("coordination.k8s.io/v1", "leases", lease, "tokyo")
-    assert one_line(floors.run(line).err, "Warning", "no controller is the leader", "by hand")
+    assert "by hand" in floors.run(line).remark("LeaseNotHeld").remedy
 
 
 @pytest.mark.quick(0)

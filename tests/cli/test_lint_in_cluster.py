@@ -93,6 +93,8 @@ def test_advice_on_a_valid_spec_is_only_a_note(command: str, tmp_path: Path, mon
     said = "the sign is reversed"
     assert "note TimeBasedSpotSchedule default/nights: spec.timezone: " in words(piped.out)
     notes = found["notes"] if command == "status" else [each for each in found if each["note"]]
+    if command == "status":
+        del found["remarks"]  # it repeats all findings
     assert (json.dumps(notes).count(said), json.dumps(found).count(said)) == (1, 1)
 
 

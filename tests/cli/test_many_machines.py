@@ -139,9 +139,9 @@ def test_selector_spares_a_hosts_own_endless_off(floors: Floors) -> None:
         ("--all --clear", None),
     ):
         done = floors.run(f"override -n tokyo {line}")
-        (spared,) = lines(done.err, "keeps its own override")
+        spared = done.remark("EndlessOverrideKept")
         overrides = floors.annotated(OVERRIDE)
-        assert ("sm/desk-1 " in spared, done.status) == (True, 0)
+        assert (spared.machines, done.status) == (("tokyo/desk-1",), 0)
         assert (overrides["tokyo/desk-1"], overrides.get("tokyo/desk-2")) == ("off", neighbour)
 
 
@@ -163,7 +163,7 @@ def test_repeated_option_is_not_dropped_silently(floors: Floors) -> None:
     add_leader(floors.server)
     assert floors.run("override -n tokyo -l row -l", "", "on").status == 2
     done = floors.run("override -n tokyo -l row!=a -l row on")
-    assert (set(floors.annotated(OVERRIDE)), "Warning" in done.err) == ({"tokyo/desk-3"}, False)
+    assert (set(floors.annotated(OVERRIDE)), done.codes()) == ({"tokyo/desk-3"}, [])
     done = floors.run("reclaim release -n tokyo --namespace delhi --all")
-    assert "--namespace takes one value" in done.err
+    assert done.remark("OptionRepeated").subject == "--namespace"
     assert lines(done.err, "desk-3", "delhi", "was reclaimed: java")

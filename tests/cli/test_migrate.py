@@ -120,5 +120,5 @@ def test_file_that_loses_comments_is_named(tmp_path: Path) -> None:
     path = written(tmp_path, old(), OTHER | {"stringData": {"script": "#!/bin/sh\n# a value\n"}})
     assert run("migrate", path).err == ""
     path.write_text(f"# ask the desk first\n{path.read_text()}")
-    assert f"the comments of {path} are left out" in run("migrate", path).err
+    assert str(path) in run("migrate", path).remark("CommentsLeftOut").text
     assert "the comments of <stdin> are left out" in process("migrate", "-", stdin=path.read_text()).err

@@ -12,6 +12,7 @@ import pytest
 from fivespot.cli.shared.health.rules.outages import OutageCause
 from fivespot.core.names import LEADER_LEASE, PROVIDER_LEASE, SYSTEM_NAMESPACE
 from fivespot.core.protocol.request import request_annotations
+from fivespot.core.public.remarks import Level
 from tests.cli.running import Ended, run
 from tests.support.desks import LEASES, lease
 from tests.support.faultyapi.faults import CutStream
@@ -137,7 +138,7 @@ def test_no_command_warns_on_a_healthy_cluster(way, tmp_path: Path) -> None:
         assert json.loads(typed(f"explain {DESK} -o json").out)["warnings"] == []
         for line, promise in forms():
             done = typed(line)
-            assert (done.status, "Warning" in done.err) == (0, False), f"{line}: {done}"
+            assert (done.status, done.codes(Level.WARNING)) == (0, []), f"{line}: {done}"
             assert not re.search('"(outages|waiting|warning)": [\\[{"]', done.out) or line.startswith(
                 "explain"
             )
@@ -150,7 +151,7 @@ def test_no_command_warns_on_a_healthy_cluster(way, tmp_path: Path) -> None:
 @pytest.mark.parametrize("outage", [it for it in OUTAGES if it is not OutageCause.NO_PROVIDER])
 def test_reports_name_the_owner_who_waits(outage: OutageCause, way, tmp_path: Path) -> None:
     def check(here: Site, typed: Type) -> None:
-        assert "is requested back" not in typed("status").out
+        assert "OwnerWaits" not in typed("status").codes()
         node = here.child.world.store.get("nodes", ("", DESK))
         node["metadata"].setdefault("annotations", {}).update(request_annotations("game", NOON))
         for line in REPORTS:
@@ -166,7 +167,7 @@ def test_reports_name_the_owner_who_waits(outage: OutageCause, way, tmp_path: Pa
             assert f"sm/{HELD} in namespace" in typed(f"reclaim request {HELD}").err.partition("\n")[0]
         assert [it["state"] for it in listed["machines"]] == ["unknown" if is_unknown else "out"]
         doctor = run("doctor", "--allow-local-child", "--kubeconfig", tmp_path / "management")
-        assert "is requested back" in flat(doctor.out)
+        assert "OwnerWaits" in doctor.codes()
 
         here.child.authorizer = lambda _, asked: asked.resource != "nodes"
         assert ("requests on the Nodes" in flat(typed("status").out)) is (outage is OutageCause.NO_LEADER)

@@ -112,6 +112,6 @@ def test_user_who_may_not_read_machines_needs_the_collector(tmp_path: Path) -> N
         _machine(server, "desk-1")
         server.authorizer = lambda _, asked: asked.is_document or asked.resource == SCHEDULED_MACHINE.plural
         done = run(*KEEP, "--kubeconfig", kubeconfig)
-        assert (done.status, done.err.count("Warning: the garbage collector has to orphan")) == (0, 3)
+        assert (done.status, done.codes().count("NotOrphaned")) == (0, 3)
         assert server.world.store.items(MACHINES) == []
         assert _owners(server) == [[], [_OTHER_OWNER], [_OTHER_OWNER]]

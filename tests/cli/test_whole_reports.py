@@ -75,7 +75,7 @@ def test_json_has_each_remark_of_the_text(line: str, kubeconfig: Path) -> None:
 @pytest.mark.quick(0)
 @pytest.mark.parametrize("line", ["status", "history"])
 def test_page_has_each_remark_of_the_text(line: str, kubeconfig: Path) -> None:
-    page = typed(line, kubeconfig, "-o", "html").out.replace("<br><small>Fix:", ";")
+    page = typed(line, kubeconfig, "-o", "html").out
     page = words(html.unescape(re.sub("</?strong>", "", page)))
     said = shown(typed(line, kubeconfig))
     assert len(said) >= len(CODES[line] | ON_STANDARD_ERROR)

@@ -85,26 +85,21 @@ def test_missing_version_of_a_crd_is_a_failure() -> None:
 
 
 @pytest.mark.parametrize(
-    ("holder", "ago", "level", "words"),
+    ("holder", "ago", "level", "code", "data"),
     [
-        ("", 0, Level.WARNING, "no controller is the leader"),
-        ("box_1", 3, Level.INFO, "box_1 is the leader"),
-        ("box_1", 45, Level.INFO, "box_1 is the leader"),
-        (
-            "box_1",
-            46,
-            Level.WARNING,
-            "box_1 is the leader, but has not renewed the Lease since 2026-03-02T11:59:14Z",
-        ),
-        ("box_1", None, Level.WARNING, "box_1 is the leader, but has not renewed the Lease yet"),
+        ("", 0, Level.WARNING, "LeaseNotHeld", "controller"),
+        ("box_1", 3, Level.INFO, "LeaseRenewed", "box_1"),
+        ("box_1", 45, Level.INFO, "LeaseRenewed", "box_1"),
+        ("box_1", 46, Level.WARNING, "LeaseNotRenewed", "2026-03-02T11:59:14Z"),
+        ("box_1", None, Level.WARNING, "LeaseNotRenewed", "box_1"),
     ],
 )
 def test_lease_shows_whether_a_controller_leads(
-    holder: str, ago: int | None, level: Level, words: str
+    holder: str, ago: int | None, level: Level, code: str, data: str
 ) -> None:
     renewed = None if ago is None else NOW - timedelta(seconds=ago)
     found = checks.leader("5spot-system/5spot-leader", holder, renewed, timedelta(seconds=15), NOW)
-    assert (found.level, found.text) == (level, words)
+    assert (found.level, found.code, data in found.text) == (level, code, True)
 
 
 # Machines and Clusters
@@ -133,12 +128,12 @@ def test_missing_paused_or_deleting_cluster_is_reported() -> None:
         ("floor", "odd"): Unknown("ReferencesInvalid", "it cannot be decoded"),
         ("elsewhere", "gone"): Present(ClusterView()),
     }
-    found = {finding.subject: (finding.level, finding.text) for finding in check_clusters(machines, known)}
+    found = {finding.subject: (finding.level, finding.code) for finding in check_clusters(machines, known)}
     assert found == {
-        "Cluster floor/gone": (Level.ERROR, "does not exist, but 1 machine refers to it"),
-        "Cluster floor/paused": (Level.WARNING, "is paused, which also pauses 1 machine"),
-        "Cluster floor/going": (Level.WARNING, "is being deleted, together with 1 machine"),
-        "Cluster floor/odd": (Level.WARNING, "it cannot be decoded"),
+        "Cluster floor/gone": (Level.ERROR, "ClusterNotFound"),
+        "Cluster floor/paused": (Level.WARNING, "Paused"),
+        "Cluster floor/going": (Level.WARNING, "ClusterDeleting"),
+        "Cluster floor/odd": (Level.WARNING, "ObjectUnreadable"),
     }
 
 
@@ -162,9 +157,7 @@ def test_machines_without_a_phase_show_a_stopped_cluster_api() -> None:
     assert found.level is Level.ERROR
     assert found.text == "1 Machine has had no phase for minutes, for example floor/b"
     assert check_cluster_api_runs([seen[0], seen[2]], NOW).level is Level.INFO
-    assert check_cluster_api_runs([], NOW) == info(
-        "CheckSkipped", "Cluster API", "not checked: no Machine of 5-Spot has a phase yet"
-    )
+    assert check_cluster_api_runs([], NOW).code == "CheckSkipped"
 
 
 def test_crd_without_a_contract_label_is_a_failure() -> None:
@@ -185,33 +178,32 @@ def published(**status: Any) -> Present[ProviderView]:
 
 
 @pytest.mark.parametrize(
-    ("provider", "level", "words"),
+    ("provider", "level", "code"),
     [
-        (published(active=True), Level.INFO, "1 in use, with an answer"),
-        (Absent(live=True, why="ProviderNotFound"), Level.ERROR, "does not exist"),
+        (published(active=True), Level.INFO, "ProvidersAnswer"),
+        (Absent(live=True, why="ProviderNotFound"), Level.ERROR, "ProviderNotFound"),
         (
             Absent(live=True, why="ProviderCRDNotInstalled"),
             Level.ERROR,
-            "does not serve the kind TimeBasedSpotSchedule",
+            "ProviderCRDNotInstalled",
         ),
-        (Unknown("ProviderUnreadable", "403"), Level.ERROR, "could not be read: 403"),
-        (published(), Level.ERROR, "is neither true nor false"),
+        (Unknown("ProviderUnreadable", "403"), Level.ERROR, "ProviderUnreadable"),
+        (published(), Level.ERROR, "StatusActiveMissing"),
         (
             published(active=True, nextTransitionTime="2026-03-02T11:56:00Z"),
             Level.INFO,
-            "1 in use, with an answer",
+            "ProvidersAnswer",
         ),
         (
             published(active=True, nextTransitionTime="2026-03-02T11:55:00Z"),
             Level.ERROR,
-            "should have changed at 2026-03-02T11:55:00Z, but has not",
+            "ProviderOverdue",
         ),
     ],
 )
-def test_provider_without_a_current_answer_is_reported(provider: Any, level: Level, words: str) -> None:
+def test_provider_without_a_current_answer_is_reported(provider: Any, level: Level, code: str) -> None:
     (found,) = checks.providers({("floor", NIGHTS): provider}, NOW)
-    assert found.level is level
-    assert words in found.text
+    assert (found.level, found.code) == (level, code)
 
 
 def test_missing_kind_is_a_failure_only_if_needed() -> None:

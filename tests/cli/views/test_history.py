@@ -89,8 +89,9 @@ def test_export_says_until_when_it_counts(export: Path, output: str) -> None:
 
 def test_last_month_is_named_only_if_it_is_not_that_of_today(tmp_path: Path, export: Path) -> None:
     fresh = written(tmp_path, *office(datetime.now(UTC).replace(microsecond=0)), name="fresh.yaml")
-    old, new = (run("history", "--month", "last", "-o", "csv", "-f", each).err for each in (export, fresh))
-    assert ("Warning: last month means February 2026" in old, "Warning" in new) == (True, False)
+    old, new = (run("history", "--month", "last", "-o", "csv", "-f", each) for each in (export, fresh))
+    assert "February 2026" in old.remark("MonthDiffers").text
+    assert "MonthDiffers" not in new.codes()
 
 
 def test_time_of_the_export_extends_an_open_window(tmp_path: Path) -> None:
@@ -149,7 +150,7 @@ def test_broken_export_is_named_and_gives_no_part_of_the_hours(export: Path) -> 
 def test_machine_without_a_record_is_named_and_adds_no_hours(tmp_path: Path) -> None:
     done = run("history", "-f", written(tmp_path, *office(), builders.scheduled_machine("new")))
     assert words(done.out, "default/new") == "default/new - - no record yet"
-    assert "1 machine has no record: default/new" in done.err
+    assert done.remark("RecordMissing").machines == ("default/new",)
 
 
 @pytest.mark.parametrize("command", [("explain", "desk-03", "--at"), ("simulate", "--from")])
@@ -205,7 +206,11 @@ def test_open_window_counts_until_now_but_not_beyond_the_last_leader(
     def hours() -> tuple[int, int, bool]:
         done = run("history", "desk-01", "-o", "json")
         seconds = json.loads(done.out)["machines"][0]["windows"][-1]["seconds"]
-        return round(seconds["lent"] / 3600), round(seconds["unknown"] / 3600), "leader" in done.err
+        return (
+            round(seconds["lent"] / 3600),
+            round(seconds["unknown"] / 3600),
+            "LeaseNotHeld" in done.codes(),
+        )
 
     assert hours() == (15, 0, False)
     record["offerChangesAt"] = format_instant(morning + timedelta(hours=5))

@@ -109,9 +109,8 @@ def test_change_that_a_pause_hides_still_differs() -> None:
 
 @pytest.mark.parametrize("switch", [{"spec.enabled": False}, {"spec.killSwitch": True}], ids=str)
 def test_switched_off_machine_needs_no_schedule(switch: Manifest) -> None:
-    def subjects(desk: Manifest) -> list[str]:
+    def codes(desk: Manifest) -> list[str]:
         return [each.code for each in needs_attention(Fleet.from_documents([desk]), EVENING)]
 
-    missing = "TimeBasedSpotSchedule default/nights"
-    assert subjects(*stored([changed(DESK, switch)])) == []
-    assert missing in subjects(changed(stored([nights(), DESK])[1], switch)), "it is still lent"
+    assert codes(*stored([changed(DESK, switch)])) == []
+    assert "ProviderNotFound" in codes(changed(stored([nights(), DESK])[1], switch)), "it is still lent"
