@@ -11,7 +11,7 @@ from typing import assert_never
 import attrs
 
 from fivespot.cli.explain.provider_tree import tree_as_lines
-from fivespot.cli.shared.printing.output import format_duration, format_local_time, instant_or_null
+from fivespot.cli.shared.printing.output import format_duration, instant_or_null
 from fivespot.cli.shared.printing.words import verdict_text
 from fivespot.core.agent.owner.load import WINDOW as LOAD_WINDOW
 from fivespot.core.api.codec import encode
@@ -24,9 +24,10 @@ from fivespot.core.names import OVERRIDE
 from fivespot.core.protocol.features import AWAY_FOR, KEEP_AWAKE, WAKE_UP, events_of
 from fivespot.core.protocol.request import NO_REASON
 from fivespot.core.public.remarks import Remark
-from fivespot.core.texts.phrases import count_with_noun, join_first_names
+from fivespot.core.texts.phrases import count_with_noun, join_first_names, one_line
 from fivespot.core.texts.tables import aligned_lines
 from fivespot.core.times.instant import NO_END, format_instant
+from fivespot.core.times.local_time import format_local_time
 from fivespot.core.times.zones import zone
 
 
@@ -49,7 +50,7 @@ def as_lines(
     facts = [
         ("at", f"{format_instant(explained.at)} ({format_local_time(explained.at, local)}, {local.key})"),
         *_state_facts(explained, instant),
-        *((each.level.value, each.message) for each in remarks),
+        *((each.level.value, one_line(each.message)) for each in remarks),
         *_notice_facts(explained.notice, instant),
         *_removal_facts(explained.stored.shutdown, instant),
         *_reclaim_facts(explained, instant),

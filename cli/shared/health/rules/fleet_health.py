@@ -25,7 +25,7 @@ from fivespot.core.decision.status.return_deadline import return_deadline_of
 from fivespot.core.decision.want.verdict import TRANSITION_OVERDUE_AFTER, missed_change
 from fivespot.core.decision.ways import Way, way_of
 from fivespot.core.library.fleet import Machine
-from fivespot.core.library.linting.embedded import Pitfall, pitfalls
+from fivespot.core.library.linting.embedded import pitfalls
 from fivespot.core.library.linting.startup_taint import startup_taint_pitfalls
 from fivespot.core.library.statements import MachineMessage, Statement, statements, summarized_message
 from fivespot.core.public.remarks import Maker, Remark, failure, warning
@@ -65,8 +65,8 @@ def problems(
                 key, summarized_message(machine.view, each.reason, each.message)
             )
         for pitfall in _pitfalls(machine.view):
-            topic = _Topic(warning, "SpecPitfall", pitfall.field, pitfall.remedy)
-            message = MachineMessage(key, message=pitfall.effect, summary=pitfall.effect)
+            topic = _Topic(warning, pitfall.code, pitfall.field, pitfall.remedy)
+            message = MachineMessage(key, message=pitfall.text, summary=pitfall.text)
             messages_by_topic.setdefault(topic, {}).setdefault(key, message)
     results: list[Remark] = []
     for topic, message_by_machine in messages_by_topic.items():
@@ -260,6 +260,6 @@ def _describe_command(namespace: str, *names: str) -> str:
     return f"kubectl describe sm {' '.join(names)} -n {namespace}"
 
 
-def _pitfalls(machine: MachineView) -> tuple[Pitfall, ...]:
+def _pitfalls(machine: MachineView) -> tuple[Remark, ...]:
     spec = machine.spec
     return (*pitfalls(spec), *startup_taint_pitfalls(spec)) if spec is not None and spec.node is None else ()

@@ -1,7 +1,7 @@
 """A fleet at a glance: its totals, its timelines with their explanations, and its next changes."""
 
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime, timedelta
 from itertools import accumulate
 from typing import Final
@@ -25,7 +25,7 @@ from fivespot.core.library.simulation.announcements import read_by
 from fivespot.core.library.simulation.results import Run
 from fivespot.core.library.simulation.run import simulate
 from fivespot.core.library.statements import grouped, statements, summarized_message
-from fivespot.core.public.remarks import Level, Remark, by_severity, warning
+from fivespot.core.public.remarks import Level, Remark, by_severity
 
 FORECAST: Final = timedelta(days=7)
 _AT_REST: Final = (Activity.LENT, Activity.NOT_LENT)
@@ -49,7 +49,7 @@ class Overview:
         totals: the number of machines with each activity at `start`.
         attention: the problems of a cluster, failures first.
         unchecked: what could not be read, or is not known yet, so that `attention` may be incomplete.
-        notes: the advice of `lint` on the specs in a cluster.
+        notes: the notes of the simulation; if `live`, the advice of `lint` on the specs.
         scripted: whether a script has added events to the simulation.
         warnings: the warnings of the simulation; if `live`, what the forecast does not know.
     """
@@ -116,8 +116,8 @@ class Overview:
                 yield NextChange(at=at, joins=joins, machines=tuple(machines))
 
 
-def of_run(fleet: Fleet, run: Run, warnings: tuple[str, ...] = ()) -> Overview:
-    """Return the overview of a simulation of this fleet, with these warnings."""
+def of_run(fleet: Fleet, run: Run, remarks: Sequence[Remark] = ()) -> Overview:
+    """Return the overview of a simulation of this fleet, with these warnings and notes."""
     groups = timelines(run, dict(_reported_causes(fleet)))
     # Count each machine under the activity with which its timeline begins.
     totals = Counter(group.periods[0].activity for group in groups if group.periods for _ in group.names)
@@ -129,7 +129,8 @@ def of_run(fleet: Fleet, run: Run, warnings: tuple[str, ...] = ()) -> Overview:
         totals=totals,
         groups=groups,
         scripted=bool(run.script),
-        warnings=tuple(warning("SimulationWarning", "", text) for text in warnings),
+        notes=tuple(each for each in remarks if each.level is Level.NOTE),
+        warnings=tuple(each for each in remarks if each.level >= Level.WARNING),
     )
 
 
