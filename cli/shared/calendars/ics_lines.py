@@ -23,6 +23,10 @@ _JOINT: Final = re.compile(
 """The place where `cat` has joined two files. It may lack a line break, or have a byte order mark."""
 _LINE: Final = re.compile(r'([A-Za-z-]++)((?:"[^"]*+"|[^":])*+):(.*)')
 _ZONE_OR_TYPE: Final = re.compile(r';(?:TZID|VALUE)=(?:"[^"]*"|[^;]*)', re.IGNORECASE)
+_PARAMETER: Final = re.compile(r'"[^"]*+"|(;(?:VALUE|RANGE)=[^;"]*+)', re.IGNORECASE)
+"""A quoted text, or in the group a parameter whose value is a keyword."""
+_WITHOUT_CASE: Final = ("BEGIN", "END", "CALSCALE", "DURATION", "RRULE", "EXRULE", *WITH_ZONES)
+"""Their values consist of keywords and numbers. Keywords have no case (RFC 5545, section 2)."""
 _DATES: Final = re.compile(r"[0-9]{8}Z?(,[0-9]{8}Z?)*")
 _SURPLUS_IN_RULE: Final = re.compile(r"(?:^|;)[A-Z]++=(?=;|$)|(?<=UNTIL=[0-9]{8})Z")
 """A part without a value, and the zone of a date."""
@@ -123,11 +127,12 @@ def _tidy(line: str) -> str:
         return line
     name, parameters, value = match.groups()
     name = name.upper()
-    if name in ("BEGIN", "END"):
-        value = value.upper()
-    elif name in (*WITH_ZONES, "RRULE", "EXRULE"):
+    if name in _WITHOUT_CASE:
+        value = value.strip().upper()
+        parameters = _PARAMETER.sub(lambda found: found[0].upper() if found[1] else found[0], parameters)
+    if name in (*WITH_ZONES, "RRULE", "EXRULE"):
         value = _SURPLUS_IN_RULE.sub("", "".join(value.split())).strip(";,")
-        is_declared_date = "VALUE=DATE" in parameters.upper().split(";")
+        is_declared_date = "VALUE=DATE" in parameters.split(";")
         if is_declared_date and not re.search("T(?!000000)", value):  # no time other than midnight
             value = value.replace("T000000", "")
         if not value:
@@ -182,7 +187,7 @@ def _properties_of(lines: list[str]) -> dict[str, str]:
             depth -= 1
         if depth == 1:
             properties.setdefault(name, []).append(value)
-            if "THISANDFUTURE" in parameters.upper():
+            if "THISANDFUTURE" in parameters:
                 properties["RANGE"] = []
     return {name: " ".join(values) for name, values in properties.items()}
 

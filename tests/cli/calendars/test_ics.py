@@ -267,11 +267,11 @@ GUESSES = {
     ),
     "what is left out, unreadable": (
         "DTSTART:20260401T100000Z\nRRULE:FREQ=DAILY;COUNT=3\nEXDATE:never\n",
-        "EXDATE cannot be read: .* 'never'",
+        "EXDATE cannot be read: .* 'NEVER'",
     ),
     "an end, unreadable": (
         "DTSTART:20260401T100000Z\nDTEND:never\n",
-        "DTEND cannot be read: .* 'never'",
+        "DTEND cannot be read: .* 'NEVER'",
     ),
     "a day with a time for its end": (
         "DTSTART;VALUE=DATE:20260401\nDTEND:20260402T090000Z\n",

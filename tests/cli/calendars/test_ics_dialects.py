@@ -6,7 +6,7 @@ import random
 import pytest
 
 from fivespot.core.errors import InvalidSpec
-from tests.cli.calendars.ics_files import APPLE, BERLIN, GOOGLE, OUTLOOK, read, written
+from tests.cli.calendars.ics_files import APPLE, BERLIN, GOOGLE, OUTLOOK, definition, read, written
 from tests.support.sizes import seeds
 
 DAYS = "DTSTART;VALUE=DATE:20260601\nRRULE:FREQ=DAILY;"
@@ -101,6 +101,29 @@ def test_exclusion_and_change_find_their_occurrence(tmp_path, series, line):
 )
 def test_every_form_of_a_whole_day_is_that_day(tmp_path, body):
     assert events(tmp_path, body) == events(tmp_path, "DTSTART;VALUE=DATE:20260601")
+
+
+def test_keywords_have_no_case(tmp_path, subtests):
+    start = "DTSTART:20260601T100000Z\nDURATION:PT1H"
+    moved = f"{start}\nRRULE:FREQ=DAILY;COUNT=3\nEND:VEVENT\nBEGIN:VEVENT\nUID:1\nDURATION:PT1H"
+    for head, body in (
+        ("CALSCALE:GREGORIAN\n", start),
+        ("", f"{start}\nRRULE:FREQ=WEEKLY;BYDAY=MO,TU;WKST=SU;UNTIL=20260616T100000Z;BYMONTH="),
+        ("", f"{start}\nRRULE:FREQ=DAILY;COUNT=3\nEXDATE;VALUE=DATE:20260602T000000"),
+        ("", f"{start}\nRDATE;VALUE=PERIOD:20260602T100000Z/PT3H"),
+        ("", f"{start}\nSTATUS:CANCELLED"),
+        ("", f"{start}\nX-MICROSOFT-CDO-ALLDAYEVENT:TRUE"),
+        ("", "DTSTART;VALUE=DATE:20240601\nDURATION:P800D"),
+        ("", f"{moved}\nRECURRENCE-ID;RANGE=THISANDFUTURE:20260602T100000Z\nDTSTART:20260602T120000Z"),
+    ):
+        with subtests.test(head + body):
+            assert events(tmp_path, body.lower(), head.lower()) == events(tmp_path, body, head)
+
+
+def test_name_of_a_zone_keeps_its_case(tmp_path):
+    name = "Ours;value=x"
+    (event,) = events(tmp_path, f'DTSTART;TZID="{name}":20260701T120000\nDURATION:PT1H', definition(name))
+    assert event.start.hour == 8
 
 
 @pytest.mark.parametrize("encoding", ["cp1252", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be"])

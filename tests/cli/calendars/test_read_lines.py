@@ -61,7 +61,7 @@ def test_fault_in_a_read_part_is_named(tmp_path, subtests):
     for body, words in (
         (CAMPUS.replace("+0300", "+5328"), "'Campus' has the invalid line 'TZOFFSETFROM:+5328'; write"),
         (GMT.replace("+0300", "+5328"), "'GMT' has the invalid line 'TZOFFSETFROM:+5328'; write"),
-        (GMT.replace(START, "DTSTART:never"), "'GMT' has the invalid line 'DTSTART:never'"),
+        (GMT.replace(START, "DTSTART:never"), "'GMT' has the invalid line 'DTSTART:NEVER'"),
         (CAMPUS.replace("FREQ=YEARLY;", ""), "'Campus' has the invalid line 'RRULE:BYMONTH=3;BYDAY=-1SU'"),
         (CAMPUS.replace("RRULE", "RULE"), "'Campus': unsupported property: RULE; correct it"),
         (CAMPUS.replace("TZOFFSETTO:+0400\n", ""), "'Campus' has a DAYLIGHT without TZOFFSETTO; add"),
