@@ -1,8 +1,7 @@
 """Limits on the occurrences in an iCalendar file. The packages would expand a rule until memory runs out."""
 
 from collections.abc import Iterator, Sequence
-from datetime import date, datetime, time
-from itertools import islice, takewhile
+from datetime import date, datetime, time, timedelta
 from typing import Any, Final
 
 lazy from dateutil.rrule import rrulestr  # type: ignore[import-untyped]
@@ -14,12 +13,27 @@ MAX_BYTES: Final = 32 * 2**20
 MAX_OCCURRENCES: Final = 50_000
 """The most occurrences of all events in the requested years. Each counts once for each of its days."""
 MAX_SINCE_START: Final = 200_000
-"""The most occurrences of all series from their starts, where the packages begin to count."""
+"""The most occurrences of all series from their starts, where the packages begin to count.
+
+An occurrence that a rule's filters (`BY...`) skip counts, too: dateutil has to try it.
+"""
+_MAX_VALUES: Final = {"BYSETPOS": 10, "BYSECOND": 1}
+"""The most values of a filter. dateutil goes through them for each occurrence that it tries."""
+_MAX_OTHER_VALUES: Final = 366
+_MAX_INTERVAL: Final = 100_000
 
 _CYCLE_YEARS: Final = 400
 """After these years, dates fall on the same weekdays again."""
 _PROBE_YEAR: Final = 9950
-_WITHIN_A_DAY: Final = {"SECONDLY", "MINUTELY", "HOURLY"}
+_PERIODS: Final = {
+    "SECONDLY": timedelta(seconds=1),
+    "MINUTELY": timedelta(minutes=1),
+    "HOURLY": timedelta(hours=1),
+    "DAILY": timedelta(days=1),
+    "WEEKLY": timedelta(weeks=1),
+    "MONTHLY": timedelta(days=31),
+    "YEARLY": timedelta(days=366),
+}
 _RARE_DAYS: Final = {"BYMONTHDAY", "BYYEARDAY", "BYWEEKNO", "BYSETPOS", "BYEASTER"}
 
 
@@ -51,9 +65,9 @@ def refuse_too_many(
                 raise ValueError(f"{rule_label}: write exactly one DTSTART in its {part.name}")
             days_per_occurrence = max(1, min(part.duration, end - begin).days) if part.name == "VEVENT" else 1
             try:
-                for start in _starts(rule, _naive(part["DTSTART"].dt), _naive(end)):
-                    since_start += 1
-                    in_range += days_per_occurrence if start.date() >= begin else 0
+                for tries, start in _searches(rule, _naive(part["DTSTART"].dt), _naive(end)):
+                    since_start += tries
+                    in_range += days_per_occurrence if start and start.date() >= begin else 0
                     _require_within_limits(in_range, since_start)
             except ValueError as error:
                 raise ValueError(f"{rule_label}: {error}") from error
@@ -75,15 +89,16 @@ def _require_within_limits(in_range: int, since_start: int) -> None:
         )
     if since_start > MAX_SINCE_START:
         raise ValueError(
-            f"with it, the series have more than {MAX_SINCE_START:,} occurrences since their starts; "
-            "remove the event, or start it later"
+            f"with it, the series have more than {MAX_SINCE_START:,} occurrences since their starts, "
+            "counting those that BYDAY and the like skip; remove the event, or start it later"
         )
 
 
-def _starts(rule: Any, first: datetime, end: datetime) -> Iterator[datetime]:
-    """Return the start of each occurrence of an iCalendar RRULE, from the series' `first` start up to `end`.
+def _searches(rule: Any, first: datetime, end: datetime) -> Iterator[tuple[int, datetime | None]]:
+    """Yield how many occurrences of an RRULE dateutil tries for each start from `first` on, and that start.
 
-    Zones are ignored, so the number of starts is approximate.
+    The last start is None: dateutil stops only when it has found one beyond `end`, UNTIL or COUNT. Zones are
+    ignored, so the numbers are approximate.
 
     Raise ValueError for a rule that names no day, or that dateutil could search for too long.
     """
@@ -96,26 +111,34 @@ def _starts(rule: Any, first: datetime, end: datetime) -> Iterator[datetime]:
         raise ValueError("it names no day that exists; correct it, or remove the event")
     last = min([end, *map(_naive, rule.get("UNTIL", []))])
     count = rule.get("COUNT", [-1])[0]  # negative without COUNT
-    starts = takewhile(lambda start: start <= last, rrulestr(endless_rule, dtstart=first))
-    if count < 0:
-        return starts
-    # One start beyond MAX_SINCE_START is enough for the caller to refuse the rule.
-    return islice(starts, min(count, MAX_SINCE_START + 1))
+    period = _PERIODS[rule["FREQ"][0]]
+    interval = rule.get("INTERVAL", [1])[0]
+    previous = first
+    for number, start in enumerate(rrulestr(endless_rule, dtstart=first)):
+        skipped = max(0, (start - previous) // period // interval - 1)
+        if start > last or number == count:
+            yield skipped, None
+            return
+        yield skipped + 1, start
+        previous = start
 
 
 def _refuse_slow_rule(rule: Any) -> None:
     """Raise ValueError for an RRULE whose next occurrence dateutil could search for too long.
 
     dateutil steps through every second, minute or hour that a rule's filters (`BY...`) reject. So SECONDLY
-    may have no filter, and MINUTELY and HOURLY may have no filter that selects rare days.
+    may have no filter, MINUTELY none for minutes, and MINUTELY and HOURLY none that selects rare days.
     """
-    if rule.get("INTERVAL", [1])[0] < 1:
-        raise ValueError("write an INTERVAL of at least 1")
-    frequency = rule["FREQ"][0]
+    if not 1 <= rule.get("INTERVAL", [1])[0] <= _MAX_INTERVAL:
+        raise ValueError(f"write an INTERVAL of at least 1 and at most {_MAX_INTERVAL:,}")
     filters = {name for name in rule if name.startswith("BY")}
-    slow_filters = filters if frequency == "SECONDLY" else filters & _RARE_DAYS
-    if frequency in _WITHIN_A_DAY and slow_filters:
-        raise ValueError(f"{', '.join(sorted(filters))} is not supported with it; use FREQ=DAILY with BYHOUR")
+    slow_filters = {"SECONDLY": filters, "MINUTELY": {*_RARE_DAYS, "BYMINUTE"}, "HOURLY": _RARE_DAYS}
+    if slow := filters.intersection(slow_filters.get(rule["FREQ"][0], ())):
+        raise ValueError(f"{', '.join(sorted(slow))} is not supported with it; use FREQ=DAILY with BYHOUR")
+    for name in sorted(filters):
+        limit = _MAX_VALUES.get(name, _MAX_OTHER_VALUES)
+        if len(rule[name]) > limit:
+            raise ValueError(f"{name} has {len(rule[name]):,} values, and may have {limit}; split the series")
 
 
 def _in_late_year(start: datetime) -> datetime:

@@ -18,6 +18,10 @@ def events(folder, body, head=""):
     return read(written(folder, f"{head}BEGIN:VEVENT\nUID:1\nSUMMARY:Fête\n{body}\nEND:VEVENT\n")).events
 
 
+def numbers(count):
+    return ",".join(map(str, range(1, count + 1)))
+
+
 def days(found):
     return [event.start.astimezone(BERLIN).day for event in found]
 
@@ -221,12 +225,42 @@ def test_joined_exports_with_a_cut_one_are_refused(tmp_path):
         ("FREQ=HOURLY\nDURATION:P100D", "more than 50,000 occurrences"),
         ("FREQ=DAILY;INTERVAL=0", "INTERVAL of at least 1"),
         ("FREQ=MINUTELY;BYSETPOS=2", "BYSETPOS is not supported"),
+        ("FREQ=MINUTELY;BYHOUR=9;BYMINUTE=0", "BYMINUTE is not supported"),
         ("FREQ=MONTHLY;BYMONTH=2;BYMONTHDAY=30", "no day that exists"),
+        ("FREQ=DAILY;INTERVAL=100001", "at most 100,000"),
+        ("FREQ=DAILY;BYSECOND=0,1", "BYSECOND has 2 values, and may have 1"),
+        pytest.param(
+            f"FREQ=DAILY;BYHOUR=1;BYSETPOS={numbers(11)}", "11 values, and may have 10", id="places"
+        ),
+        pytest.param(f"FREQ=DAILY;BYYEARDAY={numbers(367)}", "367 values, and may have 366", id="days"),
     ],
 )
 def test_rule_without_an_end_of_work_is_refused(tmp_path, rule, words):
     with pytest.raises(InvalidSpec, match=f"Fête: RRULE .*{words}"):
         events(tmp_path, f"DTSTART:20260101T080000Z\nRRULE:{rule}")
+
+
+def test_rules_within_the_limits_are_read(tmp_path, subtests):
+    for rule, count in {
+        f"FREQ=MONTHLY;BYDAY=MO,TU,WE,TH,FR;BYSETPOS={numbers(10)}": 120,
+        f"FREQ=YEARLY;BYYEARDAY={numbers(366)};BYSECOND=0": 365,
+        "FREQ=MINUTELY;INTERVAL=20;BYHOUR=8,9;UNTIL=20260102": 12,
+        "FREQ=SECONDLY;INTERVAL=86400;COUNT=3": 3,
+    }.items():
+        with subtests.test(rule[:40]):
+            assert len(events(tmp_path, f"DTSTART:20260101T080000Z\nDURATION:PT1M\nRRULE:{rule}")) == count
+
+
+@pytest.mark.parametrize(
+    ("start", "rule"),
+    [("20240101", "BYMONTH=1;BYHOUR=0"), ("20260228", "BYMONTH=2;BYHOUR=0;COUNT=30")],
+    ids=["since the start", "after the end"],
+)
+def test_skipped_occurrences_count_towards_the_limit(tmp_path, start, rule):
+    series = f"DTSTART:{start}T000000Z\nDURATION:PT1M\nRRULE:FREQ=MINUTELY;INTERVAL=2;{rule}"
+    with pytest.raises(InvalidSpec, match="more than 200,000 occurrences"):
+        events(tmp_path, series)
+    assert events(tmp_path, series.replace("MINUTELY;INTERVAL=2", "HOURLY"))
 
 
 def test_damaged_file_gives_events_or_our_error(tmp_path):
