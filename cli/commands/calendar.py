@@ -11,11 +11,11 @@ import click
 
 from fivespot.adapters.options import is_given
 from fivespot.cli.calendar.check import compare_manifest
+from fivespot.cli.shared.calendars.ics import OptionMissing
 from fivespot.cli.shared.calendars.rules.conversion import Conversion
 from fivespot.cli.shared.calendars.rules.margins import Margins
 from fivespot.cli.shared.calendars.rules.origin import DURING_CHOICES, Days, is_whole_years, read_days
 from fivespot.cli.shared.calendars.schedules import During, exchange_schedule, ics_overrides, ics_schedule
-from fivespot.cli.shared.calendars.sources import YearsMissing
 from fivespot.cli.shared.fleets.from_files import kustomize_option
 from fivespot.cli.shared.options.instants import SPAN, ZONE
 from fivespot.cli.shared.options.objects import NAMESPACE, OBJECT
@@ -96,8 +96,8 @@ def _parse_years(_ctx: click.Context, _param: click.Parameter, value: str | None
     "--timezone",
     type=ZONE,
     help="With --ics: time zone of the schedule. Times without a zone are read in this zone, "
-    "unless the file has X-WR-TIMEZONE.  [default: the zone that the file names, if it has all-day events or "
-    "such times; else UTC]",
+    "unless the file has X-WR-TIMEZONE.  [default: with --name, UTC if each time has its own zone; else the "
+    "one zone that the file names; else required]",
 )
 @click.option(
     "--check",
@@ -234,7 +234,7 @@ def _reading(source: str) -> Iterator[None]:
     try:
         with progress(f"reading {source}"):
             yield
-    except YearsMissing as error:
+    except OptionMissing as error:
         raise click.UsageError(str(error)) from error
     except FivespotError as error:
         echo_remarks(getattr(error, "__notes__", ()))

@@ -7,7 +7,9 @@ from pathlib import Path
 import pytest
 import yaml
 
+from fivespot import ics_schedule
 from fivespot.core.api.admission import problems_of_document
+from fivespot.core.errors import FivespotError
 from tests.cli import running
 from tests.cli.calendar_runs import FREEZE, ZONE, defined, other_remarks
 from tests.cli.running import Ended
@@ -105,7 +107,7 @@ def test_check_accepts_an_unchanged_schedule_of_events(freeze: Path, during: str
 def test_check_warns_about_a_calendar_that_has_ended(freeze: Path) -> None:
     freeze.write_text(FREEZE.replace("2026", "2020").replace("2027", "2021"))
     path = freeze.with_name("old.yaml")
-    path.write_text(printed("--ics", freeze, "--years", "2020", "--name", "old"))
+    path.write_text(printed("--ics", freeze, "--years", "2020", "--name", "old", *ZONE))
     done = run("--check", path, "--ics", freeze)
     assert (done.status, "the calendar ended on 2020-12-31" in done.err) == (0, True)
 
@@ -171,7 +173,7 @@ def test_check_reads_a_manifest_from_standard_input(freeze: Path) -> None:
 
 
 def test_file_without_events_in_the_years_is_an_error(freeze: Path) -> None:
-    done = run("--ics", freeze, "--years", "2030")
+    done = run("--ics", freeze, "--years", "2030", *ZONE)
     assert done.status == 1
     assert "has no event between" in done.err
 
@@ -225,12 +227,17 @@ def of_file(path: Path, head: str, times: str, *arguments: str) -> Ended:
 )
 def test_days_are_in_the_zone_of_the_file(freeze: Path, head: str, times: str, zone: str | None) -> None:
     done = of_file(freeze, head, times)
+    if zone is None:
+        assert (done.status, done.out, "--timezone is missing" in done.err) == (2, "", True)
+        with pytest.raises(FivespotError, match="--timezone is missing"):
+            ics_schedule(freeze, name="freeze", years=2026)
+        done = of_file(freeze, head, times, *ZONE)
     spec = yaml.safe_load(done.out)["spec"]
     assert (spec["timezone"], spec["overrides"]) == (
-        zone or "UTC",
+        zone or ZONE[1],
         [{"dates": ["2026-03-17"], "windows": []}],
     )
-    assert not other_remarks(done) if zone else "read in UTC; add --timezone" in done.err
+    assert not other_remarks(done)
 
 
 @pytest.mark.parametrize(("zone", "warns"), [("Europe/Berlin", True), ("US/Pacific", False)])
@@ -253,7 +260,12 @@ def test_advised_check_shows_the_morning_after_an_override(freeze: Path) -> None
     assert re.search(r"2027-01-01 00:00:00 \S+ +Inactive +18h30m", checked.out)
 
 
-def test_overrides_in_utc_come_with_a_warning(freeze: Path) -> None:
-    of_file(freeze, "", f"DTSTART;TZID={PACIFIC}:20260317T100000\nDTEND;TZID={PACIFIC}:20260318T100000")
-    assert f"add --timezone {PACIFIC}" in run("--ics", freeze, "--years", "2026").err
-    assert "Warning" not in str(other_remarks(run("--ics", freeze, "--years", "2026", "--timezone", "UTC")))
+def test_overrides_have_the_zone_of_the_file_or_need_one(freeze: Path) -> None:
+    evening = "DTSTART:20260318T010000Z\nDURATION:PT6H"
+    of_file(freeze, f"X-WR-TIMEZONE:{PACIFIC}", evening)
+    done = run("--ics", freeze, "--years", "2026")
+    assert yaml.safe_load(done.out) == {"overrides": [{"dates": ["2026-03-17"], "close": "18:00"}]}
+    of_file(freeze, "", evening)
+    refused = run("--ics", freeze, "--years", "2026")
+    assert (refused.status, refused.out, "--timezone is missing" in refused.err) == (2, "", True)
+    assert run("--ics", freeze, "--years", "2026", "--timezone", PACIFIC).status == 0

@@ -156,7 +156,15 @@ def test_output_of_calendar_is_read_from_a_pipe(folder: Path, monkeypatch: pytes
     (folder / "a.ics").write_text(
         "BEGIN:VCALENDAR\nBEGIN:VEVENT\nDTSTART:20200302\nEND:VEVENT\nEND:VCALENDAR\n"
     )
-    calendar = run("calendar", "--ics=a.ics", "--name=term", "-n", "lab").out
+    calendar = run(
+        "calendar",
+        "--ics=a.ics",
+        "--name=term",
+        "--timezone=UTC",
+        "--years=2020-03-02/2020-03-02",
+        "-n",
+        "lab",
+    ).out
     monkeypatch.setattr(sys, "stdin", io.TextIOWrapper(io.BytesIO(calendar.encode())))
     schedule, machine = printed(ended := offline("--schedule", "-"))
     assert (schedule, machine["metadata"]["namespace"]) == (yaml.safe_load(calendar), "lab")

@@ -37,6 +37,10 @@ class NoICalendar(FivespotError):  # noqa: N818 - a fact about the installation
     """The packages are not installed."""
 
 
+class OptionMissing(FivespotError):  # noqa: N818 - a fact about the arguments
+    """The file does not tell its time zone or its last day, so the caller has to."""
+
+
 @attrs.frozen(kw_only=True)
 class EventFile:
     """The events of a file in a range of days.
@@ -86,12 +90,19 @@ class _Occurrence:
 
 
 def event_file(
-    path: Path, zone: ZoneInfo | None, first: date, last: date, margins: Margins = _NO_MARGINS
+    path: Path,
+    zone: ZoneInfo | None,
+    first: date,
+    last: date,
+    margins: Margins = _NO_MARGINS,
+    *,
+    for_overrides: bool = False,
 ) -> EventFile:
     """Read every occurrence that, with its margins, touches the days from `first` to `last`, both included.
 
     All-day events and floating times (times without a zone) are read in `zone`. If `zone` is None, a file
-    with such events or times is read in the zone that it names; any other file is read in UTC.
+    with such events or times is read in the zone that it names; any other file is read in UTC. A file
+    `for_overrides` always needs a zone, because these are pasted into a schedule with the hosts' clock.
 
     If the file has the property X-WR-TIMEZONE, floating times are read in that property's zone instead. A
     series that is written in UTC then recurs at a fixed local time of that zone.
@@ -100,6 +111,7 @@ def event_file(
 
     Raises:
         NoICalendar: the packages are not installed.
+        OptionMissing: a zone is needed, and neither `zone` nor the file names it.
         InvalidSpec: this is no iCalendar file, or a part of it is unreadable or ambiguous.
     """
     try:
@@ -124,11 +136,14 @@ def event_file(
                 apply_own_zones(calendar)
             refuse_if_misread(calendars)
             home = common_home(calendars)
-            has_redefined_home = any(home in own_zones(calendar) for calendar in calendars)
+            is_home_known = home is not None and not any(home in own_zones(each) for each in calendars)
             has_all_day_events = any(map(has_dates, calendars))
             floating_calendars = [calendar for calendar in calendars if has_floating_times(calendar)]
+            needs_zone = has_all_day_events or any("X-WR-TIMEZONE" not in each for each in floating_calendars)
             if zone is None:
-                needs_home = has_all_day_events or floating_calendars
+                if not is_home_known and (needs_zone or (for_overrides and source.labels)):
+                    raise _zone_missing(path, has_local_times=needs_zone)
+                needs_home = has_all_day_events or floating_calendars or for_overrides
                 zone = zones.zone(home if home and needs_home else zones.DEFAULT_ZONE)
             for calendar in calendars:
                 unify_types(calendar, zone)
@@ -165,10 +180,17 @@ def event_file(
         names_outside_range=_labels_without_occurrence(source.labels, occurrences),
         unread_part_warnings=unread_part_warnings,
         zone=zone,
-        home=None if has_redefined_home else home,
+        home=home if is_home_known else None,
         home_is_guessed=source.uses_zones and not any("X-WR-TIMEZONE" in calendar for calendar in calendars),
-        needs_zone=has_all_day_events
-        or any("X-WR-TIMEZONE" not in calendar for calendar in floating_calendars),
+        needs_zone=needs_zone,
+    )
+
+
+def _zone_missing(path: Path, *, has_local_times: bool) -> OptionMissing:
+    needing = "its all-day events and times without a zone" if has_local_times else "overrides"
+    return OptionMissing(
+        f"--timezone is missing: {path} names no single known time zone, and {needing} need one; "
+        "name that of the hosts, such as --timezone Europe/London"
     )
 
 

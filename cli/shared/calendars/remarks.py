@@ -61,24 +61,16 @@ def _event_notes(file: EventFile) -> Iterator[str]:
 def _zone_warning(file: EventFile, *, has_timezone: bool, has_name: bool) -> str | None:
     """Return a warning if the schedule's time zone may be wrong."""
     name = one_line(file.name)
-    is_read_in_home_zone = file.home is not None and canonical(file.home) == canonical(str(file.zone))
-    if not (file.needs_zone or has_timezone or has_name or is_read_in_home_zone):
-        # The user will add the overrides to a schedule whose zone this command does not know.
-        return (
-            f"these overrides are by the clock of {file.zone}; for a schedule in another zone, add "
-            f"--timezone {file.home or 'ZONE'}"
-        )
-    if not file.needs_zone:
+    if not has_timezone:
+        if file.home_is_guessed and (file.needs_zone or not has_name):
+            return (
+                f"{name} names a time zone only for some events, so its days and times without a zone are "
+                f"read in {file.zone}; add --timezone with the zone of the machines"
+            )
         return None
-    if file.home is None or file.home_is_guessed:
-        if has_timezone:
-            return None
-        named_zones = "a time zone only for some events" if file.home else "no single known time zone"
-        return (
-            f"{name} names {named_zones}, so its all-day events and times without a zone are "
-            f"read in {file.zone}; add --timezone with the zone of the machines"
-        )
-    if is_read_in_home_zone:
+    if not file.needs_zone or file.home is None or file.home_is_guessed:
+        return None
+    if canonical(file.home) == canonical(str(file.zone)):
         return None
     return (
         f"{name} names the time zone {file.home}, but its days are read as days of {file.zone}; "

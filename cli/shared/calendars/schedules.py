@@ -113,7 +113,8 @@ def ics_schedule(
         namespace: by default none, which a fleet reads as `default`.
         years: `2027`, `"2026-2027"`, or the first and the last date. By default, from the first event to
             the last; from the day before `at`, if the earlier events cannot be converted.
-        timezone: the IANA name of the hosts' zone. By default that of the file if it needs one, else UTC.
+        timezone: the IANA name of the hosts' zone. By default the one zone that the file names; UTC if
+            each time has its own zone.
         during: whether the schedule is `closed` or `open` during the events.
         before: each event begins this much earlier.
         after: each event ends this much later.
@@ -121,7 +122,8 @@ def ics_schedule(
 
     Raises:
         InvalidSpec: an argument or the file is refused.
-        FivespotError: the extra is missing, no event is left, or a series without an end needs `years`.
+        FivespotError: the extra is missing, no event is left, a series without an end needs `years`, or
+            a file that names no single zone needs `timezone`.
     """
     require_type("path", path, str | os.PathLike, "the path of an iCalendar file")
     require_type("timezone", timezone, str | None, "a name such as Europe/Berlin, or None")
@@ -194,8 +196,12 @@ def _schedule_of_events(request: _EventRequest, since: date | None) -> CalendarS
     margins = request.margins
     now = request.now
     is_whole = request.metadata is not None
-    days = request.years or days_of_file(request.path, request.timezone, margins, now.date(), since)
-    source, calendar = read_events(request.path, request.timezone, days, request.during, margins)
+    days = request.years or days_of_file(
+        request.path, request.timezone, margins, now.date(), since, for_overrides=not is_whole
+    )
+    source, calendar = read_events(
+        request.path, request.timezone, days, request.during, margins, for_overrides=not is_whole
+    )
     remarks = event_remarks(
         source, calendar, margins, has_timezone=request.timezone is not None, has_name=is_whole
     )

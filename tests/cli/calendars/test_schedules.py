@@ -28,7 +28,7 @@ def saved(folder: Path, body: str) -> Path:
 
 
 def timetable(folder: Path, body: str, **arguments: Any) -> CalendarSchedule:
-    return ics_schedule(saved(folder, body), **{"name": "nights", "at": NOW, **arguments})
+    return ics_schedule(saved(folder, body), **{"name": "nights", "at": NOW, "timezone": "UTC", **arguments})
 
 
 def test_timetable_replaces_the_schedule_of_a_fleet(tmp_path: Path) -> None:
@@ -61,7 +61,7 @@ def test_end_is_a_warning_from_thirty_days_before(tmp_path: Path) -> None:
 
 
 def test_overrides_of_an_ended_file_get_a_warning(tmp_path: Path) -> None:
-    ended = run("calendar", "--ics", saved(tmp_path, event("DTSTART:20200302")))
+    ended = run("calendar", "--ics", saved(tmp_path, event("DTSTART:20200302")), "--timezone", "UTC")
     assert (ended.status, "Warning: the calendar ended on 2020-03-02" in ended.err) == (0, True)
 
 
