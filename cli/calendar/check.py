@@ -103,13 +103,20 @@ def _report_differences(origin: CalendarOrigin, ics: Path | None) -> bool:
         echo_remarks(
             warnings=(f"{provider.label}: {text}" for text in event_warnings(file, calendar, margins))
         )
-    mismatches = differences(provider.kind, spec, calendar.open_intervals(), calendar.covered_interval())
+    mismatches = [
+        f"{mismatch}, and should not be"
+        for mismatch in differences(
+            provider.kind, spec, calendar.open_intervals(), calendar.covered_interval()
+        )
+    ]
+    if isinstance(calendar, EventCalendar) and calendar.is_timetable and not spec.get("validThrough"):
+        mismatches.insert(0, f"the timetable has no validThrough, so it is always open after {calendar.last}")
     if not mismatches:
         click.echo(f"{provider.label}: as {source}, {days[0]} to {days[1]}")
         return False
     click.echo(f"{provider.label}: {count_with_noun(len(mismatches), 'difference')} to {source}:")
     for mismatch in mismatches[:_MAX_SHOWN]:
-        click.echo(f"  {mismatch}, and should not be")
+        click.echo(f"  {mismatch}")
     if len(mismatches) > _MAX_SHOWN:
         click.echo(f"  and {len(mismatches) - _MAX_SHOWN} more")
     return True

@@ -126,9 +126,10 @@ def command(
     """Print a schedule from a timetable, another iCalendar file, or an exchange's calendar.
 
     With --ics and --name, the command prints a TimeBasedSpotSchedule that lends at all times but those of the
-    events, exact to the minute. It ends with the last event, so `lint` and an alert warn before the next
-    term. Without --name, it prints only `overrides` for a schedule of your own. It names the events that it
-    leaves out or cuts.
+    events, exact to the minute. If an event is shorter than a day, the file is a timetable, and the schedule
+    lends nothing after its last day; `lint` and an alert warn before that. Without --name, the command prints
+    only `overrides` for a schedule of your own. It names the events that it leaves out or cuts. A file whose
+    events are all past needs --years.
 
     \b
       5spot calendar --ics room.ics --name timetable --before 15m \\

@@ -120,6 +120,16 @@ def test_check_lists_differences_from_the_ics_file(freeze: Path) -> None:
     assert done.out.splitlines()[1:] == ["  2026-06-01T10:00Z/2026-06-01T11:00Z is open, and should not be"]
 
 
+def test_check_names_a_timetable_without_an_end(freeze: Path) -> None:
+    path = schedule(freeze)
+    text = path.read_text()
+    path.write_text(text.replace('validThrough: "2026-12-31"', ""))
+    done = run("--check", path, "--ics", freeze)
+    assert (done.status, "no validThrough" in done.out) == (1, True)
+    path.write_text(text.replace('validThrough: "2026-12-31"', 'validThrough: "2027-03-31"'))
+    assert run("--check", path, "--ics", freeze).status == 0
+
+
 def test_check_of_an_event_schedule_needs_its_file(freeze: Path) -> None:
     path = schedule(freeze)
     done = run("--check", path)

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from fivespot import load
+from fivespot import ics_schedule, load
 from fivespot.core import verdicts
 from fivespot.core.names import CALENDAR_DAYS
 from fivespot.core.texts.folding import wrapped_to_width
@@ -19,6 +19,7 @@ from tests.support.desks import plain_desk
 
 CLASS = "DTSTART:20251013T080000Z DURATION:PT2H RRULE:FREQ=WEEKLY"
 TERM = event(f"{CLASS};UNTIL=20260210T000000Z", "Numerics")
+DAYS_OF_TERM = ("--years", "2025-10-13/2026-02-09")
 
 
 def convert(folder: Path, body: str, *flags: str) -> Ended:
@@ -31,11 +32,10 @@ def days_of(ended: Ended) -> str:
 
 
 def test_timetable_ends_with_its_last_event(tmp_path: Path) -> None:
-    ended = convert(tmp_path, TERM)
-    assert (ended.status, days_of(ended)) == (0, "2025-10-13/2026-02-09")
-    warning, note = ended.err.splitlines()
-    assert warning.startswith("Warning: the calendar ended on 2026-02-09; ")
-    assert note == "Note: on these days, the last event ends on 2026-02-09."
+    ended = convert(tmp_path, TERM, *DAYS_OF_TERM)
+    in_term = datetime(2025, 11, 1, tzinfo=UTC)
+    made = ics_schedule(tmp_path / "room.ics", name="nights", timezone="Europe/Berlin", at=in_term)
+    assert (yaml.safe_load(ended.out), made.manifest["spec"]["validThrough"]) == (made.manifest, "2026-02-09")
     (manifest := tmp_path / "timetable.yaml").write_text(ended.out)
     assert "the calendar ends on 2026-02-09" in run("lint", manifest, "--at", "2026-01-15").out
     assert "the calendar end" not in run("lint", manifest, "--at", "2026-01-05").out
@@ -111,7 +111,7 @@ def test_wrong_days_are_refused(tmp_path: Path, days: str, said: str) -> None:
 
 
 def test_holiday_that_a_class_cancels_is_named(tmp_path: Path) -> None:
-    timetable = yaml.safe_load(convert(tmp_path, TERM).out)
+    timetable = yaml.safe_load(convert(tmp_path, TERM, *DAYS_OF_TERM).out)
     timetable["spec"]["holidays"] = ["2026-01-26/2026-02-03", "2026-01-20"]
     timetable["spec"]["overrides"].append({"dates": ["2026-01-28"], "windows": []})
     fleet = written(tmp_path, timetable, plain_desk("desk-1"))

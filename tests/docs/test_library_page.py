@@ -3,6 +3,7 @@
 import re
 import shlex
 import shutil
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
@@ -95,7 +96,8 @@ def test_each_python_example_has_a_run() -> None:
 @pytest.mark.quick(0)
 def test_calendar_keeps_the_desk_out_during_a_class() -> None:
     lecture = "BEGIN:VEVENT\nDTSTART:20260303T080000Z\nDURATION:PT8H\nEND:VEVENT"
-    Path("room.ics").write_text(f"BEGIN:VCALENDAR\n{lecture}\nEND:VCALENDAR\n")
+    coming = lecture.replace("2026", str(datetime.now(UTC).year + 1))  # an ended calendar is refused
+    Path("room.ics").write_text(f"BEGIN:VCALENDAR\n{lecture}\n{coming}\nEND:VCALENDAR\n")
     _save(_yaml_of(UNIT_TEST).replace("nights", "timetable"))
     (desk,) = _run(*blocks("library.md", "Calendars", "python"))["run"].machines
     assert round(desk.hours_active) == 7 * 24 - 8

@@ -18,7 +18,7 @@ from fivespot.cli.shared.calendars.ics_lines import EVENT_PLACE_PROPERTY, prepar
 from fivespot.cli.shared.calendars.limits import MAX_BYTES, refuse_too_many
 from fivespot.cli.shared.calendars.mixed_types import unify_types
 from fivespot.cli.shared.calendars.read_lines import only_read_lines
-from fivespot.cli.shared.calendars.rules.dialects import instant_meant, whole_minutes
+from fivespot.cli.shared.calendars.rules.dialects import instant_meant, is_shorter_than_a_day, whole_minutes
 from fivespot.cli.shared.calendars.rules.events import CalendarEvent
 from fivespot.cli.shared.calendars.rules.margins import Margins
 from fivespot.cli.shared.calendars.unread import unread_parts
@@ -54,6 +54,7 @@ class EventFile:
         names_without_length: names of those without length. With margins, they are in `events`, too.
         rounded_names: names of those that were lengthened to whole minutes, or to midnight.
         free_or_tentative_names: names of those that count although they are marked as free or tentative.
+        short_names: names of those that are shorter than a day without their margins, as classes are.
         names_outside_range: names and first dates of the file's events that have no occurrence in these days.
         unread_part_warnings: warnings on other parts of the file.
         zone: the time zone of the all-day events, and of the range of days.
@@ -69,6 +70,7 @@ class EventFile:
     names_without_length: tuple[str, ...]
     rounded_names: tuple[str, ...]
     free_or_tentative_names: tuple[str, ...]
+    short_names: tuple[str, ...]
     names_outside_range: tuple[str, ...]
     unread_part_warnings: tuple[str, ...]
     zone: ZoneInfo
@@ -87,6 +89,7 @@ class _Occurrence:
     is_free: bool
     is_moment: bool
     is_rounded: bool
+    is_short: bool
 
 
 def event_file(
@@ -177,6 +180,7 @@ def event_file(
         names_without_length=_event_names(occurrence for occurrence in not_cancelled if occurrence.is_moment),
         rounded_names=_event_names(occurrence for occurrence in lasting if occurrence.is_rounded),
         free_or_tentative_names=_event_names(occurrence for occurrence in lasting if occurrence.is_free),
+        short_names=_event_names(occurrence for occurrence in lasting if occurrence.is_short),
         names_outside_range=_labels_without_occurrence(source.labels, occurrences),
         unread_part_warnings=unread_part_warnings,
         zone=zone,
@@ -248,11 +252,15 @@ def _occurrence(parsed: Any, zone: ZoneInfo, margins: Margins) -> _Occurrence:
         exact = interval_of_days(parsed.start, last_day, zone)
         start, end = exact
     status = str(parsed.get("STATUS", "")).upper()
+    with_margins = margins.around((start, end))
+    # An event without a length has only its margins.
+    own_time = (start, end) if start < end else with_margins
     return _Occurrence(
-        event=CalendarEvent(*margins.around((start, end)), one_line(str(parsed.get("SUMMARY", "")))),
+        event=CalendarEvent(*with_margins, one_line(str(parsed.get("SUMMARY", "")))),
         place=str(parsed.get(EVENT_PLACE_PROPERTY)),
         is_cancelled=status == "CANCELLED",
         is_free=status == "TENTATIVE" or str(parsed.get("TRANSP")).upper() == "TRANSPARENT",
         is_moment=start == end,
         is_rounded=start < end and [start, end] != [edge.astimezone(UTC) for edge in exact],
+        is_short=is_shorter_than_a_day(*own_time, clocks=(zone, exact[0].tzinfo or zone)),
     )

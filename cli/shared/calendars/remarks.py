@@ -29,6 +29,11 @@ def event_remarks(
     remarks = [*(warning(f"{text}.") for text in warnings), *_event_notes(file)]
     if last_event := last_event_remark(calendar, is_schedule=has_name):
         remarks.append(last_event)
+    if calendar.is_timetable and has_name:
+        remarks.append(
+            f"Note: this is a timetable, because an event is shorter than a day ({file.short_names[0]}), so "
+            f"the schedule lends nothing after {calendar.last}; to lend longer, name the days with --years."
+        )
     return remarks
 
 

@@ -105,7 +105,8 @@ def ics_schedule(
 ) -> CalendarSchedule:
     """Return the TimeBasedSpotSchedule of `5spot calendar --ics FILE --name NAME`. It needs the extra `ical`.
 
-    Messages call the arguments by the command's options, such as `--years`.
+    If `during` is `closed` and an event is shorter than a day, the file is a timetable, and the schedule is
+    never active after its last day. Messages call the arguments by the command's options, such as `--years`.
 
     Args:
         path: an iCalendar file.
@@ -118,12 +119,12 @@ def ics_schedule(
         during: whether the schedule is `closed` or `open` during the events.
         before: each event begins this much earlier.
         after: each event ends this much later.
-        at: the instant for which the warnings hold; by default now.
+        at: the present, for the warnings and the default of `years`; by default now.
 
     Raises:
         InvalidSpec: an argument or the file is refused.
-        FivespotError: the extra is missing, no event is left, a series without an end needs `years`, or
-            a file that names no single zone needs `timezone`.
+        FivespotError: the extra is missing, or no event is left. Or the file needs `timezone`, because it
+            names no single zone; or `years`, because its events have no end, or have ended before `at`.
     """
     require_type("path", path, str | os.PathLike, "the path of an iCalendar file")
     require_type("timezone", timezone, str | None, "a name such as Europe/Berlin, or None")
@@ -202,6 +203,8 @@ def _schedule_of_events(request: _EventRequest, since: date | None) -> CalendarS
     source, calendar = read_events(
         request.path, request.timezone, days, request.during, margins, for_overrides=not is_whole
     )
+    if request.years is None:
+        _require_not_ended(request.path, calendar, now)
     remarks = event_remarks(
         source, calendar, margins, has_timezone=request.timezone is not None, has_name=is_whole
     )
@@ -240,6 +243,15 @@ def _require_events(path: Path, source: EventFile, calendar: EventCalendar) -> N
     )
 
 
+def _require_not_ended(path: Path, calendar: EventCalendar, now: datetime) -> None:
+    _, end = calendar.covered_interval()
+    if end <= now:
+        raise FivespotError(
+            f"the last event of {path} was on {calendar.last}; export the calendar again, or to print "
+            f"these past days, add --years {calendar.first}/{calendar.last}"
+        )
+
+
 def _event_comments(
     source: EventFile, calendar: EventCalendar, margins: Margins, *, is_whole: bool
 ) -> Iterator[str]:
@@ -253,7 +265,7 @@ def _event_comments(
     if source.names_without_length and not margins:
         yield f"Without length, and left out: {', '.join(source.names_without_length)}."
     if is_whole:
-        otherwise = "closed" if calendar.is_open_during_events else "open"
+        otherwise = "closed" if calendar.is_open_during_events or calendar.is_timetable else "open"
         yield f"After the last day it is {otherwise} for good: renew it before, and look at what changed."
     else:
         yield f"Put it into the spec of a schedule of the zone {calendar.zone}."

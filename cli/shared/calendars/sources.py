@@ -35,7 +35,12 @@ def read_events(
     file = event_file(path, local_zone, first, last, margins, for_overrides=for_overrides)
     active = during == "open"
     return file, EventCalendar(
-        events=file.events, zone=file.zone, first=first, last=last, is_open_during_events=active
+        events=file.events,
+        zone=file.zone,
+        first=first,
+        last=last,
+        is_open_during_events=active,
+        is_timetable=bool(file.short_names) and not active,
     )
 
 

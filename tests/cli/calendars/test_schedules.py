@@ -12,12 +12,14 @@ from fivespot.cli.shared.calendars.rules.conversion import CalendarSchedule
 from fivespot.cli.shared.calendars.schedules import exchange_schedule, ics_schedule
 from fivespot.core import Fleet, InvalidSpec, explain
 from fivespot.core.api.schedules import MAX_ENTRIES
+from fivespot.core.errors import FivespotError
 from fivespot.core.names import CALENDAR_DAYS
 from tests.cli.calendar_runs import event
 from tests.cli.running import one_line, run
 from tests.support.desks import nights, plain_desk
 
 NOW = datetime(2026, 11, 2, 12, tzinfo=UTC)
+YEARS_LATER = datetime(2030, 1, 1, tzinfo=UTC)
 TERM = event("DTSTART:20261012T080000Z DURATION:PT2H RRULE:FREQ=WEEKLY;UNTIL=20270209T000000Z", "Numerics")
 RESIT = event("DTSTART:20270920T080000Z DURATION:PT2H", "Resit")
 
@@ -54,15 +56,62 @@ def test_exchange_is_a_schedule_that_warns_of_its_end() -> None:
 def test_end_is_a_warning_from_thirty_days_before(tmp_path: Path) -> None:
     end = datetime(2027, 2, 9, tzinfo=UTC)
     for days, said in ((-31, []), (-29, ["ends"]), (10, ["ended"])):
-        warnings = timetable(tmp_path, TERM, at=end + timedelta(days=days)).warnings
-        assert [it.partition(";")[0] for it in warnings] == [
+        made = timetable(tmp_path, TERM, years="2026-10-12/2027-02-08", at=end + timedelta(days=days))
+        assert [it.partition(";")[0] for it in made.warnings] == [
             f"the calendar {it} on 2027-02-08" for it in said
         ]
 
 
-def test_overrides_of_an_ended_file_get_a_warning(tmp_path: Path) -> None:
-    ended = run("calendar", "--ics", saved(tmp_path, event("DTSTART:20200302")), "--timezone", "UTC")
-    assert (ended.status, "Warning: the calendar ended on 2020-03-02" in ended.err) == (0, True)
+def test_timetable_ends_and_a_freeze_does_not(tmp_path: Path, subtests: pytest.Subtests) -> None:
+    day = "DTSTART:20270328"  # it has 23 hours in Berlin
+    moment = event(f"{day}T090000")
+    for body, arguments, ends in (
+        (event(f"{day}T090000 DURATION:PT1H"), {}, True),
+        (event(f"{day}T090000 DURATION:PT23H"), {"before": timedelta(hours=2)}, True),
+        (event(day) + event("DTSTART:20270301T090000 DURATION:PT1H", "Class"), {}, True),
+        (moment, {"after": timedelta(hours=2)}, True),
+        (moment, {"after": timedelta(days=1)}, False),
+        (moment + event(day, "Freeze"), {}, False),
+        (event(day), {}, False),
+        (event(day), {"before": timedelta(hours=1)}, False),
+        (event(f"{day}T000000 DTEND:20270328T235900"), {}, False),
+        (event("DTSTART;TZID=Europe/Berlin:20270328T000000 DURATION:P1D"), {"timezone": "UTC"}, False),
+        (event("DTSTART:20271030T120000Z DURATION:PT24H"), {}, False),
+        (event("DTSTART:20270326T180000 DTEND:20270329T060000"), {}, False),
+        (event(day) + event(f"{day}T090000 DURATION:PT1H STATUS:CANCELLED", "Class"), {}, False),
+    ):
+        with subtests.test(f"{body.split()[3:-1]} {arguments}"):
+            made = timetable(tmp_path, body, **{"timezone": "Europe/Berlin", **arguments})
+            last = made.manifest["metadata"]["annotations"][CALENDAR_DAYS].partition("/")[2]
+            assert made.manifest["spec"].get("validThrough") == (last if ends else None)
+            assert (made.schedule.active(NOW), made.schedule.active(YEARS_LATER)) == (True, not ends)
+
+
+def test_timetable_lends_until_the_end_of_the_chosen_days(tmp_path: Path) -> None:
+    made = timetable(tmp_path, TERM, years="2026-10-12/2027-04-11", timezone="Europe/Berlin")
+    assert made.schedule.next_close(datetime(2027, 3, 1, tzinfo=UTC)) == datetime(2027, 4, 11, 22, tzinfo=UTC)
+
+
+def test_schedule_that_is_open_during_events_gets_no_end(tmp_path: Path) -> None:
+    assert "validThrough" not in timetable(tmp_path, TERM, during="open").manifest["spec"]
+
+
+@pytest.mark.parametrize("lines", ["DTSTART:20261101", "DTSTART:20261101T090000 DURATION:PT1H"])
+def test_calendar_is_refused_once_its_last_day_is_over(tmp_path: Path, lines: str) -> None:
+    midnight = datetime(2026, 11, 2, 8, tzinfo=UTC)
+    zone = "America/Los_Angeles"
+    assert timetable(tmp_path, event(lines), timezone=zone, at=midnight - timedelta(seconds=1)).manifest
+    with pytest.raises(FivespotError, match=r"was on 2026-11-01; .* --years 2026-11-01/2026-11-01"):
+        timetable(tmp_path, event(lines), timezone=zone, at=midnight)
+
+
+@pytest.mark.parametrize("flags", [(), ("--name", "old"), ("--during", "open")], ids=str)
+def test_ended_file_is_printed_only_for_chosen_days(tmp_path: Path, flags: tuple[str, ...]) -> None:
+    command = ("calendar", "--ics", saved(tmp_path, event("DTSTART:20200302")), "--timezone", "UTC", *flags)
+    refused = run(*command)
+    assert (refused.status, refused.out) == (1, "")
+    advised = run(*command, *refused.err.split()[-2:])
+    assert (advised.status, "Warning: the calendar ended on 2020-03-02" in advised.err) == (0, True)
 
 
 def test_long_gap_is_named_until_it_is_over(tmp_path: Path) -> None:
@@ -70,7 +119,8 @@ def test_long_gap_is_named_until_it_is_over(tmp_path: Path) -> None:
     one_line(warning, "223 days between 2027-02-08 and 2027-09-20", "--years 2026-10-12/2027-02-08")
     chosen = timetable(tmp_path, TERM + RESIT, years=(date(2026, 10, 1), date(2027, 9, 30)))
     assert (chosen.warnings, "223 days" in str(chosen.notes)) == ((), True)
-    assert "223 days" not in str(timetable(tmp_path, TERM + RESIT, at=NOW + timedelta(days=365)).warnings)
+    after_gap = timetable(tmp_path, TERM + RESIT, at=datetime(2027, 9, 20, 9, tzinfo=UTC))
+    assert "223 days" not in str(after_gap.warnings)
     assert timetable(tmp_path, TERM + RESIT.replace("20270920", "20270401")).warnings == ()
 
 
@@ -82,7 +132,7 @@ def test_too_many_earlier_days_are_left_out(tmp_path: Path) -> None:
     assert made.manifest["metadata"]["annotations"][CALENDAR_DAYS] == "2026-11-01/2027-02-08"
     one_line("\n".join(made.warnings), "before 2026-11-01 are left out", "1,002 overrides")
     with pytest.raises(InvalidSpec, match="name fewer days with --years"):
-        timetable(tmp_path, past)
+        timetable(tmp_path, past, years="2020-2026")
 
 
 def test_faulty_event_counts_only_if_it_is_not_over(tmp_path: Path) -> None:

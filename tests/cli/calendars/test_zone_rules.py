@@ -134,7 +134,7 @@ def test_days_in_a_redefined_zone_ask_for_timezone(tmp_path):
     day = "BEGIN:VEVENT\nDTSTART;VALUE=DATE:20260701\nEND:VEVENT\n"
     command = ("calendar", "--ics", written(tmp_path, "X-WR-TIMEZONE:GMT\n" + definition("GMT") + day))
     assert "names no single known time zone" in run(*command).err
-    assert "--timezone" not in run(*command, "--timezone", "Europe/London").err
+    assert "--timezone" not in run(*command, "--timezone", "Europe/London", "--years", "2026").err
 
 
 def test_own_rules_count_only_in_their_calendar(tmp_path):

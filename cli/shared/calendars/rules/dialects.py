@@ -3,6 +3,7 @@
 `home` is the schedule's time zone. For `day_meant` and `end_meant`, a file's X-WR-TIMEZONE takes its place.
 """
 
+from collections.abc import Iterable
 from datetime import UTC, date, datetime, time, timedelta, tzinfo
 from typing import Final
 
@@ -80,3 +81,11 @@ def whole_minutes(start: datetime, end: datetime, home: tzinfo) -> tuple[datetim
         return start.replace(second=0), start.replace(second=0)
     rounding = _MINUTE if end.second or until_midnight else timedelta()
     return start.replace(second=0), end.replace(second=0) + rounding
+
+
+def is_shorter_than_a_day(start: datetime, end: datetime, clocks: Iterable[tzinfo]) -> bool:
+    """Whether less than 24 hours pass, in UTC and on each of the clocks: a whole day can have 23 hours."""
+    # Python subtracts two times of one zone by their local times.
+    return all(
+        end.astimezone(clock) - start.astimezone(clock) < timedelta(days=1) for clock in (UTC, *clocks)
+    )

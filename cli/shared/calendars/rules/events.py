@@ -61,6 +61,9 @@ class EventCalendar:
         last: the last day, included.
         is_open_during_events: whether the schedule is open during the events and closed otherwise; else the
             reverse.
+        is_timetable: whether the schedule is closed during events, and one of them is shorter than a day.
+            Classes go on after the last known one, so such a schedule ends with `last`. A freeze is over
+            then, so its schedule stays open.
     """
 
     events: tuple[CalendarEvent, ...]
@@ -68,6 +71,7 @@ class EventCalendar:
     first: date
     last: date
     is_open_during_events: bool
+    is_timetable: bool = False
 
     def covered_interval(self) -> Interval:
         """Return the interval that the calendar covers: from the start of `first` to the end of `last`."""
@@ -117,7 +121,9 @@ def spec_of_events(calendar: EventCalendar, *, alone: bool = True) -> dict[str, 
             "name fewer days with --years"
         )
         raise InvalidSpec("years", f"{calendar.first}/{calendar.last}", remedy)
-    spec = {"timezone": str(calendar.zone), "windows": windows, "overrides": entries}
+    # No `validFrom`: a schedule for the next term is applied in the vacation, and has to lend until then.
+    end = {"validThrough": calendar.last.isoformat()} if calendar.is_timetable and alone else {}
+    spec = {"timezone": str(calendar.zone), **end, "windows": windows, "overrides": entries}
     _require_exact(spec, calendar, by_day)
     return spec
 
