@@ -13,11 +13,16 @@ import attrs
 from fivespot.core.api.common import LABEL_VALUE, OBJECT_NAME, QUALIFIED_KEY, QUALIFIED_KEYS, is_qualified_key
 from fivespot.core.api.schema import Bounds, Rule, prop, rules
 
-_ANNOTATION_BYTES: Final = 256 * 1024
+MAX_ANNOTATION_BYTES: Final = 256 * 1024
+
+
+def annotation_bytes(annotations: Mapping[str, str]) -> int:
+    """Return the size of an object's annotations, which `MAX_ANNOTATION_BYTES` limits."""
+    return sum(len(f"{key}{value}".encode(errors="replace")) for key, value in annotations.items())
 
 
 def _annotations_fit(annotations: Mapping[str, str]) -> bool:
-    return sum(len(f"{key}{value}".encode()) for key, value in annotations.items()) <= _ANNOTATION_BYTES
+    return annotation_bytes(annotations) <= MAX_ANNOTATION_BYTES
 
 
 def _has_at_most_one_controller(metadata: Mapping[str, Any]) -> bool:

@@ -1,5 +1,7 @@
 """Input for the commands that read an iCalendar file, and a filter for their remarks."""
 
+from datetime import date, timedelta
+
 from tests.cli.running import Ended
 
 FREEZE = """\
@@ -45,3 +47,9 @@ def other_remarks(done: Ended) -> list[str]:
 
 def event(lines: str, name: str = "Audit", kind: str = "VEVENT") -> str:
     return "\n".join([f"BEGIN:{kind}", f"UID:{name}", f"SUMMARY:{name}", *lines.split(), f"END:{kind}\n"])
+
+
+def bookings(first: date, count: int) -> str:
+    """Return an all-day event for each of `count` days. In JSON, each name has about 1,000 bytes."""
+    days = (first + timedelta(days=number) for number in range(count))
+    return "".join(event(f"DTSTART:{day:%Y%m%d}", f"{day}{'<&>Я語\N{GRINNING FACE}' * 36}") for day in days)

@@ -19,6 +19,7 @@ from fivespot.cli.shared.calendars.rules.events import EventCalendar, spec_of_ev
 from fivespot.cli.shared.calendars.rules.margins import Margins
 from fivespot.cli.shared.calendars.rules.origin import Days, is_whole_years
 from fivespot.cli.shared.calendars.rules.sessions import SessionCalendar, spec_of_sessions
+from fivespot.cli.shared.calendars.rules.size import require_applicable
 from fivespot.cli.shared.calendars.sources import days_of_file, read_events, read_sessions
 from fivespot.core.api.kinds import CAPITAL_MARKETS, TIME_BASED, Kind
 from fivespot.core.errors import FivespotError, InvalidSpec
@@ -212,15 +213,15 @@ def _schedule_of_events(request: _EventRequest, since: date | None) -> CalendarS
         remarks = [*map(warning, later_term_warnings(days[0], now.date())), *remarks]
     if is_whole:
         remarks += gap_remarks(calendar, now, has_years=request.years is not None)
+    annotations = {**_source_annotations(source, calendar, margins), CALENDAR_DURING: request.during}
     try:
         _require_events(request.path, source, calendar)
         spec = spec_of_events(calendar, alone=is_whole)
+        manifest = _manifest(TIME_BASED, request.metadata or {}, annotations, spec)
     except FivespotError as error:
         for remark in remarks:  # they may explain the error
             error.add_note(remark)
         raise
-    annotations = {**_source_annotations(source, calendar, margins), CALENDAR_DURING: request.during}
-    manifest = _manifest(TIME_BASED, request.metadata or {}, annotations, spec)
     return CalendarSchedule(
         manifest=manifest,
         comments=tuple(_event_comments(source, calendar, margins, is_whole=is_whole)),
@@ -300,9 +301,11 @@ def _source_annotations(
 def _manifest(
     kind: Kind, metadata: Mapping[str, str], annotations: dict[str, str], spec: dict[str, Any]
 ) -> dict[str, Any]:
-    return {
+    manifest = {
         "apiVersion": kind.api_version,
         "kind": kind.name,
         "metadata": {**metadata, "annotations": annotations},
         "spec": spec,
     }
+    require_applicable(manifest)
+    return manifest

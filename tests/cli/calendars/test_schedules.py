@@ -14,7 +14,7 @@ from fivespot.core import Fleet, InvalidSpec, explain
 from fivespot.core.api.schedules import MAX_ENTRIES
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import CALENDAR_DAYS
-from tests.cli.calendar_runs import event
+from tests.cli.calendar_runs import bookings, event
 from tests.cli.running import one_line, run
 from tests.support.desks import nights, plain_desk
 
@@ -133,6 +133,19 @@ def test_too_many_earlier_days_are_left_out(tmp_path: Path) -> None:
     one_line("\n".join(made.warnings), "before 2026-11-01 are left out", "1,002 overrides")
     with pytest.raises(InvalidSpec, match="name fewer days with --years"):
         timetable(tmp_path, past, years="2020-2026")
+
+
+@pytest.mark.quick(0)
+def test_days_that_kubectl_cannot_apply_are_not_printed(tmp_path: Path) -> None:
+    past = bookings(date(2026, 1, 1), 260)
+    made = timetable(tmp_path, past + TERM)
+    assert made.manifest["metadata"]["annotations"][CALENDAR_DAYS] == "2026-11-01/2027-02-08"
+    for flags in ((), ("--name", "room")):
+        refused = run("calendar", "--ics", saved(tmp_path, past), "--timezone=UTC", "--years=2026", *flags)
+        assert (refused.status, refused.out, "takes 262,144" in refused.err) == (1, "", True)
+    with pytest.raises(InvalidSpec, match="takes 262,144; name fewer days"):
+        timetable(tmp_path, bookings(NOW.date(), 260))
+    assert timetable(tmp_path, bookings(NOW.date(), 230)).warnings == ()
 
 
 def test_faulty_event_counts_only_if_it_is_not_over(tmp_path: Path) -> None:

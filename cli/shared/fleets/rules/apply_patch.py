@@ -8,6 +8,7 @@ from fivespot.core.api.merge_patch import merged
 from fivespot.core.names import LAST_APPLIED
 
 _SERVER_METADATA_KEYS: Final = ("uid", "resourceVersion", "generation", "creationTimestamp", "managedFields")
+_ESCAPED_BY_GO: Final = {ord(character): f"\\u{ord(character):04x}" for character in "<>&\u2028\u2029"}
 
 
 def as_manifest(body: Mapping[str, Any]) -> dict[str, Any]:
@@ -25,8 +26,9 @@ def last_applied(stored: Mapping[str, Any]) -> Any:
 
 
 def with_last_applied(manifest: Mapping[str, Any]) -> Any:
-    """Return the manifest with the annotation in which kubectl records it."""
-    text = json.dumps(manifest, separators=(",", ":"), default=str)
+    """Return the manifest with the annotation in which kubectl records it, as long as kubectl writes it."""
+    compact = json.dumps(manifest, separators=(",", ":"), ensure_ascii=False, default=str)
+    text = f"{compact.translate(_ESCAPED_BY_GO)}\n"
     return merged(manifest, {"metadata": {"annotations": {LAST_APPLIED: text}}})
 
 
