@@ -110,7 +110,8 @@ def _report_differences(origin: CalendarOrigin, ics: Path | None) -> bool:
         )
     ]
     if isinstance(calendar, EventCalendar) and calendar.is_timetable and not spec.get("validThrough"):
-        mismatches.insert(0, f"the timetable has no validThrough, so it is always open after {calendar.last}")
+        endless = f"the timetable has no validThrough, so it is always open after {calendar.last}"
+        mismatches.insert(0, f"{endless}; generate it again")
     if not mismatches:
         click.echo(f"{provider.label}: as {source}, {days[0]} to {days[1]}")
         return False

@@ -3,6 +3,7 @@
 import re
 import shlex
 import subprocess
+from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
@@ -46,7 +47,8 @@ def test_advised_only_survives_the_shell(tmp_path: Path) -> None:
 
 def test_advised_calendar_prints_a_schedule(tmp_path: Path) -> None:
     ics = tmp_path / "term.ics"
-    ics.write_text("BEGIN:VCALENDAR\nBEGIN:VEVENT\nDTSTART:20200302\nEND:VEVENT\nEND:VCALENDAR\n")
+    lecture = f"DTSTART:{datetime.now(UTC).year + 1}0302T090000Z\nDURATION:PT1H"
+    ics.write_text(f"BEGIN:VCALENDAR\nBEGIN:VEVENT\n{lecture}\nEND:VEVENT\nEND:VCALENDAR\n")
     file = written(tmp_path, plain_desk("a"))
     (command,) = re.findall("`5spot (.*?)`", of_sheet(tmp_path, "node\na\n", "--schedule", file).err)
     file.write_text(run(*({"FILE": ics, "NAME": "term"}.get(word, word) for word in command.split())).out)
