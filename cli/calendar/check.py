@@ -1,10 +1,12 @@
 """`5spot calendar --check`: compare the schedules of a manifest with their sources."""
 
 import sys
+from collections.abc import Iterable
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Final
 
+import attrs
 import click
 
 from fivespot.cli.shared.calendars.remarks import event_warnings
@@ -13,11 +15,11 @@ from fivespot.cli.shared.calendars.rules.origin import CalendarOrigin, origin_of
 from fivespot.cli.shared.calendars.rules.sessions import SessionCalendar
 from fivespot.cli.shared.calendars.sources import read_events, read_sessions
 from fivespot.cli.shared.fleets.from_files import load_fleet, require_valid_fleet
-from fivespot.cli.shared.printing.output import echo_remarks
-from fivespot.cli.shared.printing.remarks import deferred_remarks
+from fivespot.cli.shared.printing.remarks import deferred_remarks, echo_remarks
 from fivespot.cli.shared.printing.terminal import fold_lines, progress
 from fivespot.core.library.intervals import differences
 from fivespot.core.names import CALENDAR_ANNOTATION
+from fivespot.core.public.remarks import Remark, note
 from fivespot.core.schedule import compile_schedule
 from fivespot.core.schedule.calendar_end import calendar_end
 from fivespot.core.texts.phrases import count_with_noun, join_first_names
@@ -48,15 +50,16 @@ def compare_manifest(path: str, ics: Path | None) -> None:
     fold_lines(sys.stdout)
     chosen, other_sources = _choose_schedules(origins, path, ics)
     for origin in chosen:
-        _warn_of_calendar_end(origin)
+        if (end := calendar_end(origin.provider.body)) and (ending := end.warning(datetime.now(UTC))):
+            _echo_about(origin, [ending])
     differing = [origin for origin in chosen if _report_differences(origin, ics)]
     if other_sources:
         remedy = "name that file with --ics" if ics is None else "compare them in a separate run"
-        click.echo(f"Not compared: schedules that were made from {other_sources}; {remedy}.", err=True)
+        text = f"not compared: schedules that were made from {other_sources}"
+        echo_remarks([note("OtherCalendarNotCompared", "", text, remedy)])
     if by_hand := [provider.label for provider in fleet.providers if not origin_of(provider)]:
-        click.echo(
-            f"Not compared, because this command did not make them: {join_first_names(by_hand)}.", err=True
-        )
+        text = f"not compared, because this command did not make them: {join_first_names(by_hand)}"
+        echo_remarks([note("ScheduleNotGenerated", "", text)])
     if differing:
         raise click.exceptions.Exit(1)
 
@@ -78,12 +81,8 @@ def _choose_schedules(
     raise click.ClickException(message)
 
 
-def _warn_of_calendar_end(origin: CalendarOrigin) -> None:
-    end = calendar_end(origin.provider.body)
-    if not end:
-        return
-    if warning := end.warning(datetime.now(UTC)):
-        echo_remarks(warnings=[f"{origin.provider.label}: {warning.text}; {warning.remedy}"])
+def _echo_about(origin: CalendarOrigin, remarks: Iterable[Remark]) -> None:
+    echo_remarks(attrs.evolve(remark, subject=origin.provider.label) for remark in remarks)
 
 
 def _report_differences(origin: CalendarOrigin, ics: Path | None) -> bool:
@@ -101,9 +100,7 @@ def _report_differences(origin: CalendarOrigin, ics: Path | None) -> bool:
         with progress(f"reading {ics}"):
             file, calendar = read_events(ics, timezone, days, during, margins)
         source = f"{file.name} ({file.source})"
-        echo_remarks(
-            warnings=(f"{provider.label}: {text}" for text in event_warnings(file, calendar, margins))
-        )
+        _echo_about(origin, event_warnings(file, calendar, margins))
     mismatches = [
         f"{mismatch}, and should not be"
         for mismatch in differences(

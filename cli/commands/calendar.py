@@ -12,6 +12,7 @@ import click
 from fivespot.adapters.options import is_given
 from fivespot.cli.calendar.check import compare_manifest
 from fivespot.cli.shared.calendars.ics import OptionMissing
+from fivespot.cli.shared.calendars.remarks import attached_remarks
 from fivespot.cli.shared.calendars.rules.conversion import Conversion
 from fivespot.cli.shared.calendars.rules.margins import Margins
 from fivespot.cli.shared.calendars.rules.origin import DURING_CHOICES, Days, is_whole_years, read_days
@@ -19,21 +20,20 @@ from fivespot.cli.shared.calendars.schedules import During, exchange_schedule, i
 from fivespot.cli.shared.fleets.from_files import kustomize_option
 from fivespot.cli.shared.options.instants import SPAN, ZONE
 from fivespot.cli.shared.options.objects import NAMESPACE, OBJECT
-from fivespot.cli.shared.printing.output import (
-    echo_json,
-    echo_remarks,
-    echo_yaml,
-    format_duration,
-    output_option,
-)
+from fivespot.cli.shared.printing.output import echo_json, echo_yaml, format_duration, output_option
+from fivespot.cli.shared.printing.remarks import echo_remarks
 from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.errors import FivespotError, InvalidSpec
+from fivespot.core.public.remarks import note
 
-_OVERRIDES_NOTE: Final = (
-    "Note: a window that crosses midnight belongs to the day on which it starts, so an override also "
-    "changes the next morning. Add the overrides to your schedule, and check their dates with "
-    "`5spot simulate FILE --from DATE --for 2d`. For a result that is exact to the minute, add --name, and "
-    "combine both schedules in a CompositeSpotSchedule."
+_OVERRIDES_NOTE: Final = note(
+    "OverridesChangeNextMorning",
+    "",
+    "a window that crosses midnight belongs to the day on which it starts, so an override also changes the "
+    "next morning",
+    "add the overrides to your schedule, and check their dates with `5spot simulate FILE --from DATE --for "
+    "2d`. For a result that is exact to the minute, add --name, and combine both schedules in a "
+    "CompositeSpotSchedule",
 )
 
 
@@ -169,7 +169,7 @@ def command(
             missing = "EXCHANGE" if exchange is None else "--years"
             raise click.UsageError(f"{missing} is missing: 5spot calendar XNYS --years 2026-2027")
         made = _of_exchange(exchange, years, name, namespace, during=during or "open", margins=margins)
-    echo_remarks(made.notes, warnings=made.warnings)
+    echo_remarks(made.remarks)
     for comment in made.comments:
         click.echo(f"# {comment}", err=output == "json")  # JSON has no comments
     if output == "json":
@@ -193,7 +193,7 @@ def _of_events(
     with _reading(str(path)):
         if name is None:
             made = ics_overrides(path, years=years, timezone=timezone, during=during, margins=margins)
-            return attrs.evolve(made, notes=(*made.notes, _OVERRIDES_NOTE))
+            return attrs.evolve(made, remarks=(*made.remarks, _OVERRIDES_NOTE))
         return ics_schedule(
             path,
             name=name,
@@ -238,7 +238,7 @@ def _reading(source: str) -> Iterator[None]:
     except OptionMissing as error:
         raise click.UsageError(str(error)) from error
     except FivespotError as error:
-        echo_remarks(getattr(error, "__notes__", ()))
+        echo_remarks(attached_remarks(error))
         raise
 
 

@@ -40,9 +40,9 @@ def defined(name: str) -> str:
 
 
 def other_remarks(done: Ended) -> list[str]:
-    """Return the lines of standard error, but for those about the last event, a gap and the end."""
-    about_days = ("the last event ends", "there is no event on", "the calendar end", "this is a timetable")
-    return [line for line in done.err.splitlines() if not any(words in line for words in about_days)]
+    """Return the codes of the remarks, but for those about the last event, a gap and the end."""
+    about_days = ("LastEvent", "DaysAfterLastEvent", "LongGapInEvents", "CalendarEnds", "ReadAsTimetable")
+    return [code for code in done.codes() if code not in about_days]
 
 
 def event(lines: str, name: str = "Audit", kind: str = "VEVENT") -> str:

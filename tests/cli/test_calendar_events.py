@@ -109,7 +109,7 @@ def test_check_warns_about_a_calendar_that_has_ended(freeze: Path) -> None:
     path = freeze.with_name("old.yaml")
     path.write_text(printed("--ics", freeze, "--years", "2020", "--name", "old", *ZONE))
     done = run("--check", path, "--ics", freeze)
-    assert (done.status, "the calendar ended on 2020-12-31" in done.err) == (0, True)
+    assert (done.status, "ended on 2020-12-31" in done.remark("CalendarEnds").text) == (0, True)
 
 
 def test_check_lists_differences_from_the_ics_file(freeze: Path) -> None:
@@ -149,10 +149,10 @@ def test_check_compares_each_schedule_with_its_own_source(freeze: Path) -> None:
     done = run("--check", path)
     assert (done.status, done.out.count("\n")) == (0, 1)
     assert "CapitalMarketsSchedule default/xnys: as XNYS" in done.out
-    assert "Not compared: schedules that were made from freeze.ics; name that file with --ics" in done.err
+    running.one_line(done.remark("OtherCalendarNotCompared").message, "freeze.ics", "--ics")
     done = run("--check", path, "--ics", freeze)
     assert (done.status, done.out.count("\n")) == (0, 1)
-    assert "Not compared: schedules that were made from XNYS;" in done.err
+    assert "XNYS" in done.remark("OtherCalendarNotCompared").text
 
 
 def test_check_names_an_edited_annotation(freeze: Path) -> None:
@@ -253,7 +253,8 @@ def test_days_are_in_the_zone_of_the_file(freeze: Path, head: str, times: str, z
 @pytest.mark.parametrize(("zone", "warns"), [("Europe/Berlin", True), ("US/Pacific", False)])
 def test_chosen_zone_wins_over_that_of_the_file(freeze: Path, zone: str, warns: bool) -> None:
     done = of_file(freeze, f"X-WR-TIMEZONE:{PACIFIC}", ALL_DAY, "--timezone", zone)
-    assert (yaml.safe_load(done.out)["spec"]["timezone"], PACIFIC in done.err) == (zone, warns)
+    assert yaml.safe_load(done.out)["spec"]["timezone"] == zone
+    assert other_remarks(done) == (["ZoneDiffersFromFile"] if warns else [])
 
 
 def test_file_of_instants_stays_in_utc_without_a_warning(freeze: Path) -> None:
@@ -265,7 +266,7 @@ def test_advised_check_shows_the_morning_after_an_override(freeze: Path) -> None
     done = run("--ics", freeze, "--years", "2026", *ZONE, "--during", "open")
     nights = {"timezone": ZONE[1], "windows": [{"days": ["mon-sun"], "start": "18:30", "end": "07:30"}]}
     path = running.written(freeze.parent, builders.time_based() | {"spec": nights | yaml.safe_load(done.out)})
-    (command,) = re.findall("crosses midnight.+?`5spot (.+?)`", done.err)
+    (command,) = re.findall("`5spot (.+?)`", done.remark("OverridesChangeNextMorning").remedy)
     checked = running.run(*({"FILE": path, "DATE": "2026-12-31"}.get(word, word) for word in command.split()))
     assert re.search(r"2027-01-01 00:00:00 \S+ +Inactive +18h30m", checked.out)
 

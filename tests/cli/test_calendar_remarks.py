@@ -5,6 +5,9 @@ from pathlib import Path
 import pytest
 import yaml
 
+from fivespot import ics_schedule
+from fivespot.core.errors import FivespotError
+from fivespot.core.public.remarks import Level
 from tests.cli.calendar_runs import ZONE, defined, event, other_remarks
 from tests.cli.running import Ended, one_line, run
 
@@ -21,29 +24,50 @@ HOUR = "DTSTART:20270301T100000 DURATION:PT1H"
 
 
 def test_each_change_of_an_event_is_named(tmp_path: Path, subtests: pytest.Subtests) -> None:
-    for body, level, words in (
-        (FREEZE, "Warning", "after 2027-12-31 is cut from Audit (until 2028-01-03)"),
-        (event("DTSTART:20261220 DTEND:20270104"), "Warning", "(from 2026-12-20); to keep it, add 2026"),
-        (event("DTSTART:20271231 DURATION:P2D RRULE:FREQ=YEARLY"), "Warning", "(until 2028-01-01)"),
-        (event("DTSTART:20270301T000000"), "Warning", "without a length are left out"),
-        (event(HOUR, kind="VTODO"), "Warning", "only events are read: VTODO"),
-        (event("DTSTART:20270301 DTEND=20270305"), "Warning", "a line is left out"),
-        (event("DTSTART:20270301 DTENT:20270305 DTSTAMP:20260101T000000Z"), "Warning", "did you mean DTEND?"),
-        (event(HOUR) + event("DTSTART:20270301 SEQUENCE:1"), "Note", "newer version: Audit"),
-        (event(f"{HOUR} RRULE:FREQ=HOURLY;COUNT=5 EXDATE:20270301T120000"), "Warning", "may also remove"),
-        (event("DTSTART:20200301"), "Note", "Audit (2020-03-01)"),
-        (event("DTSTART:20280101"), "Note", "Audit (2028-01-01)"),
-        (event("DTSTART:20260301 RRULE:FREQ=YEARLY;INTERVAL=2"), "Note", "do not occur"),
-        (event(HOUR) + event("DTSTART:20270401 SEQUENCE:1"), "Note", "version: Audit (2027-03-01)."),
-        (event(f"{HOUR} TRANSP:TRANSPARENT"), "Note", "marked as free"),
-        (event(f"{HOUR} STATUS:TENTATIVE"), "Note", "tentative"),
-        (event(f"{HOUR}1M5S"), "Note", "whole minutes"),
-    ):
-        with subtests.test(words):
-            done = convert(tmp_path, EXAM + body, *ZONE)
-            said = other_remarks(done)
-            assert (done.status, len(said), "Exam" in done.err) == (0, 1, False)
-            assert one_line(done.err, "Audit", words).startswith(level)
+    twice = f"{HOUR} RRULE:FREQ=HOURLY;COUNT=5 EXDATE:20270301T120000"
+    warnings = (
+        (FREEZE, "EventCut", "after 2027-12-31 is cut from Audit (until 2028-01-03)"),
+        (event("DTSTART:20261220 DTEND:20270104"), "EventCut", "(from 2026-12-20); to keep it, add 2026"),
+        (event("DTSTART:20271231 DURATION:P2D RRULE:FREQ=YEARLY"), "EventCut", "(until 2028-01-01)"),
+        (event("DTSTART:20270301T000000"), "EventWithoutLength", "left out"),
+        (event(HOUR, kind="VTODO"), "NotAnEvent", "VTODO"),
+        (event("DTSTART:20270301 DTEND=20270305"), "EventLineUnreadable", ""),
+        (event("DTSTART:20270301 DTENT:20270305 DTSTAMP:20260101T000000Z"), "EventLineMisspelt", "DTEND?"),
+        (event(twice), "ExceptionAmbiguous", ""),
+    )
+    notes = (
+        (event(HOUR) + event("DTSTART:20270301 SEQUENCE:1"), "EventNotOnTheseDays", ""),
+        (event("DTSTART:20200301"), "EventNotOnTheseDays", "Audit (2020-03-01)"),
+        (event("DTSTART:20280101"), "EventNotOnTheseDays", "Audit (2028-01-01)"),
+        (event("DTSTART:20260301 RRULE:FREQ=YEARLY;INTERVAL=2"), "EventNotOnTheseDays", "(2026-03-01)"),
+        (event(HOUR) + event("DTSTART:20270401 SEQUENCE:1"), "EventNotOnTheseDays", "Audit (2027-03-01)"),
+        (event(f"{HOUR} TRANSP:TRANSPARENT"), "FreeEventCounted", "free"),
+        (event(f"{HOUR} STATUS:TENTATIVE"), "FreeEventCounted", "tentative"),
+        (event(f"{HOUR}1M5S"), "EventLengthened", ""),
+    )
+    for level, rows in ((Level.WARNING, warnings), (Level.NOTE, notes)):
+        for body, code, words in rows:
+            with subtests.test(f"{code} {words}"):
+                done = convert(tmp_path, EXAM + body, *ZONE)
+                assert (done.status, other_remarks(done), "Exam" in done.err) == (0, [code], False)
+                assert done.remark(code).level is level
+                one_line(done.remark(code).message, "Audit", words)
+
+
+def test_library_has_the_remarks_of_the_command(tmp_path: Path) -> None:
+    done = convert(tmp_path, EXAM + FREEZE + event("DTSTART:20200301", "Old"), *ZONE)
+    made = ics_schedule(tmp_path / "a.ics", name="a", years=2027, timezone=ZONE[1])
+    assert made.remarks == done.remarks
+    said = [*(f"Warning: {it}" for it in made.warnings), *(f"Note: {it}" for it in made.notes)]
+    assert said == done.err.splitlines()
+
+
+def test_error_comes_with_the_remarks_that_explain_it(tmp_path: Path) -> None:
+    done = convert(tmp_path, event(HOUR, kind="VTODO"), *ZONE)
+    assert (done.status, done.codes()) == (1, ["NotAnEvent"])
+    with pytest.raises(FivespotError) as refused:
+        ics_schedule(tmp_path / "a.ics", name="a", years=2027)
+    assert refused.value.__notes__ == [str(done.remark("NotAnEvent"))]
 
 
 def test_events_that_are_read_whole_get_no_remark(tmp_path: Path) -> None:
@@ -51,15 +75,15 @@ def test_events_that_are_read_whole_get_no_remark(tmp_path: Path) -> None:
     edges = event("DTSTART:20270101", "First") + event("DTSTART:20271231", "Last")
     done = convert(tmp_path, EXAM + EXAM + series + edges, *ZONE)
     assert other_remarks(done) == []
-    assert "Note: on these days, the last event ends on 2027-12-31.\n" in done.err
-    assert "is cut from Last" in convert(tmp_path, edges, *ZONE, "--after", "1h").err
+    assert "2027-12-31" in done.remark("LastEvent").text
+    assert "Last" in convert(tmp_path, edges, *ZONE, "--after", "1h").remark("EventCut").text
 
 
 def test_years_without_events_are_named_also_by_check(tmp_path: Path) -> None:
     done = convert(tmp_path, FREEZE, *ZONE, "--years", "2026-2029")
     (tmp_path / "a.yaml").write_text(done.out)
     for ended in (done, run("calendar", "--check", tmp_path / "a.yaml", "--ics", tmp_path / "a.ics")):
-        assert (ended.status, "no event begins in 2026, 2028, 2029," in ended.err) == (0, True)
+        assert (ended.status, "in 2026, 2028, 2029," in ended.remark("YearWithoutEvents").text) == (0, True)
 
 
 @pytest.mark.parametrize("lines", ["DTSTART:20270301T000000", f"{HOUR} STATUS:CANCELLED"])
@@ -79,5 +103,5 @@ def test_margins_lengthen_an_event_without_length(tmp_path: Path) -> None:
 @pytest.mark.parametrize(("head", "year"), [("", 2027), (defined("Asia/Tokyo"), 2020)], ids=["used", "old"])
 def test_zone_of_one_meeting_comes_with_a_warning(tmp_path: Path, head: str, year: int) -> None:
     body = f"{head}\n{EXAM}" + event(f"DTSTART;TZID=Asia/Tokyo:{year}0301T100000 DURATION:PT1H")
-    one_line(convert(tmp_path, body).err, "Warning", "read in Asia/Tokyo; add --timezone")
-    assert "Warning" not in str(other_remarks(convert(tmp_path, body, *ZONE)))
+    assert "Asia/Tokyo" in convert(tmp_path, body).remark("ZoneFromEvents").text
+    assert set(other_remarks(convert(tmp_path, body, *ZONE))) <= {"EventNotOnTheseDays"}

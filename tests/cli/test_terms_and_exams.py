@@ -45,17 +45,17 @@ def test_timetable_ends_with_its_last_event(tmp_path: Path) -> None:
 def test_years_beyond_the_term_get_a_warning_with_its_days(tmp_path: Path) -> None:
     ended = convert(tmp_path, TERM, "--years", "2026")
     assert days_of(ended) == "2026-01-01/2026-12-31"
-    assert one_line(ended.err, "Warning: the last event ends on 2026-02-09", "--years 2026-01-01/2026-02-09")
+    assert "--years 2026-01-01/2026-02-09" in ended.remark("DaysAfterLastEvent").remedy
     advised = convert(tmp_path, TERM, "--years", "2025-12-20/2026-02-09")
-    assert (days_of(advised), "Warning: the last event" in advised.err) == ("2025-12-20/2026-02-09", False)
+    assert (days_of(advised), "DaysAfterLastEvent" in advised.codes()) == ("2025-12-20/2026-02-09", False)
 
 
 def test_next_term_alone_gets_a_warning_and_both_terms_none(tmp_path: Path) -> None:
     start = datetime.now(UTC) + timedelta(days=40)
     later = event(f"DTSTART:{start:%Y%m%d}T120000Z DURATION:PT2H", "Algebra")
-    assert one_line(convert(tmp_path, later).err, "Warning: ", f"knows no event before {start.date()}")
+    assert str(start.date()) in convert(tmp_path, later).remark("CalendarBeginsLater").text
     both = convert(tmp_path, f"{TERM}END:VCALENDAR\nBEGIN:VCALENDAR\n{later}")
-    assert (days_of(both), "knows no event before" in both.err) == (f"2025-10-13/{start.date()}", False)
+    assert (days_of(both), "CalendarBeginsLater" in both.codes()) == (f"2025-10-13/{start.date()}", False)
 
 
 def test_exchange_takes_only_whole_years() -> None:
@@ -88,7 +88,7 @@ def test_advice_to_join_terms_works_as_a_terminal_shows_it(tmp_path: Path) -> No
     later = event(f"DTSTART:{start:%Y%m%d}T120000Z DURATION:PT2H", "Algebra")
     for name, body in {"this-term.ics": TERM, "next-term.ics": later}.items():
         (tmp_path / name).write_text(f"BEGIN:VCALENDAR\n{body}END:VCALENDAR")
-    warning = one_line(convert(tmp_path, later).err, "read both terms")
+    warning = "Warning: " + convert(tmp_path, later).remark("CalendarBeginsLater").message
     for width in (40, 80, 100):
         command = wrapped_to_width(warning, width).partition("terms:")[2]
         subprocess.run(["sh", "-ec", command], cwd=tmp_path, check=True, stdin=subprocess.DEVNULL)

@@ -25,6 +25,7 @@ from fivespot.cli.shared.calendars.unread import unread_parts
 from fivespot.cli.shared.calendars.zone_rules import apply_own_zones, own_zones, zones_of_the_package
 from fivespot.core.errors import FivespotError, InvalidSpec
 from fivespot.core.library.intervals import interval_of_days
+from fivespot.core.public.remarks import Remark
 from fivespot.core.texts.phrases import one_line
 from fivespot.core.times import zones
 
@@ -72,7 +73,7 @@ class EventFile:
     free_or_tentative_names: tuple[str, ...]
     short_names: tuple[str, ...]
     names_outside_range: tuple[str, ...]
-    unread_part_warnings: tuple[str, ...]
+    unread_part_warnings: tuple[Remark, ...]
     zone: ZoneInfo
     home: str | None
     home_is_guessed: bool

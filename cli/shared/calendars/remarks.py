@@ -1,13 +1,15 @@
 """The warnings and notes about the events of an iCalendar file that are left out, cut or changed."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Final
 
 from fivespot.cli.shared.calendars.ics import EventFile
-from fivespot.cli.shared.calendars.rules.coverage import coverage_warnings, last_event_remark
+from fivespot.cli.shared.calendars.rules.coverage import coverage_warnings, last_event_remarks
 from fivespot.cli.shared.calendars.rules.events import EventCalendar
 from fivespot.cli.shared.calendars.rules.margins import Margins
-from fivespot.core.texts.phrases import join_first_names, one_line, warning
+from fivespot.core.errors import FivespotError
+from fivespot.core.public.remarks import Remark, by_severity, note, warning
+from fivespot.core.texts.phrases import join_first_names, one_line
 from fivespot.core.times.zones import canonical
 
 _MAX_NAMED: Final = 10
@@ -16,68 +18,76 @@ _MAX_NAMED: Final = 10
 
 def event_remarks(
     file: EventFile, calendar: EventCalendar, margins: Margins, *, has_timezone: bool, has_name: bool
-) -> list[str]:
-    """Return all warnings and notes about the events, as `echo_remarks` takes them.
+) -> Iterator[Remark]:
+    """Yield all warnings and notes about the events.
 
     `has_timezone` and `has_name` say whether the user gave `--timezone` and `--name`. Without `--name`, the
     command prints only overrides for an existing schedule.
     """
-    warnings = list(event_warnings(file, calendar, margins))
-    wrong_zone = _zone_warning(file, has_timezone=has_timezone, has_name=has_name)
-    if wrong_zone and file.events:
-        warnings.insert(0, wrong_zone)
-    remarks = [*(warning(f"{text}.") for text in warnings), *_event_notes(file)]
-    if last_event := last_event_remark(calendar, is_schedule=has_name):
-        remarks.append(last_event)
+    if file.events:
+        yield from _zone_warnings(file, has_timezone=has_timezone, has_name=has_name)
+    yield from event_warnings(file, calendar, margins)
+    yield from _event_notes(file)
+    yield from last_event_remarks(calendar, is_schedule=has_name)
     if calendar.is_timetable and has_name:
-        remarks.append(
-            f"Note: this is a timetable, because an event is shorter than a day ({file.short_names[0]}), so "
-            f"the schedule lends nothing after {calendar.last}; to lend longer, name the days with --years."
+        text = (
+            f"this is a timetable, because an event is shorter than a day ({file.short_names[0]}), so the "
+            f"schedule lends nothing after {calendar.last}"
         )
-    return remarks
+        yield note("ReadAsTimetable", "", text, "to lend longer, name the days with --years")
 
 
-def event_warnings(file: EventFile, calendar: EventCalendar, margins: Margins) -> Iterator[str]:
+def event_warnings(file: EventFile, calendar: EventCalendar, margins: Margins) -> Iterator[Remark]:
     """Yield a warning wherever the schedule may lack a time that the author of the file meant."""
     yield from coverage_warnings(calendar)
     if file.names_without_length:
         effect = "last only for --before and --after" if margins else "are left out"
-        yield (
-            f"events without a length {effect}: {', '.join(file.names_without_length)}; "
-            "give them an end, or make them all-day events"
-        )
+        text = f"events without a length {effect}: {', '.join(file.names_without_length)}"
+        yield warning("EventWithoutLength", "", text, "give them an end, or make them all-day events")
     yield from file.unread_part_warnings
 
 
-def _event_notes(file: EventFile) -> Iterator[str]:
+def attach_remarks(error: FivespotError, remarks: Iterable[Remark]) -> None:
+    """Let an error carry remarks that may explain it: for `attached_remarks`, and for a traceback."""
+    vars(error)["remarks"] = by_severity(remarks)
+    for remark in attached_remarks(error):
+        error.add_note(str(remark))
+
+
+def attached_remarks(error: FivespotError) -> Iterable[Remark]:
+    """Return the remarks of `attach_remarks`."""
+    return getattr(error, "remarks", ())
+
+
+def _event_notes(file: EventFile) -> Iterator[Remark]:
     """Yield notes on events that are left out or changed in a way that the user probably expects."""
-    for what, names in (
-        (
-            "left out, because they do not occur on these days, or have a newer version",
-            file.names_outside_range,
-        ),
-        ("counted, although they are marked as free or tentative", file.free_or_tentative_names),
-        ("lengthened to whole minutes, or from 23:59 to midnight", file.rounded_names),
-    ):
-        if names:
-            yield f"Note: these events are {what}: {join_first_names(names, _MAX_NAMED)}."
+
+    def text(what: str, names: tuple[str, ...]) -> str:
+        return f"these events are {what}: {join_first_names(names, _MAX_NAMED)}"
+
+    if names := file.names_outside_range:
+        what = "left out, because they do not occur on these days, or have a newer version"
+        yield note("EventNotOnTheseDays", "", text(what, names))
+    if names := file.free_or_tentative_names:
+        yield note(
+            "FreeEventCounted", "", text("counted, although they are marked as free or tentative", names)
+        )
+    if names := file.rounded_names:
+        yield note(
+            "EventLengthened", "", text("lengthened to whole minutes, or from 23:59 to midnight", names)
+        )
 
 
-def _zone_warning(file: EventFile, *, has_timezone: bool, has_name: bool) -> str | None:
-    """Return a warning if the schedule's time zone may be wrong."""
+def _zone_warnings(file: EventFile, *, has_timezone: bool, has_name: bool) -> Iterator[Remark]:
+    """Yield a warning if the schedule's time zone may be wrong."""
     name = one_line(file.name)
-    if not has_timezone:
-        if file.home_is_guessed and (file.needs_zone or not has_name):
-            return (
+    if file.home_is_guessed:
+        if not has_timezone and (file.needs_zone or not has_name):
+            text = (
                 f"{name} names a time zone only for some events, so its days and times without a zone are "
-                f"read in {file.zone}; add --timezone with the zone of the machines"
+                f"read in {file.zone}"
             )
-        return None
-    if not file.needs_zone or file.home is None or file.home_is_guessed:
-        return None
-    if canonical(file.home) == canonical(str(file.zone)):
-        return None
-    return (
-        f"{name} names the time zone {file.home}, but its days are read as days of {file.zone}; "
-        f"for those of {file.home}, remove --timezone"
-    )
+            yield warning("ZoneFromEvents", name, text, "add --timezone with the zone of the machines")
+    elif file.needs_zone and file.home and canonical(file.home) != canonical(str(file.zone)):
+        text = f"{name} names the time zone {file.home}, but its days are read as days of {file.zone}"
+        yield warning("ZoneDiffersFromFile", name, text, f"for those of {file.home}, remove --timezone")

@@ -2,7 +2,7 @@
 
 import os
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from datetime import UTC, date, datetime, timedelta
 from pathlib import Path
 from typing import Any, Literal
@@ -11,7 +11,7 @@ import attrs
 
 from fivespot.cli.shared.calendars.exchanges import ExchangeCalendar
 from fivespot.cli.shared.calendars.ics import EventFile
-from fivespot.cli.shared.calendars.remarks import event_remarks
+from fivespot.cli.shared.calendars.remarks import attach_remarks, event_remarks
 from fivespot.cli.shared.calendars.rules import arguments
 from fivespot.cli.shared.calendars.rules.conversion import CalendarSchedule, Conversion
 from fivespot.cli.shared.calendars.rules.coverage import gap_remarks, later_term_warnings
@@ -31,8 +31,9 @@ from fivespot.core.names import (
     CALENDAR_SOURCE,
 )
 from fivespot.core.public.arguments import require_type
+from fivespot.core.public.remarks import Remark, by_severity, warning
 from fivespot.core.schedule.calendar_end import calendar_end
-from fivespot.core.texts.phrases import WARNING, WarningText, count_with_noun, one_line, warning
+from fivespot.core.texts.phrases import count_with_noun, one_line
 from fivespot.core.times.instant import require_aware
 
 type During = Literal["open", "closed"]
@@ -89,7 +90,7 @@ def exchange_schedule(
         heading,
         "After the last day the week goes on without holidays: renew it before, and look at what changed.",
     )
-    return CalendarSchedule(manifest=manifest, comments=comments, warnings=_end_warnings(manifest, now))
+    return CalendarSchedule(manifest=manifest, comments=comments, remarks=_end_warnings(manifest, now))
 
 
 def ics_schedule(
@@ -157,7 +158,7 @@ def ics_overrides(
     )
     whole = _convert_events(request)
     overrides = {"overrides": whole.manifest["spec"]["overrides"]}
-    return Conversion(manifest=overrides, comments=whole.comments, warnings=whole.warnings, notes=whole.notes)
+    return Conversion(manifest=overrides, comments=whole.comments, remarks=whole.remarks)
 
 
 @attrs.frozen(kw_only=True)
@@ -188,10 +189,9 @@ def _convert_events(request: _EventRequest) -> CalendarSchedule:
         raise
     except FivespotError:
         raise refusal from None
-    left_out = (
-        f"the days before {since} are left out; to choose others, add --years. With all days: {refusal}"
-    )
-    return attrs.evolve(recent, warnings=(left_out, *recent.warnings))
+    remedy = f"to choose others, add --years. With all days: {refusal}"
+    left_out = warning("PastDaysLeftOut", "", f"the days before {since} are left out", remedy)
+    return attrs.evolve(recent, remarks=(left_out, *recent.remarks))
 
 
 def _schedule_of_events(request: _EventRequest, since: date | None) -> CalendarSchedule:
@@ -206,11 +206,10 @@ def _schedule_of_events(request: _EventRequest, since: date | None) -> CalendarS
     )
     if request.years is None:
         _require_not_ended(request.path, calendar, now)
-    remarks = event_remarks(
+    remarks = list(later_term_warnings(days[0], now.date())) if is_whole and request.years is None else []
+    remarks += event_remarks(
         source, calendar, margins, has_timezone=request.timezone is not None, has_name=is_whole
     )
-    if is_whole and request.years is None:
-        remarks = [*map(warning, later_term_warnings(days[0], now.date())), *remarks]
     if is_whole:
         remarks += gap_remarks(calendar, now, has_years=request.years is not None)
     annotations = {**_source_annotations(source, calendar, margins), CALENDAR_DURING: request.during}
@@ -219,14 +218,12 @@ def _schedule_of_events(request: _EventRequest, since: date | None) -> CalendarS
         spec = spec_of_events(calendar, alone=is_whole)
         manifest = _manifest(TIME_BASED, request.metadata or {}, annotations, spec)
     except FivespotError as error:
-        for remark in remarks:  # they may explain the error
-            error.add_note(remark)
+        attach_remarks(error, remarks)
         raise
     return CalendarSchedule(
         manifest=manifest,
         comments=tuple(_event_comments(source, calendar, margins, is_whole=is_whole)),
-        warnings=(*_end_warnings(manifest, now), *_warnings_among(remarks)),
-        notes=tuple(remark for remark in remarks if not isinstance(remark, WarningText)),
+        remarks=tuple(by_severity((*_end_warnings(manifest, now), *remarks))),
     )
 
 
@@ -276,14 +273,11 @@ def _instant(at: datetime | None) -> datetime:
     return datetime.now(UTC) if at is None else require_aware(at)
 
 
-def _end_warnings(manifest: Mapping[str, Any], now: datetime) -> tuple[str, ...]:
+def _end_warnings(manifest: Mapping[str, Any], now: datetime) -> tuple[Remark, ...]:
     end = calendar_end(manifest)
-    text = end.warning(now) if end else None
-    return (f"{text.text}; {text.remedy}",) if text else ()
-
-
-def _warnings_among(remarks: Sequence[str]) -> list[str]:
-    return [remark.removeprefix(WARNING) for remark in remarks if isinstance(remark, WarningText)]
+    remark = end.warning(now) if end else None
+    # The user has not written the field, and overrides lack it.
+    return (attrs.evolve(remark, field=""),) if remark else ()
 
 
 def _source_annotations(

@@ -8,6 +8,7 @@ from typing import Any, Final
 
 from fivespot.cli.shared.calendars.guesses import name_of
 from fivespot.cli.shared.calendars.mixed_types import has_other_times
+from fivespot.core.public.remarks import Remark, warning
 from fivespot.core.texts.phrases import join_first_names, one_line
 
 TIMING: Final = (
@@ -41,30 +42,33 @@ def _ignored_components(calendars: Sequence[Any]) -> Iterator[str]:
                 yield one_line(f"{part.name} {title}", 200)
 
 
-def unread_parts(calendars: Sequence[Any]) -> Iterator[str]:
+def unread_parts(calendars: Sequence[Any]) -> Iterator[Remark]:
     """Yield warnings about the parts of the calendars that are not read, or may be misread."""
     others = set(_ignored_components(calendars))
     if others:
-        yield (
-            f"left out, because only events are read: {join_first_names(others, 10)}; "
-            "enter such times as events"
-        )
+        text = f"left out, because only events are read: {join_first_names(others, 10)}"
+        yield warning("NotAnEvent", "", text, "enter such times as events")
     events = [event for calendar in calendars for event in calendar.walk("VEVENT")]
     uids_with_moved_occurrence = {str(event.get("UID")) for event in events if "RECURRENCE-ID" in event}
     for event in events:
         # An error without a property name belongs to a line that could not be parsed at all.
         if broken := [why for name, why in event.errors if not name]:
-            yield f"{name_of(event)}: a line is left out ({one_line(broken[0], 200)}); correct that line"
+            text = f"{name_of(event)}: a line is left out ({one_line(broken[0], 200)})"
+            yield warning("EventLineUnreadable", name_of(event), text, "correct that line")
         for name in event:
             if intended := intended_property(name):
-                yield f"{name_of(event)}: the line {one_line(name)} is left out; did you mean {intended}?"
+                text = f"{name_of(event)}: the line {one_line(name)} is left out"
+                yield warning("EventLineMisspelt", name_of(event), text, f"did you mean {intended}?")
         start = event["DTSTART"].dt
         has_exceptions = "EXDATE" in event or str(event.get("UID")) in uids_with_moved_occurrence
         # The iCalendar libraries compare an exception with both the local and the UTC time of each
         # occurrence. So one exception may match two occurrences, if these begin at different times of day
         # (`has_other_times`). An all-day event, whose start is a mere date, is not affected.
         if has_exceptions and has_other_times(event) and isinstance(start, datetime):
-            yield (
+            yield warning(
+                "ExceptionAmbiguous",
+                name_of(event),
                 f"{name_of(event)}: outside UTC, an excluded or moved occurrence may also remove another "
-                "one within a day; check these days, or write one series for each time of day"
+                "one within a day",
+                "check these days, or write one series for each time of day",
             )

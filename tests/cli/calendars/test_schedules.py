@@ -14,6 +14,7 @@ from fivespot.core import Fleet, InvalidSpec, explain
 from fivespot.core.api.schedules import MAX_ENTRIES
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import CALENDAR_DAYS
+from fivespot.core.public.remarks import Level, Remark
 from tests.cli.calendar_runs import bookings, event
 from tests.cli.running import one_line, run
 from tests.support.desks import nights, plain_desk
@@ -31,6 +32,10 @@ def saved(folder: Path, body: str) -> Path:
 
 def timetable(folder: Path, body: str, **arguments: Any) -> CalendarSchedule:
     return ics_schedule(saved(folder, body), **{"name": "nights", "at": NOW, "timezone": "UTC", **arguments})
+
+
+def remarks_of(made: CalendarSchedule) -> dict[str, Remark]:
+    return {remark.code: remark for remark in made.remarks}
 
 
 def test_timetable_replaces_the_schedule_of_a_fleet(tmp_path: Path) -> None:
@@ -84,6 +89,7 @@ def test_timetable_ends_and_a_freeze_does_not(tmp_path: Path, subtests: pytest.S
             made = timetable(tmp_path, body, **{"timezone": "Europe/Berlin", **arguments})
             last = made.manifest["metadata"]["annotations"][CALENDAR_DAYS].partition("/")[2]
             assert made.manifest["spec"].get("validThrough") == (last if ends else None)
+            assert ("ReadAsTimetable" in remarks_of(made)) == ends
             assert (made.schedule.active(NOW), made.schedule.active(YEARS_LATER)) == (True, not ends)
 
 
@@ -111,16 +117,16 @@ def test_ended_file_is_printed_only_for_chosen_days(tmp_path: Path, flags: tuple
     refused = run(*command)
     assert (refused.status, refused.out) == (1, "")
     advised = run(*command, *refused.err.split()[-2:])
-    assert (advised.status, "Warning: the calendar ended on 2020-03-02" in advised.err) == (0, True)
+    assert (advised.status, "ended on 2020-03-02" in advised.remark("CalendarEnds").text) == (0, True)
 
 
 def test_long_gap_is_named_until_it_is_over(tmp_path: Path) -> None:
-    (warning,) = timetable(tmp_path, TERM + RESIT).warnings
-    one_line(warning, "223 days between 2027-02-08 and 2027-09-20", "--years 2026-10-12/2027-02-08")
+    gap = remarks_of(timetable(tmp_path, TERM + RESIT))["LongGapInEvents"]
+    one_line(gap.message, "223 days between 2027-02-08 and 2027-09-20", "--years 2026-10-12/2027-02-08")
     chosen = timetable(tmp_path, TERM + RESIT, years=(date(2026, 10, 1), date(2027, 9, 30)))
-    assert (chosen.warnings, "223 days" in str(chosen.notes)) == ((), True)
+    assert (gap.level, remarks_of(chosen)[gap.code].level) == (Level.WARNING, Level.NOTE)
     after_gap = timetable(tmp_path, TERM + RESIT, at=datetime(2027, 9, 20, 9, tzinfo=UTC))
-    assert "223 days" not in str(after_gap.warnings)
+    assert gap.code not in remarks_of(after_gap)
     assert timetable(tmp_path, TERM + RESIT.replace("20270920", "20270401")).warnings == ()
 
 
@@ -130,7 +136,7 @@ def test_too_many_earlier_days_are_left_out(tmp_path: Path) -> None:
     past = "".join(event(f"DTSTART:{day:%Y%m%d}", f"Booking-{day}") for day in days)
     made = timetable(tmp_path, past + TERM)
     assert made.manifest["metadata"]["annotations"][CALENDAR_DAYS] == "2026-11-01/2027-02-08"
-    one_line("\n".join(made.warnings), "before 2026-11-01 are left out", "1,002 overrides")
+    one_line(remarks_of(made)["PastDaysLeftOut"].message, "before 2026-11-01", "1,002 overrides")
     with pytest.raises(InvalidSpec, match="name fewer days with --years"):
         timetable(tmp_path, past, years="2020-2026")
 
@@ -150,7 +156,7 @@ def test_days_that_kubectl_cannot_apply_are_not_printed(tmp_path: Path) -> None:
 
 def test_faulty_event_counts_only_if_it_is_not_over(tmp_path: Path) -> None:
     faulty = event("DTSTART:20200302T080000Z RRULE:FREQ=DAILY;INTERVAL=0;UNTIL=20200401T000000Z")
-    assert "INTERVAL" in timetable(tmp_path, TERM + faulty).warnings[0]
+    assert "INTERVAL" in remarks_of(timetable(tmp_path, TERM + faulty))["PastDaysLeftOut"].message
     for body, years in ((faulty, "2020-2027"), (faulty.replace("2020", "2027"), None)):
         with pytest.raises(InvalidSpec, match="INTERVAL"):
             timetable(tmp_path, TERM + body, years=years)

@@ -6,6 +6,7 @@ from typing import Any
 import attrs
 
 from fivespot.core.library.fleet import Fleet, require_fleet
+from fivespot.core.public.remarks import Level, Remark, messages_of
 from fivespot.core.public.values import short_repr
 from fivespot.core.schedule import Schedule, compile_schedule
 
@@ -19,10 +20,19 @@ class Conversion:
 
     manifest: Mapping[str, Any] = attrs.field(hash=False)
     comments: tuple[str, ...] = ()
-    warnings: tuple[str, ...] = ()
-    notes: tuple[str, ...] = ()
+    remarks: tuple[Remark, ...] = ()
 
     __repr__ = short_repr("warnings")
+
+    @property
+    def warnings(self) -> tuple[str, ...]:
+        """Where it may lend hosts at the wrong times, such as after the calendar's end."""
+        return messages_of(self.remarks, Level.WARNING)
+
+    @property
+    def notes(self) -> tuple[str, ...]:
+        """What was left out or changed in a way that is probably expected."""
+        return messages_of(self.remarks, Level.NOTE)
 
 
 @attrs.frozen(kw_only=True, repr=False)
@@ -32,8 +42,7 @@ class CalendarSchedule(Conversion):
     Attributes:
         manifest: the object, for `Fleet.from_documents` or a YAML file.
         comments: the lines that `5spot calendar` prints above it, which name its source.
-        warnings: where it may lend hosts at the wrong times, such as after the calendar's end.
-        notes: what was left out or changed in a way that is probably expected.
+        remarks: the warnings, and then the notes. `warnings` and `notes` have their messages.
     """
 
     @property

@@ -9,8 +9,8 @@ from zoneinfo import ZoneInfo
 from fivespot.cli.shared.calendars.rules.events import CalendarEvent, EventCalendar
 from fivespot.cli.shared.calendars.rules.origin import Days
 from fivespot.core.library.intervals import interval_of_days, merged
+from fivespot.core.public.remarks import Remark, note, warning
 from fivespot.core.schedule.calendar_end import WARN_BEFORE_END
-from fivespot.core.texts.phrases import warning
 
 _DAY: Final = timedelta(days=1)
 _LONG_GAP: Final = timedelta(days=60)
@@ -25,29 +25,29 @@ def days_of_events(events: Collection[CalendarEvent], zone: ZoneInfo) -> Days:
     return start.astimezone(zone).date(), end.astimezone(zone).date()
 
 
-def last_event_remark(calendar: EventCalendar, *, is_schedule: bool) -> str:
-    """Return a remark that names the day on which the last event ends.
+def last_event_remarks(calendar: EventCalendar, *, is_schedule: bool) -> Iterator[Remark]:
+    """Yield a remark that names the day on which the last event ends, unless that is after `calendar.last`.
 
-    The remark is empty if there is no event, or if the last event ends after `calendar.last`. Usually it is a
-    note. It is a warning if the command writes a whole schedule (`is_schedule`), and the events end more than
+    It is a warning if the command writes a whole schedule (`is_schedule`), and the events end more than
     `WARN_BEFORE_END` before `calendar.last`. The alert for an expiring schedule would then come too late.
     """
     if not calendar.events:
-        return ""
+        return
     _, last = days_of_events(calendar.events, calendar.zone)
-    if last > calendar.last:
-        return ""
-    if calendar.last - last <= WARN_BEFORE_END or not is_schedule:
-        return f"Note: on these days, the last event ends on {last}."
-    state = "closed" if calendar.is_open_during_events else "open"
-    return warning(
-        f"the last event ends on {last}, but the schedule claims to know the days until {calendar.last}, "
-        f"and is {state} on them; if the file has only one term, leave out --years, or write --years "
-        f"{calendar.first}/{last}, so that lint and the alert warn before the next term."
-    )
+    if is_schedule and calendar.last - last > WARN_BEFORE_END:
+        yield warning(
+            "DaysAfterLastEvent",
+            "",
+            f"the last event ends on {last}, but the schedule claims to know the days until {calendar.last}, "
+            f"and is {_state_without_events(calendar)} on them",
+            f"if the file has only one term, leave out --years, or write --years {calendar.first}/{last}, "
+            "so that lint and the alert warn before the next term",
+        )
+    elif last <= calendar.last:
+        yield note("LastEvent", "", f"on these days, the last event ends on {last}")
 
 
-def gap_remarks(calendar: EventCalendar, now: datetime, *, has_years: bool) -> Iterator[str]:
+def gap_remarks(calendar: EventCalendar, now: datetime, *, has_years: bool) -> Iterator[Remark]:
     """Yield a remark on the next long time between two events, if there is one.
 
     One late event, such as a resit exam, moves the end of a term's calendar, and so the warnings before that
@@ -62,29 +62,31 @@ def gap_remarks(calendar: EventCalendar, now: datetime, *, has_years: bool) -> I
     start, end = long_gaps[0]
     last_busy_day = (start - timedelta.resolution).astimezone(calendar.zone).date()
     next_busy_day = end.astimezone(calendar.zone).date()
-    state = "closed" if calendar.is_open_during_events else "open"
     empty_days = (next_busy_day - last_busy_day).days - 1
-    text = (
+    yield (note if has_years else warning)(
+        "LongGapInEvents",
+        "",
         f"there is no event on the {empty_days} days between {last_busy_day} and {next_busy_day}, "
-        f"so the schedule is {state} then; if the file lacks the events of that time, write "
-        f"--years {calendar.first}/{last_busy_day}, to be warned before it."
+        f"so the schedule is {_state_without_events(calendar)} then",
+        f"if the file lacks the events of that time, write --years {calendar.first}/{last_busy_day}, "
+        "to be warned before it",
     )
-    yield f"Note: {text}" if has_years else warning(text)
 
 
-def later_term_warnings(first: date, today: date) -> Iterator[str]:
+def later_term_warnings(first: date, today: date) -> Iterator[Remark]:
     """Yield a warning if the schedule's first day is in the future.
 
     Applying it now may replace the schedule of a teaching term that has not ended.
     """
     if first > today:
-        yield (
-            f"the schedule knows no event before {first}. If it replaces that of a running term, "
-            "apply it after the last class, or read both terms: cat this-term.ics next-term.ics > both.ics"
+        remedy = (
+            "if it replaces that of a running term, apply it after the last class, or read both terms: "
+            "cat this-term.ics next-term.ics > both.ics"
         )
+        yield warning("CalendarBeginsLater", "", f"the schedule knows no event before {first}", remedy)
 
 
-def coverage_warnings(calendar: EventCalendar) -> Iterator[str]:
+def coverage_warnings(calendar: EventCalendar) -> Iterator[Remark]:
     """Yield warnings on events that are cut at an end of the days, and on whole years without an event."""
     yield from _cut_event_warnings(calendar)
     # The years whose days from January 1 to December 31 all lie in the range.
@@ -92,14 +94,18 @@ def coverage_warnings(calendar: EventCalendar) -> Iterator[str]:
     if not calendar.events:
         return
     if empty := [str(year) for year in whole_years if not _has_events(calendar, year)]:
-        state = "closed" if calendar.is_open_during_events else "open"
-        yield (
+        text = (
             f"no event begins in {', '.join(empty)}, so the file may not cover that time, and days without "
-            f"an event stay {state}; export a longer calendar, or shorten --years"
+            f"an event stay {_state_without_events(calendar)}"
         )
+        yield warning("YearWithoutEvents", "", text, "export a longer calendar, or shorten --years")
 
 
-def _cut_event_warnings(calendar: EventCalendar) -> Iterator[str]:
+def _state_without_events(calendar: EventCalendar) -> str:
+    return "closed" if calendar.is_open_during_events else "open"
+
+
+def _cut_event_warnings(calendar: EventCalendar) -> Iterator[Remark]:
     begins, ends = calendar.covered_interval()
     if cut := [event for event in calendar.events if event.start < begins < event.end]:
         first, _ = days_of_events(cut, calendar.zone)
@@ -111,12 +117,13 @@ def _cut_event_warnings(calendar: EventCalendar) -> Iterator[str]:
 
 def _cut_warning(
     calendar: EventCalendar, events: Collection[CalendarEvent], side: str, reach: str, day_outside: date
-) -> str:
+) -> Remark:
     """`side` is the lost time, `reach` how far the events go, `day_outside` the day just beyond that end."""
     names = ", ".join(dict.fromkeys(event.label for event in events))
     has_that_year = calendar.first.year <= day_outside.year <= calendar.last.year
     addition = "those days" if has_that_year else day_outside.year
-    return f"the time {side} is cut from {names} ({reach}); to keep it, add {addition} to --years"
+    text = f"the time {side} is cut from {names} ({reach})"
+    return warning("EventCut", "", text, f"to keep it, add {addition} to --years")
 
 
 def _has_events(calendar: EventCalendar, year: int) -> bool:
