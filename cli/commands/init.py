@@ -12,7 +12,6 @@ from fivespot.cli.init.pattern import InitOptions, built_in_pattern, file_patter
 from fivespot.cli.init.rules.defaults import Defaults
 from fivespot.cli.init.rules.pattern import FleetPattern, for_cluster, with_value
 from fivespot.cli.init.rules.reclaim import needs_agent, with_reclaim, without_rejoin
-from fivespot.cli.init.rules.report import note
 from fivespot.cli.init.rules.reservation import DISK, MEMORY, with_reservation
 from fivespot.cli.init.rules.stock_schedule import StockSchedule
 from fivespot.cli.init.rules.taint import TAINT, with_taint, without_taint
@@ -30,10 +29,11 @@ from fivespot.cli.shared.options.groups import group_options
 from fivespot.cli.shared.options.instants import SPAN, ZONE
 from fivespot.cli.shared.options.objects import NAMESPACE, OBJECT
 from fivespot.cli.shared.printing.output import output_option
+from fivespot.cli.shared.printing.remarks import deferred_remarks, echo_remarks
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.api.machine_spec import IMPLIED_AWAY_FOR
 from fivespot.core.protocol.features import AWAY_FOR, KEEP_AWAKE, LOAD, TRIGGERS, WAKE_UP
-from fivespot.core.texts.phrases import warning
+from fivespot.core.public.remarks import note, warning
 from fivespot.core.times.zones import DEFAULT_ZONE
 
 
@@ -199,6 +199,7 @@ from fivespot.core.times.zones import DEFAULT_ZONE
 @output_option("yaml", "json")
 @kustomize_option
 @cluster_and_user_options
+@deferred_remarks()
 def command(
     sheet: BinaryIO | None,
     nodes: tuple[str, ...],
@@ -272,21 +273,19 @@ def command(
     require_fitting_options(schedule, timezone=timezone, like=like, sheet=sheet)
     if like is not None:
         for_nodes = _needs_plain_nodes(has_nodes_option=sheet is None, cluster_name=cluster_name)
-        pattern, notes = file_pattern(like, allowed, for_nodes=for_nodes, has_schedule_file=has_schedule_file)
+        pattern = file_pattern(like, allowed, for_nodes=for_nodes, has_schedule_file=has_schedule_file)
     else:
         # A file replaces the built-in schedule, so this computer's zone does not matter then.
         zone = DEFAULT_ZONE if has_schedule_file else timezone
-        pattern, notes = built_in_pattern(cluster_name, zone, k0s_version)
+        pattern = built_in_pattern(cluster_name, zone, k0s_version)
     options.require_one_way_of_lending(pattern)
     if cluster_name is not None:
-        pattern, cluster_notes = _moved_to_cluster(pattern, cluster_name)
-        notes += cluster_notes
+        pattern = _moved_to_cluster(pattern, cluster_name)
     if namespace is not None:
         pattern = attrs.evolve(pattern, machine=with_value(pattern.machine, "metadata.namespace", namespace))
     schedules = None if schedule_by is None else schedule_column(schedule_by, schedule)
     if schedule is not None:
-        pattern, schedule_notes = with_schedule(pattern, schedules or schedule)
-        notes += schedule_notes
+        pattern = with_schedule(pattern, schedules or schedule)
     # A machine of --like without a program or trigger says nothing of the end of a hold.
     defaults = Defaults(
         taint=taint is None and like is None, rejoin=rejoin is None and not needs_agent(pattern.machine)
@@ -306,12 +305,12 @@ def command(
         pattern = attrs.evolve(pattern, machine=with_reservation(pattern.machine, sizes))
     secret = pattern.machine["spec"].get("kubeconfigSecretRef")
     if pattern.is_plain and secret:
-        notes.append(note(f"the Nodes must be those of the cluster in Secret {secret['name']}"))
+        text = f"the Nodes must be those of the cluster in Secret {secret['name']}"
+        echo_remarks([note("NodesOfOtherCluster", "", text)])
     built_in_schedule = StockSchedule(has_name=schedule is not None, has_zone=timezone is not None)
     init_options = InitOptions(
         pattern=pattern,
         defaults=defaults,
-        notes=notes,
         stock=None if like is not None or has_schedule_file else built_in_schedule,
         programs=[*dict.fromkeys(programs)],
         labels=label_columns,
@@ -351,12 +350,9 @@ def _without_unset(values: Mapping[str, Any]) -> dict[str, Any]:
     return {name: value for name, value in values.items() if value}
 
 
-def _moved_to_cluster(pattern: FleetPattern, cluster_name: str) -> tuple[FleetPattern, list[str]]:
-    """Return the template machine for the Cluster of `--cluster`, and a warning for each dropped field."""
-    old_spec = pattern.machine["spec"]
+def _moved_to_cluster(pattern: FleetPattern, cluster_name: str) -> FleetPattern:
     moved = for_cluster(pattern, cluster_name)
-    dropped_fields = old_spec.keys() - moved.machine["spec"].keys()
-    return moved, [
-        warning(f"spec.{key} is not copied, because --cluster names another cluster")
-        for key in dropped_fields
-    ]
+    for key in pattern.machine["spec"].keys() - moved.machine["spec"].keys():
+        text = f"spec.{key} is not copied, because --cluster names another cluster"
+        echo_remarks([warning("FieldOfOtherCluster", f"spec.{key}", text)])
+    return moved

@@ -2,7 +2,7 @@
 
 The *pattern* is one machine with its schedules: built in, or from the file of `--like`. The options change
 the pattern, and each host gets a copy of its machine. Standard output has the manifests, and standard error
-has the *notes*.
+has the remarks. Those on the options and their files are deferred, so that they join the others' groups.
 
 The command only reads the cluster, to learn what an apply of the output would change there (ADR/0073):
 

@@ -12,7 +12,6 @@ from click.core import ParameterSource
 from fivespot.cli.init.pattern import InitOptions
 from fivespot.cli.init.rules.existing import Existing, Manifest, host_of
 from fivespot.cli.init.rules.node_notes import runs_windows, system_notes
-from fivespot.cli.init.rules.report import note
 from fivespot.cli.init.rules.stock_schedule import unsearched_warning
 from fivespot.cli.shared.options.cluster import ClusterAccess
 from fivespot.cli.shared.printing.terminal import progress
@@ -22,7 +21,8 @@ from fivespot.core.errors import FivespotError
 from fivespot.core.kubernetes.bodies import labels_of, name_of
 from fivespot.core.library.fleet import DEFAULT_NAMESPACE
 from fivespot.core.names import MACHINE_KIND
-from fivespot.core.texts.phrases import one_line, warning
+from fivespot.core.public.remarks import Remark, info, note, warning
+from fivespot.core.texts.phrases import one_line
 lazy from fivespot.adapters.kube.client import errors
 lazy from fivespot.adapters.kube.client.errors import NoKubeconfig
 lazy from fivespot.adapters.kube.client.gateway import Gateway
@@ -36,9 +36,8 @@ NOTHING_PRINTED_TEXT: Final = (
 )
 _RESPONSE_TIMEOUT: Final = 5
 """Seconds to wait for the first response of the cluster, if the command also works without it."""
-_APPLY_REPLACES_TEXT: Final = (
-    "an apply replaces schedules and machines of the same names; preview it with `5spot diff FILE`"
-)
+_APPLY_REPLACES_TEXT: Final = "an apply replaces schedules and machines of the same names"
+_PREVIEW: Final = "preview it with `5spot diff FILE`"
 
 
 @attrs.define
@@ -63,7 +62,7 @@ class ClusterReading:
     node_labels: Mapping[str, Mapping[str, str]] = attrs.field(factory=dict)
     windows_nodes: Collection[str] = ()
     pods: Mapping[str, Sequence[PodView] | None] = attrs.field(factory=dict)
-    notes: list[str] = attrs.field(factory=list)
+    notes: list[Remark] = attrs.field(factory=list)
 
     @property
     def hosts_with_machine(self) -> set[str]:
@@ -98,13 +97,15 @@ class NodeList:
         """Return the view of the Node of this name."""
         return read_node(self.bodies[name])
 
-    def system_notes(self, names: Iterable[str]) -> list[str]:
+    def system_notes(self, names: Iterable[str]) -> list[Remark]:
         """Return warnings about those of the named Nodes that run Windows or WSL."""
         return system_notes(self.bodies[name] for name in names)
 
 
-def _unread_note(what: str, why: str) -> str:
-    return warning(f"{what} could not be read, so {_APPLY_REPLACES_TEXT}\n  {one_line(why)}")
+def _unread_warning(code: str, what: str, why: str) -> Remark:
+    return warning(
+        code, what, f"{what} could not be read ({one_line(why)}), so {_APPLY_REPLACES_TEXT}", _PREVIEW
+    )
 
 
 def read_cluster(
@@ -138,21 +139,19 @@ def read_cluster(
                 if options.pattern.is_plain and "kubeconfigSecretRef" not in options.pattern.machine["spec"]:
                     await _read_nodes(gateway, reading, machines)
             if reading.existing:
-                reading.notes.append(f"The output is compared with {gateway.label}.")
+                reading.notes.append(info("ClusterRead", "", f"the output is compared with {gateway.label}"))
 
     try:
         asyncio.run(connect_and_read())
     except (FivespotError, TimeoutError) as error:
         if isinstance(error, NoKubeconfig) and not is_named:
-            reading.notes.append(
-                note(f"there is no kubeconfig, so no cluster was read: {_APPLY_REPLACES_TEXT}")
-            )
+            text = f"there is no kubeconfig, so no cluster was read: {_APPLY_REPLACES_TEXT}"
+            reading.notes.append(note("NoKubeconfig", "", text, _PREVIEW))
         elif is_required:
             raise FivespotError(f"{error}\n{NOTHING_PRINTED_TEXT}") from error
         else:
-            reading.notes.append(
-                _unread_note("the cluster", str(error) or f"no answer within {timeout_seconds} s")
-            )
+            why = str(error) or f"no answer within {timeout_seconds} s"
+            reading.notes.append(_unread_warning("ClusterUnread", "the cluster", why))
     return reading
 
 
@@ -193,13 +192,13 @@ async def _read_namespaces(
 
 
 async def read_forbidden_namespace(
-    gateway: Gateway, namespace: str, options: InitOptions, error: FivespotError, notes: list[str]
+    gateway: Gateway, namespace: str, options: InitOptions, error: FivespotError, notes: list[Remark]
 ) -> Sequence[Manifest]:
     """Return the stored schedules that have the name of the pattern's, if the user may not list `namespace`.
 
     `error` is the refusal of the list; it is appended to `notes` as a warning.
     """
-    notes.append(_unread_note(f"the namespace {namespace}", str(error)))
+    notes.append(_unread_warning("NamespaceUnread", f"the namespace {namespace}", str(error)))
     namesakes = await read_namesakes(gateway, namespace, options.pattern.providers)
     is_named = options.stock is not None and options.stock.has_name
     if is_named and namesakes.why_unsearched and not namesakes.here:
@@ -219,7 +218,8 @@ async def _read_nodes(gateway: Gateway, reading: ClusterReading, machines: Seque
     try:
         node_list = await read_node_list(gateway)
     except errors.Forbidden as error:
-        reading.notes.append(warning(f"the Nodes could not be read\n  {one_line(str(error))}"))
+        text = f"the Nodes could not be read\n  {one_line(str(error))}"
+        reading.notes.append(warning("NodesUnread", "", text))
         return
     reading.nodes = {name: node_list.view(name) for name in node_list.bodies}
     reading.node_labels = node_list.labels

@@ -25,17 +25,22 @@ from fivespot.cli.init.rules.stock_schedule import with_stored_schedule
 from fivespot.cli.init.rules.taint import taint_notes
 from fivespot.cli.init.rules.update import output_with_apply_notes
 from fivespot.cli.shared.options.cluster import ClusterAccess
-from fivespot.cli.shared.printing.output import echo_in_order, echo_manifests
+from fivespot.cli.shared.printing.output import echo_manifests
+from fivespot.cli.shared.printing.remarks import echo_groups, fail_with_remarks, take_deferred
 from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.errors import FivespotError
-from fivespot.core.texts.phrases import count_with_noun, warning
+from fivespot.core.public.remarks import Level, Remark, info, warning
+from fivespot.core.texts.phrases import count_with_noun
 lazy from fivespot.adapters.kube.client.errors import Forbidden
 lazy from fivespot.adapters.kube.client.gateway import Gateway
 lazy from fivespot.cli.init.existing import read_existing, read_pods
 
 _NO_AGENT_WARNING: Final = warning(
-    "these hosts stay lent while their owners work; add --program NAME or --on-unlock"
+    "OwnerUnprotected",
+    "",
+    "these hosts stay lent while their owners work",
+    "add --program NAME or --on-unlock",
 )
 
 
@@ -49,15 +54,17 @@ def print_machines(options: InitOptions, cluster: ClusterAccess, node_arguments:
     pattern, label_notes = without_host_metadata(
         options.pattern, rows=(), label_columns=(), keys=options.labels
     )
-    options = attrs.evolve(options, pattern=pattern, notes=[*label_notes, *options.notes])
+    options = attrs.evolve(options, pattern=pattern)
     output, notes = asyncio.run(_manifests_and_notes(options, cluster, node_arguments))
+    if not output.providers and not output.machines:
+        fail_with_remarks("nothing to add, so nothing was printed", output.notes)
     echo_manifests([*output.providers, *output.machines], options.output)
-    echo_in_order(report(notes, first_heading="How the Nodes were read:"))
+    echo_groups(report([*notes, *label_notes, *take_deferred(Level.INFO)], "How the Nodes were read:"))
 
 
 async def _manifests_and_notes(
     options: InitOptions, cluster: ClusterAccess, node_arguments: Sequence[str]
-) -> tuple[Output, list[str]]:
+) -> tuple[Output, list[Remark]]:
     async with await cluster.connect() as gateway:
         with progress("reading the cluster"):
             node_list = await read_node_list(gateway)
@@ -79,31 +86,24 @@ async def _manifests_and_notes(
             # Only a Node without a stored machine has its first drain ahead, so only its pods are read.
             new_nodes = [node for node in printed_nodes if node.name not in hosts_with_stored_machine]
             pods = await read_pods(gateway, new_nodes)
-    heading = f"The output has {count_with_noun(len(printed_nodes), 'machine')} in namespace {namespace}"
+    heading = f"the output has {count_with_noun(len(printed_nodes), 'machine')} in namespace {namespace}"
     selection_notes = [*choice_notes, *refusal_notes, *label_notes, *access_notes, *output.notes]
     if not printed_nodes:
-        return output, [f"{heading}.", *selection_notes]
-    uses_pattern_schedule = not output.follows_stored
-    if uses_pattern_schedule:
-        heading = f"{heading} {options.pattern.summary}"
+        return output, [info("OutputSummary", "", heading), *selection_notes]
+    if not output.follows_stored:  # the summary describes the pattern's schedule
+        heading += f" {options.pattern.summary}"
+    nodes = {node.name: node for node in printed_nodes}
     return output, [
-        f"{heading}.",
+        info("OutputSummary", "", heading),
         *program_notes(output.machines),
         *drain_notes(new_nodes, pods),
         *(agent_notes(output.machines) or [_NO_AGENT_WARNING]),
         *endless_hold_warnings(output, options.allowed, datetime.now(UTC)),
-        *options.notes,
         *taint_notes(output.machines),
         *selection_notes,
-        *node_list.system_notes(node.name for node in printed_nodes),
+        *node_list.system_notes(nodes),
         *foreign_taint_notes(printed_nodes, options.pattern.machine),
-        *consent_notes(
-            printed_nodes,
-            namespace,
-            cluster.kubectl_flags,
-            machines=output.machines,
-            with_machine=hosts_with_stored_machine,
-        ),
+        *consent_notes(nodes, output.machines, cluster.kubectl_flags, hosts_with_stored_machine),
     ]
 
 
@@ -125,13 +125,13 @@ def _manifests_to_print(
 
 async def _read_existing(
     gateway: Gateway, namespace: str, options: InitOptions
-) -> tuple[Existing, list[str]]:
+) -> tuple[Existing, list[Remark]]:
     """Return the stored objects, and warnings. Only `--overwrite` goes on if the user may not list them."""
     try:
         return await read_existing(gateway, namespace, options.pattern.providers), []
     except Forbidden as error:
         if not options.overwrite:
             raise FivespotError(f"{error}\n{NOTHING_PRINTED_TEXT}") from error
-        warnings: list[str] = []
+        warnings: list[Remark] = []
         schedules = await read_forbidden_namespace(gateway, namespace, options, error, warnings)
         return Existing(here=schedules), warnings

@@ -2,7 +2,7 @@
 
 import os
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
 import attrs
@@ -20,16 +20,17 @@ from fivespot.cli.init.rules.pattern import (
     without_state,
 )
 from fivespot.cli.init.rules.programs import why_no_program
-from fivespot.cli.init.rules.report import Step
 from fivespot.cli.init.rules.schedule_column import ScheduleColumn
 from fivespot.cli.init.rules.stock_schedule import StockSchedule
 from fivespot.cli.shared.fleets.from_files import load_documents, require_valid_fleet
+from fivespot.cli.shared.printing.remarks import echo_remarks
 from fivespot.core.agent.config.mistakes import title_note
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.errors import short_repr_for_message
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.names import MACHINE_KIND
-from fivespot.core.texts.phrases import join_first_names, warning
+from fivespot.core.public.remarks import Remark, warning
+from fivespot.core.texts.phrases import join_first_names
 from fivespot.core.times import zones
 
 _K0S_VERSION: Final = re.compile(r"v[0-9]+\.[0-9]+\.[0-9]+(-[a-z]+\.[0-9]+)?\+k0s\.[0-9]+")
@@ -40,7 +41,6 @@ class InitOptions:
     """The options of `5spot init`.
 
     Attributes:
-        notes: what the user must know about the pattern.
         stock: which options the user gave for the built-in schedule; None if the schedules come from
             the file of `--like` or of `--schedule`.
         programs: the values of `--program`.
@@ -52,7 +52,6 @@ class InitOptions:
 
     pattern: FleetPattern
     defaults: Defaults
-    notes: Sequence[str]
     stock: StockSchedule | None
     programs: Sequence[str]
     labels: Sequence[str]
@@ -64,10 +63,8 @@ class InitOptions:
     schedules: ScheduleColumn | None
 
 
-def built_in_pattern(
-    cluster: str | None, timezone: str | None, version: str | None
-) -> tuple[FleetPattern, list[str]]:
-    """Return the pattern for a run without `--like`, and notes.
+def built_in_pattern(cluster: str | None, timezone: str | None, version: str | None) -> FleetPattern:
+    """Return the pattern for a run without `--like`.
 
     The schedule lends at night and at weekends in `timezone`, by default this computer's. With `cluster`, the
     hosts join that Cluster with the k0s `version`; without it, they are plain Nodes.
@@ -76,22 +73,17 @@ def built_in_pattern(
     timezone = zones.canonical(known_zone or zones.DEFAULT_ZONE).replace("Etc/UTC", "UTC")
     summary = f"for nights and weekends in {timezone}; `5spot simulate FILE` shows their week"
     pattern = attrs.evolve(default_pattern(cluster, timezone), summary=summary)
-    notes: list[str] = []
     if not known_zone:
-        notes.append(
-            warning(f"this computer's time zone is unknown, so the schedule has {timezone}; set --timezone")
-        )
-    if cluster is None:
-        return pattern, notes
-    if version is None:
-        notes.append(Step("Set --k0s-version to that of the cluster, or each join installs the newest k0s."))
-        return pattern, notes
+        text = f"this computer's time zone is unknown, so the schedule has {timezone}"
+        echo_remarks([warning("LocalZoneUnknown", "", text, "set --timezone")])
+    if cluster is None or version is None:
+        return pattern
     if not _K0S_VERSION.fullmatch(version):
         raise click.BadParameter(
             f"{version!r}: write a version such as v1.37.2+k0s.0", param_hint="'--k0s-version'"
         )
     machine = with_value(pattern.machine, "spec.bootstrapSpec.spec.version", version)
-    return attrs.evolve(pattern, machine=machine), notes
+    return attrs.evolve(pattern, machine=machine)
 
 
 def _local_zone() -> str | None:
@@ -103,8 +95,8 @@ def _local_zone() -> str | None:
 
 def file_pattern(
     path: str, allowed: AllowedGroups, *, for_nodes: bool | None, has_schedule_file: bool
-) -> tuple[FleetPattern, list[str]]:
-    """Return the pattern in the file of `--like`, and warnings about what is not copied from it.
+) -> FleetPattern:
+    """Return the pattern in the file of `--like`, and warn of what is not copied from it.
 
     For `for_nodes`, see `pattern_in`. With `has_schedule_file`, the schedules of this file will be replaced.
     """
@@ -116,41 +108,31 @@ def file_pattern(
     pattern = attrs.evolve(pattern, summary=f"like {pattern.machine['metadata']['name']}")
     first_machine = next(body for body in bodies if body["kind"] == MACHINE_KIND)
     dropped_state += [f"the annotation {key}" for key in sorted(dropped_annotations(first_machine))]
-    notes = _copy_warnings(pattern, fleet, path, dropped_state)
-    notes += _difference_warnings(pattern, path, has_schedule_file=has_schedule_file)
+    echo_remarks(_copy_warnings(pattern, fleet, path, dropped_state, has_schedule_file=has_schedule_file))
+    return pattern
+
+
+def _copy_warnings(
+    pattern: FleetPattern, fleet: Fleet, path: str, dropped_state: Sequence[str], *, has_schedule_file: bool
+) -> Iterator[Remark]:
+    name = pattern.machine["metadata"]["name"]
     if not pattern.providers and not has_schedule_file:
         schedule = pattern.machine["spec"]["schedule"]
-        notes.insert(
-            0, warning(f"{path} lacks {schedule['kind']} {schedule['name']}, so the output does, too")
-        )
-    return pattern, notes
-
-
-def _copy_warnings(pattern: FleetPattern, fleet: Fleet, path: str, dropped_state: Sequence[str]) -> list[str]:
-    name = pattern.machine["metadata"]["name"]
-    notes: list[str] = []
+        text = f"{path} lacks {schedule['kind']} {schedule['name']}, so the output does, too"
+        yield warning("PatternLacksSchedule", path, text)
     if dropped_state:
-        notes.append(warning(f"these are not copied, also not to {name} itself: {', '.join(dropped_state)}"))
+        text = f"these are not copied, also not to {name} itself: {', '.join(dropped_state)}"
+        yield warning("StateNotCopied", name, text)
     other_objects = (*pattern.others, *(provider.body for provider in fleet.providers))
     if dropped := {key for body in other_objects for key in dropped_annotations(body)}:
-        notes.append(
-            warning(
-                f"the annotations {join_first_names(dropped, limit=20)} are not copied "
-                f"from the other objects of {path}"
-            )
-        )
-    return notes
-
-
-def _difference_warnings(pattern: FleetPattern, path: str, *, has_schedule_file: bool) -> list[str]:
-    fields = [it for it in pattern.differing_spec_fields if it != "spec.schedule" or not has_schedule_file]
-    if not fields:
-        return []
-    name = pattern.machine["metadata"]["name"]
-    text = f"the machines of {path} differ in {join_first_names(fields, limit=20)}; the copies follow {name}"
-    if "spec.schedule" in fields:
-        text += f"; {SEVERAL_SCHEDULES_REMEDY}"
-    return [warning(text)]
+        text = f"the annotations {join_first_names(dropped, limit=20)} are not copied"
+        yield warning("AnnotationsNotCopied", path, f"{text} from the other objects of {path}")
+    if fields := [
+        it for it in pattern.differing_spec_fields if it != "spec.schedule" or not has_schedule_file
+    ]:
+        text = f"the machines of {path} differ in {join_first_names(fields, 20)}; the copies follow {name}"
+        remedy = SEVERAL_SCHEDULES_REMEDY if "spec.schedule" in fields else ""
+        yield warning("PatternMachinesDiffer", path, text, remedy)
 
 
 def with_programs(options: InitOptions) -> InitOptions:
@@ -170,12 +152,11 @@ def with_programs(options: InitOptions) -> InitOptions:
     for program in options.programs:
         if why := why_no_program(program):
             raise click.BadParameter(f"{short_repr_for_message(program)}: {why}", param_hint="'--program'")
-    notes = list(options.notes)
-    notes += [
-        warning(f"--program {short_repr_for_message(program)}: {text}")
-        for program in options.programs
-        if (text := title_note(program))
-    ]
+        if text := title_note(program):
+            echo_remarks(
+                [warning("ProgramReadAsTitle", f"--program {short_repr_for_message(program)}", text)]
+            )
     if replaced := [program for program in pattern_programs if program not in options.programs]:
-        notes.append(warning(f"--program replaces these programs of --like: {', '.join(replaced)}"))
-    return attrs.evolve(options, pattern=attrs.evolve(options.pattern, machine=machine), notes=notes)
+        text = f"--program replaces these programs of --like: {', '.join(replaced)}"
+        echo_remarks([warning("ProgramsReplaced", "--program", text)])
+    return attrs.evolve(options, pattern=attrs.evolve(options.pattern, machine=machine))

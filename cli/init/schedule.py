@@ -19,8 +19,9 @@ from fivespot.cli.init.rules.schedule_column import ScheduleColumn, without_sche
 from fivespot.cli.init.rules.schedule_file import schedules_in, with_schedule_of_file
 from fivespot.cli.shared.fleets.from_files import PATH, load_fleet, require_no_fleet_problems
 from fivespot.cli.shared.options.objects import OBJECT
+from fivespot.cli.shared.printing.remarks import echo_remarks
 from fivespot.core.library.fleet import Provider
-from fivespot.core.texts.phrases import warning
+from fivespot.core.public.remarks import warning
 
 
 @attrs.frozen
@@ -73,17 +74,19 @@ def require_fitting_options(
         raise click.UsageError("only one of SHEET, --like and --schedule can be -; save the others as files")
 
 
-def with_schedule(
-    pattern: FleetPattern, schedule: str | ScheduleFile | ScheduleColumn
-) -> tuple[FleetPattern, list[str]]:
-    """Return the pattern with the schedule of `--schedule`, or with none for a column; and warnings."""
+def with_schedule(pattern: FleetPattern, schedule: str | ScheduleFile | ScheduleColumn) -> FleetPattern:
+    """Return the pattern with the schedule of `--schedule`, or with none for a column."""
     if isinstance(schedule, ScheduleColumn):
-        return without_schedule(pattern, schedule), []
+        return without_schedule(pattern, schedule)
     if isinstance(schedule, ScheduleFile):
-        return with_schedule_of_file(pattern, _read(schedule), schedule.label, datetime.now(UTC))
-    hint = _hint_on_name(schedule)
-    warnings = [warning(f"--schedule {schedule} is read as a name; {hint}")] if hint else []
-    return with_schedule_name(pattern, schedule), warnings
+        pattern, warnings = with_schedule_of_file(pattern, _read(schedule), schedule.label, datetime.now(UTC))
+        echo_remarks(warnings)
+        return pattern
+    if hint := _hint_on_name(schedule):
+        echo_remarks(
+            [warning("ScheduleReadAsName", schedule, f"--schedule {schedule} is read as a name", hint)]
+        )
+    return with_schedule_name(pattern, schedule)
 
 
 def schedule_column(heading: str, schedule: str | ScheduleFile | None) -> ScheduleColumn:

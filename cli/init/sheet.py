@@ -18,7 +18,7 @@ from fivespot.cli.init.rows import label_columns, read_rows
 from fivespot.cli.init.rules.column_lookup import column_of
 from fivespot.cli.init.rules.columns import COLUMNS, SheetKind
 from fivespot.cli.init.rules.defaults import endless_hold_warnings, with_defaults
-from fivespot.cli.init.rules.existing import UNLISTED_NAMESPACES_TEXT, Manifest, Output, host_of
+from fivespot.cli.init.rules.existing import UNLISTED_NAMESPACES, Manifest, Output, host_of
 from fivespot.cli.init.rules.headings import column_notes
 from fivespot.cli.init.rules.labels import without_host_metadata
 from fivespot.cli.init.rules.manifests import (
@@ -45,7 +45,7 @@ from fivespot.cli.init.rules.notes import (
 from fivespot.cli.init.rules.pattern import FleetPattern, with_value
 from fivespot.cli.init.rules.programs import require_no_programs_on_windows
 from fivespot.cli.init.rules.reclaim import agent_notes, puts_owner_first
-from fivespot.cli.init.rules.report import Step, note, report
+from fivespot.cli.init.rules.report import report, step
 from fivespot.cli.init.rules.retirement import (
     LeftOutMachine,
     dropped_schedule_warnings,
@@ -54,19 +54,21 @@ from fivespot.cli.init.rules.retirement import (
 )
 from fivespot.cli.init.rules.row_selection import Selection, select_rows, selection_notes
 from fivespot.cli.init.rules.schedule_column import Assignment, assign_schedules
-from fivespot.cli.init.rules.sheet import BadSheet, Sheet, SheetRow, column_name
+from fivespot.cli.init.rules.sheet import Sheet, SheetRow, column_name
 from fivespot.cli.init.rules.taint import taint_notes
 from fivespot.cli.init.rules.update import output_with_apply_notes
 from fivespot.cli.shared.fleets.from_files import require_no_problems
 from fivespot.cli.shared.options.cluster import ClusterAccess
-from fivespot.cli.shared.printing.output import echo_in_order, echo_manifests, echo_remarks
+from fivespot.cli.shared.printing.output import echo_manifests
+from fivespot.cli.shared.printing.remarks import echo_groups, echo_remarks, fail_with_remarks, take_deferred
 from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.kubernetes.bodies import name_of
 from fivespot.core.library.linting.k0s_reset import harmful_reset_warnings, k0s_reset_notes
 from fivespot.core.library.linting.reservation import reserves_memory
 from fivespot.core.library.statements import grouped
-from fivespot.core.texts.phrases import count_with_noun, join_first_names, warning
+from fivespot.core.public.remarks import Level, Remark, info, note, warning
+from fivespot.core.texts.phrases import count_with_noun, join_first_names
 
 
 def print_rows(options: InitOptions, cluster: ClusterAccess, file: BinaryIO) -> None:
@@ -86,7 +88,7 @@ def print_rows(options: InitOptions, cluster: ClusterAccess, file: BinaryIO) -> 
         require_no_problems([*problems], done="printed")
         require_no_programs_on_windows(wanted.machines, reading.windows_nodes)
     machines: Sequence[Manifest] = with_defaults(wanted.machines, options.defaults, reading.existing)
-    notes = [*wanted.notes, *agent_notes(machines), *_memory_notes(machines)]
+    notes = [*wanted.notes, *agent_notes(machines), *_cluster_api_steps(machines)]
     if options.pattern.is_plain:
         node_label_keys = [key for key in options.labels if column_name(key) not in labels]
         machines, node_label_notes = _with_node_labels(machines, node_label_keys, reading)
@@ -106,17 +108,19 @@ def print_rows(options: InitOptions, cluster: ClusterAccess, file: BinaryIO) -> 
         last_notes = _node_notes(output.machines, reading, options.pattern, cluster)
     else:
         views = [*map(read_machine, output.machines)]
-        last_notes = [*map(warning, harmful_reset_warnings(views)), *map(note, k0s_reset_notes(views))]
+        last_notes = [
+            *(warning("HarmfulReset", "", it) for it in harmful_reset_warnings(views)),
+            *(note("K0sReset", "", it) for it in k0s_reset_notes(views)),
+        ]
     heading = count_with_noun(len(output.machines), "machine")
     with progress(f"writing {heading}"):
         echo_manifests([*output.providers, *output.machines], options.output)
     # The summary describes the pattern's schedule, so omit it if the machines follow one from the cluster.
     if not output.follows_stored:
         heading += f" {options.pattern.summary}"
-    remarks = [f"The output has {heading}.", *first_notes, *reading.notes]
-    remarks += [*program_notes(output.machines), *output.notes, *notes, *options.notes]
-    remarks += [*taint_notes(output.machines), *last_notes]
-    echo_in_order(report(remarks, first_heading="How the sheet was read:"))
+    remarks = [info("OutputSummary", "", f"the output has {heading}"), *first_notes, *reading.notes]
+    remarks += [*program_notes(output.machines), *output.notes, *notes, *take_deferred(Level.INFO)]
+    echo_groups(report([*remarks, *taint_notes(output.machines), *last_notes], "How the sheet was read:"))
 
 
 def _refuse_empty_sheet(
@@ -129,10 +133,10 @@ def _refuse_empty_sheet(
         reading = read_cluster(cluster, attrs.evolve(options, overwrite=True), [options.pattern.machine], ())
         notes = _retirement_notes(options, cluster, reading, sheet, selection, printed=())[0]
         if any(existing.elsewhere is None for existing in reading.existing.values()):
-            notes.append(warning(UNLISTED_NAMESPACES_TEXT))
+            notes.append(UNLISTED_NAMESPACES)
     # The error comes first, because a misspelt VALUE also leaves every row out.
-    advice = ["If no row is to be lent any more, read on.", *notes] if notes else []
-    raise BadSheet("\n".join([selection.why_empty, *advice]))
+    advice = "\nIf no row is to be lent any more, read on." if notes else ""
+    fail_with_remarks(selection.why_empty + advice, notes)
 
 
 def _retirement_notes(
@@ -142,7 +146,7 @@ def _retirement_notes(
     sheet: Sheet,
     selection: Selection,
     printed: Sequence[Manifest],
-) -> tuple[list[str], set[str]]:
+) -> tuple[list[Remark], set[str]]:
     """Return notes on the stored machines of the rows that are left out, and the names of these machines."""
     pattern = options.pattern
     left_out = [LeftOutMachine(machine, {}) for machine in commented_machines(sheet, pattern)]
@@ -153,13 +157,14 @@ def _retirement_notes(
     notes = retirement_notes(left_behind, cluster.kubectl_flags)
     if not reading.is_complete and (selection.unchosen or not printed):
         unknown = "it is unknown whether a host that is left out is still lent"
-        notes.append(note(f"the cluster's machines were not read, so {unknown}; see `5spot status`"))
+        text = f"the cluster's machines were not read, so {unknown}"
+        notes.append(note("MachinesUnread", "", text, "see `5spot status`"))
     return notes, {name_of(each.machine) for each in left_behind}
 
 
 def _dropped_schedule_warnings(
     options: InitOptions, reading: ClusterReading, output: Output, retired: set[str]
-) -> Iterator[str]:
+) -> Iterator[Remark]:
     offered = {(each.kind, each.name) for each in options.schedules.providers} if options.schedules else ()
     by_namespace = grouped([*output.providers, *output.machines], lambda it: it["metadata"].get("namespace"))
     for namespace, printed in by_namespace.items():
@@ -221,10 +226,10 @@ def _option_by_column(options: InitOptions, kind: SheetKind) -> dict[str, str]:
 
 def _pattern_for_sheet(
     options: InitOptions, sheet: Sheet, chosen: Sequence[SheetRow], labels: Sequence[str]
-) -> tuple[FleetPattern, list[str]]:
+) -> tuple[FleetPattern, list[Remark]]:
     has_like = click.get_current_context().params["like"] is not None
     pattern = options.pattern
-    notes: list[str] = []
+    notes: list[Remark] = []
     if has_like:
         pattern, notes = without_host_metadata(pattern, sheet.rows, labels, options.labels)
     if has_like and not pattern.is_plain:
@@ -234,7 +239,7 @@ def _pattern_for_sheet(
 
 def _with_node_labels(
     machines: Sequence[Manifest], keys: Sequence[str], reading: ClusterReading
-) -> tuple[Sequence[Manifest], Sequence[str]]:
+) -> tuple[Sequence[Manifest], Sequence[Remark]]:
     if keys and reading.nodes is None:
         echo_remarks(reading.notes)
         message = f"{keys[0]!r}: no such column has a value, and the Nodes could not be read"
@@ -255,48 +260,44 @@ def _in_namespaces(output: Output, default: str) -> Output:
 
 def _node_notes(
     machines: Sequence[Manifest], reading: ClusterReading, pattern: FleetPattern, cluster: ClusterAccess
-) -> list[str]:
+) -> list[Remark]:
     has_remote_nodes = "kubeconfigSecretRef" in pattern.machine["spec"]
     kubectl_flags = [] if has_remote_nodes else cluster.kubectl_flags
-    by_namespace = grouped(machines, lambda manifest: manifest["metadata"]["namespace"])
-    hosts_by_namespace = {namespace: [*map(host_of, members)] for namespace, members in by_namespace.items()}
     nodes = reading.nodes
     if nodes is None:  # the Nodes could not be read
-        return unchecked_notes(hosts_by_namespace, kubectl_flags, machines)
+        return unchecked_notes(machines, kubectl_flags)
     hosts = [*map(host_of, machines)]
     hosts_with_machine = reading.hosts_with_machine
     new_nodes = [nodes[name] for name in hosts if name not in hosts_with_machine]
     notes = drain_notes(new_nodes, reading.pods)
     if unregistered := [name for name in hosts if name not in nodes]:
-        notes.append(
-            warning(
-                f"these Nodes have a machine, but are not registered: {join_first_names(unregistered, 20)}"
-            )
-        )
+        text = f"these Nodes have a machine, but are not registered: {join_first_names(unregistered, 20)}"
+        notes.append(warning("NodesUnregistered", "", text))
     notes += foreign_taint_notes((nodes[name] for name in hosts if name in nodes), pattern.machine)
-    for namespace, names in hosts_by_namespace.items():
-        registered = [nodes[name] for name in names if name in nodes]
-        notes += consent_notes(
-            registered, namespace, kubectl_flags, machines=machines, with_machine=hosts_with_machine
-        )
-    return notes
+    return notes + consent_notes(nodes, machines, kubectl_flags, hosts_with_machine)
 
 
-def _copy_notes(pattern: FleetPattern, rows: Sequence[SheetRow]) -> list[str]:
+def _copy_notes(pattern: FleetPattern, rows: Sequence[SheetRow]) -> list[Remark]:
     if all("ssh_secret" in row.cells for row in rows):  # no copy keeps the pattern's Secret
         pattern = attrs.evolve(pattern, machine=with_value(pattern.machine, COLUMNS["ssh_secret"].field, ""))
+    remedy = "for a key of each host, add the column ssh_secret"
     return [
-        warning(
-            f"the pattern's spec contains {word}, and so do the copies; "
-            "for a key of each host, add the column ssh_secret"
-        )
+        warning("HostNameInSpec", word, f"the pattern's spec contains {word}, and so do the copies", remedy)
         for word in pattern.repeated_identity_values
     ]
 
 
-def _memory_notes(machines: Sequence[Manifest]) -> list[str]:
-    spec = machines[0]["spec"]  # all machines have the pattern's way of lending, and its reservation
-    if spec.get("node") or reserves_memory(spec["bootstrapSpec"]) or all(map(puts_owner_first, machines)):
-        return []
-    page = "docs/owner-first.md#reserve-memory-and-disk"
-    return [Step(f"Add --reserve-memory, or pods may take all memory of a host; see {page}.")]
+def _cluster_api_steps(machines: Sequence[Manifest]) -> Iterator[Remark]:
+    bootstrap = machines[0]["spec"].get("bootstrapSpec")  # all machines have that of the pattern
+    if bootstrap is None:
+        return
+    if not reserves_memory(bootstrap) and not all(map(puts_owner_first, machines)):
+        page = "docs/owner-first.md#reserve-memory-and-disk"
+        yield step(
+            "ReserveMemory", f"add --reserve-memory, or pods may take all memory of a host; see {page}"
+        )
+    given = click.get_current_context().params
+    if given["like"] is None and given["k0s_version"] is None:
+        yield step(
+            "SetK0sVersion", "set --k0s-version to that of the cluster, or each join installs the newest k0s"
+        )

@@ -7,8 +7,9 @@ from typing import Any
 import yaml
 
 from fivespot.cli.shared.fleets.rules.apply_patch import with_last_applied
+from fivespot.core.public.remarks import Level, Remark
 from tests.cli.floors import Floors
-from tests.cli.running import Ended, lines, run
+from tests.cli.running import Ended, run
 from tests.support.command_server import command_server
 
 PLAIN = "name,address\ndesk-1,10.0.0.1\ndesk-2,desk-2.example.com\n"
@@ -35,9 +36,28 @@ def beside(floors: Floors, sheet: str, *flags) -> Ended:
     return of_sheet(floors.kubeconfig.parent, sheet, *flags, "--kubeconfig", floors.kubeconfig)
 
 
+def codes(ended: Ended) -> list[str]:
+    """Return the codes of all remarks, also of what was read and of the next steps."""
+    return ended.codes(Level.INFO)
+
+
+def warned(ended: Ended) -> list[str]:
+    return ended.codes(Level.WARNING)
+
+
+def remarks(ended: Ended, *wanted: str) -> list[Remark]:
+    return [remark for remark in ended.remarks if remark.code in wanted]
+
+
+def says(ended: Ended, code: str, *data: str) -> bool:
+    """Whether exactly one remark has this code and all these names, values or commands."""
+    return sum(all(part in each.message for part in data) for each in remarks(ended, code)) == 1
+
+
 def retired(ended: Ended) -> list[str]:
     """Return the machines and the namespace of each printed command, such as `d2 -n default`."""
-    return [line.split("delete sm ")[1].split(" --kubeconfig")[0] for line in lines(ended.err, "to retire")]
+    found = remarks(ended, "LeftOutStaysLent", "LeftOutStaysStored")
+    return [each.remedy.split("delete sm ")[1].split(" --kubeconfig")[0] for each in found]
 
 
 def add_node(floors: Floors, name: str, *labels: tuple[str, str], **metadata: Any) -> None:

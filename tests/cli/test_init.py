@@ -7,7 +7,7 @@ import yaml
 from hypothesis import given
 from hypothesis import strategies as st
 
-from tests.cli.init_runs import PLAIN, init
+from tests.cli.init_runs import PLAIN, codes, init, says
 from tests.cli.running import EXAMPLES, run, written
 from tests.support import builders
 from tests.support.sizes import examples
@@ -51,7 +51,7 @@ def test_optional_columns_set_their_fields(tmp_path):
     )
     done = init(tmp_path, sheet, "-n", "west", "--label", "floor", "--timezone", "US/Eastern")
     assert_passes_lint(tmp_path, done)
-    assert "The column owner is ignored" in done.err
+    assert done.remark("ColumnsIgnored").subject == "owner"
     east, west, first, _ = yaml.safe_load_all(done.out)
     assert (east["spec"]["timezone"], west["metadata"]["namespace"]) == ("America/New_York", "west")
     assert first["metadata"] == {"name": "a", "namespace": "east", "labels": {"floor": "2", "team": "rates"}}
@@ -132,8 +132,14 @@ def test_like_leaves_out_the_kubeconfig_of_another_cluster(tmp_path):
 
 def test_notes_name_the_agent_and_cells_without_a_heading(tmp_path):
     done = init(tmp_path, "name;address;programs;;\na;3d-box;java;blender;\n")
-    assert "Warning: the column column_4 is ignored;" in done.err
-    assert "node agent" in done.err
+    assert done.remark("ColumnHasNoEffect").subject == "column_4"
+    assert "InstallAgent" in codes(done)
+
+
+def test_only_a_missing_k0s_version_gets_a_step(tmp_path):
+    assert "SetK0sVersion" in codes(init(tmp_path, PLAIN))
+    for flags in (["--k0s-version=v1.37.2+k0s.0"], ["--like", EXAMPLES / "trading-floor.yaml"]):
+        assert "SetK0sVersion" not in codes(init(tmp_path, PLAIN, *flags))
 
 
 def test_taint_is_the_only_change_of_its_option(tmp_path):
@@ -143,8 +149,8 @@ def test_taint_is_the_only_change_of_its_option(tmp_path):
     taints = {"spec.nodeTaints": [LENT], "spec.bootstrapSpec.spec.args": [f"--taints={TAINT}"]}
     expected = [schedule, *(builders.changed(machine, taints) for machine in machines)]
     assert list(yaml.safe_load_all(tainted.out)) == expected
-    assert ("Add --taint" in plain.err, "CoreDNS" in plain.err) == (True, False)
-    assert ("Add --taint" in tainted.err, "CoreDNS" in tainted.err) == (False, True)
+    assert ("AddTaint" in codes(plain), "TolerateTaint" in codes(plain)) == (True, False)
+    assert ("AddTaint" in codes(tainted), "TolerateTaint" in codes(tainted)) == (False, True)
 
 
 def tainted_like(folder, kind, spec, taints=(GPU,)):
@@ -187,7 +193,7 @@ def test_taint_joins_those_of_the_pattern_once(tmp_path, subtests):
             done = tainted_like(tmp_path, kind, before)
             spec = next(yaml.safe_load_all(done.out))["spec"]
             assert (spec["nodeTaints"], spec["bootstrapSpec"]["spec"]) == ([GPU, LENT], after or before)
-            assert ("--register-with-taints" in done.err) == (after is None)
+            assert says(done, "KubeletLacksTaint", "--register-with-taints") == (after is None)
             assert (
                 init(
                     tmp_path, PLAIN, "--like", written(tmp_path, *yaml.safe_load_all(done.out)), "--taint"
@@ -216,7 +222,7 @@ def test_reservation_is_the_only_change_of_its_options(tmp_path):
         schedule,
         *(builders.changed(it, args) for it in machines),
     ]
-    assert ("--reserve-memory" in plain.err, "--reserve-memory" in reserved.err) == (True, False)
+    assert ("ReserveMemory" in codes(plain), "ReserveMemory" in codes(reserved)) == (True, False)
     for size in ("8", "8m", "8GB", "0.0Gi", "-1Gi", "", "8Gi; ls"):
         done = init(tmp_path, PLAIN, f"--reserve-disk={size}")
         assert (done.status, done.out, "such as 8Gi" in done.err) == (2, "", True)
@@ -257,7 +263,7 @@ def test_reservation_joins_that_of_the_pattern(tmp_path, subtests):
                 assert (done.status, done.out, flag in done.err) == (1, "", True)
             else:
                 assert next(yaml.safe_load_all(done.out))["spec"]["bootstrapSpec"]["spec"] == after
-                assert "all memory" not in done.err
+                assert "ReserveMemory" not in codes(done)
 
 
 def test_like_copies_no_state_of_an_export(tmp_path):

@@ -14,8 +14,8 @@ from fivespot.core.api.codec import decode
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
 from fivespot.core.names import AGENT_TAINT, LENT_LABEL_AND_TAINT
 from tests.cli.floors import Floors, on_floors
-from tests.cli.init_runs import add_node, beside, init, live, of_sheet, printed, store
-from tests.cli.running import EXAMPLES, ROOT, Ended, lines, one_line, run, written
+from tests.cli.init_runs import add_node, beside, codes, init, live, of_sheet, printed, remarks, says, store
+from tests.cli.running import EXAMPLES, ROOT, Ended, run, written
 from tests.support import builders
 
 SHEET = "node,programs\ndesk-1,blender\ndesk-2,\n"
@@ -54,7 +54,7 @@ def test_desk_is_lent_again_after_a_late_evening(tmp_path: Path) -> None:
 def test_rejoin_is_written_unless_holds_end_otherwise(tmp_path: Path, flags: str, expected: Any) -> None:
     ended = of_sheet(tmp_path, SHEET, *flags.split())
     assert values(ended, "reclaim") == expected
-    assert ("else the machine stays out" in ended.err) == (flags == "--rejoin=never")
+    assert ("ReleaseHolds" in codes(ended)) == (flags == "--rejoin=never")
 
 
 def test_unlock_ends_no_hold_with_cluster_api(tmp_path: Path) -> None:
@@ -81,7 +81,7 @@ def test_kubelet_gets_the_startup_taint_for_an_agent(tmp_path: Path) -> None:
 def test_unknown_bootstrap_kind_gets_the_kubelets_flag(tmp_path: Path) -> None:
     talos = builders.changed(builders.scheduled_machine(), {"spec.bootstrapSpec.kind": "TalosConfig"})
     ended = init(tmp_path, HOSTS, "--like", written(tmp_path, talos))
-    assert one_line(ended.err, "Warning: the TalosConfig", f"--register-with-taints={AGENT_TAINT}:NoSchedule")
+    assert says(ended, "KubeletLacksTaint", "TalosConfig", f"--register-with-taints={AGENT_TAINT}:NoSchedule")
 
 
 def test_like_keeps_what_its_machine_has(tmp_path: Path) -> None:
@@ -106,7 +106,7 @@ def test_stored_machine_gets_the_taint_only_on_request(floors: Floors) -> None:
     sheet = f"{SHEET}desk-3,\n"
     for ended in (beside(floors, sheet), floors.run("init --nodes desk-1,desk-2,desk-3 --overwrite")):
         assert values(ended, "nodeTaints") == [None, [LENT], [LENT]]
-        assert one_line(ended.err, "Add --taint, or any pod may run on desk-1;")
+        assert says(ended, "AddTaint", "on desk-1;")
     ended = beside(floors, sheet, "--taint")
     assert (values(ended, "nodeTaints"), values(ended, "reclaim")[0]) == ([[LENT]] * 3, NEXT_WINDOW)
 
@@ -120,7 +120,7 @@ def test_nodes_prints_a_stored_machine_as_it_is(floors: Floors) -> None:
             if body["metadata"]["name"] == name or flags:
                 floors.add("default", body)
         again = floors.run(f"init --nodes {name} --program java")
-        assert (printed(again)[-1], lines(again.err, "left out")) == (printed(first)[-1], [])
+        assert (printed(again)[-1], remarks(again, "ObjectLeftOut")) == (printed(first)[-1], [])
 
 
 @on_floors
@@ -138,9 +138,9 @@ def test_defaults_spare_the_fields_that_an_apply_keeps(floors: Floors) -> None:
 def test_schedule_without_a_gap_gets_a_warning(tmp_path: Path) -> None:
     always = [{"days": ["mon-sun"], "start": "00:00", "end": "24:00"}]
     file = written(tmp_path, builders.provider("TimeBasedSpotSchedule", "always", windows=always))
-    assert one_line(of_sheet(tmp_path, SHEET, "--schedule", file).err, "never inactive", "--rejoin 2h")
-    assert "never inactive" not in of_sheet(tmp_path, SHEET, "--schedule", file, "--rejoin=2h").err
-    assert "never inactive" not in of_sheet(tmp_path, SHEET).err
+    assert says(of_sheet(tmp_path, SHEET, "--schedule", file), "EndlessHold", "--rejoin 2h")
+    assert "EndlessHold" not in codes(of_sheet(tmp_path, SHEET, "--schedule", file, "--rejoin=2h"))
+    assert "EndlessHold" not in codes(of_sheet(tmp_path, SHEET))
 
 
 def test_manifest_is_read_with_the_controllers_defaults() -> None:

@@ -8,7 +8,7 @@ import pytest
 from fivespot.cli.init.rules.existing import full_spec
 from fivespot.core.names import CLAIMED_BY_ANNOTATION, CONSENT_LABEL, LAST_APPLIED
 from tests.cli.floors import Floors, on_floors, provider, reference
-from tests.cli.init_runs import HOURS, add_node, live, names, printed
+from tests.cli.init_runs import HOURS, add_node, codes, live, names, printed, remarks, says, warned
 from tests.cli.running import Ended, one_line, run, written
 from tests.support.builders import changed
 from tests.support.command_server import command_server
@@ -35,7 +35,7 @@ def test_second_run_prints_only_what_changes_nothing(floors: Floors) -> None:
     machine["metadata"]["labels"] = {"set-by": "hand"}
     machine["spec"] |= {"priority": 50, "enabled": True}
     again = floors.run(INIT)
-    assert (again.status, again.out, "left out" in again.err) == (0, first.out, False)
+    assert (again.status, again.out, "ObjectLeftOut" in codes(again)) == (0, first.out, False)
     assert again.err.endswith(f"{CONSENT_LABEL}=default --kubeconfig {floors.kubeconfig}\n")
     recorded = json.dumps({"metadata": {field: {"set-by": "hand"} for field in ("labels", "annotations")}})
     for part, key, value, said in (
@@ -53,7 +53,7 @@ def test_second_run_prints_only_what_changes_nothing(floors: Floors) -> None:
         before, machine[part] = machine[part], {**machine[part], key: value}
         ended = floors.run(INIT)
         assert names(ended) == [HOURS], key
-        assert one_line(ended.err, "left out", "default/desk-7", said)
+        assert says(ended, "ObjectLeftOut", "default/desk-7", said)
         assert floors.run(INIT, "--overwrite").out == first.out
         machine[part] = before
 
@@ -64,14 +64,15 @@ def test_new_machine_follows_the_stored_schedule(floors: Floors) -> None:
     floors.add("default", nights(name=HOURS, timezone="US/Eastern"))
     for ended in (floors.run(INIT), floors.run(INIT, "--timezone=America/New_York")):
         assert [one["spec"]["schedule"]["name"] for one in printed(ended)] == [HOURS]
-        assert one_line(ended.err, "Warning: the machines follow", "US/Eastern", "--schedule NAME")
-        assert "nights and weekends" not in ended.err
+        assert says(ended, "StoredScheduleNotChosen", "US/Eastern", "--schedule NAME")
+        assert "simulate" not in ended.remark("OutputSummary").text
     assert names(floors.run(INIT, "-n", "tokyo")) == [HOURS, "desk-7"]
     schedule, machine = printed(floors.run(INIT, "--timezone=Asia/Tokyo"))
     assert schedule["metadata"]["name"] == machine["spec"]["schedule"]["name"] == f"{HOURS}-asia-tokyo"
     floors.add("default", plain_desk("desk-7", "desk-7"))
     nothing = floors.run(INIT)
-    assert (nothing.status, nothing.out, "nothing to add" in nothing.err) == (1, "", True)
+    assert (nothing.status, nothing.out, warned(nothing)) == (1, "", ["ObjectLeftOut", "OutputIncomplete"])
+    assert nothing.err.startswith("Error: nothing to add")
 
 
 @on_floors
@@ -90,12 +91,12 @@ def test_node_of_another_machine_is_left_out(floors: Floors) -> None:
         floors.add(namespace, plain_desk(f"of-{node}", node, **spec))
     ended = floors.run("init --nodes role=desk")
     assert names(ended) == [HOURS, "ours", "remote"]
-    assert one_line(ended.err, "left out: Node foreign", "kubectl edit scheduledmachine of-foreign -n tokyo")
-    assert "kubectl label" not in ended.err
+    assert says(ended, "ObjectLeftOut", "Node foreign", "kubectl edit scheduledmachine of-foreign -n tokyo")
+    assert "OptNodesIn" not in codes(ended)
     floors.server.authorizer = lambda _, asked: asked.resource == "nodes" or asked.namespace == "default"
     tenant = floors.run("init --nodes role=desk")
     assert names(tenant) == [HOURS, "ours", "pending", "remote"]
-    assert one_line(tenant.err, "unknown", "another namespace")
+    assert "NamespacesUnlisted" in warned(tenant)
 
 
 @on_floors
@@ -158,7 +159,7 @@ def test_named_schedule_is_followed_without_a_warning(floors: Floors) -> None:
     for name, kind in {"timetable": "TimeBasedSpotSchedule", "switch": "ManualSpotSchedule"}.items():
         (machine,) = printed(ended := floors.run(INIT, "--schedule", name))
         assert machine["spec"]["schedule"] == reference(kind, name)
-        assert "Warning" not in ended.err
+        assert not warned(ended)
 
 
 @on_floors
@@ -171,9 +172,9 @@ def test_overwrite_replaces_machines_and_no_schedule(floors: Floors) -> None:
     schedule, machine = printed(ended := floors.run(*update))
     assert full_spec(schedule) == full_spec(timetable)
     assert machine["spec"]["killIfCommands"] == ["steam", "java"]
-    assert one_line(ended.err, "Warning: an apply").endswith(
+    assert ended.remark("ApplyReplacesFields").text.endswith(
         "killIfCommands of ScheduledMachine default/desk-7"
     )
-    assert "evict" not in ended.err
+    assert not remarks(ended, "PodsToEvict", "PodsUnread", "NothingToEvict")
     floors.server.authorizer = lambda _, asked: asked.verb == "get" or asked.resource == "nodes"
     assert printed(floors.run(*update)) == [schedule, machine]

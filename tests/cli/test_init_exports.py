@@ -2,7 +2,7 @@
 
 import yaml
 
-from tests.cli.init_runs import PLAIN, init
+from tests.cli.init_runs import PLAIN, codes, init, says
 from tests.cli.running import written
 from tests.support import builders
 
@@ -43,8 +43,8 @@ def test_exports_give_the_same_machine(tmp_path, subtests):
             [machine] = machines(done)
             assert machine["metadata"] == {"name": "ws-01", "labels": {"floor": "Buro-2"}}
             assert machine["spec"]["infrastructureSpec"]["spec"]["address"] == address
-            assert "'WS 01' to ws-01" in done.err
-            assert "'Büro 2' to Buro-2" in done.err
+            assert says(done, "NamesChanged", "'WS 01' to ws-01")
+            assert says(done, "LabelValuesChanged", "'Büro 2' to Buro-2")
 
 
 def test_column_option_wins_over_a_heading(tmp_path):
@@ -59,16 +59,19 @@ def test_misspelt_column_is_reported_as_a_label(tmp_path):
     sheet = "name,address,Login,Ssh\na,192.0.2.1,kim,22\n"
     done = init(tmp_path, sheet, "--column", "ssh_usr=Login", "--column", "port=Ssh")
     assert labels(done) == [{"ssh-usr": "kim"}]
-    assert "The column login is read as the label ssh_usr." in done.err
-    assert "The column ssh is read as port." in done.err
+    assert says(done, "ColumnRenamed", "login", "as the label ssh_usr")
+    assert says(done, "ColumnRenamed", "ssh", "as port")
 
 
 def test_doubtful_cells_are_reported(tmp_path):
     sheet = "name,address,floor\na,a,\nb,b,#N/A\nc,c,TBD\nd,d,East\ne,wifi,east\n"
     done = init(tmp_path, sheet, "--label", "floor")
     assert labels(done) == [None, None, {"floor": "TBD"}, {"floor": "East"}, {"floor": "east"}]
-    for words in ("machines: line 2", "'#N/A' in line 3", "'TBD' in line 4", "East and east", "'wifi' in"):
-        assert words in done.err
+    assert says(done, "RowsLackLabel", "line 2")
+    assert says(done, "PlaceholderSetsNoLabel", "'#N/A' in line 3")
+    assert says(done, "PlaceholderAsLabel", "'TBD' in line 4")
+    assert says(done, "LabelsDifferInCase", "East and east")
+    assert says(done, "DoubtfulAddress", "'wifi' in line 6")
 
 
 def test_different_cells_never_become_one(tmp_path, subtests):
@@ -106,9 +109,9 @@ def test_like_copies_only_what_all_hosts_share(tmp_path):
 def test_like_names_what_only_a_later_machine_has(tmp_path):
     later = builders.scheduled_machine("b", enabled=False, reclaim={"onUnlock": True}, priority=50)
     later = builders.changed(later, {"metadata.annotations.ticket": "12"})
-    said = init(tmp_path, PLAIN, "--like", written(tmp_path, builders.scheduled_machine("a"), later)).err
-    assert "differ in spec.enabled, spec.reclaim; the copies follow a" in said
-    assert "the annotations ticket" in said
+    done = init(tmp_path, PLAIN, "--like", written(tmp_path, builders.scheduled_machine("a"), later))
+    assert says(done, "PatternMachinesDiffer", "in spec.enabled, spec.reclaim;", "follow a")
+    assert says(done, "AnnotationsNotCopied", "ticket")
 
 
 def test_like_names_a_floor_in_the_kubelets_arguments(tmp_path):
@@ -116,7 +119,7 @@ def test_like_names_a_floor_in_the_kubelets_arguments(tmp_path):
     pattern = written(tmp_path, builders.changed(builders.scheduled_machine(), fields))
     done = init(tmp_path, PLAIN, "--like", pattern)
     assert labels(done) == [None, None]
-    assert "pattern's spec contains floor=1" in done.err
+    assert says(done, "HostLabelInSpec", "floor=1")
 
 
 def test_list_of_programs_is_split_refused_or_named(tmp_path):
@@ -131,17 +134,19 @@ def test_list_of_programs_is_split_refused_or_named(tmp_path):
         "train --gpus=0,1",
         "7z",
     ]
-    assert "one program" not in done.err
+    assert "ProgramMayBeList" not in codes(done)
     done = programs("java / blender")
     assert (done.status, 'write "java" and "blender"' in done.err) == (1, True)
     doubtful = ("java blender", "java/blender", "java+blender", "java und blender", "/bin/java /bin/gimp")
     doubtful += ("java -jar a.jar|blender", "java -jar a.jar / 7z")
-    assert f"put commas in it: {', '.join(map(repr, doubtful))}\n" in programs(";".join(doubtful)).err
+    assert says(programs(";".join(doubtful)), "ProgramMayBeList", f": {', '.join(map(repr, doubtful))};")
 
 
 def test_cells_that_may_be_mistyped_are_reported(tmp_path):
     sheet = "name,address,floor,ssh_user\na,00005e00530a,2.0,Root\nb,b,NaN,ops.\nc,c,22.10,kim.lee\n"
-    err = init(tmp_path, sheet, "--label", "floor").err
-    for cell in ("00005e00530a", "2.0", "Root", "NaN", "ops."):
-        assert f"'{cell}' in line" in err
-    assert "line 4" not in err
+    done = init(tmp_path, sheet, "--label", "floor")
+    assert says(done, "DoubtfulAddress", "'00005e00530a' in line 2")
+    assert says(done, "LabelHasDecimals", "'2.0' in line 2")
+    assert says(done, "UnusualUserName", "'Root' in line 2, 'ops.' in line 3")
+    assert says(done, "PlaceholderAsLabel", "'NaN' in line 3")
+    assert "line 4" not in done.err

@@ -6,7 +6,7 @@ import pytest
 
 from fivespot.core.names import CONSENT_LABEL
 from tests.cli.floors import Floors, on_floors
-from tests.cli.init_runs import add_node, beside, of_sheet, printed, store
+from tests.cli.init_runs import add_node, beside, codes, of_sheet, printed, store, warned
 from tests.cli.running import lines, one_line, written
 
 SHEET = "node,room,programs\ndesk-1,a101,matlab; blender\ndesk-2,b202,matlab\n"
@@ -50,7 +50,7 @@ def test_sheet_needs_no_cluster(tmp_path: Path) -> None:
     assert first["metadata"] == {"name": "desk-1", "namespace": "lab", "labels": {"room": "a101"}}
     assert first["spec"]["node"] == {"name": "desk-1"}
     assert first["spec"]["killIfCommands"] == ["steam", "matlab", "blender"]
-    assert one_line(ended.err, "Warning: the names of the Nodes are not checked")
+    assert "NodesUnchecked" in warned(ended)
     assert ended.err.endswith(f"kubectl label node desk-1 desk-2 --overwrite {CONSENT_LABEL}=lab\n")
 
 
@@ -100,7 +100,7 @@ def test_sheet_has_all_options_of_nodes(floors: Floors) -> None:
     assert set(of_sheet.err.splitlines()) >= set(of_nodes.err.splitlines()[2:])
     like = written(floors.kubeconfig.parent, *printed(of_sheet))
     copies = beside(floors, "name\ndesk-1\ndesk-2\n", "--like", str(like), "--label=room")
-    assert (printed(copies), "do not get" in copies.err) == (printed(of_sheet), False)
+    assert (printed(copies), "HostMetadataNotCopied" in codes(copies)) == (printed(of_sheet), False)
 
 
 @on_floors
@@ -121,6 +121,7 @@ def test_update_speaks_only_of_what_is_new(floors: Floors) -> None:
     store(floors, of_sheet(floors.kubeconfig.parent, SHEET))
     ended = beside(floors, f"{SHEET}desk-3,b202,matlab\n")
     assert len(printed(ended)) == 4
-    assert [line.rpartition(": ")[2] for line in lines(ended.err, "Warning: ")] == ["desk-2", "desk-3"]
-    assert one_line(ended.err, "are not registered: desk-2")
-    assert one_line(ended.err, "No pod is to be evicted").endswith("from desk-3.")
+    assert warned(ended) == ["NodesUnregistered", "ConsentGiven"]
+    assert ended.remark("NodesUnregistered").text.endswith(": desk-2")
+    assert ended.remark("ConsentGiven").text.endswith(": desk-3")
+    assert ended.remark("NothingToEvict").text.endswith("from desk-3")

@@ -16,8 +16,8 @@ from fivespot.core.names import (
     NODE_MACHINE_ANNOTATION,
 )
 from tests.cli.floors import Floors, on_floors
-from tests.cli.init_runs import add_node, printed
-from tests.cli.running import lines, one_line, run, written
+from tests.cli.init_runs import add_node, codes, printed, remarks, says, warned
+from tests.cli.running import run, written
 from tests.support import builders
 
 DESKS = "init --nodes role=desk --timezone UTC"
@@ -41,8 +41,8 @@ def test_each_lendable_node_gets_a_machine(floors: Floors) -> None:
         floors.add(body["metadata"]["namespace"], body)
     consent = f"kubectl label node {LONG} desk-7 --overwrite {CONSENT_LABEL}=default"
     assert ended.err.endswith(f"\n{consent} --kubeconfig {floors.kubeconfig}\n")
-    assert [line.split()[7] for line in lines(ended.err, "left out")] == ["joined", "master"]
-    assert CLOSED_TAINT in one_line(ended.err, "--register-with-taints")
+    assert [each.text.split()[6] for each in remarks(ended, "NodeNeverLent")] == ["joined", "master"]
+    assert says(ended, "RegisterClosed", f"--register-with-taints={CLOSED_TAINT}")
     assert not [word for word in ("k0s", "SSH", "--reserve") if word in ended.err]
 
 
@@ -52,15 +52,15 @@ def test_consent_names_the_namespace_of_the_machines(floors: Floors) -> None:
     add_node(floors, "desk-7", (CONSENT_LABEL, "tokyo"), annotations={CLAIMED_BY_ANNOTATION: "tokyo/older"})
     consented = floors.run(f"{DESKS} -n tokyo -o json")
     assert {one["metadata"]["namespace"] for one in json.loads(consented.out)["items"]} == {"tokyo"}
-    assert "kubectl label" not in consented.err
-    assert "tokyo/older lends Node desk-7 already" in consented.err
+    assert "OptNodesIn" not in codes(consented)
+    assert says(consented, "NodeRefused", "tokyo/older", "desk-7")
     config = yaml.safe_load(floors.server.kubeconfig())
     config["contexts"][0]["context"]["namespace"] = "delhi"
     floors.kubeconfig.write_text(yaml.safe_dump(config))
     ended = floors.run(DESKS)
     assert {one["metadata"]["namespace"] for one in printed(ended)} == {"delhi"}
     assert ended.err.endswith(f"{CONSENT_LABEL}=delhi --kubeconfig {floors.kubeconfig}\n")
-    assert "from another namespace: desk-7 (tokyo)" in ended.err
+    assert says(ended, "ConsentToOtherNamespace", "desk-7 (tokyo)")
 
 
 @on_floors
@@ -79,20 +79,20 @@ def test_words_are_names_unless_a_node_has_the_label(floors: Floors) -> None:
     add_node(floors, "desk-8", ("row", "b"))
     add_node(floors, "gpu")
     add_node(floors, LONG)
-    for texts, names, said in (
+    for texts, names, code in (
         (["desk-7"], ["desk-7"], ""),
         ([f"desk-8, {LONG}"], [LONG, "desk-8"], ""),
         (["desk-8", "desk-7,desk-8"], ["desk-7", "desk-8"], ""),
         (["node/gpu\nnode/desk-8\n"], ["desk-8", "gpu"], ""),
         (["desk-8", "row=a"], ["desk-7", "desk-8"], ""),
-        (["gpu"], ["desk-7"], "write node/gpu"),
+        (["gpu"], ["desk-7"], "NameReadAsLabel"),
         (["row,role"], ["desk-7", "desk-8"], ""),
         (["row,!gpu"], ["desk-8"], ""),
-        (["row=a", "row in (b)"], ["desk-8"], "--nodes row=a is ignored"),
+        (["row=a", "row in (b)"], ["desk-8"], "SelectorIgnored"),
     ):
         ended = floors.run("init", *(f"--nodes={text}" for text in texts))
         assert [one["spec"]["node"]["name"] for one in printed(ended)[1:]] == names, texts
-        assert said in ended.err
+        assert "".join(each.code for each in remarks(ended, "NameReadAsLabel", "SelectorIgnored")) == code
 
 
 @on_floors
@@ -132,9 +132,9 @@ def test_owner_options_add_to_the_pattern(floors: Floors) -> None:
     ended = floors.run(f"{DESKS} --program steam --away-for 1h30m")
     schedule, machine = printed(ended)
     assert machine["spec"]["reclaim"] == {"awayFor": "90m"}
-    assert "reclaim by hand" in one_line(ended.err, "5spot reclaim release")
-    assert "even at the desk" in one_line(ended.err, "--on-unlock")
-    assert one_line(ended.err, "drains them at once")
+    assert says(ended, "WaitForOwner", "5spot reclaim release")
+    assert says(ended, "AwayWithoutTrigger", "--on-unlock")
+    assert says(ended, "OptNodesIn", "at once")
     floors.add("default", {**machine, "metadata": {"name": "accepted"}})
     machine["spec"]["reclaim"]["rejoin"] = "NextWindow"
     like = written(floors.kubeconfig.parent, schedule, machine)
@@ -150,9 +150,9 @@ def test_owner_options_add_to_the_pattern(floors: Floors) -> None:
     ended = floors.run(f"{DESKS} --overwrite --on-unlock --wake-up")
     assert "ownerFirst" not in ended.out + ended.err
     assert printed(ended)[1]["spec"]["reclaim"] == {**added, "wakeUp": True}
-    assert "Install the node agent on each host, or it takes no pods" in ended.err
-    assert one_line(ended.err, "A Node opens once its owner has been away for 5m")
-    assert one_line(ended.err, "drains them at once")
+    assert says(ended, "InstallAgent", "takes no pods")
+    assert says(ended, "WaitForOwner", "for 5m")
+    assert says(ended, "OptNodesIn", "at once")
     sheet = like.with_name("hosts.csv")
     sheet.write_text("name,address\ndesk-1,192.0.2.1\n")
     ended = run("init", sheet, "--cluster", "night", "--on-unlock", "--keep-awake", "--rejoin", "1h30m")
@@ -170,11 +170,10 @@ def test_windows_and_wsl_nodes_get_a_warning(floors: Floors) -> None:
         add_node(floors, name)
         floors.server.world.store.get("nodes", ("", name))["status"] = {"nodeInfo": info}
     ended = floors.run(DESKS, "--on-unlock")
-    assert [line.rpartition(": ")[2] for line in lines(ended.err, "Warning: ")] == [
-        "labelled, reported",
-        "inside",
-    ]
-    assert "Warning" not in floors.run("init --nodes plain --on-unlock").err
+    assert warned(ended) == ["NodeRunsWindows", "NodeRunsInWsl"]
+    assert ended.remark("NodeRunsWindows").text.endswith(": labelled, reported")
+    assert ended.remark("NodeRunsInWsl").text.endswith(": inside")
+    assert not warned(floors.run("init --nodes plain --on-unlock"))
 
 
 @on_floors
@@ -192,15 +191,14 @@ def test_first_drain_names_the_pods_that_it_evicts(floors: Floors) -> None:
         metadata = {"name": name, "labels": labels, "ownerReferences": owners if owner else []}
         spec = {"nodeName": node, "containers": [{"name": "c", "image": "i"}]}
         floors.server.create("v1", "pods", {"metadata": metadata, "spec": spec}, "default")
-    said = floors.run(DESKS).err
-    assert one_line(said, "will evict") == (
-        "Warning: 5-Spot will evict these pods from desk-7: default/bare, default/shop; "
-        "no controller replaces default/bare"
+    ended = floors.run(DESKS)
+    assert ended.remark("PodsToEvict").message.endswith(
+        "from desk-7: default/bare, default/shop; no controller replaces default/bare"
     )
-    assert " No pod is to be evicted now from desk-8.\n" in said
-    assert "may drain them at once: desk-7\n" in said
+    assert ended.remark("NothingToEvict").text.endswith("from desk-8")
+    assert ended.remark("ConsentGiven").text.endswith(": desk-7")
     floors.server.authorizer = lambda _, asked: asked.resource != "pods"
-    assert "desk-8, which could not be read" in floors.run(DESKS).err
+    assert [each.subject for each in remarks(floors.run(DESKS), "PodsUnread")] == ["desk-7", "desk-8"]
 
 
 @on_floors
@@ -228,7 +226,7 @@ def test_like_drops_the_defaults_of_an_export(floors: Floors) -> None:
         "init --nodes desk-7 --like", str(written(floors.kubeconfig.parent, schedule, exported))
     )
     assert printed(ended)[1]["spec"] == machine["spec"]
-    assert "do not get" not in ended.err
+    assert not remarks(ended, "HostMetadataNotCopied", "StateNotCopied")
 
 
 @on_floors
@@ -240,7 +238,7 @@ def test_label_is_copied_from_the_nodes(floors: Floors) -> None:
         {"example.com/Room": "a101"},
         False,
     )
-    assert one_line(ended.err, "Warning: these Nodes lack the label").endswith(": desk-8")
+    assert ended.remark("NodesLackLabel").text.endswith(": desk-8")
     wrong = floors.run(DESKS, "--label", "room")
     assert (wrong.status, wrong.out, "the Nodes have example.com/Room, role" in wrong.err) == (1, "", True)
 

@@ -5,11 +5,20 @@ import shlex
 import pytest
 
 from tests.cli.floors import Floors
-from tests.cli.init_runs import floors_with_nodes, live, of_sheet, printed, retired, store
-from tests.cli.running import Ended, one_line, written
+from tests.cli.init_runs import (
+    codes,
+    floors_with_nodes,
+    live,
+    of_sheet,
+    printed,
+    remarks,
+    retired,
+    says,
+    store,
+    warned,
+)
+from tests.cli.running import Ended, written
 
-EVERY_ROW = "every row is lent"
-RETIRE = "to retire"
 CAPI = "--cluster=night"
 TAKING_PART = (
     *("lend", "Lend?", "Lend (y/n)", "LEND Y/N", "Do not lend", "Don't lend", "DoNotLend", "OK to lend?"),
@@ -48,18 +57,19 @@ def test_only_a_heading_on_taking_part_gets_a_warning(tmp_path, subtests):
         with subtests.test(heading):
             ended = with_column(tmp_path, heading, "yes NO")
             assert len(printed(ended)) == 3
-            assert one_line(ended.err, EVERY_ROW, "--only").startswith("Warning: ") == (
-                heading in TAKING_PART
+            assert says(
+                ended, "ColumnChoosesNoRows" if heading in TAKING_PART else "ColumnsIgnored", "--only"
             )
+            assert len(remarks(ended, "ColumnChoosesNoRows", "ColumnsIgnored")) == 1
 
 
 def test_ignored_columns_share_one_note(tmp_path):
-    err = with_column(tmp_path, "GPU,Emprestar?", "y,sim n,não").err
-    assert one_line(err, EVERY_ROW).startswith("  The columns emprestar?, gpu are ignored")
+    ended = with_column(tmp_path, "GPU,Emprestar?", "y,sim n,não")
+    assert ended.remark("ColumnsIgnored").subject == "emprestar?, gpu"
 
 
 def test_heading_on_lending_keeps_the_better_advice(tmp_path):
-    assert one_line(with_column(tmp_path, "Lending priority", "1 2").err, "if it means priority")
+    assert says(with_column(tmp_path, "Lending priority", "1 2"), "ColumnHasNoEffect", "--column priority=")
 
 
 def test_commented_node_is_named_in_each_form(floors, subtests):
@@ -85,8 +95,8 @@ def test_warning_has_a_command_for_the_same_cluster(floors):
     store(floors, beside(floors, "node\nd1\nd2\nOld_D4\n"))
     floors.kubeconfig = floors.kubeconfig.rename(floors.kubeconfig.with_name("my config"))
     ended = beside(floors, "node\nd1\n#d2\n#Old_D4\n")
-    assert one_line(ended.err, RETIRE) == (
-        "Warning: d2, old-d4 are commented out, but stay lent; to retire them, run: "
+    assert ended.remark("LeftOutStaysLent").message == (
+        "d2, old-d4 are commented out, but stay lent; to retire them, run: "
         f"kubectl delete sm d2 old-d4 -n default --kubeconfig {shlex.quote(str(floors.kubeconfig))}"
     )
     assert ended.out == beside(floors, "node\nd1\n").out
@@ -136,8 +146,9 @@ def test_machine_that_is_not_lent_gets_no_warning(floors, subtests):
     for switch in ({"enabled": False, "killSwitch": False}, {"enabled": True, "killSwitch": True}):
         with subtests.test(**switch):
             machine["spec"] |= switch
-            said = one_line(beside(floors, "node\nd1\n#d2\n").err, RETIRE)
-            assert said.startswith("Note: d2 is commented out, but stays stored, although switched off;")
+            ended = beside(floors, "node\nd1\n#d2\n")
+            assert (retired(ended), "LeftOutStaysLent" in codes(ended)) == (["d2 -n default"], False)
+            assert ended.remark("LeftOutStaysStored").level == "note"
     machine["metadata"]["deletionTimestamp"] = "2026-03-02T06:30:00Z"
     assert retired(beside(floors, "node\nd1\n#d2\n")) == []
 
@@ -148,4 +159,4 @@ def test_tenant_learns_that_other_namespaces_are_unknown(floors):
     floors.server.authorizer = lambda _, asked: asked.namespace == "default"
     ended = beside(floors, sheet.replace("d2", "#d2").replace("d3", "#d3"), CAPI)
     assert retired(ended) == ["d2 -n default"]
-    assert one_line(ended.err, "Warning: it is unknown whether another namespace lends")
+    assert "NamespacesUnlisted" in warned(ended)

@@ -2,8 +2,20 @@
 
 import pytest
 
-from tests.cli.init_runs import beside, floors_with_nodes, names, of_sheet, printed, retired, store
-from tests.cli.running import lines, one_line, run, written
+from tests.cli.init_runs import (
+    beside,
+    codes,
+    floors_with_nodes,
+    names,
+    of_sheet,
+    printed,
+    remarks,
+    retired,
+    says,
+    store,
+    warned,
+)
+from tests.cli.running import one_line, run, written
 
 SITES = "node,Site,Lend?,Opt out\nd1,London,yes,\nd2,London,no,x\nd3,Tokyo, YES ,\nd4,Delhi,Não,\n"
 YES = "--only=Lend?=yes"
@@ -100,9 +112,9 @@ def test_left_out_rows_take_one_line_with_whole_values(tmp_path):
     long = "Awaiting disposal " * 9 + "x"
     rows = "".join(f"d{number},state {number}\n" for number in range(38, 0, -1))
     sheet = f"node,Status\nlent,ok\n,{long}\n{rows}"
-    said = one_line(of_sheet(tmp_path, sheet, "--only=Status=ok").err, "leaves out")
+    said = of_sheet(tmp_path, sheet, "--only=Status=ok").remark("RowsNotChosen").text
     assert "39 rows: line 3, d38, d37, d36, d35, d34, d33, d32, d31, d30 and 29 more." in said
-    assert (f"Status has '{long}', 'state 38'" in said, said.endswith("'state 30' and 29 more.")) == (
+    assert (f"Status has '{long}', 'state 38'" in said, said.endswith("'state 30' and 29 more")) == (
         True,
         True,
     )
@@ -110,15 +122,16 @@ def test_left_out_rows_take_one_line_with_whole_values(tmp_path):
 
 
 def test_ignored_columns_leave_no_row_out(tmp_path):
-    err = of_sheet(tmp_path, SITES, YES).err
-    assert one_line(err, "The column site is ignored, and leaves no row out")
-    assert one_line(err, "Warning: the column").endswith("add --only 'Opt out=VALUE'")
+    ended = of_sheet(tmp_path, SITES, YES)
+    assert says(ended, "ColumnsIgnored", "site", "no row out")
+    assert ended.remark("ColumnChoosesNoRows").remedy.endswith("add --only 'Opt out=VALUE'")
 
 
 def test_label_leaves_no_row_out(tmp_path):
-    err = of_sheet(tmp_path, SITES, "--label=Lend?", "--only=Opt out=").err
-    assert one_line(err, "Warning: the column lend? is only a label, so every row is lent")
-    assert not lines(of_sheet(tmp_path, SITES, "--column=lend=Lend?", YES).err, "only a label")
+    ended = of_sheet(tmp_path, SITES, "--label=Lend?", "--only=Opt out=")
+    assert says(ended, "ColumnChoosesNoRows", "lend?", "label")
+    ended = of_sheet(tmp_path, SITES, "--column=lend=Lend?", YES)
+    assert ended.remark("ColumnChoosesNoRows").subject == "opt_out"
 
 
 def test_only_chosen_rows_give_the_machines_an_agent(tmp_path):
@@ -128,11 +141,8 @@ def test_only_chosen_rows_give_the_machines_an_agent(tmp_path):
 
 def test_warning_quotes_the_cell_of_a_host_that_stays_lent(floors):
     ended = beside(floors, "node,Lend?\nd1,yes\nd2,no\nd3,no\nd4,y\nd9,no\n", YES)
-    assert ended.err.partition("What needs attention:\n")[2].startswith(
-        "Warning: d4 (Lend? is 'y'), d2, d3 (Lend? is 'no') are left out, but stay lent, unless an apply "
-        "that prunes deletes them; to retire them, unless another run prints them, "
-        "run: kubectl delete sm d2 d3 d4 "
-    )
+    assert warned(ended)[0] == "LeftOutStaysLent"
+    assert says(ended, "LeftOutStaysLent", "d4 (Lend? is 'y'), d2, d3 (Lend? is 'no')", "delete sm d2 d3 d4 ")
 
 
 def test_hosts_of_another_run_get_their_own_command(floors):
@@ -157,9 +167,9 @@ def test_last_host_is_retired_although_nothing_is_printed(floors, subtests):
 
 def test_unread_cluster_is_no_all_clear(floors):
     folder = floors.kubeconfig.parent
-    assert one_line(of_sheet(folder, SITES, YES).err, "unknown whether a host that is left out")
-    assert not lines(beside(floors, SITES, YES).err, "unknown whether")
+    assert "MachinesUnread" in codes(of_sheet(folder, SITES, YES))
+    assert not remarks(beside(floors, SITES, YES), "MachinesUnread", "NamespacesUnlisted")
     floors.server.authorizer = lambda *_: False
     ended = beside(floors, "node,Lend?\nd2,no\n", YES)
     assert (ended.status, "no row has 'yes'" in ended.err) == (1, True)
-    assert one_line(ended.err, "unknown whether a host that is left out")
+    assert "MachinesUnread" in codes(ended)

@@ -9,8 +9,8 @@ import pytest
 
 from fivespot.core.names import CONSENT_LABEL, PROVIDER_GROUP
 from tests.cli.floors import Floors, on_floors, provider, reference
-from tests.cli.init_runs import add_node, init, live, names, of_sheet, printed, store
-from tests.cli.running import lines, one_line, run, written
+from tests.cli.init_runs import add_node, codes, init, live, names, of_sheet, printed, remarks, says, store
+from tests.cli.running import one_line, run, written
 from tests.support import builders
 from tests.support.desks import nights, plain_desk
 
@@ -39,7 +39,7 @@ def test_advised_form_of_nodes_selects_both_words(floors: Floors) -> None:
 
 def test_advised_only_survives_the_shell(tmp_path: Path) -> None:
     sheet = 'node,"Don\'t lend\n(1=no)"\na,1\nb,0\n'
-    advised = one_line(of_sheet(tmp_path, sheet).err, "to choose rows by it").partition(", add ")[2]
+    advised = of_sheet(tmp_path, sheet).remark("ColumnChoosesNoRows").remedy.partition(", add ")[2]
     assert of_sheet(tmp_path, sheet, *shell_words(advised)).status == 1
     assert names(of_sheet(tmp_path, sheet, *shell_words(advised.replace("VALUE", "0"))))[1:] == ["b"]
 
@@ -60,9 +60,10 @@ def test_advice_to_keep_a_schedule_keeps_its_hours(floors: Floors) -> None:
     store(floors, floors.run("init --nodes desk-7 --schedule timetable --timezone Asia/Tokyo"))
     like = written(folder, nights(), plain_desk("a"), name="like.yaml")
     command = f"init --nodes desk-7 --overwrite --like {like}"
-    (value,) = re.findall(r"to keep the old one, add --schedule (\S+)", (first := floors.run(command)).err)
+    remedy = floors.run(command).remark("ApplyMovesMachines").remedy
+    (value,) = re.findall(r"add --schedule (\S+)", remedy)
     if value == "FILE":
-        ((kind, name),) = re.findall(r"kubectl get (\S+) (\S+) -n default -o yaml", first.err)
+        ((kind, name),) = re.findall(r"kubectl get (\S+) (\S+) -n default -o yaml", remedy)
         value = str(written(folder, live(floors, name, f"{kind}s.{PROVIDER_GROUP}")))
     schedule, machine = printed(floors.run(command, "--schedule", value))
     assert (machine["spec"]["schedule"]["name"], schedule["spec"]["timezone"]) == ("timetable", "Asia/Tokyo")
@@ -77,15 +78,16 @@ def test_advised_renaming_gives_the_hours_of_the_file(floors: Floors) -> None:
         return [option, str(file)]
 
     add_node(floors, "desk-7")
+    clashes = ("StoredScheduleNotChosen", "ScheduleDecidesForOthers")
     for command in ("init --nodes desk-7 -n tokyo", "init --nodes desk-7 -n tokyo --overwrite"):
         for option in ("--like", "--schedule"):
-            advice = one_line(floors.run(command, *flags(option, "nights")).err, "another name")
+            (advice,) = (it.remedy for it in remarks(floors.run(command, *flags(option, "nights")), *clashes))
             assert ("make the same edit in each copy" in advice) == ("in its file" in advice)
             if "--schedule NAME" in advice:
                 ended = floors.run(command, *flags(option, "nights"), "--schedule=mine")
             else:
                 ended = floors.run(command, *flags(option, "mine"))
-            assert ("Europe/Oslo" in ended.out, "another name" in ended.err) == (True, False)
+            assert ("Europe/Oslo" in ended.out, remarks(ended, *clashes)) == (True, [])
 
 
 def test_advised_column_survives_the_shell(tmp_path: Path) -> None:
@@ -120,9 +122,9 @@ def test_option_for_an_ignored_column_is_accepted(tmp_path: Path, subtests: pyte
         ("name,address", "a,192.0.2.1", ["--like", like]),
     ):
         sheet = f"{first},programs,{headings}\n{host},java{',x' * len(values)}\n"
-        err = of_sheet(tmp_path, sheet, *flags).err
-        assert len(lines(err, "Warning: the column ", "is ignored")) == len(values)
-        for option in re.findall(r"is ignored; (\S+) sets this", err):
+        ignored = remarks(of_sheet(tmp_path, sheet, *flags), "ColumnHasNoEffect")
+        assert len(ignored) == len(values)
+        for option in re.findall(r"(?m)^(\S+) sets this", "\n".join(each.remedy for each in ignored)):
             with subtests.test(option, flags=flags[:1]):
                 assert of_sheet(tmp_path, sheet, *flags, option, *values[option]).status == 0
 
@@ -131,9 +133,9 @@ def test_column_ssh_secret_ends_its_warning(tmp_path: Path) -> None:
     own_key = {"spec.infrastructureSpec.spec.sshKeyRef": {"name": "desk-9-key"}}
     like = written(tmp_path, builders.changed(builders.scheduled_machine("desk-9"), own_key))
     sheet = "name,address,ssh_secret\na,192.0.2.1,a-key\nb,192.0.2.2,"
-    assert "add the column ssh_secret" in init(tmp_path, sheet, "--like", like).err
+    assert says(init(tmp_path, sheet, "--like", like), "HostNameInSpec", "ssh_secret")
     ended = init(tmp_path, f"{sheet}b-key", "--like", like)
-    assert ("desk-9" in ended.out, "add the column ssh_secret" in ended.err) == (False, False)
+    assert ("desk-9" in ended.out, "HostNameInSpec" in codes(ended)) == (False, False)
 
 
 @on_floors

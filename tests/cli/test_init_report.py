@@ -2,8 +2,9 @@
 
 import shlex
 
+from fivespot.core.names import CONSENT_LABEL
 from tests.cli.floors import Floors, on_floors
-from tests.cli.init_runs import add_node
+from tests.cli.init_runs import add_node, of_sheet
 from tests.cli.running import one_line, run
 
 HEADINGS = ["How the sheet was read:", "What needs attention:", "What to do next:"]
@@ -29,6 +30,14 @@ def test_right_sheet_needs_no_attention(floors: Floors) -> None:
     add_node(floors, "desk-1")
     (sheet := floors.kubeconfig.with_name("desks.csv")).write_text("node,programs\ndesk-1,java\n")
     assert [*groups(floors.run("init", str(sheet)).err)] == [HEADINGS[0], HEADINGS[2]]
+
+
+def test_commands_of_all_namespaces_are_the_last_lines(tmp_path):
+    ended = of_sheet(tmp_path, "node,namespace\nd1,east\nd2,west\nd3,east\n")
+    assert ended.err.splitlines()[-2:] == [
+        f"kubectl label node d1 d3 --overwrite {CONSENT_LABEL}=east",
+        f"kubectl label node d2 --overwrite {CONSENT_LABEL}=west",
+    ]
 
 
 def test_unknown_heading_gets_a_command_for_each_way(tmp_path):

@@ -11,8 +11,8 @@ import yaml
 
 from fivespot.core.names import OVERRIDE_OF, PROVIDER_GROUP
 from tests.cli.floors import Floors, on_floors, provider
-from tests.cli.init_runs import add_node, printed
-from tests.cli.running import EXAMPLES, Ended, lines, manifests, one_line, run, written
+from tests.cli.init_runs import add_node, codes, printed, says, warned
+from tests.cli.running import EXAMPLES, Ended, manifests, one_line, run, written
 from tests.support.builders import changed
 from tests.support.desks import nights, plain_desk
 
@@ -59,9 +59,12 @@ def test_stored_schedule_of_any_kind_is_followed(floors: Floors) -> None:
         floors.add(namespace, schedule)
         for ended in each_source(floors, "-n", namespace, "--schedule=cab"):
             assert (len(printed(ended)), followed(ended)) == (1, reference(schedule))
-            assert "stock hours" not in ended.err
+            assert "ScheduleUnsearched" not in codes(ended)
     for ended in each_source(floors, "--schedule=cab"):  # the namespace default has none
-        assert (followed(ended)["kind"], "stock hours" in ended.err) == ("TimeBasedSpotSchedule", False)
+        assert (followed(ended)["kind"], "ScheduleUnsearched" in codes(ended)) == (
+            "TimeBasedSpotSchedule",
+            False,
+        )
 
 
 @pytest.mark.quick(0)
@@ -72,11 +75,11 @@ def test_second_kind_of_a_name_is_chosen_by_its_export(floors: Floors) -> None:
     floors.add("default", SWITCH)
     for ended in each_source(floors, "--schedule=cab"):
         assert followed(ended) == reference(SWITCH)
-        one_line(ended.err, "Warning: ", "not the cluster's LockSpotSchedule", "get lockspotschedule cab")
+        assert says(ended, "NamesakeNotFollowed", "LockSpotSchedule", "get lockspotschedule cab")
     export = floors.server.world.store.get(f"lockspotschedules.{PROVIDER_GROUP}", ("default", "cab"))
     file = written(floors.kubeconfig.parent, export)
     for ended in each_source(floors, f"--schedule={file}"):
-        assert (followed(ended), "replaces" in ended.err) == (reference(LOCK), False)
+        assert (followed(ended), "ApplyReplacesFields" in codes(ended)) == (reference(LOCK), False)
 
 
 @pytest.mark.quick(0)
@@ -87,11 +90,11 @@ def test_kind_that_may_not_be_read_is_named(floors: Floors) -> None:
         floors.server.authorizer = lambda _, asked, plural=plural: asked.resource != plural
         for ended in each_source(floors, "--schedule=cab"):
             assert ended.status == 0
-            one_line(ended.err, "Warning: ", "cab has the stock hours", f"you may not get {kind} in")
-    assert not any("stock hours" in ended.err for ended in each_source(floors))
+            assert says(ended, "ScheduleUnsearched", "cab", f"you may not get {kind} in")
+    assert not any("ScheduleUnsearched" in codes(ended) for ended in each_source(floors))
     floors.server.authorizer = lambda _, asked: asked.resource == "nodes"
     for ended in each_source(floors, "--schedule=cab", "--overwrite"):
-        one_line(ended.err, "Warning: ", "cab has the stock hours")
+        assert says(ended, "ScheduleUnsearched", "cab")
 
 
 @pytest.mark.quick(0)
@@ -122,7 +125,7 @@ def test_schedule_of_a_file_is_printed_with_its_members(floors: Floors) -> None:
             assert [(reference(it), it["spec"]) for it in schedules] == [
                 (reference(it), it["spec"]) for it in wanted
             ]
-            assert (followed(ended), "nights and weekends" in ended.err) == (reference(wanted[0]), False)
+            assert (followed(ended), says(ended, "OutputSummary", str(file))) == (reference(wanted[0]), True)
 
 
 @pytest.fixture
@@ -147,8 +150,8 @@ def test_name_stays_a_name_and_gets_a_warning(folder: Path) -> None:
     }.items():
         ended = offline("--schedule", name)
         assert followed(ended) == reference(nights(name=name))
-        one_line(ended.err, "Warning: ", "is read as a name", said)
-        one_line(ended.err, "Warning: ", "has the stock hours", "the cluster was not read")
+        assert says(ended, "ScheduleReadAsName", said)
+        assert says(ended, "ScheduleUnsearched", "the cluster was not read")
     assert followed(offline("--schedule=./cab")) == reference(LOCK)
 
 
@@ -173,7 +176,7 @@ def test_file_replaces_the_schedule_of_like(folder: Path) -> None:
         reference(LOCK),
         7,
     )
-    assert (lines(ended.err, "lacks"), lines(ended.err, "Warning: ", "LockSpotSchedule")) == ([], [])
+    assert warned(ended) == ["NodesUnchecked"]
 
 
 def test_what_a_copy_lacks_or_changes_is_named(folder: Path) -> None:
@@ -181,7 +184,9 @@ def test_what_a_copy_lacks_or_changes_is_named(folder: Path) -> None:
     written(folder, {**BOTH, "metadata": metadata}, name="both.yaml")
     ended = offline("--schedule=both.yaml", "-n", "b")
     assert [it["metadata"]["namespace"] for it in printed(ended)] == ["b", "b"]
-    for said in ("TimeBasedSpotSchedule", "LockSpotSchedule", "the annotations by", "namespace b"):
+    assert says(ended, "AnnotationsNotCopied", " by ")
+    assert says(ended, "ScheduleCopiedToNamespace", "namespace b")
+    for said in ("TimeBasedSpotSchedule", "LockSpotSchedule"):
         one_line(ended.err, "Warning: ", said)
 
 

@@ -5,12 +5,13 @@ from pathlib import Path
 import pytest
 
 from tests.cli.floors import Floors, provider, reference
-from tests.cli.init_runs import floors_with_nodes, live, of_sheet, printed, store
+from tests.cli.init_runs import codes, floors_with_nodes, live, of_sheet, printed, remarks, says, store
 from tests.cli.running import Ended, lines, one_line, run, written
 from tests.support.desks import placed, plain_desk
 
 CLOCK = "TimeBasedSpotSchedule"
 COMPOSITE = "CompositeSpotSchedule"
+EDITS = ("ApplyReplacesFields", "ApplyMovesMachines")
 SHEET = "node,Hours\nd1,London\nd2,Lab C6\nd3,tokyo\n"
 
 
@@ -79,17 +80,17 @@ def test_notes_show_the_hours_beside_the_machines(tmp_path):
         provider(CLOCK, "whole", daysOfWeek=["sat-sun"], hoursOfDay=["0-23"]),
         provider("DeskLock", "lock"),
     )
-    err = by_hours(tmp_path, f"{SHEET}d4,20h-8h\nd5,whole\nd6,lock\nd7,lab c6\n", schedules=schedules).err
+    ended = by_hours(tmp_path, f"{SHEET}d4,20h-8h\nd5,whole\nd6,lock\nd7,lab c6\n", schedules=schedules)
     exceptions = "with exceptions from 2030-01-01 to 2030-01-03, but disabled"
-    assert [line.removeprefix("  The schedule ") for line in lines(err, "  The schedule ")] == [
-        f"20h-8h (mon-fri 19:00-07:00 in UTC, {exceptions}) has 1 machine: d4.",
-        "lab-c6 (mon-fri 19:00-07:00 in Europe/Lisbon) has 2 machines: d2, d7.",
-        "lock (a DeskLock) has 1 machine: d6.",
-        "london (allOf london-nights, freeze) has 1 machine: d1.",
-        "tokyo (allOf tokyo-nights, freeze) has 1 machine: d3.",
-        "whole (sat-sun at the hours 0-23 in UTC) has 1 machine: d5.",
+    assert [each.text.removeprefix("the schedule ") for each in remarks(ended, "ScheduleAssigned")] == [
+        f"20h-8h (mon-fri 19:00-07:00 in UTC, {exceptions}) has 1 machine: d4",
+        "lab-c6 (mon-fri 19:00-07:00 in Europe/Lisbon) has 2 machines: d2, d7",
+        "lock (a DeskLock) has 1 machine: d6",
+        "london (allOf london-nights, freeze) has 1 machine: d1",
+        "tokyo (allOf tokyo-nights, freeze) has 1 machine: d3",
+        "whole (sat-sun at the hours 0-23 in UTC) has 1 machine: d5",
     ]
-    assert one_line(err, "the member tokyo-nights (mon-fri 19:00-07:00 in Asia/Tokyo)")
+    assert says(ended, "MemberCopied", "tokyo-nights (mon-fri 19:00-07:00 in Asia/Tokyo)")
 
 
 def test_each_unknown_name_gets_one_error(tmp_path):
@@ -117,9 +118,10 @@ def test_only_printed_schedules_are_linted(tmp_path):
 
 
 def test_member_of_a_composite_gets_a_warning(tmp_path):
-    assert not lines(by_hours(tmp_path, SHEET).err, "is a member")
-    err = by_hours(tmp_path, f"{SHEET}d4,Freeze\n").err
-    assert one_line(err, "Warning: freeze alone decides when to lend d4", "member of london, tokyo")
+    assert "MemberDecidesAlone" not in codes(by_hours(tmp_path, SHEET))
+    assert says(
+        by_hours(tmp_path, f"{SHEET}d4,Freeze\n"), "MemberDecidesAlone", "freeze", "d4", "london, tokyo"
+    )
 
 
 def test_name_of_two_kinds_means_the_composite_or_is_refused(tmp_path):
@@ -137,9 +139,8 @@ def test_different_cells_never_name_one_schedule(tmp_path):
 
 
 def test_cell_that_loses_a_mark_gets_a_note(tmp_path):
-    assert one_line(
-        by_hours(tmp_path, f"{SHEET}d4,Tokyo\n".replace("London", "London?")).err, "marks"
-    ).endswith(": 'London?'")
+    ended = by_hours(tmp_path, f"{SHEET}d4,Tokyo\n".replace("London", "London?"))
+    assert ended.remark("ScheduleCellHasMarks").text.endswith(": 'London?'")
 
 
 def test_one_schedule_does_not_choose_the_namespace(tmp_path):
@@ -177,7 +178,7 @@ def test_folder_is_read_only_with_its_path(tmp_path, monkeypatch):
     (tmp_path / "hours").mkdir()
     for number, body in enumerate(SCHEDULES):
         written(tmp_path / "hours", body, name=f"{number}.yaml")
-    assert one_line(of_sheet(tmp_path, SHEET, "--schedule=hours").err, "Warning: ", "write ./hours")
+    assert says(of_sheet(tmp_path, SHEET, "--schedule=hours"), "ScheduleReadAsName", "write ./hours")
     refused = of_sheet(tmp_path, SHEET, "--schedule=hours", "--schedule-by=Hours")
     assert (refused.status, "write ./hours" in refused.err) == (2, True)
     assert (
@@ -196,8 +197,8 @@ def test_option_needs_a_sheet_its_column_and_a_file(tmp_path):
 
 
 def test_forgotten_option_is_named(tmp_path):
-    assert one_line(of_sheet(tmp_path, SHEET).err, "Warning: the column hours", "--schedule-by Hours")
-    assert not lines(by_hours(tmp_path, SHEET).err, "the column hours")
+    assert says(of_sheet(tmp_path, SHEET), "ColumnHasNoEffect", "--schedule-by Hours")
+    assert not remarks(by_hours(tmp_path, SHEET), "ColumnHasNoEffect", "ColumnsIgnored")
     assert one_line(of_sheet(tmp_path, SHEET, "--schedule", tmp_path / "hours.yaml").err, "--schedule-by")
 
 
@@ -206,39 +207,41 @@ def test_like_moves_all_machines_unless_the_column_is_named(tmp_path):
     like = written(tmp_path, *printed(first), name="fleet.yaml")
     moved = of_sheet(tmp_path, SHEET, "--like", like)
     assert {*followed(moved).values()} == {"london"}
-    assert one_line(moved.err, "differ in spec.schedule", "--schedule-by")
+    assert says(moved, "PatternMachinesDiffer", "spec.schedule", "--schedule-by")
     kept = by_hours(tmp_path, SHEET, "--like", like)
-    assert (kept.out, "differ in" in kept.err) == (first.out, False)
+    assert (kept.out, "PatternMachinesDiffer" in codes(kept)) == (first.out, False)
 
 
 def test_unchanged_sheet_changes_nothing(floors):
-    assert "Warning: an apply" not in beside(floors, SHEET).err
+    assert not remarks(beside(floors, SHEET), *EDITS)
 
 
 def test_changed_cell_is_reported_as_a_move(floors):
-    err = beside(floors, SHEET.replace("d3,tokyo", "d3,Lab C6")).err
-    assert lines(err, "Warning: an apply") == [
-        f"Warning: an apply moves ScheduledMachine default/d3 from {COMPOSITE} tokyo to {CLOCK} lab-c6"
-    ]
-    forgotten = of_sheet(floors.kubeconfig.parent, SHEET, "--kubeconfig", floors.kubeconfig).err
-    assert len(lines(forgotten, "an apply moves", "--schedule-by COLUMN")) == 3
-    assert "add --schedule " not in forgotten
+    (moved,) = remarks(beside(floors, SHEET.replace("d3,tokyo", "d3,Lab C6")), *EDITS)
+    assert moved.message.endswith(f"ScheduledMachine default/d3 from {COMPOSITE} tokyo to {CLOCK} lab-c6")
+    forgotten = of_sheet(floors.kubeconfig.parent, SHEET, "--kubeconfig", floors.kubeconfig)
+    assert ["--schedule-by COLUMN" in it.remedy for it in remarks(forgotten, "ApplyMovesMachines")] == [
+        True
+    ] * 3
+    assert "add --schedule " not in forgotten.err
 
 
 def test_changed_member_replaces_that_of_the_cluster(floors):
     changed = [hours("freeze", "Asia/Tokyo") if each == hours("freeze") else each for each in SCHEDULES]
-    assert one_line(
-        beside(floors, SHEET, schedules=changed).err, f"replaces spec.timezone of {CLOCK} default/freeze"
+    assert says(
+        beside(floors, SHEET, schedules=changed),
+        "ApplyReplacesFields",
+        f"spec.timezone of {CLOCK} default/freeze",
     )
 
 
 def test_dropped_schedule_of_another_machine_gets_a_warning(floors, subtests):
     moved = SHEET.replace("d3,tokyo", "d3,london")
-    assert not lines(beside(floors, moved).err, "the output lacks")
+    assert "NeededScheduleDropped" not in codes(beside(floors, moved))
     left_out = "node,Hours,Lend\nd1,london,yes\nd2,lab-c6,yes\nd3,tokyo,no\n"
-    assert not lines(beside(floors, left_out, "--only=lend=yes").err, "the output lacks")
+    assert "NeededScheduleDropped" not in codes(beside(floors, left_out, "--only=lend=yes"))
     floors.add("default", plain_desk("own", schedule=live(floors, "d3")["spec"]["schedule"]))
-    assert not lines(beside(floors, SHEET).err, "the output lacks")
+    assert "NeededScheduleDropped" not in codes(beside(floors, SHEET))
     without_tokyo = [each for each in SCHEDULES if "tokyo" not in each["metadata"]["name"]]
     for case, ended in {
         "moved": beside(floors, moved),
@@ -246,4 +249,4 @@ def test_dropped_schedule_of_another_machine_gets_a_warning(floors, subtests):
         "left out": beside(floors, left_out, "--only=lend=yes"),
     }.items():
         with subtests.test(case):
-            assert one_line(ended.err, "the output lacks: default/own. ", "deletes tokyo, tokyo-nights, if")
+            assert says(ended, "NeededScheduleDropped", ": default/own. ", "deletes tokyo, tokyo-nights, if")

@@ -9,8 +9,8 @@ import yaml
 from fivespot.cli.init.rules.existing import full_spec
 from fivespot.cli.shared.fleets.rules.apply_patch import with_last_applied
 from tests.cli.floors import Floors, on_floors, provider, reference
-from tests.cli.init_runs import HOURS, init, live, names, printed, store
-from tests.cli.running import Ended, one_line, run
+from tests.cli.init_runs import HOURS, init, live, names, printed, says, store, warned
+from tests.cli.running import Ended, run
 from tests.support.desks import nights
 
 SHEET = "name,address,programs\nlab-1,192.0.2.201,java\nlab-2,192.0.2.202,java\n"
@@ -28,16 +28,16 @@ def beside(floors: Floors, sheet: str, *flags: str) -> Ended:
 def test_every_row_is_printed_and_each_effect_is_named(floors: Floors) -> None:
     folder = floors.kubeconfig.parent
     store(floors, init(folder, f"{SHEET}lab-3,192.0.2.203,java\n"))
-    assert "Warning" not in beside(floors, SHEET).err
+    assert not warned(beside(floors, SHEET))
     edited = SHEET.replace("201,java", "201,steam") + "renamed,192.0.2.203,java\n"
     ended = beside(floors, edited)
     assert (ended.status, ended.out) == (0, init(folder, edited).out)
-    assert one_line(ended.err, "Warning: an apply replaces spec.killIfCommands", "default/lab-1")
-    assert one_line(ended.err, "Warning: ", "another machine already", "default/lab-3")
+    assert says(ended, "ApplyReplacesFields", "spec.killIfCommands", "default/lab-1")
+    assert says(ended, "ApplyAddsSecondMachine", "default/lab-3")
     assert "lab-2" not in ended.err
     moved = beside(floors, SHEET, "-n", "tokyo")
     assert names(moved) == [HOURS, "lab-1", "lab-2"]
-    assert one_line(moved.err, "another machine already", "default/lab-1, default/lab-2")
+    assert says(moved, "ApplyAddsSecondMachine", "default/lab-1, default/lab-2")
 
 
 @on_floors
@@ -47,8 +47,10 @@ def test_warning_names_only_what_an_apply_changes(floors: Floors) -> None:
     first["spec"] |= {"killSwitch": True, "priority": 7}
     second["spec"] |= {"killSwitch": True}
     del second["metadata"]["annotations"]  # as after Flux
-    assert "Warning" not in beside(floors, SHEET, "--rejoin=2h").err
-    assert one_line(beside(floors, SHEET).err, "replaces spec.reclaim of", "default/lab-1, default/lab-2")
+    assert not warned(beside(floors, SHEET, "--rejoin=2h"))
+    assert says(
+        beside(floors, SHEET), "ApplyReplacesFields", "spec.reclaim of", "default/lab-1, default/lab-2"
+    )
 
 
 @on_floors
@@ -60,9 +62,11 @@ def test_stock_schedule_never_replaces_a_stored_one(floors: Floors) -> None:
         schedule, *machines = printed(ended := beside(floors, SHEET, *flags))
         assert (schedule["metadata"], full_spec(schedule)) == (stored["metadata"], full_spec(stored))
         assert ("enabled" in schedule["spec"], len(machines)) == (False, 2)
-        assert one_line(ended.err, "Warning: ", "the machines follow", "America/New_York")
-        assert "nights and weekends" not in ended.err
-    assert "Warning" not in beside(floors, SHEET, f"--schedule={HOURS}").err
+        assert says(
+            ended, "TimezoneIgnored" if len(flags) > 1 else "StoredScheduleNotChosen", "America/New_York"
+        )
+        assert "simulate" not in ended.remark("OutputSummary").text
+    assert not warned(beside(floors, SHEET, f"--schedule={HOURS}"))
 
 
 @on_floors
@@ -71,19 +75,17 @@ def test_only_a_new_fleet_gets_a_schedule_for_its_zone(floors: Floors) -> None:
     for flags, name in {"--timezone=Asia/Tokyo": f"{HOURS}-asia-tokyo", "--schedule=lab": "lab"}.items():
         schedule, *machines = printed(ended := beside(floors, SHEET, flags))
         assert {schedule["metadata"]["name"], *(it["spec"]["schedule"]["name"] for it in machines)} == {name}
-        assert "Warning" not in ended.err
+        assert not warned(ended)
     floors.add("default", printed(beside(floors, SHEET))[1])
     ended = beside(floors, SHEET, "--timezone=Asia/Tokyo")
     assert names(ended) == [HOURS, "lab-1", "lab-2"]
-    assert one_line(
-        ended.err, "Warning: --timezone is ignored", f"kubectl edit timebasedspotschedule {HOURS}"
-    )
+    assert says(ended, "TimezoneIgnored", f"kubectl edit timebasedspotschedule {HOURS}")
 
 
 @on_floors
 def test_forgotten_schedule_is_named(floors: Floors) -> None:
     store(floors, beside(floors, SHEET, "--schedule=timetable"))
-    assert one_line(beside(floors, SHEET).err, "Warning: ", "an apply moves", "add --schedule timetable")
+    assert says(beside(floors, SHEET), "ApplyMovesMachines", "add --schedule timetable")
 
 
 @on_floors
@@ -91,7 +93,7 @@ def test_namesake_of_another_kind_is_followed_or_named(floors: Floors) -> None:
     store(floors, beside(floors, SHEET, "--schedule=lab"))
     floors.add("default", provider("ManualSpotSchedule", "lab", active=True))
     ended = beside(floors, SHEET, "--schedule=lab")
-    assert one_line(ended.err, "Warning: ", "and not the cluster's ManualSpotSchedule default/lab")
+    assert says(ended, "NamesakeNotFollowed", "ManualSpotSchedule default/lab")
     for kind, name in (("ManualSpotSchedule", "lab"), ("PowerPriceSchedule", "cheap")):
         for machine in ("lab-1", "lab-2"):
             live(floors, machine)["spec"]["schedule"] = reference(kind, name)
@@ -105,8 +107,8 @@ def test_schedule_of_like_replaces_with_a_warning(floors: Floors) -> None:
     (like := floors.kubeconfig.with_name("like.yaml")).write_text(first.out.replace("19:00", "22:00"))
     ended = beside(floors, SHEET, "--like", str(like))
     assert printed(ended)[0]["spec"]["windows"][0]["start"] == "22:00"
-    assert one_line(ended.err, "Warning: an apply replaces spec.windows", HOURS)
-    assert one_line(ended.err, "Warning: ", "also decides for ScheduledMachine default/lab-3;")
+    assert says(ended, "ApplyReplacesFields", "spec.windows", HOURS)
+    assert says(ended, "ScheduleDecidesForOthers", "ScheduledMachine default/lab-3;")
 
 
 @pytest.mark.quick(0)
@@ -119,7 +121,7 @@ def test_each_namespace_is_compared_by_itself(floors: Floors) -> None:
         ended = beside(floors, SPREAD)
         assert names(ended) == [HOURS, HOURS, "a", "b", "c"]
         assert [it["spec"]["timezone"] == "Asia/Tokyo" for it in printed(ended)[:2]] == [False, True]
-        assert ("Warning: the namespace tokyo could not be read" in ended.err) == is_tenant
+        assert says(ended, "NamespaceUnread", "tokyo") == is_tenant
     named = ("--kubeconfig", str(floors.kubeconfig))
     refused = beside(floors, SPREAD, *named)
     assert (refused.status, refused.out, "--overwrite" in refused.err) == (1, "", True)
@@ -132,7 +134,7 @@ def test_dead_cluster_keeps_the_output(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, listens: bool
 ) -> None:
     offline = init(tmp_path, SHEET)
-    assert "Warning" not in offline.err
+    assert not warned(offline)
     with socket.socket() as dead:
         dead.bind(("127.0.0.1", 0))
         if listens:
@@ -149,5 +151,4 @@ def test_dead_cluster_keeps_the_output(
             (nodes := tmp_path / "desks.csv").write_text("node\ndesk-7\n")
             assert [run("init", nodes, *flags).status for flags in ([], ["--overwrite"])] == [1, 0]
     assert (ended.status, ended.out) == (0, offline.out)
-    assert "\nWarning: the cluster could not be read" in ended.err
-    assert ("no answer within" if listens else "127.0.0.1") in ended.err
+    assert says(ended, "ClusterUnread", "no answer within" if listens else "127.0.0.1")

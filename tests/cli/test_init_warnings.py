@@ -5,10 +5,11 @@ import contextlib
 import pytest
 
 from fivespot.cli.init.rules.columns import program_entries
-from fivespot.cli.shared.printing.output import echo_remarks
+from fivespot.cli.shared.printing.remarks import echo_remarks
 from fivespot.cli.shared.printing.terminal import escaped_output
-from tests.cli.init_runs import init, printed
-from tests.cli.running import lines, one_line, written
+from fivespot.core.public.remarks import info, warning
+from tests.cli.init_runs import init, printed, says, warned
+from tests.cli.running import lines, written
 from tests.support.fake_terminal import Terminal
 
 
@@ -30,43 +31,45 @@ def test_lists_of_other_languages_are_split():
 def test_program_is_read_unless_it_has_another_use(tmp_path):
     done = with_columns(tmp_path, "Program,processor,support", '"[java, blender]",i7,x')
     assert printed(done)[1]["spec"]["killIfCommands"] == ["java", "blender"]
-    assert "Warning" not in done.err
+    assert not warned(done)
     for flag in ("--label=program", "--column=course=program"):
         assert "killIfCommands" not in printed(with_columns(tmp_path, "program", "physics", flag))[1]["spec"]
     assert "two columns" in with_columns(tmp_path, "program,Program", "a,b").err
 
 
 def test_lost_value_gets_a_warning_before_notes(tmp_path, subtests):
-    for headings, cells, flags, said in (
-        ("Applications", "java", "", "add --column programs=applications"),
-        ("priorty", "7", "", "add --column priority=priorty"),
-        ("Anwendungen", "java", "", "no machine has a program"),
-        ("programs,Program 2", "java,steam", "", "program_2 is ignored; if it means programs, move"),
-        ("programs,apps", "java,steam", "--column=programs=apps", "programs (column 3) is ignored"),
-        ("apps,apps", "java,", "", "apps (column 3) is ignored"),
-        ("Time zone", "Asia/Tokyo", "", "--timezone sets this for all rows"),
-        ("Enabled", "False", "", "every row is lent"),
-        ("programs", "yes", "", "'yes' in line 2"),
-        ("programs", "java\ndesk-2,192.0.2.2", "", "no program in line 3,"),
-        ("programs", "java\n#desk-2,192.0.2.2", "", "line 3 is commented out"),
-        ("namespace", "east", "-n west", "replaces 'west' of --namespace in line 2"),
+    for headings, cells, flags, code, data in (
+        ("Applications", "java", "", "ColumnHasNoEffect", "--column programs=applications"),
+        ("priorty", "7", "", "ColumnHasNoEffect", "--column priority=priorty"),
+        ("Anwendungen", "java", "", "OwnerUnprotected", "no machine"),
+        ("programs,Program 2", "java,steam", "", "ColumnHasNoEffect", "into the column programs"),
+        ("programs,apps", "java,steam", "--column=programs=apps", "ColumnHasNoEffect", "programs (column 3)"),
+        ("apps,apps", "java,", "", "ColumnHasNoEffect", "apps (column 3)"),
+        ("Time zone", "Asia/Tokyo", "", "ColumnHasNoEffect", "--timezone"),
+        ("Enabled", "False", "", "ColumnChoosesNoRows", "enabled"),
+        ("programs", "yes", "", "AnswerAsProgram", "'yes' in line 2"),
+        ("programs", "java\ndesk-2,192.0.2.2", "", "OwnerUnprotected", "in line 3,"),
+        ("programs", "java\n#desk-2,192.0.2.2", "", "LinesCommentedOut", "line 3"),
+        ("namespace", "east", "-n west", "CellReplacesOption", "'west' of --namespace in line 2"),
     ):
-        with subtests.test(said):
-            err = with_columns(tmp_path, headings, cells, *flags.split()).err
-            assert one_line(err, "Warning: ", said)
-            assert "\n".join(["What needs attention:", *lines(err, "Warning: ")]) in err
-    assert "Warning" not in with_columns(tmp_path, "namespace", "West", "-n", "west", "--on-unlock").err
+        with subtests.test(data):
+            ended = with_columns(tmp_path, headings, cells, *flags.split())
+            assert says(ended, code, data)
+            assert code in warned(ended)
+            assert "\n".join(["What needs attention:", *lines(ended.err, "Warning: ")]) in ended.err
+    assert not warned(with_columns(tmp_path, "namespace", "West", "-n", "west", "--on-unlock"))
 
 
 def test_lost_values_of_the_pattern_are_named(tmp_path):
     schedule, machine = printed(with_columns(tmp_path, "programs", "java"))
     like = written(tmp_path, schedule, machine)
-    assert "Warning" not in with_columns(tmp_path, "programs", "steam; java", "--like", like).err
+    assert not warned(with_columns(tmp_path, "programs", "steam; java", "--like", like))
     machine["metadata"]["annotations"] = {"ticket": "7"}
     machine["spec"] |= {"clusterName": "day", "kubeconfigSecretRef": {"name": "day"}}
-    err = with_columns(tmp_path, "programs", "steam", "--like", written(tmp_path, schedule, machine)).err
-    for said in ("'java' of --like in line 2", "annotation ticket", "spec.kubeconfigSecretRef"):
-        assert one_line(err, "Warning: ", said)
+    ended = with_columns(tmp_path, "programs", "steam", "--like", written(tmp_path, schedule, machine))
+    assert says(ended, "CellReplacesOption", "'java' of --like in line 2")
+    assert says(ended, "StateNotCopied", "annotation ticket")
+    assert says(ended, "FieldOfOtherCluster", "spec.kubeconfigSecretRef")
 
 
 @pytest.mark.parametrize(("no_color", "mark"), [("", "\x1b[33m\x1b[1mWarning: \x1b[0m"), ("1", "Warning: ")])
@@ -74,5 +77,5 @@ def test_terminal_colours_only_the_mark(monkeypatch, no_color, mark):
     for name, value in {"COLUMNS": "80", "TERM": "xterm", "NO_COLOR": no_color}.items():
         monkeypatch.setenv(name, value)
     with contextlib.redirect_stderr(Terminal()) as screen, escaped_output():
-        echo_remarks(["advice"], warnings=["\x1b[2J"])
+        echo_remarks([info("Advice", "", "advice"), warning("Control", "", "\x1b[2J")])
     assert screen.getvalue() == f"{mark}\\u001b[2J\nadvice\n"

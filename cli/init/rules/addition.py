@@ -10,7 +10,7 @@ from typing import Final
 
 from fivespot.cli.init.rules.existing import (
     MAX_NAMES_PER_NOTE,
-    UNLISTED_NAMESPACES_TEXT,
+    UNLISTED_NAMESPACES,
     Existing,
     Key,
     Manifest,
@@ -31,11 +31,14 @@ from fivespot.core.errors import FivespotError
 from fivespot.core.kubernetes.bodies import name_of, value_at
 from fivespot.core.library.statements import grouped
 from fivespot.core.names import CLAIMED_BY_ANNOTATION, CONSENT_LABEL, MACHINE_KIND
-from fivespot.core.texts.phrases import join_first_names, warning
+from fivespot.core.public.remarks import Remark, info, warning
+from fivespot.core.texts.phrases import join_first_names
 
 _INCOMPLETE: Final = warning(
-    "the output lacks objects, and Flux, Argo CD or `kubectl apply --prune` delete what a file lacks; "
-    "--overwrite prints all objects, and so updates the cluster's machines"
+    "OutputIncomplete",
+    "",
+    "the output lacks objects, and Flux, Argo CD or `kubectl apply --prune` delete what a file lacks",
+    "--overwrite prints all objects, and so updates the cluster's machines",
 )
 
 
@@ -48,7 +51,7 @@ def output_of_new_objects(
     is the built-in one.
 
     Raises:
-        FivespotError: nothing is left, or a stored object would begin to follow a new provider.
+        FivespotError: a stored object would begin to follow a new provider.
     """
     stored = {key_of(each): each for each in existing.here}
     machines, left_out = _machines_to_add(wanted, nodes, existing, stored)
@@ -60,26 +63,20 @@ def output_of_new_objects(
     if machines:
         notes += [_follows_stored_warning(stored[key], is_stock=is_stock) for key in differing_providers]
     notes += _unused_provider_warnings(wanted.providers, providers, differing_providers)
-    is_anything_left_out = bool(notes)
-    if is_anything_left_out:
+    if notes:
         notes.append(_INCOMPLETE)
     _refuse_dangling_references(providers, machines, stored)
-    namesake_notes = namesake_warnings(wanted, existing)
     notes += _unchanged_machine_notes(machines, stored)
     notes += _unlisted_namespace_warnings(nodes, existing)
-    if not machines and not providers:
-        raise FivespotError("\n".join(["nothing to add, so nothing was printed", *notes]))
-    return Output(
-        providers=providers,
-        machines=machines,
-        follows_stored=wanted.follows_stored or bool(differing_providers),
-        notes=[*wanted.notes, *namesake_notes, *notes],
-    )
+    if machines or providers:
+        notes = [*wanted.notes, *namesake_warnings(wanted, existing), *notes]
+    follows_stored = wanted.follows_stored or bool(differing_providers)
+    return Output(providers=providers, machines=machines, follows_stored=follows_stored, notes=notes)
 
 
 def _unused_provider_warnings(
     wanted: Sequence[Manifest], printed: Sequence[Manifest], differing: Mapping[Key, str]
-) -> list[str]:
+) -> list[Remark]:
     """Return a warning about the wanted providers that no printed object refers to, if there are any.
 
     The providers in `differing` conflict with stored providers, and have their own warnings.
@@ -89,30 +86,35 @@ def _unused_provider_warnings(
     if not unused:
         return []
     names = ", ".join(f"{kind} {name}" for kind, name in sorted(unused))
-    return [warning(f"these are not printed, because no printed object names them: {names}")]
+    return [
+        warning("ScheduleUnused", "", f"these are not printed, because no printed object names them: {names}")
+    ]
 
 
-def _unchanged_machine_notes(printed: Sequence[Manifest], stored: Mapping[Key, Manifest]) -> list[str]:
+def _unchanged_machine_notes(printed: Sequence[Manifest], stored: Mapping[Key, Manifest]) -> list[Remark]:
     unchanged = {machine["metadata"]["name"] for machine in printed if key_of(machine) in stored}
     if not unchanged:
         return []
     names = join_first_names(unchanged, MAX_NAMES_PER_NOTE)
-    return [f"The cluster has these machines exactly so already: {names}."]
+    return [info("MachinesUnchanged", "", f"the cluster has these machines exactly so already: {names}")]
 
 
-def _unlisted_namespace_warnings(nodes: Sequence[NodeView], existing: Existing) -> list[str]:
+def _unlisted_namespace_warnings(nodes: Sequence[NodeView], existing: Existing) -> list[Remark]:
     may_list_other_namespaces = existing.elsewhere is not None
     # A Node's consent label names the namespace that may lend the Node.
     if may_list_other_namespaces or all(CONSENT_LABEL in node.labels for node in nodes):
         return []
-    return [warning(UNLISTED_NAMESPACES_TEXT)]
+    return [UNLISTED_NAMESPACES]
 
 
-def _left_out_warnings(provider_reasons: Mapping[Key, str], machine_reasons: Mapping[str, str]) -> list[str]:
+def _left_out_warnings(
+    provider_reasons: Mapping[Key, str], machine_reasons: Mapping[str, str]
+) -> list[Remark]:
     reasons = [*provider_reasons.values(), *list(machine_reasons.values())[:MAX_NAMES_PER_NOTE]]
-    notes: list[str] = [warning(f"an object is left out: {why}") for why in reasons]
+    notes = [warning("ObjectLeftOut", "", f"an object is left out: {why}") for why in reasons]
     if more := list(machine_reasons)[MAX_NAMES_PER_NOTE:]:
-        notes.append(warning(f"these are left out for such reasons, too: {', '.join(more)}"))
+        text = f"these are left out for such reasons, too: {', '.join(more)}"
+        notes.append(warning("ObjectLeftOut", "", text))
     return notes
 
 
@@ -138,12 +140,10 @@ def _machines_to_add(
     return machines, left_out
 
 
-def _follows_stored_warning(provider: Manifest, *, is_stock: bool) -> str:
-    return warning(
-        f"the printed machines follow the cluster's {label_of(provider)} instead: "
-        f"{hours_text(provider)}; "
-        f"for other hours, {renaming_remedy(is_stock=is_stock)}"
-    )
+def _follows_stored_warning(provider: Manifest, *, is_stock: bool) -> Remark:
+    text = f"the printed machines follow the cluster's {label_of(provider)} instead: {hours_text(provider)}"
+    remedy = f"for other hours, {renaming_remedy(is_stock=is_stock)}"
+    return warning("StoredScheduleNotChosen", label_of(provider), text, remedy)
 
 
 def _providers_to_add(

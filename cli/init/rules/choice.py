@@ -8,10 +8,10 @@ import re
 from collections.abc import Collection, Mapping, Sequence
 from typing import Final
 
-from fivespot.cli.init.rules.report import note
 from fivespot.core.errors import FivespotError, InvalidSpec
 from fivespot.core.kubernetes.label_selectors import parse_selector
-from fivespot.core.texts.phrases import join_first_names, warning
+from fivespot.core.public.remarks import Remark, note, warning
+from fivespot.core.texts.phrases import join_first_names
 
 _WORD: Final = re.compile(r"(?:node/)?([A-Za-z0-9](?:[A-Za-z0-9._-]*[A-Za-z0-9])?)")
 """`kubectl get nodes -o name` prints the prefix."""
@@ -26,7 +26,7 @@ def names_in(text: str) -> list[str]:
 
 def select_node_names(
     texts: Sequence[str], labels: Mapping[str, Mapping[str, str]]
-) -> tuple[set[str], list[str]]:
+) -> tuple[set[str], list[Remark]]:
     """Return the names of the Nodes that the values of `--nodes` select, and remarks for the user.
 
     `labels` has the labels of each Node, by its name. All given names are selected, but of several label
@@ -52,17 +52,14 @@ def select_node_names(
     if not (matching := _nodes_matching(last, labels)):
         raise FivespotError(f"no Node has the labels {last}; see `kubectl get nodes --show-labels`")
     notes = [
-        warning(f"--nodes {text} is ignored; only the last selector counts")
+        warning("SelectorIgnored", "--nodes", f"--nodes {text} is ignored; only the last selector counts")
         for text in earlier
         if text != last
     ]
-    notes += [
-        note(
-            f"{name} is read as a label, because a Node has it; for the Node of that name, write node/{name}"
-        )
-        for name in names_in(last)
-        if name in labels and matching != {name}
-    ]
+    for name in names_in(last):
+        if name in labels and matching != {name}:
+            text = f"{name} is read as a label, because a Node has it"
+            notes.append(note("NameReadAsLabel", name, text, f"for the Node of that name, write node/{name}"))
     return named_nodes | matching, notes
 
 

@@ -27,7 +27,7 @@ from fivespot.core.kubernetes.bodies import value_at
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.library.linting.timing import timing_pitfalls
 from fivespot.core.library.simulation.schedules import Providers
-from fivespot.core.texts.phrases import warning
+from fivespot.core.public.remarks import Remark, warning
 
 
 @attrs.frozen(kw_only=True)
@@ -77,7 +77,7 @@ def _completed(machine: Manifest, defaults: Defaults, stored: Manifest | None) -
     return with_taint(machine) if defaults.taint and may_taint else machine
 
 
-def endless_hold_warnings(output: Output, allowed: AllowedGroups, now: datetime) -> list[str]:
+def endless_hold_warnings(output: Output, allowed: AllowedGroups, now: datetime) -> list[Remark]:
     """Warn of each printed schedule without a gap, if a hold would wait for its next window."""
     one_for_each_schedule = {
         (machine["metadata"].get("namespace"), *references_of(machine)): machine
@@ -86,7 +86,7 @@ def endless_hold_warnings(output: Output, allowed: AllowedGroups, now: datetime)
     }
     fleet = Fleet.from_documents([*output.providers, *one_for_each_schedule.values()], allowed=allowed)
     return [
-        warning(f"{text}, as --rejoin 2h does")
+        warning("EndlessHold", "", f"{text}, as --rejoin 2h does")
         for _, field, _, text in timing_pitfalls(fleet, Providers(fleet.providers), now)
         if field == "spec.reclaim.rejoin"
     ]

@@ -18,6 +18,7 @@ from fivespot.core.library.provider_copies import SAME_EDIT
 from fivespot.core.library.switches import SWITCHES
 from fivespot.core.names import MACHINE_KIND
 from fivespot.core.provider.composite import read_composite
+from fivespot.core.public.remarks import Remark, warning
 
 type Manifest = Mapping[str, Any]
 type Key = tuple[str, str]
@@ -27,8 +28,10 @@ MAX_NAMES_PER_NOTE: Final = 20
 SEVERAL_SCHEDULES_REMEDY: Final = (
     "for several schedules, name them in a column of a sheet, and use --schedule FILE --schedule-by COLUMN"
 )
-UNLISTED_NAMESPACES_TEXT: Final = (
-    "it is unknown whether another namespace lends these hosts: you may not list its machines"
+UNLISTED_NAMESPACES: Final = warning(
+    "NamespacesUnlisted",
+    "",
+    "it is unknown whether another namespace lends these hosts: you may not list its machines",
 )
 
 
@@ -61,7 +64,7 @@ class Output:
     machines: Sequence[Manifest]
     follows_stored: bool = False
     has_stock_stand_in: bool = False
-    notes: Sequence[str] = ()
+    notes: Sequence[Remark] = ()
 
 
 def stored_machines(manifests: Sequence[Manifest], existing: Existing) -> list[Manifest]:

@@ -10,7 +10,7 @@ from fivespot.cli.init.rules.columns import COLUMNS, NODE_HEADINGS, REQUIRED
 from fivespot.cli.init.rules.existing import SEVERAL_SCHEDULES_REMEDY
 from fivespot.cli.init.rules.participation import may_say_who_takes_part
 from fivespot.cli.init.rules.sheet import Sheet, filled_columns
-from fivespot.core.texts.phrases import warning
+from fivespot.core.public.remarks import Remark, info, warning
 
 _SIMILAR: Final = {
     "programs": r"prog(ram[a-z]*|s)?|app(lication)?s?|software|process(es)?|commands?|executables?|kill\w*",
@@ -49,7 +49,7 @@ def column_notes(
     *,
     only_columns: Collection[str],
     schedule_column: str | None,
-) -> list[str]:
+) -> list[Remark]:
     """Return notes that name each renamed and each ignored column of the sheet.
 
     An ignored column gets a warning if its heading suggests that it was meant to have an effect.
@@ -76,31 +76,30 @@ def column_notes(
     for name in on_lending:
         effect = "is ignored" if name in ignored else "is only a label"
         remedy = f"to choose rows by it, add --only {shlex.quote(f'{sheet.heading(name)}=VALUE')}"
-        notes.append(warning(f"the column {name} {effect}, so {every_row}; {remedy}"))
+        notes.append(
+            warning("ColumnChoosesNoRows", name, f"the column {name} {effect}, so {every_row}", remedy)
+        )
     listed = [name for name in ignored if name not in on_lending]
     for name in listed:
         if remedy := _remedy(name, sheet, unusable, has_schedule_column=schedule_column is not None):
-            notes.append(warning(f"the column {name} is ignored; {remedy}"))
-    if listed and only_columns:
-        leave = "leave" if len(listed) > 1 else "leaves"
-        notes.append(f"{_subject(listed)} ignored, and {leave} no row out: {every_row}.")
-    elif listed:
-        advice = "--only COLUMN=VALUE chooses rows, and --label COLUMN makes a label"
-        notes.append(f"{_subject(listed)} ignored, so {every_row}; {advice}.")
+            notes.append(warning("ColumnHasNoEffect", name, f"the column {name} is ignored", remedy))
+    if listed:
+        names = ", ".join(listed)
+        s, are, leave = ("s", "are", "leave") if len(listed) > 1 else ("", "is", "leaves")
+        effect = f"and {leave} no row out: {every_row}" if only_columns else f"so {every_row}"
+        remedy = "" if only_columns else "--only COLUMN=VALUE chooses rows, and --label COLUMN makes a label"
+        notes.append(info("ColumnsIgnored", names, f"the column{s} {names} {are} ignored, {effect}", remedy))
     return notes
 
 
-def _subject(headings: Sequence[str]) -> str:
-    names = ", ".join(headings)
-    return f"The columns {names} are" if len(headings) > 1 else f"The column {names} is"
-
-
-def _renaming_notes(sheet: Sheet) -> list[str]:
+def _renaming_notes(sheet: Sheet) -> list[Remark]:
     # An unknown column becomes a label. The words "the label" let the user notice a misspelt name.
     return [
-        f"The column {heading} is read as {column if column in COLUMNS else f'the label {column}'}."
-        for column, heading in sheet.heading_by_column.items()
-        if column != "name" or heading not in NODE_HEADINGS
+        info(
+            "ColumnRenamed", old, f"the column {old} is read as {'' if new in COLUMNS else 'the label '}{new}"
+        )
+        for new, old in sheet.heading_by_column.items()
+        if new != "name" or old not in NODE_HEADINGS
     ]
 
 

@@ -12,7 +12,8 @@ from fivespot.cli.init.rules.pattern import FleetPattern, without
 from fivespot.cli.init.rules.sheet import SheetRow, column_name, filled_columns
 from fivespot.cli.init.rules.spelling import as_label, is_placeholder, label_key
 from fivespot.core.kubernetes.bodies import value_at
-from fivespot.core.texts.phrases import join_first_names, warning
+from fivespot.core.public.remarks import Remark, info, warning
+from fivespot.core.texts.phrases import join_first_names
 
 _METADATA_PATHS: Final = (
     "metadata.labels",
@@ -69,7 +70,7 @@ def inherited_columns(pattern: FleetPattern, rows: Sequence[SheetRow]) -> list[s
 
 def without_host_metadata(
     pattern: FleetPattern, rows: Sequence[SheetRow], label_columns: Sequence[str], keys: Collection[str]
-) -> tuple[FleetPattern, list[str]]:
+) -> tuple[FleetPattern, list[Remark]]:
     """Return the pattern without the labels and annotations of its own host, and notes.
 
     A label or annotation is removed if:
@@ -95,26 +96,20 @@ def without_host_metadata(
                 pairs_to_report.add(f"{key}={value} in {place}")
             elif key not in replaced_keys:  # a label that gets each host's own value needs no note
                 pairs_to_report.add(f"{key}={value}")
-    remedy = "; set labels with --label or the column labels" if rows else ""
-    notes = (
-        [f"The copies do not get {join_first_names(pairs_to_report, 20)}{remedy}."] if pairs_to_report else []
-    )
-    notes += _warnings_about_pairs_in_spec(str(machine["spec"]), removed_pairs)
+    notes = []
+    if pairs_to_report:
+        text = f"the copies do not get {join_first_names(pairs_to_report, 20)}"
+        remedy = "set labels with --label or the column labels" if rows else ""
+        notes.append(info("HostMetadataNotCopied", "", text, remedy))
+    # The spec may have a removed pair as text, as in a kubelet's `--node-labels`.
+    spec = str(machine["spec"])
+    if found := [pair for pair in removed_pairs if re.search(rf"\b{re.escape(pair)}(?![\w.-])", spec)]:
+        text = f"the pattern's spec contains {join_first_names(found)}, and so do the copies"
+        notes.append(warning("HostLabelInSpec", "", text, "remove it there"))
     if kept := [f"{key}={value}" for key, value in machine["metadata"].get("labels", {}).items()]:
-        notes.append(f"Every machine gets the pattern's labels {join_first_names(kept, 20)}.")
+        text = f"every machine gets the pattern's labels {join_first_names(kept, 20)}"
+        notes.append(info("LabelsCopied", "", text))
     return attrs.evolve(pattern, machine=machine), notes
-
-
-def _warnings_about_pairs_in_spec(spec_text: str, removed_pairs: Collection[str]) -> list[str]:
-    """Warn if the spec still contains a removed `key=value` as text, as in a kubelet's `--node-labels`."""
-    found = [pair for pair in removed_pairs if re.search(rf"\b{re.escape(pair)}(?![\w.-])", spec_text)]
-    if not found:
-        return []
-    return [
-        warning(
-            f"the pattern's spec contains {join_first_names(found)}, and so do the copies; remove it there"
-        )
-    ]
 
 
 def _describes_only_its_host(

@@ -12,8 +12,8 @@ from fivespot.core.decision.plain_node.consent import why_never_lent
 from fivespot.core.errors import FivespotError
 from fivespot.core.library.fleet import Document, Fleet, Origin
 from fivespot.core.library.linting.findings import lint
-from fivespot.core.public.remarks import Level, Remark
-from fivespot.core.texts.phrases import join_first_names, warning
+from fivespot.core.public.remarks import Level, Remark, warning
+from fivespot.core.texts.phrases import join_first_names
 
 _MAX_MACHINE_NAME_LENGTH: Final = 63
 """The CRD refuses longer machine names."""
@@ -27,7 +27,7 @@ def machine_name(node: str) -> str:
     return f"{node[: _MAX_MACHINE_NAME_LENGTH - len(digest) - 1].rstrip('.-')}-{digest}"
 
 
-def lendable(nodes: Sequence[NodeView]) -> tuple[list[NodeView], list[str]]:
+def lendable(nodes: Sequence[NodeView]) -> tuple[list[NodeView], list[Remark]]:
     """Return the Nodes that a machine may lend, sorted by name, and a warning for each other Node.
 
     Raises:
@@ -38,7 +38,7 @@ def lendable(nodes: Sequence[NodeView]) -> tuple[list[NodeView], list[str]]:
     if len(refused) == len(nodes):
         raise FivespotError(f"no Node of --nodes can be lent: {refused[0]}")
     accepted = [node for node in ordered if not why_never_lent(node)]
-    return accepted, [warning(f"a Node is left out: {why}") for why in refused]
+    return accepted, [warning("NodeNeverLent", "", f"a Node is left out: {why}") for why in refused]
 
 
 def for_node(machine: Manifest, node: str) -> Manifest:
@@ -60,7 +60,7 @@ def node_manifests(nodes: Sequence[NodeView], pattern: FleetPattern, namespace: 
 
 def with_node_labels(
     machines: Sequence[Manifest], keys: Sequence[str], nodes: Mapping[str, Mapping[str, str]]
-) -> tuple[list[Manifest], list[str]]:
+) -> tuple[list[Manifest], list[Remark]]:
     """Copy the labels `keys` from each Node to its machine; return the machines, and warnings.
 
     `nodes` has the labels of each Node, by its name. A warning names the Nodes that lack a label.
@@ -82,12 +82,9 @@ def with_node_labels(
             )
             raise FivespotError(f"--label {key}: no column and no Node has this name; the Nodes have {known}")
         if lacking:
-            notes.append(
-                warning(
-                    f"these Nodes lack the label {key}, so -l misses their machines: "
-                    f"{join_first_names(lacking, MAX_NAMES_PER_NOTE)}"
-                )
-            )
+            text = f"these Nodes lack the label {key}, so -l misses their machines"
+            names = join_first_names(lacking, MAX_NAMES_PER_NOTE)
+            notes.append(warning("NodesLackLabel", key, f"{text}: {names}"))
     labelled = []
     for machine in machines:
         node_labels = labels_by_host[host_of(machine)]

@@ -5,11 +5,12 @@ from datetime import timedelta
 from typing import Any, Final
 
 from fivespot.cli.init.rules.pattern import with_value, without
-from fivespot.cli.init.rules.report import Step, note
+from fivespot.cli.init.rules.report import step
 from fivespot.core.api.duration import LIMIT_SECONDS, Duration
 from fivespot.core.api.machine_spec import IMPLIED_AWAY_FOR, Rejoin
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.protocol.features import AWAY_FOR, TRIGGERS, UNLOCK
+from fivespot.core.public.remarks import Remark, note
 from fivespot.core.times.typed_time import parse_span
 
 NEXT_WINDOW: Final = {"rejoin": Rejoin.NEXT_WINDOW.value}
@@ -106,30 +107,31 @@ def waits_for_agent(machine: Mapping[str, Any]) -> bool:
     return requires_agent(machine) or away_for(machine) is not None
 
 
-def agent_notes(machines: Iterable[Mapping[str, Any]]) -> list[str]:
+def agent_notes(machines: Iterable[Mapping[str, Any]]) -> list[Remark]:
     """Return notes on the node agent, and on how a reclaim ends; none if no machine needs an agent."""
-    notes: list[str] = []
+    notes = []
     for machine in filter(needs_agent, machines):
         otherwise = "it takes no pods" if waits_for_agent(machine) else "it stays lent while its owner works"
-        notes.append(Step(f"Install the node agent on each host, or {otherwise}; see docs/agent.md."))
+        notes.append(
+            step("InstallAgent", f"install the node agent on each host, or {otherwise}; see docs/agent.md")
+        )
         notes += _hold_notes(machine)
-    return [*dict.fromkeys(notes)]
+    return notes
 
 
-def _hold_notes(machine: Mapping[str, Any]) -> list[str]:
+def _hold_notes(machine: Mapping[str, Any]) -> list[Remark]:
     release = "run `5spot reclaim release`"
     if not ends_holds(machine):
-        return [
-            Step(f"After a reclaim, {release}, or use --rejoin {_NEXT_WINDOW}; else the machine stays out.")
-        ]
+        remedy = f"after a reclaim, {release}, or use --rejoin {_NEXT_WINDOW}; else the machine stays out"
+        return [step("ReleaseHolds", remedy)]
     if (duration := away_for(machine)) is None:
         return []
     by_hand = "the rule to rejoin applies" if _has_rejoin_rule(machine) else release
-    opens = f"A Node opens once its owner has been away for {duration}"
-    notes: list[str] = [Step(f"{opens}; after a reclaim by hand, {by_hand}.")]
+    opens = f"a Node opens once its owner has been away for {duration}"
+    notes = [step("WaitForOwner", f"{opens}; after a reclaim by hand, {by_hand}")]
     if not _has_trigger(machine):
         away = "the owner is away while no listed program runs, even at the desk"
-        notes.append(note(f"{away}; {UNLOCK.option} changes that"))
+        notes.append(note("AwayWithoutTrigger", "", away, f"{UNLOCK.option} changes that"))
     return notes
 
 

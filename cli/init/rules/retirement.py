@@ -16,13 +16,13 @@ from fivespot.cli.init.rules.existing import (
     key_of,
     with_dependencies,
 )
-from fivespot.cli.init.rules.report import note
 from fivespot.cli.init.rules.row_selection import quoted_cells
 from fivespot.core.kubernetes.bodies import name_of, value_at
 from fivespot.core.library.statements import grouped
 from fivespot.core.library.switches import SWITCHES
 from fivespot.core.names import MACHINE_KIND
-from fivespot.core.texts.phrases import join_first_names, join_in_order, warning
+from fivespot.core.public.remarks import Remark, note, warning
+from fivespot.core.texts.phrases import join_first_names, join_in_order
 
 _MAX_LISTED: Final = 10
 
@@ -62,7 +62,7 @@ def _identities(machine: Manifest, default: str) -> set[tuple[str, ...]]:
     return {name, ("address", host)} if host else {name}
 
 
-def retirement_notes(left_behind: Iterable[LeftOutMachine], kubectl_flags: Sequence[str]) -> list[str]:
+def retirement_notes(left_behind: Iterable[LeftOutMachine], kubectl_flags: Sequence[str]) -> list[Remark]:
     """Return how to delete these stored machines; as a warning, unless they are switched off.
 
     `kubectl_flags` name the cluster of the machines. Each set of deciding columns gets its own command,
@@ -77,16 +77,16 @@ def retirement_notes(left_behind: Iterable[LeftOutMachine], kubectl_flags: Seque
         names = _names(members)
         verb, stay, them = ("are", "stay", "them") if len(names) > 1 else ("is", "stays", "it")
         state = f"{stay} stored, although switched off" if is_switched_off else f"{stay} lent"
+        remedy = f"to retire {them}"
         if headings:
-            text = (
-                f"{_names_with_cells(members)} {verb} left out, but {state}, unless an apply that prunes "
-                f"deletes {them}; to retire {them}, unless another run prints {them}"
-            )
+            text = f"{_names_with_cells(members)} {verb} left out, but {state}"
+            text += f", unless an apply that prunes deletes {them}"
+            remedy += f", unless another run prints {them}"
         else:
             text = f"{join_first_names(names, MAX_NAMES_PER_NOTE)} {verb} commented out, but {state}"
-            text += f"; to retire {them}"
         command = shlex.join(["kubectl", "delete", "sm", *names, "-n", namespace, *kubectl_flags])
-        notes.append((note if is_switched_off else warning)(f"{text}, run: {command}"))
+        make, code = (note, "LeftOutStaysStored") if is_switched_off else (warning, "LeftOutStaysLent")
+        notes.append(make(code, "", text, f"{remedy}, run: {command}"))
     return notes
 
 
@@ -110,7 +110,7 @@ def dropped_schedule_warnings(
     stored: Iterable[Manifest],
     offered: Collection[Key],
     retired: Collection[str],
-) -> list[str]:
+) -> list[Remark]:
     """Warn if a machine outside the output follows a schedule that an earlier output may have had.
 
     Args:
@@ -133,6 +133,7 @@ def dropped_schedule_warnings(
     followers = [name_of(before[key]) for key in others if dropped & {*with_dependencies([key], after)}]
     text = (
         f"these machines need schedules that the output lacks: {join_first_names(followers, _MAX_LISTED)}. "
-        f"An apply that prunes deletes {join_first_names(lacking, _MAX_LISTED)}"
+        f"An apply that prunes deletes {join_first_names(lacking, _MAX_LISTED)}, "
+        "if an earlier output had them"
     )
-    return [warning(f"{text}, if an earlier output had them; keep a copy in another file")]
+    return [warning("NeededScheduleDropped", "", text, "keep a copy in another file")]

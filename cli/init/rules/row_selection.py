@@ -16,7 +16,7 @@ from fivespot.cli.init.rules.column_lookup import caseless, column_of, has_colum
 from fivespot.cli.init.rules.notes import line_ranges
 from fivespot.cli.init.rules.sheet import BadSheet, Sheet, SheetRow
 from fivespot.core.errors import short_repr_for_message
-from fivespot.core.public.remarks import located
+from fivespot.core.public.remarks import Remark, info, located
 from fivespot.core.texts.phrases import count_with_noun, join_in_order, one_line
 
 _MAX_LISTED: Final = 10
@@ -99,7 +99,7 @@ def _why_empty(sheet: Sheet, values_by_column: Mapping[str, Mapping[str, str]]) 
     return f"--only: no row has the values of {headings} together; correct the sheet, or the option"
 
 
-def selection_notes(selection: Selection) -> list[str]:
+def selection_notes(selection: Selection) -> list[Remark]:
     """Return a sentence that names the first rows that are left out, and the values that are the reason."""
     if not (unchosen := selection.unchosen):
         return []
@@ -112,9 +112,8 @@ def selection_notes(selection: Selection) -> list[str]:
         f"{heading} has {_distinct_values(cells, _MAX_LISTED)}" for heading, cells in cells_by_heading.items()
     )
     count = count_with_noun(len(unchosen), "row")
-    return [
-        f"--only leaves out {count}: {join_in_order(names, _MAX_LISTED)}. In the rows left out, {reasons}."
-    ]
+    text = f"--only leaves out {count}: {join_in_order(names, _MAX_LISTED)}. In the rows left out, {reasons}"
+    return [info("RowsNotChosen", "--only", text)]
 
 
 def quoted_cells(cells: Mapping[str, str]) -> str:

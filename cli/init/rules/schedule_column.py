@@ -18,7 +18,6 @@ from fivespot.cli.init.rules.hours_text import hours_text
 from fivespot.cli.init.rules.manifests import RowMachine, collision_problems, in_namespace
 from fivespot.cli.init.rules.notes import line_ranges
 from fivespot.cli.init.rules.pattern import FleetPattern, with_value
-from fivespot.cli.init.rules.report import note
 from fivespot.cli.init.rules.schedule_file import (
     copies_of,
     copy_warnings,
@@ -30,7 +29,8 @@ from fivespot.cli.init.rules.sheet import SheetRow
 from fivespot.cli.init.rules.spelling import as_name, with_plain_separators
 from fivespot.core.library.fleet import DEFAULT_NAMESPACE, Problem, Provider
 from fivespot.core.library.statements import grouped
-from fivespot.core.texts.phrases import count_with_noun, join_first_names, join_in_order, warning
+from fivespot.core.public.remarks import Remark, info, note, warning
+from fivespot.core.texts.phrases import count_with_noun, join_first_names, join_in_order
 
 _MAX_MACHINES: Final = 10
 _MAX_KNOWN_NAMES: Final = 40
@@ -56,7 +56,7 @@ class Assignment:
 
     machines: Sequence[Manifest] = ()
     providers: Sequence[Manifest] = ()
-    notes: Sequence[str] = ()
+    notes: Sequence[Remark] = ()
     problems: Sequence[Problem] = ()
 
 
@@ -73,7 +73,7 @@ def assign_schedules(
 ) -> Assignment:
     """Give each machine the schedule that its row names in `column`. `file` names the sheet in problems."""
     providers: list[Manifest] = []
-    notes: list[str] = []
+    notes: list[Remark] = []
     references: dict[int, Mapping[str, str]] = {}
     refused: dict[tuple[str, str], list[SheetRow]] = defaultdict(list)
     by_namespace = grouped(row_machines, lambda each: each.namespace)
@@ -102,7 +102,8 @@ def assign_schedules(
         return Assignment(problems=problems)
     # `London?` or `!London` may not mean london.
     if marked := {repr(text) for _, _, text in cells if with_plain_separators(text) != as_name(text)}:
-        notes.append(note(f"these cells name a schedule without their marks: {join_first_names(marked, 10)}"))
+        text = f"these cells name a schedule without their marks: {join_first_names(marked, 10)}"
+        notes.append(note("ScheduleCellHasMarks", "", text))
     machines = [with_value(machine, "spec.schedule", references[row.line]) for row, machine in row_machines]
     return Assignment(machines=machines, providers=providers, notes=notes)
 
@@ -161,10 +162,11 @@ def _problem(rows: Sequence[SheetRow], column: str, heading: str, remedy: str, f
     )
 
 
-def _member_notes(copies: Sequence[Manifest], followed: Sequence[Provider]) -> list[str]:
+def _member_notes(copies: Sequence[Manifest], followed: Sequence[Provider]) -> list[Remark]:
     followed_keys = {key_of(each.body) for each in followed}
     members = [each for each in copies if key_of(each) not in followed_keys]
-    return [f"A composite has the member {it['metadata']['name']} ({hours_text(it)})." for it in members]
+    texts = (f"a composite has the member {it['metadata']['name']} ({hours_text(it)})" for it in members)
+    return [info("MemberCopied", "", text) for text in texts]
 
 
 def _schedule_notes(
@@ -173,13 +175,14 @@ def _schedule_notes(
     composites: Mapping[Key, Sequence[str]],
     *,
     shows_namespace: bool,
-) -> Iterator[str]:
+) -> Iterator[Remark]:
     name = f"{followers[0].namespace}/{schedule.name}" if shows_namespace else schedule.name
     machines = join_in_order([each.machine["metadata"]["name"] for each in followers], _MAX_MACHINES)
     count = count_with_noun(len(followers), "machine")
-    yield f"The schedule {name} ({hours_text(schedule.body)}) has {count}: {machines}."
-    if composite_names := composites.get((schedule.kind, schedule.name)):
+    text = f"the schedule {name} ({hours_text(schedule.body)}) has {count}: {machines}"
+    yield info("ScheduleAssigned", name, text)
+    if names := join_first_names(composites.get((schedule.kind, schedule.name), ())):
+        text = f"{name} alone decides when to lend {machines}, although it is a member of {names}"
         yield warning(
-            f"{name} alone decides when to lend {machines}, although it is a member of "
-            f"{join_first_names(composite_names)}; if you mean a composite, write its name in the cells"
+            "MemberDecidesAlone", name, text, "if you mean a composite, write its name in the cells"
         )

@@ -27,8 +27,8 @@ from fivespot.core.kubernetes.bodies import labels_of
 from fivespot.core.library.fleet import Fleet, Provider
 from fivespot.core.library.linting.findings import lint
 from fivespot.core.names import OVERRIDE_OF
-from fivespot.core.public.remarks import Level
-from fivespot.core.texts.phrases import join_first_names, warning
+from fivespot.core.public.remarks import Level, Remark, warning
+from fivespot.core.texts.phrases import join_first_names
 from fivespot.core.times.zones import DEFAULT_ZONE
 
 
@@ -47,7 +47,7 @@ def schedules_in(fleet: Fleet, file: str) -> list[Provider]:
 
 def with_schedule_of_file(
     pattern: FleetPattern, providers: Sequence[Provider], file: str, now: datetime
-) -> tuple[FleetPattern, list[str]]:
+) -> tuple[FleetPattern, list[Remark]]:
     """Return the pattern with the one schedule of `file`, which has these `providers`, and warnings.
 
     Raises:
@@ -79,18 +79,20 @@ def in_namespace_of_file(machine: Manifest, namespace: str | None) -> Manifest:
     return with_value(machine, "metadata.namespace", namespace)
 
 
-def copy_warnings(schedules: Sequence[Provider], namespace: str | None) -> list[str]:
+def copy_warnings(schedules: Sequence[Provider], namespace: str | None) -> list[Remark]:
     """Return a warning if a schedule's manifest names another namespace than that of its machines."""
     labels = [each.label for each in schedules if own_namespace(each) not in (None, namespace)]
     if not labels:
         return []
     subject = f"{join_first_names(labels)} {'are' if len(labels) > 1 else 'is'}"
-    return [warning(f"{subject} copied to the machines' namespace {namespace}")]
+    return [
+        warning("ScheduleCopiedToNamespace", "", f"{subject} copied to the machines' namespace {namespace}")
+    ]
 
 
 def copies_of(
     followed: Sequence[Provider], providers: Sequence[Provider], file: str, now: datetime
-) -> tuple[list[Manifest], list[str]]:
+) -> tuple[list[Manifest], list[Remark]]:
     """Return the manifests of the `followed` schedules and of their members, and warnings about only these.
 
     The followed schedules are in one namespace, and among the `providers` of `file`.
@@ -99,8 +101,9 @@ def copies_of(
     warnings = _lint_warnings(copied, followed, now)
     if dropped := {key for each in copied for key in dropped_annotations(each.body)}:
         names = join_first_names(dropped, MAX_NAMES_PER_NOTE)
-        warnings.append(f"the annotations {names} are not copied from {file}")
-    return [portable_manifest(each.body) for each in copied], [*map(warning, warnings)]
+        text = f"the annotations {names} are not copied from {file}"
+        warnings.append(warning("AnnotationsNotCopied", file, text))
+    return [portable_manifest(each.body) for each in copied], warnings
 
 
 def _top_schedule(providers: Sequence[Provider], file: str) -> Provider:
@@ -118,7 +121,9 @@ def _top_schedule(providers: Sequence[Provider], file: str) -> Provider:
     return tops[0]
 
 
-def _lint_warnings(providers: Sequence[Provider], followed: Sequence[Provider], now: datetime) -> list[str]:
+def _lint_warnings(
+    providers: Sequence[Provider], followed: Sequence[Provider], now: datetime
+) -> list[Remark]:
     # Without a machine, lint would call a schedule unused. The user's pattern may be incomplete yet.
     stock = with_value(
         default_pattern(None, DEFAULT_ZONE).machine, "metadata.namespace", followed[0].namespace
@@ -129,8 +134,7 @@ def _lint_warnings(providers: Sequence[Provider], followed: Sequence[Provider], 
     ]
     fleet = Fleet(providers=tuple(providers), machines=Fleet.from_documents(followers).machines)
     labels = {provider.label for provider in providers}
-    findings = [it for it in lint(fleet, at=now) if it.object in labels and it.level is not Level.NOTE]
-    return [f"{each.object}: {each.field}: {each.text}" for each in findings]
+    return [it for it in lint(fleet, at=now) if it.subject in labels and it.level is not Level.NOTE]
 
 
 def _require_mapping_as_spec(provider: Provider, file: str) -> None:

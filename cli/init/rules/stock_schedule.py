@@ -24,7 +24,7 @@ from fivespot.cli.init.rules.spelling import as_name
 from fivespot.core.api.kinds import TIME_BASED
 from fivespot.core.kubernetes.bodies import value_at
 from fivespot.core.names import LAST_APPLIED, MACHINE_KIND
-from fivespot.core.texts.phrases import warning
+from fivespot.core.public.remarks import Remark, info, warning
 from fivespot.core.times import zones
 
 
@@ -63,13 +63,10 @@ def with_stored_schedule(
         _reference_to_other_kind(name, namesakes, [*updated, *stored]) if stock.has_name else None
     )
     if other_kind_reference:
-        note = f"The machines follow the cluster's {other_kind_reference['kind']} {name}."
-        return Output(
-            providers=[],
-            machines=_machines_following(wanted, other_kind_reference),
-            follows_stored=True,
-            notes=[note],
-        )
+        text = f"the machines follow the cluster's {other_kind_reference['kind']} {name}"
+        machines = _machines_following(wanted, other_kind_reference)
+        notes = [info("StoredScheduleFollowed", name, text)]
+        return Output(providers=[], machines=machines, follows_stored=True, notes=notes)
     namesake = next((body for body in namesakes if body["kind"] == TIME_BASED.name), None)
     if namesake is None:
         return attrs.evolve(wanted, has_stock_stand_in=stock.has_name)
@@ -88,14 +85,16 @@ def with_stored_schedule(
 def _following_stored(
     wanted: Output, namesake: Manifest, *, ignores_timezone: bool, is_chosen_by_user: bool
 ) -> Output:
-    hours = hours_text(namesake)
-    follow = f"machines follow the cluster's {label_of(namesake)}, which is not changed: {hours}"
+    label = label_of(namesake)
+    text = f"the machines follow the cluster's {label}, which is not changed: {hours_text(namesake)}"
     if ignores_timezone:
-        note = warning(f"--timezone is ignored: the {follow}; to change it: {edit_command(namesake)}")
+        remedy = f"to change it: {edit_command(namesake)}"
+        note = warning("TimezoneIgnored", label, f"--timezone is ignored: {text}", remedy)
     elif not is_chosen_by_user:
-        note = warning(f"the {follow}; for other hours, name a new schedule with --schedule NAME")
+        remedy = "for other hours, name a new schedule with --schedule NAME"
+        note = warning("StoredScheduleNotChosen", label, text, remedy)
     else:
-        note = f"The {follow}."
+        note = info("StoredScheduleFollowed", label, text)
     # Copy the stored schedule into the output. If this output replaces an earlier file that had the schedule,
     # Flux would otherwise delete the schedule from the cluster.
     return attrs.evolve(wanted, providers=[_unchanging_manifest(namesake)], follows_stored=True, notes=[note])
@@ -119,9 +118,8 @@ def _with_zone_in_name(
     )
     # `has_name` prevents a second renaming if the cluster has a schedule of the new name, too.
     checked = with_stored_schedule(renamed, attrs.evolve(stock, has_name=True), stored)
-    note = (
-        f"The schedule is called {name}, because the cluster's {usual_name} has the time zone {other_zone}."
-    )
+    why = f"the cluster's {usual_name} has the time zone {other_zone}"
+    note = info("ScheduleNamedByZone", name, f"the schedule is called {name}, because {why}")
     return attrs.evolve(checked, has_stock_stand_in=False, notes=[note, *checked.notes])
 
 
@@ -139,32 +137,29 @@ def _reference_to_other_kind(
     return {"apiVersion": namesakes[0]["apiVersion"], "kind": namesakes[0]["kind"], "name": name}
 
 
-def namesake_warnings(wanted: Output, existing: Existing) -> list[str]:
+def namesake_warnings(wanted: Output, existing: Existing) -> list[Remark]:
     """Warn of each namesake of another kind, which could be mistaken for the wanted machines' schedule.
 
     Also warn if the cluster may have the schedule that `--schedule` names. All wanted machines follow the
     same schedule.
     """
     kind, name = next(references_of(wanted.machines[0]))
-    warnings = [
-        warning(
-            f"the machines follow {kind} {name}, and not the cluster's {label_of(body)}; to follow that one, "
-            f"{export_remedy(body['kind'], name, body['metadata']['namespace'])}"
-        )
-        for body in existing.here
-        if body["metadata"]["name"] == name and body["kind"] not in (kind, MACHINE_KIND)
-    ]
+    warnings = []
+    for body in existing.here:
+        if body["metadata"]["name"] == name and body["kind"] not in (kind, MACHINE_KIND):
+            text = f"the machines follow {kind} {name}, and not the cluster's {label_of(body)}"
+            remedy = f"to follow that one, {export_remedy(body['kind'], name, body['metadata']['namespace'])}"
+            warnings.append(warning("NamesakeNotFollowed", label_of(body), text, remedy))
     if wanted.has_stock_stand_in and existing.why_unsearched:
         warnings.append(unsearched_warning(name, existing.why_unsearched))
     return warnings
 
 
-def unsearched_warning(name: str, why: str) -> str:
+def unsearched_warning(name: str, why: str) -> Remark:
     """Return the warning that the built-in schedule has the `name` of one that the cluster may have."""
-    return warning(
-        f"the printed schedule {name} has the stock hours, and it is unknown whether the cluster has one of "
-        f"that name: {why}; to follow a schedule of your own, write --schedule FILE"
-    )
+    text = f"the printed schedule {name} has the stock hours, and it is unknown whether the cluster has one"
+    remedy = "to follow a schedule of your own, write --schedule FILE"
+    return warning("ScheduleUnsearched", name, f"{text} of that name: {why}", remedy)
 
 
 def _machines_following(wanted: Output, reference: Manifest) -> list[Manifest]:

@@ -11,12 +11,13 @@ from typing import Any, Final
 from fivespot.cli.init.rules.existing import MAX_NAMES_PER_NOTE
 from fivespot.cli.init.rules.pattern import list_at, with_value, without
 from fivespot.cli.init.rules.reclaim import requires_agent
-from fivespot.cli.init.rules.report import Step
+from fivespot.cli.init.rules.report import step
 from fivespot.core.errors import FivespotError
 from fivespot.core.kubernetes.bodies import value_at
 from fivespot.core.library.linting.startup_taint import KUBELET_TAINTS, has_taint
 from fivespot.core.names import AGENT_TAINT, LENT_LABEL_AND_TAINT, LENT_VALUE
-from fivespot.core.texts.phrases import join_first_names, warning
+from fivespot.core.public.remarks import Remark, warning
+from fivespot.core.texts.phrases import join_first_names
 
 TAINT: Final = f"{LENT_LABEL_AND_TAINT}={LENT_VALUE}:NoSchedule"
 _TAINT_OBJECT: Final = {"key": LENT_LABEL_AND_TAINT, "value": LENT_VALUE, "effect": "NoSchedule"}
@@ -98,9 +99,9 @@ def _registering_with(machine: Mapping[str, Any], text: str, taint: Mapping[str,
     return with_value(machine, path, [*present, dict(taint) if kind == "KubeadmConfig" else text])
 
 
-def taint_notes(machines: Sequence[Mapping[str, Any]]) -> list[str]:
+def taint_notes(machines: Sequence[Mapping[str, Any]]) -> list[Remark]:
     """Return the notes on which pods may run on the hosts of the printed machines."""
-    notes: list[str] = []
+    notes = []
     untainted = [
         machine["metadata"]["name"]
         for machine in machines
@@ -108,18 +109,17 @@ def taint_notes(machines: Sequence[Mapping[str, Any]]) -> list[str]:
     ]
     has_tainted = len(untainted) < len(machines)
     if has_tainted:
-        notes.append(
-            Step(f"Let pods tolerate {TAINT}, and keep one untainted worker for CoreDNS; see {_PAGE}.")
-        )
+        remedy = f"let pods tolerate {TAINT}, and keep one untainted worker for CoreDNS; see {_PAGE}"
+        notes.append(step("TolerateTaint", remedy))
     if untainted:
         hosts = join_first_names(untainted, MAX_NAMES_PER_NOTE) if has_tainted else "these hosts"
-        notes.append(Step(f"Add --taint, or any pod may run on {hosts}; see {_PAGE}."))
+        notes.append(step("AddTaint", f"add --taint, or any pod may run on {hosts}; see {_PAGE}"))
     # A plain Node needs no taint from its kubelet, because it gets its taints before it opens.
     joining = (machine for machine in machines if not machine["spec"].get("node"))
-    return [*notes, *dict.fromkeys(filter(None, map(_late_taint_warning, joining)))]
+    return [*notes, *filter(None, map(_late_taint_warning, joining))]
 
 
-def _late_taint_warning(machine: Mapping[str, Any]) -> str:
+def _late_taint_warning(machine: Mapping[str, Any]) -> Remark | None:
     bootstrap = machine["spec"]["bootstrapSpec"]
     missing = []
     if is_tainted(machine) and not registers_with_lent_taint(machine):
@@ -127,11 +127,10 @@ def _late_taint_warning(machine: Mapping[str, Any]) -> str:
     if requires_agent(machine) and not has_taint(bootstrap, AGENT_TAINT):
         missing.append(_STARTUP_TAINT)
     if not missing:
-        return ""
-    return warning(
-        f"the {bootstrap['kind']} lacks a taint, so a pod may come first; "
-        f"start the kubelet with --{_KUBELET_FLAG}={','.join(missing)}"
-    )
+        return None
+    text = f"the {bootstrap['kind']} lacks a taint, so a pod may come first"
+    remedy = f"start the kubelet with --{_KUBELET_FLAG}={','.join(missing)}"
+    return warning("KubeletLacksTaint", bootstrap["kind"], text, remedy)
 
 
 def _k0s_arguments_with_taint(arguments: list[Any], taint: str) -> list[Any]:

@@ -8,7 +8,7 @@ import attrs
 from fivespot.cli.init.rules.existing import (
     MAX_NAMES_PER_NOTE,
     SEVERAL_SCHEDULES_REMEDY,
-    UNLISTED_NAMESPACES_TEXT,
+    UNLISTED_NAMESPACES,
     Existing,
     Key,
     Manifest,
@@ -22,14 +22,17 @@ from fivespot.cli.init.rules.existing import (
     stored_machines,
 )
 from fivespot.cli.init.rules.pattern import with_value, without
-from fivespot.cli.init.rules.report import Step
+from fivespot.cli.init.rules.report import step
 from fivespot.cli.init.rules.stock_schedule import StockSchedule, namesake_warnings, with_stored_schedule
 from fivespot.core.kubernetes.bodies import name_of
 from fivespot.core.library.statements import grouped
 from fivespot.core.names import MACHINE_KIND
-from fivespot.core.texts.phrases import join_first_names, warning
+from fivespot.core.public.remarks import Remark, warning
+from fivespot.core.texts.phrases import join_first_names
 
-_PREVIEW_HINT: Final = Step("To preview an apply, write the output to a file, and run `5spot diff FILE`.")
+_PREVIEW: Final = step(
+    "Preview", "to preview an apply, write the output to a file, and run `5spot diff FILE`"
+)
 _UNREAD: Final = Existing(why_unsearched="the cluster was not read")
 
 
@@ -72,7 +75,7 @@ def output_with_apply_notes(
         providers=providers,
         machines=sorted(machines, key=lambda manifest: order[_identity(manifest)]),
         follows_stored=any(part.follows_stored for part in parts),
-        notes=[*dict.fromkeys(note for part in parts for note in part.notes)],
+        notes=[each for part in parts for each in part.notes],
     )
 
 
@@ -97,34 +100,36 @@ def _output_of_namespace(
     if stock is not None:
         updated_machines = stored_machines(manifests, existing)
         wanted = with_stored_schedule(wanted, stock, stored=existing.here, updated=updated_machines)
-    texts = _apply_warnings(
-        wanted, existing, is_stock=stock is not None, has_schedule_column=has_schedule_column
-    )
-    warnings = [*map(warning, texts)]
+    is_stock = stock is not None
+    warnings = [
+        *_apply_warnings(wanted, existing, is_stock=is_stock, has_schedule_column=has_schedule_column)
+    ]
     # With a column, the file is the only source of schedules, so a stored namesake cannot be meant.
     on_namesakes = [] if has_schedule_column else namesake_warnings(wanted, existing)
     notes = [*wanted.notes, *on_namesakes, *warnings]
     if warnings:
-        notes.append(_PREVIEW_HINT)
+        notes.append(_PREVIEW)
     return attrs.evolve(wanted, notes=notes)
 
 
 def _apply_warnings(
     wanted: Output, existing: Existing, *, is_stock: bool, has_schedule_column: bool
-) -> Iterator[str]:
+) -> Iterator[Remark]:
     printed = {key_of(manifest): manifest for manifest in (*wanted.providers, *wanted.machines)}
     stored = {key_of(manifest): manifest for manifest in existing.here}
     overwritten = [key for key in printed if key in stored]
     edits = {key: _edited_fields(printed[key], stored[key]) for key in overwritten}
     for fields, keys in grouped(overwritten, edits.__getitem__).items():
         if fields:
-            yield f"an apply replaces {fields} of {_names_by_kind([stored[key] for key in keys])}"
+            names = _names_by_kind([stored[key] for key in keys])
+            yield warning("ApplyReplacesFields", names, f"an apply replaces {fields} of {names}")
     overwritten_machines = [stored[kind, name] for kind, name in overwritten if kind == MACHINE_KIND]
     yield from _schedule_change_warnings(
         printed, overwritten_machines, is_stock=is_stock, has_schedule_column=has_schedule_column
     )
     if deleted := [stored[key] for key in overwritten if stored[key]["metadata"].get("deletionTimestamp")]:
-        yield f"the cluster is deleting {_names_by_kind(deleted)}; apply again when that has ended"
+        text = f"the cluster is deleting {_names_by_kind(deleted)}"
+        yield warning("BeingDeleted", "", text, "apply again when that has ended")
     untouched = [manifest for key, manifest in stored.items() if key not in printed]
     references = [(manifest, set(references_of(manifest))) for manifest in untouched]
     for key in map(key_of, wanted.providers):
@@ -132,9 +137,9 @@ def _apply_warnings(
         followers = [manifest for manifest, keys in references if key in keys]
         if followers and is_new_or_changed:
             provider = " ".join(key)  # its kind and its name
-            names = _names_by_kind(followers)
-            remedy = renaming_remedy(is_stock=is_stock)
-            yield f"the new {provider} also decides for {names}; to avoid that, {remedy}"
+            text = f"the new {provider} also decides for {_names_by_kind(followers)}"
+            remedy = f"to avoid that, {renaming_remedy(is_stock=is_stock)}"
+            yield warning("ScheduleDecidesForOthers", provider, text, remedy)
     yield from _second_machine_warnings(wanted.machines, untouched, other_namespaces=existing.elsewhere)
 
 
@@ -151,7 +156,7 @@ def _schedule_of(machine: Manifest) -> Key:
 
 def _second_machine_warnings(
     machines: Iterable[Manifest], untouched: Iterable[Manifest], other_namespaces: Iterable[Manifest] | None
-) -> Iterator[str]:
+) -> Iterator[Remark]:
     """Yield a warning if an apply of `machines` gives a host a second machine, or if that is unknown.
 
     `untouched` are the stored objects of this namespace that the apply does not overwrite.
@@ -159,10 +164,10 @@ def _second_machine_warnings(
     hosts = set(map(host_of, machines))
     others = (*untouched, *(other_namespaces or ()))
     if rivals := [manifest for manifest in others if host_of(manifest) in hosts]:
-        names = _names_by_kind(rivals)
-        yield f"these hosts have another machine already, and an apply adds a second one: {names}"
+        text = "these hosts have another machine already, and an apply adds a second one"
+        yield warning("ApplyAddsSecondMachine", "", f"{text}: {_names_by_kind(rivals)}")
     if other_namespaces is None:
-        yield UNLISTED_NAMESPACES_TEXT
+        yield UNLISTED_NAMESPACES
 
 
 def _schedule_change_warnings(
@@ -171,7 +176,7 @@ def _schedule_change_warnings(
     *,
     is_stock: bool,
     has_schedule_column: bool,
-) -> Iterator[str]:
+) -> Iterator[Remark]:
     """Yield a warning for the stored `machines` that would follow another schedule after the apply."""
     moves = grouped(machines, lambda each: (_schedule_of(each), _schedule_of(printed[key_of(each)])))
     for (old, new), moved in moves.items():
@@ -181,14 +186,14 @@ def _schedule_change_warnings(
         kind, name = old
         # `--schedule NAME` is no remedy if the new schedule has that name already.
         if has_schedule_column or name == new[1]:
-            yield text
+            remedy = ""
         elif len(moves) > 1:
-            yield f"{text}; {SEVERAL_SCHEDULES_REMEDY}"
+            remedy = SEVERAL_SCHEDULES_REMEDY
         elif is_stock:
-            yield f"{text}; to keep the old one, add --schedule {name}"
+            remedy = f"to keep the old one, add --schedule {name}"
         else:  # with --like, `--schedule NAME` would give the stored schedule the hours of that file
-            namespace = moved[0]["metadata"]["namespace"]
-            yield f"{text}; to keep the old one, {export_remedy(kind, name, namespace)}"
+            remedy = f"to keep the old one, {export_remedy(kind, name, moved[0]['metadata']['namespace'])}"
+        yield warning("ApplyMovesMachines", "", text, remedy)
 
 
 def _names_by_kind(objects: Sequence[Manifest]) -> str:

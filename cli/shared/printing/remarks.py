@@ -6,9 +6,9 @@ and HTML take theirs from there, so they have all that a terminal shows.
 
 import os
 import sys
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from typing import Any, Final
+from typing import Any, Final, NoReturn
 
 import attrs
 import click
@@ -63,6 +63,29 @@ def echo_remark(remark: Remark) -> None:
     record_remarks([remark])
     with styled(sys.stderr, coloured if uses_colour else str):
         click.echo(prefix + remark.message, err=True)
+
+
+def echo_groups(groups: Mapping[str, Sequence[Remark]]) -> None:
+    """Print each group that has remarks below its heading, on standard error, now.
+
+    An info becomes an indented sentence. Its further lines stay at the margin: scripts run them as commands.
+    """
+    for number, heading in enumerate(filter(groups.get, groups)):
+        click.echo(f"\n{heading}" if number else heading, err=True)
+        for remark in groups[heading]:
+            if remark.level is Level.INFO:
+                record_remarks([remark])
+                text = remark.message
+                click.echo(f"  {text[0].upper()}{text[1:]}{'' if '\n' in text else '.'}", err=True)
+            else:
+                echo_remark(remark)
+
+
+def fail_with_remarks(error: str, remarks: Iterable[Remark]) -> NoReturn:
+    """Print an error with the remarks below it, and end the command with exit status 1."""
+    click.ClickException(error).show()
+    echo_remarks(remarks)
+    raise click.exceptions.Exit(1)
 
 
 @contextmanager
