@@ -107,7 +107,7 @@ def test_prose_live_rows_and_new_hosts_are_spared(floors, subtests):
     for row in ("# upstairs is d2", "# see,d2", "#", "####", '#"', "#d1,old", "#D1", "#d3,a", "#desk-1", ""):
         with subtests.test(row):
             assert retired(beside(floors, f"node,room\nd1,a\n{row}\n")) == []
-    assert retired(beside(floors, 'node,room\nd1,a\n#"' + "word," * 30_000)) == []
+    assert retired(beside(floors, 'node,room\nd1,a\n#"' + "a long remark," * 11_000)) == []
 
 
 def test_machine_of_a_node_is_found_by_its_node(floors):

@@ -3,13 +3,14 @@
 import json
 import random
 import re
+from itertools import product
 
 import pytest
 
 from fivespot.cli.init.rules.columns import COLUMNS
-from fivespot.cli.init.rules.sheet import BadSheet, LeftOut, read_sheet
+from fivespot.cli.init.rules.sheet import MAX_COLUMNS, BadSheet, LeftOut, read_sheet
 from tests.cli.init_runs import init
-from tests.cli.running import run
+from tests.cli.running import one_line, run
 from tests.support.sizes import seeds
 
 
@@ -59,6 +60,23 @@ def test_sheet_that_would_lose_a_host_is_refused(subtests):
     }.items():
         with subtests.test(text), pytest.raises(BadSheet, match=words):
             read(text)
+
+
+def test_widest_sheet_is_read_to_its_last_column(tmp_path):
+    gap = "," * (MAX_COLUMNS - 2)
+    done = init(tmp_path, f"name,address{gap}programs\na,192.0.2.1{gap}java\nb,192.0.2.2\n", "-o", "json")
+    machines = json.loads(done.out)["items"][1:]
+    assert [each["spec"].get("killIfCommands") for each in machines] == [["java"], None]
+
+
+def test_row_with_a_cell_too_many_is_refused(tmp_path, subtests):
+    for delimiter, line in product(",;", (1, 2, 3)):
+        with subtests.test(delimiter=delimiter, line=line):
+            rows = ["Our,desks", "name,address", "a,192.0.2.1"]
+            rows[line - 1] += "," * (MAX_COLUMNS - 1)
+            done = init(tmp_path, "\n".join(rows).replace(",", delimiter))
+            assert (done.status, done.out) == (1, "")
+            assert one_line(done.err, f"hosts.csv:{line}: ", "16,385 cells", "16,384 columns", "export fewer")
 
 
 def test_cell_of_several_lines_stays_one_row(subtests):

@@ -64,11 +64,12 @@ def column_notes(
     notes = _renaming_notes(sheet)
     used = {*sheet.kind.columns, *labels, *sheet.heading_by_column.values(), *only_columns, schedule_column}
     every_row = "every row is lent if --only chooses it" if only_columns else "every row is lent"
-    ignored = sorted(filled_columns(sheet.rows) - used)
+    filled = filled_columns(sheet.rows)
+    ignored = filled - used
     deciding = {sheet.indexes[name] for name in only_columns}
     on_lending = [
         name
-        for name in (*ignored, *labels)
+        for name in (*sorted(ignored), *labels)
         # `Lending priority` means a column, but `Kill switch` only resembles one.
         if may_say_who_takes_part(name, has_other_meaning=_similar_column(name, sheet) is not None)
         and sheet.indexes[name] not in deciding
@@ -79,9 +80,9 @@ def column_notes(
         notes.append(
             warning("ColumnChoosesNoRows", name, f"the column {name} {effect}, so {every_row}", remedy)
         )
-    listed = [name for name in ignored if name not in on_lending]
+    listed = sorted(ignored.difference(on_lending))
     for name in listed:
-        if remedy := _remedy(name, sheet, unusable, has_schedule_column=schedule_column is not None):
+        if remedy := _remedy(name, sheet, filled, unusable, has_schedule_column=schedule_column is not None):
             notes.append(warning("ColumnHasNoEffect", name, f"the column {name} is ignored", remedy))
     if listed:
         names = ", ".join(listed)
@@ -103,7 +104,14 @@ def _renaming_notes(sheet: Sheet) -> list[Remark]:
     ]
 
 
-def _remedy(heading: str, sheet: Sheet, unusable: Mapping[str, str], *, has_schedule_column: bool) -> str:
+def _remedy(
+    heading: str,
+    sheet: Sheet,
+    filled: Collection[str],
+    unusable: Mapping[str, str],
+    *,
+    has_schedule_column: bool,
+) -> str:
     """Return advice for an ignored column whose heading suggests that it should have an effect; else "".
 
     For example, `timezone` needs an option of `5spot init`, and `software` may mean the column `programs`.
@@ -123,7 +131,7 @@ def _remedy(heading: str, sheet: Sheet, unusable: Mapping[str, str], *, has_sche
         return ""
     # If two columns have the same heading, one of the two gets a name like "programs (column 7)".
     is_second_of_its_name = " (column " in heading
-    if column in filled_columns(sheet.rows) or is_second_of_its_name:
+    if column in filled or is_second_of_its_name:
         return (
             f"if it means {column}, "
             f"move its values into the column {sheet.heading_by_column.get(column, column)}"

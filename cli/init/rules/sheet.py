@@ -25,12 +25,15 @@ import attrs
 
 from fivespot.cli.init.rules.columns import CLUSTER_API_SHEET, COLUMNS, SPELLINGS, SheetKind
 from fivespot.core.errors import FivespotError
+from fivespot.core.library.statements import grouped
 from fivespot.core.public.remarks import located
 from fivespot.core.texts.encodings import office_text
 from fivespot.core.texts.phrases import join_first_names, one_line
 
 MAX_BYTES: Final = 8 * 2**20
 MAX_ROWS: Final = 10_000
+MAX_COLUMNS: Final = 16_384
+"""Those of an Excel sheet. Its export may fill each row up with empty cells."""
 _HEADER_WITHIN: Final = 100
 _DELIMITERS: Final = ",;\t|"
 _WORKBOOKS: Final = (b"PK\x03\x04", b"\xd0\xcf\x11\xe0")
@@ -152,8 +155,8 @@ def read_sheet(
     `file` is its name for error messages. `used` are the columns that the caller will read.
 
     Raises:
-        BadSheet: there is no header or a different second one, it has a `used` column twice, or a quote
-            joins rows or cells.
+        BadSheet: the sheet is too large, there is no header or a different second one, it has a `used`
+            column twice, or a quote joins rows or cells.
     """
     lines = _text_lines(data, file)
     skipped, delimiter = _find_header(lines, file, mapped, kind)
@@ -161,12 +164,15 @@ def read_sheet(
     header_record, *records = islice(_records(lines, skipped, delimiter, file), MAX_ROWS + 2)
     if len(records) > MAX_ROWS:
         raise BadSheet(located(file, 0, f"it has more than {MAX_ROWS:,} rows; split it"))
+    for record in records:
+        _refuse_wide_row(record, file)
     header = _headings(header_record)
     sources = _other_spellings(header, mapped, used, kind) | _source_headings(header, mapped, kind)
     used_headings = (sources.get(column, column) for column in used)
     if twice := [heading for heading in used_headings if header.count(heading) > 1]:
         raise BadSheet(located(file, header_record.line, f"two columns are called {twice[0]}; rename one"))
     indexes = _column_indexes(header, sources)
+    columns = grouped(indexes, indexes.__getitem__)
     comment_columns = _comment_columns(records, indexes)
     is_host = _row_test(indexes, len(header), kind)
     rows: list[SheetRow] = []
@@ -186,11 +192,11 @@ def read_sheet(
         if is_comment:
             left_out[LeftOut.COMMENT].append(record.line)
             commented.append(
-                _sheet_row(_uncommented(record, delimiter, indexes, header), indexes, len(header))
+                _sheet_row(_uncommented(record, delimiter, indexes, header), columns, len(header))
             )
             continue
         if not _is_header(_headings(record), header, indexes, mapped, kind):
-            rows.append(_sheet_row(record, indexes, len(header)))
+            rows.append(_sheet_row(record, columns, len(header)))
         elif record is not header_record:
             _refuse_different_header(record, header_record, file)
             left_out[LeftOut.HEADER].append(record.line)
@@ -207,6 +213,12 @@ def _text_lines(data: bytes, file: str) -> list[str]:
     if len(data) > MAX_BYTES:
         raise BadSheet(located(file, 0, f"it holds more than {MAX_BYTES // 2**20} MiB; split it"))
     return io.StringIO(_INVISIBLE.sub("", office_text(data)), newline=None).readlines()
+
+
+def _refuse_wide_row(record: _Record, file: str) -> None:
+    if len(record.cells) > MAX_COLUMNS:
+        fault = f"this row has {len(record.cells):,} cells, and a sheet may have {MAX_COLUMNS:,} columns"
+        raise BadSheet(located(file, record.line, f"{fault}; export fewer, with one line for each host"))
 
 
 def _refuse_different_header(later: _Record, first: _Record, file: str) -> None:
@@ -230,8 +242,11 @@ def _other_spellings(
     return headings
 
 
-def _sheet_row(record: _Record, indexes: Mapping[str, int], width: int) -> SheetRow:
-    cells = {name: _decoded(cell) for name, index in indexes.items() if (cell := record.cell(index))}
+def _sheet_row(record: _Record, columns: Mapping[int, Sequence[str]], width: int) -> SheetRow:
+    """Return the row. `columns` has the names at each index, so that a short row of a wide sheet is cheap."""
+    cells = {
+        name: _decoded(cell) for at, cell in enumerate(record.cells[:width]) if cell for name in columns[at]
+    }
     return SheetRow(line=record.line, cells=cells, surplus_cells=tuple(record.cells[width:]))
 
 
@@ -404,6 +419,7 @@ def _header_candidates(
             record = next(_records(lines, skipped, delimiter, file), blank)
         except BadSheet:
             continue  # a title above the header need not be valid CSV: it may have a quote that is not closed
+        _refuse_wide_row(record, file)
         yield _HeaderCandidate(record, delimiter, _missing_columns(_headings(record), mapped, kind))
 
 
