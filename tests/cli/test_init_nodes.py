@@ -16,7 +16,7 @@ from fivespot.core.names import (
     NODE_MACHINE_ANNOTATION,
 )
 from tests.cli.floors import Floors, on_floors
-from tests.cli.init_runs import add_node, codes, printed, remarks, says, warned
+from tests.cli.init_runs import add_node, codes, of_sheet, printed, remarks, says, warned
 from tests.cli.running import run, written
 from tests.support import builders
 
@@ -157,6 +157,22 @@ def test_owner_options_add_to_the_pattern(floors: Floors) -> None:
     sheet.write_text("name,address\ndesk-1,192.0.2.1\n")
     ended = run("init", sheet, "--cluster", "night", "--on-unlock", "--keep-awake", "--rejoin", "1h30m")
     assert printed(ended)[1]["spec"]["reclaim"] == {"rejoinAfter": "90m", **added}
+
+
+@on_floors
+def test_only_a_wait_for_the_owner_drains_at_once(floors: Floors) -> None:
+    add_node(floors, "desk-7")
+    for flags, is_at_once in {
+        "": False,
+        "--program=steam": False,
+        "--program=steam --away-for=10m": True,
+        "--on-unlock": True,
+    }.items():
+        for ended in (
+            floors.run(f"{DESKS} {flags}"),
+            of_sheet(floors.kubeconfig.parent, "node\ndesk-7\n", *flags.split()),
+        ):
+            assert ("at once" in ended.remark("OptNodesIn").remedy) == is_at_once, flags
 
 
 @on_floors

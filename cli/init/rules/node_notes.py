@@ -7,7 +7,7 @@ from typing import Any, Final
 import attrs
 
 from fivespot.cli.init.rules.existing import Manifest, host_of
-from fivespot.cli.init.rules.reclaim import waits_for_agent
+from fivespot.cli.init.rules.reclaim import away_for
 from fivespot.cli.init.rules.report import step
 from fivespot.cli.shared.health.rules.checks import CheckLevel
 from fivespot.cli.shared.health.rules.tainted_nodes import as_sentence, taint_remarks
@@ -154,8 +154,8 @@ def consent_notes(
 
 
 def _consent_step(machines: Sequence[Manifest], kubectl_flags: Sequence[str]) -> Remark:
-    # Such a Node closes even within its hours, because its agent has not reported yet.
-    is_at_once = any(map(waits_for_agent, machines))
+    # No agent has reported the owner's absence yet. A Node that only waits for its agent keeps its pods.
+    is_at_once = any(map(away_for, machines))
     when = "at once, and later outside their hours" if is_at_once else "outside their hours"
     lines = [f"apply the output, and opt the Nodes in. 5-Spot then drains them {when}:"]
     for namespace, members in grouped(machines, lambda each: each["metadata"]["namespace"]).items():

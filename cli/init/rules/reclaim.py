@@ -102,16 +102,12 @@ def puts_owner_first(machine: Mapping[str, Any]) -> bool:
     return needs_agent(machine) and _reclaim_spec(machine).get("ownerFirst") is not False
 
 
-def waits_for_agent(machine: Mapping[str, Any]) -> bool:
-    """Whether the host takes no pods until its agent has reported."""
-    return requires_agent(machine) or away_for(machine) is not None
-
-
 def agent_notes(machines: Iterable[Mapping[str, Any]]) -> list[Remark]:
     """Return notes on the node agent, and on how a reclaim ends; none if no machine needs an agent."""
     notes = []
     for machine in filter(needs_agent, machines):
-        otherwise = "it takes no pods" if waits_for_agent(machine) else "it stays lent while its owner works"
+        waits_for_agent = requires_agent(machine) or away_for(machine)
+        otherwise = "it takes no pods" if waits_for_agent else "it stays lent while its owner works"
         notes.append(
             step("InstallAgent", f"install the node agent on each host, or {otherwise}; see docs/agent.md")
         )
