@@ -64,7 +64,7 @@ from fivespot.cli.shared.printing.remarks import echo_groups, echo_remarks, fail
 from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.kubernetes.bodies import name_of
-from fivespot.core.library.linting.k0s_reset import harmful_reset_warnings, k0s_reset_notes
+from fivespot.core.library.linting.k0s_reset import grouped_reset_remarks
 from fivespot.core.library.linting.reservation import reserves_memory
 from fivespot.core.library.statements import grouped
 from fivespot.core.public.remarks import Level, Remark, info, note, warning
@@ -107,11 +107,7 @@ def print_rows(options: InitOptions, cluster: ClusterAccess, file: BinaryIO) -> 
         output = _in_namespaces(output, reading.namespace)
         last_notes = _node_notes(output.machines, reading, options.pattern, cluster)
     else:
-        views = [*map(read_machine, output.machines)]
-        last_notes = [
-            *(warning("HarmfulReset", "", it) for it in harmful_reset_warnings(views)),
-            *(note("K0sReset", "", it) for it in k0s_reset_notes(views)),
-        ]
+        last_notes = grouped_reset_remarks(map(read_machine, output.machines))
     heading = count_with_noun(len(output.machines), "machine")
     with progress(f"writing {heading}"):
         echo_manifests([*output.providers, *output.machines], options.output)

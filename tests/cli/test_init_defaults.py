@@ -138,9 +138,9 @@ def test_defaults_spare_the_fields_that_an_apply_keeps(floors: Floors) -> None:
 def test_schedule_without_a_gap_gets_a_warning(tmp_path: Path) -> None:
     always = [{"days": ["mon-sun"], "start": "00:00", "end": "24:00"}]
     file = written(tmp_path, builders.provider("TimeBasedSpotSchedule", "always", windows=always))
-    assert says(of_sheet(tmp_path, SHEET, "--schedule", file), "EndlessHold", "--rejoin 2h")
-    assert "EndlessHold" not in codes(of_sheet(tmp_path, SHEET, "--schedule", file, "--rejoin=2h"))
-    assert "EndlessHold" not in codes(of_sheet(tmp_path, SHEET))
+    assert says(of_sheet(tmp_path, SHEET, "--schedule", file), "RejoinNeverComes", "--rejoin 2h")
+    assert "RejoinNeverComes" not in codes(of_sheet(tmp_path, SHEET, "--schedule", file, "--rejoin=2h"))
+    assert "RejoinNeverComes" not in codes(of_sheet(tmp_path, SHEET))
 
 
 def test_manifest_is_read_with_the_controllers_defaults() -> None:

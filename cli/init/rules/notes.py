@@ -20,7 +20,7 @@ from fivespot.cli.init.rules.spelling import as_label, as_name, is_placeholder, 
 from fivespot.core.agent.config.mistakes import may_be_list
 from fivespot.core.errors import short_repr_for_message
 from fivespot.core.kubernetes.bodies import value_at
-from fivespot.core.library.linting.program_names import program_name_notes
+from fivespot.core.library.linting.program_names import doubtful_entries
 from fivespot.core.public.remarks import Remark, info, note, warning
 from fivespot.core.texts.phrases import count_with_noun
 
@@ -64,10 +64,7 @@ def unprotected_notes(rows: Sequence[SheetRow], pattern: Mapping[str, Any]) -> l
 
 def program_notes(machines: Iterable[Mapping[str, Any]]) -> list[Remark]:
     """Return the notes on programs that may never match."""
-    return [
-        note("ProgramName", "", it)
-        for it in program_name_notes(machine["spec"].get("killIfCommands") for machine in machines)
-    ]
+    return doubtful_entries(machine["spec"].get("killIfCommands") for machine in machines)
 
 
 def replacement_notes(
