@@ -147,15 +147,13 @@ def with_programs(options: InitOptions) -> InitOptions:
     machine = with_value(options.pattern.machine, "spec.killIfCommands", list(options.programs))
     if (mistake := program_mistake(machine, options.allowed)) is not None:
         raise click.BadParameter(
-            f"{short_repr_for_message(mistake.value)}: {mistake.text}", param_hint="'--program'"
+            f"{short_repr_for_message(mistake.value)}: {mistake.words}", param_hint="'--program'"
         )
     for program in options.programs:
         if why := why_no_program(program):
             raise click.BadParameter(f"{short_repr_for_message(program)}: {why}", param_hint="'--program'")
         if text := title_note(program):
-            echo_remarks(
-                [warning("ProgramReadAsTitle", f"--program {short_repr_for_message(program)}", text)]
-            )
+            echo_remarks([warning("EntryReadAsFile", f"--program {short_repr_for_message(program)}", text)])
     if replaced := [program for program in pattern_programs if program not in options.programs]:
         text = f"--program replaces these programs of --like: {', '.join(replaced)}"
         echo_remarks([warning("ProgramsReplaced", "--program", text)])

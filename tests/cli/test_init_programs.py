@@ -22,6 +22,7 @@ def test_entry_is_refused_with_an_escape(tmp_path: Path, entry: str) -> None:
     option = run("init", "--nodes=desk-1", "--program", entry)
     assert (option.status, option.out, f"'--program': {entry!r}" in option.err) == (2, "", True)
     (escape,) = re.findall(r"(?:write|or else) (\S*(?:argv|exact):.*)", error)
+    assert escape in option.err
     accepted = of_sheet(tmp_path, f"node,programs\ndesk-1,{escape}\n")
     assert printed(accepted)[-1]["spec"]["killIfCommands"] == [escape]
 

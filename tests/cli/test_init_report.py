@@ -4,8 +4,9 @@ import shlex
 
 from fivespot.core.names import CONSENT_LABEL
 from tests.cli.floors import Floors, on_floors
-from tests.cli.init_runs import add_node, of_sheet
-from tests.cli.running import one_line, run
+from tests.cli.init_runs import add_node, of_sheet, says
+from tests.cli.running import one_line, run, written
+from tests.support.desks import nights
 
 HEADINGS = ["How the sheet was read:", "What needs attention:", "What to do next:"]
 
@@ -38,6 +39,21 @@ def test_commands_of_all_namespaces_are_the_last_lines(tmp_path):
         f"kubectl label node d1 d3 --overwrite {CONSENT_LABEL}=east",
         f"kubectl label node d2 --overwrite {CONSENT_LABEL}=west",
     ]
+
+
+def test_remarks_of_a_reader_join_the_groups(tmp_path):
+    file = written(tmp_path, nights(), {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}})
+    ended = of_sheet(tmp_path, "node\nd1\n", "--schedule", file)
+    assert [*groups(ended.err)] == HEADINGS
+    assert says(ended, "KindsSkipped", "1 ConfigMap")
+    assert ended.err.splitlines()[-1].startswith("kubectl label node d1 ")
+
+
+def test_each_finding_of_lint_is_passed_on_once(tmp_path):
+    rows = "".join(f"d{n},192.0.2.{n},ops,google chrome; Rscript; p{n}\n" for n in (1, 2))
+    ended = of_sheet(tmp_path, f"name,address,ssh_user,programs\n{rows}", "--cluster=night")
+    for code in ("ProductName", "RscriptWithoutR", "ResetMayFail"):
+        assert ended.err.count(ended.remark(code).text) == 1
 
 
 def test_unknown_heading_gets_a_command_for_each_way(tmp_path):
