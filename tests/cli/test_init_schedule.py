@@ -12,7 +12,7 @@ import yaml
 from fivespot.core.names import OVERRIDE_OF, PROVIDER_GROUP
 from tests.cli.floors import Floors, on_floors, provider
 from tests.cli.init_runs import add_node, codes, printed, says, warned
-from tests.cli.running import EXAMPLES, Ended, manifests, one_line, run, written
+from tests.cli.running import EXAMPLES, Ended, manifests, run, written
 from tests.support.builders import changed
 from tests.support.desks import nights, plain_desk
 
@@ -187,7 +187,7 @@ def test_what_a_copy_lacks_or_changes_is_named(folder: Path) -> None:
     assert says(ended, "AnnotationsNotCopied", " by ")
     assert says(ended, "ScheduleCopiedToNamespace", "namespace b")
     for said in ("TimeBasedSpotSchedule", "LockSpotSchedule"):
-        one_line(ended.err, "Warning: ", said)
+        assert says(ended, "ProviderNotFound", said)
 
 
 def test_file_without_one_schedule_is_refused(folder: Path, subtests: pytest.Subtests) -> None:

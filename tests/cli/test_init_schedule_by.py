@@ -112,7 +112,7 @@ def test_schedule_of_the_cluster_is_no_source(floors):
 
 def test_only_printed_schedules_are_linted(tmp_path):
     assert not lines(by_hours(tmp_path, SHEET).err, "last-term")
-    assert says(by_hours(tmp_path, f"{SHEET}d4,last-term\n"), "NeverActiveAgain", "last-term", "validThrough")
+    assert says(by_hours(tmp_path, f"{SHEET}d4,last-term\n"), "CalendarEnds", "last-term", "validThrough")
 
 
 def test_member_of_a_composite_gets_a_warning(tmp_path):
