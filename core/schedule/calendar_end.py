@@ -16,15 +16,12 @@ WARN_BEFORE_END: Final = timedelta(days=30)
 VALID_THROUGH: Final = "spec.validThrough"
 
 _DAYS: Final = f"metadata.annotations.{CALENDAR_DAYS}"
-_EFFECT_AND_REMEDY: Final = {
-    VALID_THROUGH: ("the schedule is never active", "write a later date, or remove validThrough"),
-    _DAYS: (
-        "the schedule knows no holidays or events",
-        "print it again with `5spot calendar`, from a newer export or with later --years",
-    ),
+_EFFECTS: Final = {
+    VALID_THROUGH: "the schedule is never active",
+    _DAYS: "the schedule knows no holidays or events",
 }
 HOLIDAYS: Final = "spec.holidays"
-END_FIELDS: Final = (*_EFFECT_AND_REMEDY, HOLIDAYS)
+END_FIELDS: Final = (*_EFFECTS, HOLIDAYS)
 
 
 @attrs.frozen(kw_only=True)
@@ -35,11 +32,13 @@ class CalendarEnd:
         field: the path of the field that sets the end.
         last_day: the last date that the calendar covers, in the zone of the schedule.
         timestamp: Unix seconds at the end of that day.
+        is_last_imported_day: whether `5spot calendar` has imported no later day.
     """
 
     field: str
     last_day: date
     timestamp: float
+    is_last_imported_day: bool = False
 
     def warning(self, now: datetime) -> Remark | None:
         """Return a warning if the calendar has ended or ends within `WARN_BEFORE_END`."""
@@ -47,8 +46,13 @@ class CalendarEnd:
         if seconds_left > WARN_BEFORE_END.total_seconds():
             return None
         ends = "ends" if seconds_left > 0 else "ended"
-        effect, remedy = _EFFECT_AND_REMEDY[self.field]
-        text = f"the calendar {ends} on {self.last_day}; after that day, {effect}"
+        text = f"the calendar {ends} on {self.last_day}; after that day, {_EFFECTS[self.field]}"
+        # With a later validThrough, a timetable would lend its hosts during the next term's classes.
+        remedy = (
+            "print it again with `5spot calendar`, from a newer export or with later --years"
+            if self.is_last_imported_day
+            else "write a later date, or remove validThrough"
+        )
         return warning.on_field("CalendarEnds", self.field, None, text, remedy)
 
 
@@ -78,7 +82,12 @@ def calendar_end(schedule: Mapping[str, Any]) -> CalendarEnd | None:
     # Add a second to 23:59:59, because the next midnight may be in the year 10000, which datetime refuses.
     # If the clock is put back and 23:59:59 occurs twice, `fold=1` selects the second occurrence.
     last_second = datetime.combine(last_day, time(23, 59, 59, fold=1), zone)
-    return CalendarEnd(field=field, last_day=last_day, timestamp=last_second.timestamp() + 1)
+    return CalendarEnd(
+        field=field,
+        last_day=last_day,
+        timestamp=last_second.timestamp() + 1,
+        is_last_imported_day=last_day_by_field.get(_DAYS) == last_day,
+    )
 
 
 def end_warning(kind: str, schedule: Mapping[str, Any], start: datetime, through: datetime) -> Remark | None:

@@ -126,7 +126,7 @@ def title_note(entry: str) -> str:
 def prefix_note(entry: str) -> str:
     """Return a note if a prefix follows `argv:`, or an unknown one has a blank after it; else empty.
 
-    `mistakes` does not report these, because `init` would then refuse an entry that may be right.
+    These are no `mistakes`, because such an entry may be right.
     """
     pattern = read_entry(entry)
     known_prefixes = entry.strip().removesuffix(pattern.text)

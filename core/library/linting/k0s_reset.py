@@ -101,7 +101,11 @@ def reset_remarks(machine: MachineView) -> list[Remark]:
 
 def grouped_reset_remarks(machines: Iterable[MachineView]) -> list[Remark]:
     """Return each of the `reset_remarks` once, with the machines that it concerns."""
-    found = ((attrs.evolve(each, value=None), it.metadata) for it in machines for each in reset_remarks(it))
+    found = (
+        (attrs.evolve(each, field=each.field if it.harm else "", value=None), it.metadata)
+        for it in machines
+        for each in reset_remarks(it)
+    )
     return [
         attrs.evolve(
             remark,

@@ -350,3 +350,11 @@ def test_only_a_desk_without_protection_gets_a_note(subtests: pytest.Subtests) -
         with subtests.test(str(change)):
             found = lint(Fleet.from_documents([changed(scheduled_machine(), change), NIGHTS]))
             assert [it.level.value for it in found if it.code == UNPROTECTED] == ["note"] * noted
+
+
+def test_ended_timetable_is_not_advised_to_drop_its_end() -> None:
+    by_hand = windows("mon-sun 19:00 07:00", validThrough="2026-03-10")
+    generated = changed(by_hand, {"metadata.annotations": {CALENDAR_DAYS: "2026-01-05/2026-03-10"}})
+    for schedule, advice in ((by_hand, "remove validThrough"), (generated, "with later --years")):
+        (found,) = findings(schedule)
+        assert (found.code, found.remedy.endswith(advice)) == ("CalendarEnds", True)
