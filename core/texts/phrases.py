@@ -4,8 +4,6 @@ import re
 from collections.abc import Collection, Sequence
 from typing import Final
 
-WARNING: Final = "Warning: "
-"""The prefix of a remark about something that is lost, left out or unsafe. Other remarks are advice."""
 _CONTROL: Final = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]")
 """Matches control characters, except tab and line feed, and the Unicode marks that reverse text."""
 
@@ -40,17 +38,6 @@ def one_line(said: str, most: int | None = None) -> str:
 def decoded_line(name: bytes) -> str:
     """Return `one_line` of a process's name or path. Bytes that are not UTF-8 become escapes."""
     return one_line(name.decode(errors="backslashreplace"))
-
-
-class WarningText(str):
-    """A remark that commands print before their advice, and in colour. Its text begins with `WARNING`."""
-
-    __slots__ = ()
-
-
-def warning(text: str) -> str:
-    """Return the text with the prefix `Warning: `, as a `WarningText`."""
-    return WarningText(WARNING + text)
 
 
 def count_with_noun(count: int, one: str, many: str | None = None) -> str:

@@ -12,8 +12,7 @@ import click
 lazy import yaml
 
 from fivespot.adapters.options import F
-from fivespot.cli.shared.printing.terminal import echo_warning, fold_lines
-from fivespot.core.texts.phrases import WarningText, warning
+from fivespot.cli.shared.printing.terminal import fold_lines
 from fivespot.core.times.instant import format_instant
 lazy from fivespot.adapters.files.scalars import Loader
 
@@ -48,24 +47,6 @@ def output_option(*formats: str, default_help: str | None = None) -> Callable[[F
         callback=_fold_on_terminal,
         help="Output format." + (f"  [default: {default_help}]" if default_help else ""),
     )
-
-
-def echo_remarks(remarks: Iterable[str] = (), *, warnings: Iterable[str] = ()) -> None:
-    """Print warnings and notes on standard error, the warnings first, each after `Warning: `.
-
-    An entry of `remarks` is a note, unless `phrases.warning` has made it. It may have several lines.
-    """
-    texts = [*map(warning, warnings), *remarks]
-    echo_in_order(sorted(texts, key=lambda text: not isinstance(text, WarningText)))
-
-
-def echo_in_order(remarks: Iterable[str]) -> None:
-    """Print warnings and notes on standard error, in the given order."""
-    for text in remarks:
-        if isinstance(text, WarningText):
-            echo_warning(text)
-        else:
-            click.echo(text, err=True)
 
 
 def echo_json(value: Any) -> None:

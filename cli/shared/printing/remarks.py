@@ -126,8 +126,8 @@ def on_one_line(remark: Remark) -> Remark:
 
 
 def report_lines(remarks: Sequence[Remark], quoted: Callable[[str], str]) -> Iterator[str]:
-    """Yield a line for each of the first warnings and notes. `quoted` escapes markup."""
-    for level in (Level.WARNING, Level.NOTE):
+    """Yield a line for each of the first remarks that are no infos. `quoted` escapes markup."""
+    for level in (Level.ERROR, Level.WARNING, Level.NOTE):
         messages = messages_of(remarks, level)
         yield from (_PREFIXES[level] + quoted(one_line(each)) for each in messages[:_MAX_IN_REPORT])
         if len(messages) > _MAX_IN_REPORT:

@@ -7,15 +7,14 @@ import threading
 from collections.abc import Iterable, Iterator
 from typing import Any, Final, NamedTuple, TextIO
 
-import click
 lazy from rich.console import Console
 lazy from rich.live import Live
 lazy from rich.segment import Segment
 lazy from rich.spinner import Spinner
 lazy from rich.text import Text
 
-from fivespot.adapters.streams import escaped_streams, lay_out, styled, unescaped
-from fivespot.core.texts.phrases import WARNING, without_controls
+from fivespot.adapters.streams import escaped_streams, lay_out, unescaped
+from fivespot.core.texts.phrases import without_controls
 lazy from fivespot.core.texts.folding import folded_comments, wrap_into_rows, wrapped_to_width
 
 _PROGRESS_AFTER_SECONDS: Final = 2.0
@@ -67,21 +66,6 @@ def fold_lines(stream: Any, output: str = "text") -> None:
         return fold(text, width) if width else text
 
     lay_out(stream, layout if output in ("text", "table", "yaml") and terminal_width(stream) else str)
-
-
-def echo_warning(text: str) -> None:
-    """Print a warning on standard error. `text` has to begin with the prefix `WARNING`.
-
-    On a terminal, the prefix is coloured, unless NO_COLOR is set or TERM is `dumb`.
-    """
-    has_colour = not os.environ.get("NO_COLOR") and os.environ.get("TERM") != "dumb"
-
-    def coloured(folded: str) -> str:
-        return click.style(WARNING, fg="yellow", bold=True) + folded[len(WARNING) :]
-
-    uses_colour = has_colour and terminal_width(sys.stderr)  # the width of a pipe is 0
-    with styled(sys.stderr, coloured if uses_colour else str):
-        click.echo(text, err=True)
 
 
 def folded_text(text: Text, width: int) -> Text:
