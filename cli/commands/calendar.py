@@ -11,29 +11,29 @@ import click
 
 from fivespot.adapters.options import is_given
 from fivespot.cli.calendar.check import compare_manifest
+from fivespot.cli.shared.calendars.ics import OptionMissing
+from fivespot.cli.shared.calendars.remarks import attached_remarks
 from fivespot.cli.shared.calendars.rules.conversion import Conversion
 from fivespot.cli.shared.calendars.rules.margins import Margins
 from fivespot.cli.shared.calendars.rules.origin import DURING_CHOICES, Days, is_whole_years, read_days
 from fivespot.cli.shared.calendars.schedules import During, exchange_schedule, ics_overrides, ics_schedule
-from fivespot.cli.shared.calendars.sources import YearsMissing
 from fivespot.cli.shared.fleets.from_files import kustomize_option
 from fivespot.cli.shared.options.instants import SPAN, ZONE
 from fivespot.cli.shared.options.objects import NAMESPACE, OBJECT
-from fivespot.cli.shared.printing.output import (
-    echo_json,
-    echo_remarks,
-    echo_yaml,
-    format_duration,
-    output_option,
-)
+from fivespot.cli.shared.printing.output import echo_json, echo_yaml, format_duration, output_option
+from fivespot.cli.shared.printing.remarks import echo_remarks
 from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.errors import FivespotError, InvalidSpec
+from fivespot.core.public.remarks import note
 
-_OVERRIDES_NOTE: Final = (
-    "Note: a window that crosses midnight belongs to the day on which it starts, so an override also "
-    "changes the next morning. Add the overrides to your schedule, and check their dates with "
-    "`5spot simulate FILE --from DATE --for 2d`. For a result that is exact to the minute, add --name, and "
-    "combine both schedules in a CompositeSpotSchedule."
+_OVERRIDES_NOTE: Final = note(
+    "OverridesChangeNextMorning",
+    "",
+    "a window that crosses midnight belongs to the day on which it starts, so an override also changes the "
+    "next morning",
+    "add the overrides to your schedule, and check their dates with `5spot simulate FILE --from DATE --for "
+    "2d`. For a result that is exact to the minute, add --name, and combine both schedules in a "
+    "CompositeSpotSchedule",
 )
 
 
@@ -96,8 +96,8 @@ def _parse_years(_ctx: click.Context, _param: click.Parameter, value: str | None
     "--timezone",
     type=ZONE,
     help="With --ics: time zone of the schedule. Times without a zone are read in this zone, "
-    "unless the file has X-WR-TIMEZONE.  [default: the zone that the file names, if it has all-day events or "
-    "such times; else UTC]",
+    "unless the file has X-WR-TIMEZONE.  [default: with --name, UTC if each time has its own zone; else the "
+    "one zone that the file names; else required]",
 )
 @click.option(
     "--check",
@@ -126,9 +126,10 @@ def command(
     """Print a schedule from a timetable, another iCalendar file, or an exchange's calendar.
 
     With --ics and --name, the command prints a TimeBasedSpotSchedule that lends at all times but those of the
-    events, exact to the minute. It ends with the last event, so `lint` and an alert warn before the next
-    term. Without --name, it prints only `overrides` for a schedule of your own. It names the events that it
-    leaves out or cuts.
+    events, exact to the minute. If an event is shorter than a day, the file is a timetable, and the schedule
+    lends nothing after its last day; `lint` and an alert warn before that. Without --name, the command prints
+    only `overrides` for a schedule of your own. It names the events that it leaves out or cuts. A file whose
+    events are all past needs --years.
 
     \b
       5spot calendar --ics room.ics --name timetable --before 15m \\
@@ -168,7 +169,7 @@ def command(
             missing = "EXCHANGE" if exchange is None else "--years"
             raise click.UsageError(f"{missing} is missing: 5spot calendar XNYS --years 2026-2027")
         made = _of_exchange(exchange, years, name, namespace, during=during or "open", margins=margins)
-    echo_remarks(made.notes, warnings=made.warnings)
+    echo_remarks(made.remarks)
     for comment in made.comments:
         click.echo(f"# {comment}", err=output == "json")  # JSON has no comments
     if output == "json":
@@ -192,7 +193,7 @@ def _of_events(
     with _reading(str(path)):
         if name is None:
             made = ics_overrides(path, years=years, timezone=timezone, during=during, margins=margins)
-            return attrs.evolve(made, notes=(*made.notes, _OVERRIDES_NOTE))
+            return attrs.evolve(made, remarks=(*made.remarks, _OVERRIDES_NOTE))
         return ics_schedule(
             path,
             name=name,
@@ -234,10 +235,10 @@ def _reading(source: str) -> Iterator[None]:
     try:
         with progress(f"reading {source}"):
             yield
-    except YearsMissing as error:
+    except OptionMissing as error:
         raise click.UsageError(str(error)) from error
     except FivespotError as error:
-        echo_remarks(getattr(error, "__notes__", ()))
+        echo_remarks(attached_remarks(error))
         raise
 
 

@@ -35,7 +35,7 @@ from fivespot.core.library.simulation.script.events import ScriptEvent
 from fivespot.core.library.simulation.script.reading import read_script
 from fivespot.core.library.simulation.stored_verdicts import stored_verdict_warnings
 from fivespot.core.library.simulation.unknown_answers import unknown_answers
-from fivespot.core.public.remarks import Level, Remark, info, warning
+from fivespot.core.public.remarks import Remark, info, warning
 from fivespot.core.texts.phrases import count_with_noun, join_first_names
 from fivespot.core.times.local_time import format_local_time
 from fivespot.core.times.typed_time import TypedTime
@@ -216,12 +216,7 @@ def _print_in_format(run: Run, output: str, display_tz: str | None) -> None:
     if output == "calendar":
         print_calendar(run, display_tz)
     elif output == "html":
-        click.echo(
-            page_of(
-                of_run(run.fleet, run, tuple(it.message for it in logged_remarks() if it.level > Level.INFO)),
-                display_tz,
-            )
-        )
+        click.echo(page_of(of_run(run.fleet, run, logged_remarks()), display_tz))
     elif output == "csv":
         print_records(run)
     else:

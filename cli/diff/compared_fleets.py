@@ -22,7 +22,6 @@ from fivespot.cli.shared.fleets.from_files import (
     require_no_problems,
     require_valid_fleet,
 )
-from fivespot.cli.shared.health.rules.checks import CheckResult, warning
 from fivespot.cli.shared.health.rules.obstacles import Obstacles
 from fivespot.cli.shared.options.cluster import ClusterAccess
 from fivespot.cli.shared.options.instants import use_sandbox_clock_if_any
@@ -31,7 +30,7 @@ from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.library.fleet import DEFAULT_NAMESPACE, Document, Fleet
 from fivespot.core.library.selection import Selection
-from fivespot.core.public import remarks
+from fivespot.core.public.remarks import Remark, warning
 from fivespot.core.texts.phrases import join_first_names
 lazy from fivespot.adapters.kube.client.errors import ApiError
 lazy from fivespot.adapters.kube.client.gateway import Gateway
@@ -177,7 +176,7 @@ def _namespaces_to_compare(
 
 async def _read_unselected_machines(
     gateway: Gateway, old: Fleet, new: Fleet, scopes: Sequence[str | None], allowed: AllowedGroups
-) -> tuple[Fleet, tuple[CheckResult, ...]]:
+) -> tuple[Fleet, tuple[Remark, ...]]:
     """Return the machines outside the compared namespaces `scopes`, and warnings about a failed read.
 
     Such a machine may have the same host as a machine that the change from `old` to `new` adds. So a failed
@@ -193,7 +192,9 @@ async def _read_unselected_machines(
         adds_host = any(each.view.host not in old_hosts for each in new.machines)
         if not adds_host:
             return Fleet(), ()
-        return Fleet(), (warning("hosts of other namespaces", f"could not be checked: {error}", ""),)
+        return Fleet(), (
+            warning("CouldNotCheck", "hosts of other namespaces", f"could not be checked: {error}"),
+        )
 
 
 async def _with_missing_providers(
@@ -214,13 +215,11 @@ async def _with_missing_providers(
     )
 
 
-def _guess_warnings(
-    preview: Preview, old: Fleet, new: Fleet, allowed: AllowedGroups
-) -> Iterator[remarks.Remark]:
+def _guess_warnings(preview: Preview, old: Fleet, new: Fleet, allowed: AllowedGroups) -> Iterator[Remark]:
     """Yield warnings about the objects whose result is a guess, and about the fields that kubectl keeps."""
     for why, labels in sorted(preview.guessed.items()):
         names = join_first_names(labels)
-        yield remarks.warning("ResultGuessed", names, f"the result for {names} is a guess: {why}")
+        yield warning("ResultGuessed", names, f"the result for {names} is a guess: {why}")
     if preview.unrecorded:
         # `new` is kubectl's result. In `replaced`, the manifests replace the stored specs instead. So the two
         # differ in the fields that kubectl keeps.
@@ -232,7 +231,7 @@ def _guess_warnings(
                 "recorded no earlier apply"
             )
             remedy = "for Flux or another server-side apply, add --server-side"
-            yield remarks.warning("FieldsKept", names, text, remedy)
+            yield warning("FieldsKept", names, text, remedy)
 
 
 def _joined(*fleets: Fleet) -> Fleet:
@@ -254,9 +253,7 @@ def selected(old: Fleet, new: Fleet, selection: Selection) -> tuple[Fleet, Fleet
             raise click.ClickException(
                 "no ScheduledMachine matches, so nothing was compared; check -n and -l"
             )
-        echo_remarks(
-            [remarks.warning("NoMachines", "", "no ScheduledMachine was compared", "check -n and -l")]
-        )
+        echo_remarks([warning("NoMachines", "", "no ScheduledMachine was compared", "check -n and -l")])
     # Also keep each machine that shares its host with a matching machine: only one of the two can join.
     hosts = {machine.host_key for machine in matching.machines if machine.view.host}
     sharing_host = (machine for machine in _joined(old, new).machines if machine.host_key in hosts)

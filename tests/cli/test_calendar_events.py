@@ -7,7 +7,9 @@ from pathlib import Path
 import pytest
 import yaml
 
+from fivespot import ics_schedule
 from fivespot.core.api.admission import problems_of_document
+from fivespot.core.errors import FivespotError
 from tests.cli import running
 from tests.cli.calendar_runs import FREEZE, ZONE, defined, other_remarks
 from tests.cli.running import Ended
@@ -105,9 +107,9 @@ def test_check_accepts_an_unchanged_schedule_of_events(freeze: Path, during: str
 def test_check_warns_about_a_calendar_that_has_ended(freeze: Path) -> None:
     freeze.write_text(FREEZE.replace("2026", "2020").replace("2027", "2021"))
     path = freeze.with_name("old.yaml")
-    path.write_text(printed("--ics", freeze, "--years", "2020", "--name", "old"))
+    path.write_text(printed("--ics", freeze, "--years", "2020", "--name", "old", *ZONE))
     done = run("--check", path, "--ics", freeze)
-    assert (done.status, "the calendar ended on 2020-12-31" in done.err) == (0, True)
+    assert (done.status, "ended on 2020-12-31" in done.remark("CalendarEnds").text) == (0, True)
 
 
 def test_check_lists_differences_from_the_ics_file(freeze: Path) -> None:
@@ -116,6 +118,16 @@ def test_check_lists_differences_from_the_ics_file(freeze: Path) -> None:
     done = run("--check", path, "--ics", freeze)
     assert done.status == 1
     assert done.out.splitlines()[1:] == ["  2026-06-01T10:00Z/2026-06-01T11:00Z is open, and should not be"]
+
+
+def test_check_names_a_timetable_without_an_end(freeze: Path) -> None:
+    path = schedule(freeze)
+    text = path.read_text()
+    path.write_text(text.replace('validThrough: "2026-12-31"', ""))
+    done = run("--check", path, "--ics", freeze)
+    assert (done.status, "no validThrough" in done.out) == (1, True)
+    path.write_text(text.replace('validThrough: "2026-12-31"', 'validThrough: "2027-03-31"'))
+    assert run("--check", path, "--ics", freeze).status == 0
 
 
 def test_check_of_an_event_schedule_needs_its_file(freeze: Path) -> None:
@@ -137,10 +149,10 @@ def test_check_compares_each_schedule_with_its_own_source(freeze: Path) -> None:
     done = run("--check", path)
     assert (done.status, done.out.count("\n")) == (0, 1)
     assert "CapitalMarketsSchedule default/xnys: as XNYS" in done.out
-    assert "Not compared: schedules that were made from freeze.ics; name that file with --ics" in done.err
+    running.one_line(done.remark("OtherCalendarNotCompared").message, "freeze.ics", "--ics")
     done = run("--check", path, "--ics", freeze)
     assert (done.status, done.out.count("\n")) == (0, 1)
-    assert "Not compared: schedules that were made from XNYS;" in done.err
+    assert "XNYS" in done.remark("OtherCalendarNotCompared").text
 
 
 def test_check_names_an_edited_annotation(freeze: Path) -> None:
@@ -171,7 +183,7 @@ def test_check_reads_a_manifest_from_standard_input(freeze: Path) -> None:
 
 
 def test_file_without_events_in_the_years_is_an_error(freeze: Path) -> None:
-    done = run("--ics", freeze, "--years", "2030")
+    done = run("--ics", freeze, "--years", "2030", *ZONE)
     assert done.status == 1
     assert "has no event between" in done.err
 
@@ -225,18 +237,24 @@ def of_file(path: Path, head: str, times: str, *arguments: str) -> Ended:
 )
 def test_days_are_in_the_zone_of_the_file(freeze: Path, head: str, times: str, zone: str | None) -> None:
     done = of_file(freeze, head, times)
+    if zone is None:
+        assert (done.status, done.out, "--timezone is missing" in done.err) == (2, "", True)
+        with pytest.raises(FivespotError, match="--timezone is missing"):
+            ics_schedule(freeze, name="freeze", years=2026)
+        done = of_file(freeze, head, times, *ZONE)
     spec = yaml.safe_load(done.out)["spec"]
     assert (spec["timezone"], spec["overrides"]) == (
-        zone or "UTC",
+        zone or ZONE[1],
         [{"dates": ["2026-03-17"], "windows": []}],
     )
-    assert not other_remarks(done) if zone else "read in UTC; add --timezone" in done.err
+    assert not other_remarks(done)
 
 
 @pytest.mark.parametrize(("zone", "warns"), [("Europe/Berlin", True), ("US/Pacific", False)])
 def test_chosen_zone_wins_over_that_of_the_file(freeze: Path, zone: str, warns: bool) -> None:
     done = of_file(freeze, f"X-WR-TIMEZONE:{PACIFIC}", ALL_DAY, "--timezone", zone)
-    assert (yaml.safe_load(done.out)["spec"]["timezone"], PACIFIC in done.err) == (zone, warns)
+    assert yaml.safe_load(done.out)["spec"]["timezone"] == zone
+    assert other_remarks(done) == (["ZoneDiffersFromFile"] if warns else [])
 
 
 def test_file_of_instants_stays_in_utc_without_a_warning(freeze: Path) -> None:
@@ -248,12 +266,17 @@ def test_advised_check_shows_the_morning_after_an_override(freeze: Path) -> None
     done = run("--ics", freeze, "--years", "2026", *ZONE, "--during", "open")
     nights = {"timezone": ZONE[1], "windows": [{"days": ["mon-sun"], "start": "18:30", "end": "07:30"}]}
     path = running.written(freeze.parent, builders.time_based() | {"spec": nights | yaml.safe_load(done.out)})
-    (command,) = re.findall("crosses midnight.+?`5spot (.+?)`", done.err)
+    (command,) = re.findall("`5spot (.+?)`", done.remark("OverridesChangeNextMorning").remedy)
     checked = running.run(*({"FILE": path, "DATE": "2026-12-31"}.get(word, word) for word in command.split()))
     assert re.search(r"2027-01-01 00:00:00 \S+ +Inactive +18h30m", checked.out)
 
 
-def test_overrides_in_utc_come_with_a_warning(freeze: Path) -> None:
-    of_file(freeze, "", f"DTSTART;TZID={PACIFIC}:20260317T100000\nDTEND;TZID={PACIFIC}:20260318T100000")
-    assert f"add --timezone {PACIFIC}" in run("--ics", freeze, "--years", "2026").err
-    assert "Warning" not in str(other_remarks(run("--ics", freeze, "--years", "2026", "--timezone", "UTC")))
+def test_overrides_have_the_zone_of_the_file_or_need_one(freeze: Path) -> None:
+    evening = "DTSTART:20260318T010000Z\nDURATION:PT6H"
+    of_file(freeze, f"X-WR-TIMEZONE:{PACIFIC}", evening)
+    done = run("--ics", freeze, "--years", "2026")
+    assert yaml.safe_load(done.out) == {"overrides": [{"dates": ["2026-03-17"], "close": "18:00"}]}
+    of_file(freeze, "", evening)
+    refused = run("--ics", freeze, "--years", "2026")
+    assert (refused.status, refused.out, "--timezone is missing" in refused.err) == (2, "", True)
+    assert run("--ics", freeze, "--years", "2026", "--timezone", PACIFIC).status == 0

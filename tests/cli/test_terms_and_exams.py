@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from fivespot import load
+from fivespot import ics_schedule, load
 from fivespot.core import verdicts
 from fivespot.core.names import CALENDAR_DAYS
 from fivespot.core.texts.folding import wrapped_to_width
@@ -19,6 +19,7 @@ from tests.support.desks import plain_desk
 
 CLASS = "DTSTART:20251013T080000Z DURATION:PT2H RRULE:FREQ=WEEKLY"
 TERM = event(f"{CLASS};UNTIL=20260210T000000Z", "Numerics")
+DAYS_OF_TERM = ("--years", "2025-10-13/2026-02-09")
 
 
 def convert(folder: Path, body: str, *flags: str) -> Ended:
@@ -31,11 +32,10 @@ def days_of(ended: Ended) -> str:
 
 
 def test_timetable_ends_with_its_last_event(tmp_path: Path) -> None:
-    ended = convert(tmp_path, TERM)
-    assert (ended.status, days_of(ended)) == (0, "2025-10-13/2026-02-09")
-    warning, note = ended.err.splitlines()
-    assert warning.startswith("Warning: the calendar ended on 2026-02-09; ")
-    assert note == "Note: on these days, the last event ends on 2026-02-09."
+    ended = convert(tmp_path, TERM, *DAYS_OF_TERM)
+    in_term = datetime(2025, 11, 1, tzinfo=UTC)
+    made = ics_schedule(tmp_path / "room.ics", name="nights", timezone="Europe/Berlin", at=in_term)
+    assert (yaml.safe_load(ended.out), made.manifest["spec"]["validThrough"]) == (made.manifest, "2026-02-09")
     (manifest := tmp_path / "timetable.yaml").write_text(ended.out)
     assert "the calendar ends on 2026-02-09" in run("lint", manifest, "--at", "2026-01-15").out
     assert "the calendar end" not in run("lint", manifest, "--at", "2026-01-05").out
@@ -45,17 +45,17 @@ def test_timetable_ends_with_its_last_event(tmp_path: Path) -> None:
 def test_years_beyond_the_term_get_a_warning_with_its_days(tmp_path: Path) -> None:
     ended = convert(tmp_path, TERM, "--years", "2026")
     assert days_of(ended) == "2026-01-01/2026-12-31"
-    assert one_line(ended.err, "Warning: the last event ends on 2026-02-09", "--years 2026-01-01/2026-02-09")
+    assert "--years 2026-01-01/2026-02-09" in ended.remark("DaysAfterLastEvent").remedy
     advised = convert(tmp_path, TERM, "--years", "2025-12-20/2026-02-09")
-    assert (days_of(advised), "Warning: the last event" in advised.err) == ("2025-12-20/2026-02-09", False)
+    assert (days_of(advised), "DaysAfterLastEvent" in advised.codes()) == ("2025-12-20/2026-02-09", False)
 
 
 def test_next_term_alone_gets_a_warning_and_both_terms_none(tmp_path: Path) -> None:
     start = datetime.now(UTC) + timedelta(days=40)
     later = event(f"DTSTART:{start:%Y%m%d}T120000Z DURATION:PT2H", "Algebra")
-    assert one_line(convert(tmp_path, later).err, "Warning: ", f"knows no event before {start.date()}")
+    assert str(start.date()) in convert(tmp_path, later).remark("CalendarBeginsLater").text
     both = convert(tmp_path, f"{TERM}END:VCALENDAR\nBEGIN:VCALENDAR\n{later}")
-    assert (days_of(both), "knows no event before" in both.err) == (f"2025-10-13/{start.date()}", False)
+    assert (days_of(both), "CalendarBeginsLater" in both.codes()) == (f"2025-10-13/{start.date()}", False)
 
 
 def test_exchange_takes_only_whole_years() -> None:
@@ -88,7 +88,7 @@ def test_advice_to_join_terms_works_as_a_terminal_shows_it(tmp_path: Path) -> No
     later = event(f"DTSTART:{start:%Y%m%d}T120000Z DURATION:PT2H", "Algebra")
     for name, body in {"this-term.ics": TERM, "next-term.ics": later}.items():
         (tmp_path / name).write_text(f"BEGIN:VCALENDAR\n{body}END:VCALENDAR")
-    warning = one_line(convert(tmp_path, later).err, "read both terms")
+    warning = "Warning: " + convert(tmp_path, later).remark("CalendarBeginsLater").message
     for width in (40, 80, 100):
         command = wrapped_to_width(warning, width).partition("terms:")[2]
         subprocess.run(["sh", "-ec", command], cwd=tmp_path, check=True, stdin=subprocess.DEVNULL)
@@ -111,7 +111,7 @@ def test_wrong_days_are_refused(tmp_path: Path, days: str, said: str) -> None:
 
 
 def test_holiday_that_a_class_cancels_is_named(tmp_path: Path) -> None:
-    timetable = yaml.safe_load(convert(tmp_path, TERM).out)
+    timetable = yaml.safe_load(convert(tmp_path, TERM, *DAYS_OF_TERM).out)
     timetable["spec"]["holidays"] = ["2026-01-26/2026-02-03", "2026-01-20"]
     timetable["spec"]["overrides"].append({"dates": ["2026-01-28"], "windows": []})
     fleet = written(tmp_path, timetable, plain_desk("desk-1"))

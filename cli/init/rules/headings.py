@@ -10,7 +10,7 @@ from fivespot.cli.init.rules.columns import COLUMNS, NODE_HEADINGS, REQUIRED
 from fivespot.cli.init.rules.existing import SEVERAL_SCHEDULES_REMEDY
 from fivespot.cli.init.rules.participation import may_say_who_takes_part
 from fivespot.cli.init.rules.sheet import Sheet, filled_columns
-from fivespot.core.texts.phrases import warning
+from fivespot.core.public.remarks import Remark, info, warning
 
 _SIMILAR: Final = {
     "programs": r"prog(ram[a-z]*|s)?|app(lication)?s?|software|process(es)?|commands?|executables?|kill\w*",
@@ -49,7 +49,7 @@ def column_notes(
     *,
     only_columns: Collection[str],
     schedule_column: str | None,
-) -> list[str]:
+) -> list[Remark]:
     """Return notes that name each renamed and each ignored column of the sheet.
 
     An ignored column gets a warning if its heading suggests that it was meant to have an effect.
@@ -64,11 +64,12 @@ def column_notes(
     notes = _renaming_notes(sheet)
     used = {*sheet.kind.columns, *labels, *sheet.heading_by_column.values(), *only_columns, schedule_column}
     every_row = "every row is lent if --only chooses it" if only_columns else "every row is lent"
-    ignored = sorted(filled_columns(sheet.rows) - used)
+    filled = filled_columns(sheet.rows)
+    ignored = filled - used
     deciding = {sheet.indexes[name] for name in only_columns}
     on_lending = [
         name
-        for name in (*ignored, *labels)
+        for name in (*sorted(ignored), *labels)
         # `Lending priority` means a column, but `Kill switch` only resembles one.
         if may_say_who_takes_part(name, has_other_meaning=_similar_column(name, sheet) is not None)
         and sheet.indexes[name] not in deciding
@@ -76,35 +77,41 @@ def column_notes(
     for name in on_lending:
         effect = "is ignored" if name in ignored else "is only a label"
         remedy = f"to choose rows by it, add --only {shlex.quote(f'{sheet.heading(name)}=VALUE')}"
-        notes.append(warning(f"the column {name} {effect}, so {every_row}; {remedy}"))
-    listed = [name for name in ignored if name not in on_lending]
+        notes.append(
+            warning("ColumnChoosesNoRows", name, f"the column {name} {effect}, so {every_row}", remedy)
+        )
+    listed = sorted(ignored.difference(on_lending))
     for name in listed:
-        if remedy := _remedy(name, sheet, unusable, has_schedule_column=schedule_column is not None):
-            notes.append(warning(f"the column {name} is ignored; {remedy}"))
-    if listed and only_columns:
-        leave = "leave" if len(listed) > 1 else "leaves"
-        notes.append(f"{_subject(listed)} ignored, and {leave} no row out: {every_row}.")
-    elif listed:
-        advice = "--only COLUMN=VALUE chooses rows, and --label COLUMN makes a label"
-        notes.append(f"{_subject(listed)} ignored, so {every_row}; {advice}.")
+        if remedy := _remedy(name, sheet, filled, unusable, has_schedule_column=schedule_column is not None):
+            notes.append(warning("ColumnHasNoEffect", name, f"the column {name} is ignored", remedy))
+    if listed:
+        names = ", ".join(listed)
+        s, are, leave = ("s", "are", "leave") if len(listed) > 1 else ("", "is", "leaves")
+        effect = f"and {leave} no row out: {every_row}" if only_columns else f"so {every_row}"
+        remedy = "" if only_columns else "--only COLUMN=VALUE chooses rows, and --label COLUMN makes a label"
+        notes.append(info("ColumnsIgnored", names, f"the column{s} {names} {are} ignored, {effect}", remedy))
     return notes
 
 
-def _subject(headings: Sequence[str]) -> str:
-    names = ", ".join(headings)
-    return f"The columns {names} are" if len(headings) > 1 else f"The column {names} is"
-
-
-def _renaming_notes(sheet: Sheet) -> list[str]:
+def _renaming_notes(sheet: Sheet) -> list[Remark]:
     # An unknown column becomes a label. The words "the label" let the user notice a misspelt name.
     return [
-        f"The column {heading} is read as {column if column in COLUMNS else f'the label {column}'}."
-        for column, heading in sheet.heading_by_column.items()
-        if column != "name" or heading not in NODE_HEADINGS
+        info(
+            "ColumnRenamed", old, f"the column {old} is read as {'' if new in COLUMNS else 'the label '}{new}"
+        )
+        for new, old in sheet.heading_by_column.items()
+        if new != "name" or old not in NODE_HEADINGS
     ]
 
 
-def _remedy(heading: str, sheet: Sheet, unusable: Mapping[str, str], *, has_schedule_column: bool) -> str:
+def _remedy(
+    heading: str,
+    sheet: Sheet,
+    filled: Collection[str],
+    unusable: Mapping[str, str],
+    *,
+    has_schedule_column: bool,
+) -> str:
     """Return advice for an ignored column whose heading suggests that it should have an effect; else "".
 
     For example, `timezone` needs an option of `5spot init`, and `software` may mean the column `programs`.
@@ -124,7 +131,7 @@ def _remedy(heading: str, sheet: Sheet, unusable: Mapping[str, str], *, has_sche
         return ""
     # If two columns have the same heading, one of the two gets a name like "programs (column 7)".
     is_second_of_its_name = " (column " in heading
-    if column in filled_columns(sheet.rows) or is_second_of_its_name:
+    if column in filled or is_second_of_its_name:
         return (
             f"if it means {column}, "
             f"move its values into the column {sheet.heading_by_column.get(column, column)}"

@@ -2,7 +2,7 @@
 
 import os
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from datetime import UTC, date, datetime, timedelta
 from pathlib import Path
 from typing import Any, Literal
@@ -11,7 +11,7 @@ import attrs
 
 from fivespot.cli.shared.calendars.exchanges import ExchangeCalendar
 from fivespot.cli.shared.calendars.ics import EventFile
-from fivespot.cli.shared.calendars.remarks import event_remarks
+from fivespot.cli.shared.calendars.remarks import attach_remarks, event_remarks
 from fivespot.cli.shared.calendars.rules import arguments
 from fivespot.cli.shared.calendars.rules.conversion import CalendarSchedule, Conversion
 from fivespot.cli.shared.calendars.rules.coverage import gap_remarks, later_term_warnings
@@ -19,6 +19,7 @@ from fivespot.cli.shared.calendars.rules.events import EventCalendar, spec_of_ev
 from fivespot.cli.shared.calendars.rules.margins import Margins
 from fivespot.cli.shared.calendars.rules.origin import Days, is_whole_years
 from fivespot.cli.shared.calendars.rules.sessions import SessionCalendar, spec_of_sessions
+from fivespot.cli.shared.calendars.rules.size import require_applicable
 from fivespot.cli.shared.calendars.sources import days_of_file, read_events, read_sessions
 from fivespot.core.api.kinds import CAPITAL_MARKETS, TIME_BASED, Kind
 from fivespot.core.errors import FivespotError, InvalidSpec
@@ -30,8 +31,9 @@ from fivespot.core.names import (
     CALENDAR_SOURCE,
 )
 from fivespot.core.public.arguments import require_type
+from fivespot.core.public.remarks import Remark, by_severity, warning
 from fivespot.core.schedule.calendar_end import calendar_end
-from fivespot.core.texts.phrases import WARNING, WarningText, count_with_noun, one_line, warning
+from fivespot.core.texts.phrases import count_with_noun, one_line
 from fivespot.core.times.instant import require_aware
 
 type During = Literal["open", "closed"]
@@ -88,7 +90,7 @@ def exchange_schedule(
         heading,
         "After the last day the week goes on without holidays: renew it before, and look at what changed.",
     )
-    return CalendarSchedule(manifest=manifest, comments=comments, warnings=_end_warnings(manifest, now))
+    return CalendarSchedule(manifest=manifest, comments=comments, remarks=_end_warnings(manifest, now))
 
 
 def ics_schedule(
@@ -105,7 +107,8 @@ def ics_schedule(
 ) -> CalendarSchedule:
     """Return the TimeBasedSpotSchedule of `5spot calendar --ics FILE --name NAME`. It needs the extra `ical`.
 
-    Messages call the arguments by the command's options, such as `--years`.
+    If `during` is `closed` and an event is shorter than a day, the file is a timetable, and the schedule is
+    never active after its last day. Messages call the arguments by the command's options, such as `--years`.
 
     Args:
         path: an iCalendar file.
@@ -113,15 +116,17 @@ def ics_schedule(
         namespace: by default none, which a fleet reads as `default`.
         years: `2027`, `"2026-2027"`, or the first and the last date. By default, from the first event to
             the last; from the day before `at`, if the earlier events cannot be converted.
-        timezone: the IANA name of the hosts' zone. By default that of the file if it needs one, else UTC.
+        timezone: the IANA name of the hosts' zone. By default the one zone that the file names; UTC if
+            each time has its own zone.
         during: whether the schedule is `closed` or `open` during the events.
         before: each event begins this much earlier.
         after: each event ends this much later.
-        at: the instant for which the warnings hold; by default now.
+        at: the present, for the warnings and the default of `years`; by default now.
 
     Raises:
         InvalidSpec: an argument or the file is refused.
-        FivespotError: the extra is missing, no event is left, or a series without an end needs `years`.
+        FivespotError: the extra is missing, or no event is left. Or the file needs `timezone`, because it
+            names no single zone; or `years`, because its events have no end, or have ended before `at`.
     """
     require_type("path", path, str | os.PathLike, "the path of an iCalendar file")
     require_type("timezone", timezone, str | None, "a name such as Europe/Berlin, or None")
@@ -153,7 +158,7 @@ def ics_overrides(
     )
     whole = _convert_events(request)
     overrides = {"overrides": whole.manifest["spec"]["overrides"]}
-    return Conversion(manifest=overrides, comments=whole.comments, warnings=whole.warnings, notes=whole.notes)
+    return Conversion(manifest=overrides, comments=whole.comments, remarks=whole.remarks)
 
 
 @attrs.frozen(kw_only=True)
@@ -184,39 +189,41 @@ def _convert_events(request: _EventRequest) -> CalendarSchedule:
         raise
     except FivespotError:
         raise refusal from None
-    left_out = (
-        f"the days before {since} are left out; to choose others, add --years. With all days: {refusal}"
-    )
-    return attrs.evolve(recent, warnings=(left_out, *recent.warnings))
+    remedy = f"to choose others, add --years. With all days: {refusal}"
+    left_out = warning("PastDaysLeftOut", "", f"the days before {since} are left out", remedy)
+    return attrs.evolve(recent, remarks=(left_out, *recent.remarks))
 
 
 def _schedule_of_events(request: _EventRequest, since: date | None) -> CalendarSchedule:
     margins = request.margins
     now = request.now
     is_whole = request.metadata is not None
-    days = request.years or days_of_file(request.path, request.timezone, margins, now.date(), since)
-    source, calendar = read_events(request.path, request.timezone, days, request.during, margins)
-    remarks = event_remarks(
+    days = request.years or days_of_file(
+        request.path, request.timezone, margins, now.date(), since, for_overrides=not is_whole
+    )
+    source, calendar = read_events(
+        request.path, request.timezone, days, request.during, margins, for_overrides=not is_whole
+    )
+    if request.years is None:
+        _require_not_ended(request.path, calendar, now)
+    remarks = list(later_term_warnings(days[0], now.date())) if is_whole and request.years is None else []
+    remarks += event_remarks(
         source, calendar, margins, has_timezone=request.timezone is not None, has_name=is_whole
     )
-    if is_whole and request.years is None:
-        remarks = [*map(warning, later_term_warnings(days[0], now.date())), *remarks]
     if is_whole:
         remarks += gap_remarks(calendar, now, has_years=request.years is not None)
+    annotations = {**_source_annotations(source, calendar, margins), CALENDAR_DURING: request.during}
     try:
         _require_events(request.path, source, calendar)
         spec = spec_of_events(calendar, alone=is_whole)
+        manifest = _manifest(TIME_BASED, request.metadata or {}, annotations, spec)
     except FivespotError as error:
-        for remark in remarks:  # they may explain the error
-            error.add_note(remark)
+        attach_remarks(error, remarks)
         raise
-    annotations = {**_source_annotations(source, calendar, margins), CALENDAR_DURING: request.during}
-    manifest = _manifest(TIME_BASED, request.metadata or {}, annotations, spec)
     return CalendarSchedule(
         manifest=manifest,
         comments=tuple(_event_comments(source, calendar, margins, is_whole=is_whole)),
-        warnings=(*_end_warnings(manifest, now), *_warnings_among(remarks)),
-        notes=tuple(remark for remark in remarks if not isinstance(remark, WarningText)),
+        remarks=tuple(by_severity((*_end_warnings(manifest, now), *remarks))),
     )
 
 
@@ -234,6 +241,15 @@ def _require_events(path: Path, source: EventFile, calendar: EventCalendar) -> N
     )
 
 
+def _require_not_ended(path: Path, calendar: EventCalendar, now: datetime) -> None:
+    _, end = calendar.covered_interval()
+    if end <= now:
+        raise FivespotError(
+            f"the last event of {path} was on {calendar.last}; export the calendar again, or to print "
+            f"these past days, add --years {calendar.first}/{calendar.last}"
+        )
+
+
 def _event_comments(
     source: EventFile, calendar: EventCalendar, margins: Margins, *, is_whole: bool
 ) -> Iterator[str]:
@@ -247,7 +263,7 @@ def _event_comments(
     if source.names_without_length and not margins:
         yield f"Without length, and left out: {', '.join(source.names_without_length)}."
     if is_whole:
-        otherwise = "closed" if calendar.is_open_during_events else "open"
+        otherwise = "closed" if calendar.is_open_during_events or calendar.is_timetable else "open"
         yield f"After the last day it is {otherwise} for good: renew it before, and look at what changed."
     else:
         yield f"Put it into the spec of a schedule of the zone {calendar.zone}."
@@ -257,14 +273,11 @@ def _instant(at: datetime | None) -> datetime:
     return datetime.now(UTC) if at is None else require_aware(at)
 
 
-def _end_warnings(manifest: Mapping[str, Any], now: datetime) -> tuple[str, ...]:
+def _end_warnings(manifest: Mapping[str, Any], now: datetime) -> tuple[Remark, ...]:
     end = calendar_end(manifest)
-    text = end.warning(now) if end else None
-    return (f"{text.text}; {text.remedy}",) if text else ()
-
-
-def _warnings_among(remarks: Sequence[str]) -> list[str]:
-    return [remark.removeprefix(WARNING) for remark in remarks if isinstance(remark, WarningText)]
+    remark = end.warning(now) if end else None
+    # The user has not written the field, and overrides lack it.
+    return (attrs.evolve(remark, field=""),) if remark else ()
 
 
 def _source_annotations(
@@ -282,9 +295,11 @@ def _source_annotations(
 def _manifest(
     kind: Kind, metadata: Mapping[str, str], annotations: dict[str, str], spec: dict[str, Any]
 ) -> dict[str, Any]:
-    return {
+    manifest = {
         "apiVersion": kind.api_version,
         "kind": kind.name,
         "metadata": {**metadata, "annotations": annotations},
         "spec": spec,
     }
+    require_applicable(manifest)
+    return manifest

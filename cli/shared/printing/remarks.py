@@ -6,9 +6,9 @@ and HTML take theirs from there, so they have all that a terminal shows.
 
 import os
 import sys
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from typing import Any, Final
+from typing import Any, Final, NoReturn
 
 import attrs
 import click
@@ -30,6 +30,8 @@ class RemarkLog:
 
     remarks: dict[Remark, None] = attrs.field(factory=dict)
     deferred: list[Remark] | None = None
+    closing: Callable[[], Iterable[Remark]] = tuple
+    """Returns the remarks that will follow the command's output, as far as they are known."""
 
 
 def _log() -> RemarkLog:
@@ -68,6 +70,29 @@ def echo_remark(remark: Remark) -> None:
         click.echo(prefix + remark.message, err=True)
 
 
+def echo_groups(groups: Mapping[str, Sequence[Remark]]) -> None:
+    """Print each group that has remarks below its heading, on standard error, now.
+
+    An info becomes an indented sentence. Its further lines stay at the margin: scripts run them as commands.
+    """
+    for number, heading in enumerate(filter(groups.get, groups)):
+        click.echo(f"\n{heading}" if number else heading, err=True)
+        for remark in groups[heading]:
+            if remark.level is Level.INFO:
+                record_remarks([remark])
+                text = remark.message
+                click.echo(f"  {text[0].upper()}{text[1:]}{'' if '\n' in text else '.'}", err=True)
+            else:
+                echo_remark(remark)
+
+
+def fail_with_remarks(error: str, remarks: Iterable[Remark]) -> NoReturn:
+    """Print an error with the remarks below it, and end the command with exit status 1."""
+    click.ClickException(error).show()
+    echo_remarks(remarks)
+    raise click.exceptions.Exit(1)
+
+
 @contextmanager
 def deferred_remarks() -> Iterator[None]:
     """Hold back what `echo_remarks` gets during the block, and print it together, also after an error."""
@@ -91,12 +116,18 @@ def take_deferred(at_least: Level) -> list[Remark]:
 
 def logged_remarks() -> list[Remark]:
     """Return all remarks of this command so far, the most severe first."""
-    return by_severity(_log().remarks)
+    log = _log()
+    return by_severity([*log.remarks, *log.closing()])
+
+
+def on_one_line(remark: Remark) -> Remark:
+    """Return a remark that quotes a cluster or a file, so that the quote cannot begin a line of its own."""
+    return attrs.evolve(remark, subject=one_line(remark.subject), text=one_line(remark.text))
 
 
 def report_lines(remarks: Sequence[Remark], quoted: Callable[[str], str]) -> Iterator[str]:
-    """Yield a line for each of the first warnings and notes. `quoted` escapes markup."""
-    for level in (Level.WARNING, Level.NOTE):
+    """Yield a line for each of the first remarks that are no infos. `quoted` escapes markup."""
+    for level in (Level.ERROR, Level.WARNING, Level.NOTE):
         messages = messages_of(remarks, level)
         yield from (_PREFIXES[level] + quoted(one_line(each)) for each in messages[:_MAX_IN_REPORT])
         if len(messages) > _MAX_IN_REPORT:

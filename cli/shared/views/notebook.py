@@ -42,6 +42,6 @@ def page_of_run(run: Run, timezone: str | None) -> Page:
     require_type("timezone", timezone, str | None, "the name of a time zone, such as Europe/London")
     shown_keys = {machine.key for machine in run.machines}
     fleet = attrs.evolve(run.fleet, machines=tuple(it for it in run.fleet.machines if it.key in shown_keys))
-    overview = of_run(fleet, run, tuple(each.message for each in run.remarks))
+    overview = of_run(fleet, run, run.remarks)
     rows = min(len(overview.groups) + len(overview.warnings), _MOST_ROWS)
     return Page(html=page_of(overview, timezone), height=_HEIGHT_ABOVE_ROWS + _ROW_HEIGHT * rows)

@@ -120,7 +120,7 @@ def test_unread_node_may_be_drained(server: FakeApi, tmp_path: Path) -> None:
     new = written(tmp_path, nights(), plain_desk("closed"))
     for paths in ((new,), (old, new)):
         assert effects(*paths, *NOON)["closed"].startswith("mayDrain: if its Node is open and has consented")
-        assert run("diff", *paths, *NOON).out.startswith("No machine is certain to leave")
-    assert one_line(run("diff", new).err, "Nodes of new machines", "could not be checked")
+        assert "No machine is certain to leave" in run("diff", *paths, *NOON).out
+    assert run("diff", new).remark("CouldNotCheck").subject == "Nodes of new machines"
     renamed = written(tmp_path, nights(), plain_desk("after", "same"), builders.scheduled_machine("joins"))
     assert effects(old, renamed, *NOON) == {}

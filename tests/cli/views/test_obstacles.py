@@ -68,7 +68,7 @@ def test_forbidden_read_is_no_all_clear_and_no_error(server: FakeApi, tmp_path: 
     assert (shown.status, ALL_CLEAR in shown.out, "this is unknown" in shown.out) == (0, False, True)
     explained, compared = run("explain", "desk-01"), run("diff", written(tmp_path, *DESKS))
     assert (explained.status, compared.status) == (0, 0)
-    assert all(each in explained.out and each in compared.err for each in unknown)
+    assert all(each in explained.out and each in compared.out for each in unknown)
 
 
 @pytest.mark.quick(0)
