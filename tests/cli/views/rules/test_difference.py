@@ -84,3 +84,18 @@ def test_other_cluster_is_refused_only_while_lent() -> None:
     for opens, fields in (("18:30", ["spec.clusterName"]), ("19:00", [])):
         old = Fleet.from_documents(stored([nights(opens), *desks(1)]))
         assert [each.field for each in applied(moved, old, prune=False).problems] == fields
+
+
+@pytest.mark.quick(0)
+def test_kill_switch_of_a_host_names_its_own_machine() -> None:
+    def on_two_hosts(*, killed: bool) -> list[Manifest]:
+        edits = [
+            {"spec.infrastructureSpec.spec.address": f"{host}.invalid", "spec.killSwitch": is_killed}
+            for host in "ab"
+            for is_killed in (False, killed)
+        ]
+        return [nights(), *map(changed, desks(4), edits, strict=True)]
+
+    leaving = difference(on_two_hosts(killed=False), on_two_hosts(killed=True)).leaving
+    assert "ScheduledMachine desk-02," in leaving["default/desk-01"]
+    assert "ScheduledMachine desk-04," in leaving["default/desk-03"]
