@@ -11,7 +11,7 @@ from typing import Any, Final
 import attrs
 
 from fivespot.core.agent.config.patterns import ARGV_PREFIX, Pattern, read_entry
-from fivespot.core.agent.config.toml_lines import Place, line_with_newer_escape, lines
+from fivespot.core.agent.config.toml_lines import Place, line_beyond, line_with_newer_escape, lines
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.protocol.features import TRIGGERS, Trigger, events_of
 
@@ -20,6 +20,11 @@ DEFAULT_PATH: Final = "/etc/5spot/reclaim.toml"
 MAX_PATTERNS: Final = 100
 MAX_BYTES: Final = 2**20
 """A larger file is refused; 100 patterns of 256 bytes are a fortieth of that."""
+MAX_UNQUOTED: Final = 2000
+"""Characters outside strings, comments and blanks. All keys with 100 patterns need less than 400.
+
+tomllib takes a kilobyte for each table, and memory by the square of a dotted key's length.
+"""
 MAX_INTERVAL: Final = timedelta(hours=1)
 
 _ERROR_POSITION = re.compile(r" \(at (?:line (\d+), column \d+|end of document)\)$")
@@ -161,11 +166,17 @@ def _decode(data: bytes) -> str:
 
 
 def _parse_toml(text: str) -> dict[str, Any]:
+    if line := line_beyond(text, MAX_UNQUOTED):
+        remedy = (
+            f"write at most {MAX_UNQUOTED} characters outside quotes and comments, "
+            f"and at most {MAX_PATTERNS} patterns, each in quotes"
+        )
+        raise InvalidConfig(line, "", _text_of_line(text, line), remedy)
     try:
         document = tomllib.loads(text)
     except RecursionError:
         raise InvalidConfig(0, "", "a list in a list in a list ...", "write flat lists of strings") from None
-    except ValueError as error:  # TOMLDecodeError, or a number with thousands of digits
+    except ValueError as error:
         raise _not_toml(text, _line_of_error(str(error), text), _ERROR_POSITION.sub("", str(error))) from None
     if line := line_with_newer_escape(text):
         raise _not_toml(text, line, "unescaped '\\' in a string")
@@ -173,8 +184,12 @@ def _parse_toml(text: str) -> dict[str, Any]:
 
 
 def _not_toml(text: str, line: int, message: str) -> InvalidConfig:
-    wrong_text = text.split("\n")[line - 1].strip() if line else "the file"
+    wrong_text = _text_of_line(text, line) if line else "the file"
     return InvalidConfig(line, "", wrong_text, f"it is not TOML: {message[:1].lower()}{message[1:]}")
+
+
+def _text_of_line(text: str, line: int) -> str:
+    return text.split("\n")[line - 1].strip()
 
 
 def _line_of_error(message: str, text: str) -> int:

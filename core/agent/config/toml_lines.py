@@ -1,14 +1,17 @@
 """Find the lines of keys and list entries in a TOML file, for error messages. tomllib does not report them.
 
-tomllib must have accepted the text before: it is split into tokens, but not checked.
+The text is split into tokens, but not checked. Only `line_beyond` takes a text that tomllib has not accepted.
 """
 
 import re
 import tomllib
 from collections.abc import Mapping
 
+# A string without its closing quote lasts to the end of its line or text, so no part is searched twice.
+# No group repeats without `+` after it: `re` would take memory for each repetition.
 _TOKEN = re.compile(
-    r'(?P<string>"""(?:[^\\]|\\.)*?""""{0,2}|\'\'\'.*?\'\'\'\'{0,2}|"(?:[^"\\\n]|\\.)*"|\'[^\'\n]*\')'
+    r'(?P<string>""".*?(?:(?<!\\)(?:\\\\)*+"{3,5}|\Z)|"(?:[^"\\\n]|\\.)*+"?'
+    r"|'''.*?(?:'{3,5}|\Z)|'[^'\n]*'?)"
     r"|(?P<comment>#[^\n]*)|(?P<blank>[ \t\r]+)|(?P<newline>\n)"
     r"|(?P<mark>[\[\]{},=])|(?P<bare>[^\s\[\]{},=#\"']+)",
     re.DOTALL,
@@ -28,6 +31,20 @@ def lines(text: str) -> Mapping[Place, int]:
     for token in _TOKEN.finditer(text):
         finder.read(token.lastgroup, token.group())
     return finder.line_numbers
+
+
+def line_beyond(text: str, limit: int) -> int:
+    """Return the line in which the text exceeds `limit` characters outside its strings, comments and blanks.
+
+    Return 0 if it does not.
+    """
+    count = 0
+    for token in _TOKEN.finditer(text):
+        if token.lastgroup in {"mark", "bare"}:
+            count += token.end() - token.start()
+            if count > limit:
+                return text.count("\n", 0, token.start()) + 1
+    return 0
 
 
 def line_with_newer_escape(text: str) -> int:

@@ -1,11 +1,13 @@
 """reclaim.toml."""
 
+import tracemalloc
 from datetime import timedelta
 
 import pytest
 
-from fivespot.core.agent.config.file import AgentConfig, InvalidConfig, Scope, parse
+from fivespot.core.agent.config.file import MAX_BYTES, MAX_UNQUOTED, AgentConfig, InvalidConfig, Scope, parse
 from fivespot.core.errors import InvalidSpec
+from fivespot.core.protocol.features import TRIGGERS
 
 WHOLE = b"""
 match_commands = ["java", "idea", "steam", "java"]       # identity of the program
@@ -121,7 +123,7 @@ def test_invalid_toml_is_refused_at_its_line(text: str, line: int) -> None:
 
 @pytest.mark.parametrize(
     "data",
-    [b"a = " + b"[" * 5000, b"a = " + b"9" * 5000, b"#" * (2**20 + 1), b'a = "\xff"'],
+    [b"a = " + b"[" * 1500, b"a = " + b"9" * 5000, b"#" * (2**20 + 1), b'a = "\xff"'],
     ids=["deep", "wide", "big", "latin"],
 )
 def test_hostile_file_is_refused_in_brief(data: bytes) -> None:
@@ -129,6 +131,47 @@ def test_hostile_file_is_refused_in_brief(data: bytes) -> None:
         parse(data)
     assert refused.value.remedy
     assert len(str(refused.value)) < 400
+
+
+COSTLY = {
+    "dotted key": "a." * 5000 + "a = 1",
+    "longest dotted key": '"".' * (MAX_UNQUOTED - 2) + '"" = 1',
+    "dotted key after strings": 'a = """"\\\\""""\nb = \'\'\'\\\'\'\'\nc = "\\"#" # \'\'\'\n'
+    + "a . " * 5000
+    + "a = 1",
+    "dotted table": "[" + "a." * 50_000 + "a]",
+    "tables": "".join(f"[t{n}]\n" for n in range(50_000)),
+    "number": "a = 0x" + "1" * 500_000,
+    "string": 'a = "' + "x" * 500_000 + '"',
+    "string of lines": 'a = """' + "x\n" * 250_000 + '"""',
+    "open string": 'a = "' + '\\"' * 50_000,
+}
+
+
+def test_costly_file_is_refused_with_little_memory(subtests: pytest.Subtests) -> None:
+    for name, text in COSTLY.items():
+        with subtests.test(name):
+            tracemalloc.start()
+            try:
+                refusal(text)
+                _, peak = tracemalloc.get_traced_memory()
+            finally:
+                tracemalloc.stop()
+            assert peak < 20 * MAX_BYTES
+
+
+def test_limit_on_unquoted_text_is_named_with_its_line() -> None:
+    refused = refusal('scope = "all"\n' + "a." * MAX_UNQUOTED + "a = 1")
+    assert refused.line == 2
+    assert f"at most {MAX_UNQUOTED} characters" in refused.remedy
+
+
+@pytest.mark.parametrize("quote", ['"', "'", '"""', "'''"])
+def test_limit_spares_strings_comments_and_blanks(quote: str) -> None:
+    patterns = [f"{n:03}" + ".[=," * 63 for n in range(100)]
+    entries = "".join(f"{' ' * 50}{quote}{it}{quote},  # {'a.' * 50}\n" for it in patterns)
+    keys = "".join(f"{it.key} = false\n" for it in TRIGGERS)
+    assert parse(f"{keys}match_commands = [\n{entries}]".encode()).match_commands == tuple(patterns)
 
 
 def test_refusal_is_an_invalid_spec_with_a_parent_field() -> None:
