@@ -59,9 +59,12 @@ async def run_plugin(plugin: Plugin) -> Issued:
             status = process.get_returncode() or 0
             # A child may still print the credentials. But a daemon that inherits the pipe never closes it.
             while not await output.closes_soon() and status == 0:
-                with contextlib.suppress(NoCluster):
-                    plugin.parse_credentials(status, output.content)
-                    break
+                if output.content.rstrip(b" ").endswith(
+                    (b"\n", b"}")
+                ):  # YAML with half a token would be valid
+                    with contextlib.suppress(NoCluster):
+                        plugin.parse_credentials(status, output.content)
+                        break
         except asyncio.CancelledError:
             with contextlib.suppress(NoCluster):
                 process, output = await starting

@@ -16,8 +16,11 @@ import psutil
 import pytest
 
 from fivespot.adapters.clock import cancel_and_wait
+from fivespot.adapters.kube.client.config.files import Entry, parse_entry
+from fivespot.adapters.kube.client.config.plugin import plugin_of
 from fivespot.adapters.kube.client.errors import NoCluster, Unavailable
 from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.login import run_plugin
 from fivespot.adapters.kube.client.resources import CONFIG_MAPS
 from fivespot.adapters.kube.client.service_account import single_context
 from fivespot.cli.shared.options.cluster import ClusterAccess
@@ -279,6 +282,16 @@ def test_daemon_with_the_pipe_holds_no_login_up(plugin: Plugin) -> None:
         await eventually(plugin.hanging)
 
     asyncio.run(scenario())
+
+
+def test_login_awaits_the_rest_of_a_line_of_yaml(plugin: Plugin) -> None:
+    first = f"printf 'apiVersion: {V1}\\nstatus:\\n  token: half'"
+    # The pause of the child is the input: it is longer than the login waits for a daemon's pipe.
+    kubeconfig = Path(plugin.kubeconfig(f"{first}; (sleep 1; echo -and-half) &"))
+    (user,) = parse_entry(kubeconfig.read_bytes(), str(kubeconfig)).parts("users")
+    program = plugin_of(user.part("user"), Entry(), b"")
+    assert program is not None
+    assert asyncio.run(run_plugin(program)).token == "half-and-half"
 
 
 @pytest.mark.slow

@@ -164,7 +164,7 @@ def merge(paths: Iterable[str], files: Files) -> Merged:
     merged = Merged(files)
     for path in paths:
         try:
-            merged.add(_parse(merged.files.read(Path(path)), path))
+            merged.add(parse_entry(merged.files.read(Path(path)), path))
         except FileNotFoundError:
             continue
         except OSError as error:
@@ -181,7 +181,8 @@ for _tag in ("timestamp", "value"):
     _Loader.add_constructor(f"tag:yaml.org,2002:{_tag}", lambda _, node: node.value)
 
 
-def _parse(content: bytes, file: str) -> Entry:
+def parse_entry(content: bytes, file: str) -> Entry:
+    """Return the mapping in a JSON or YAML text. Raise NoCluster, in words for a kubeconfig."""
     try:
         config = _first_document(content.decode("utf-16" if is_marked_utf16(content) else "utf-8-sig"))
     except UnicodeDecodeError as error:

@@ -12,7 +12,7 @@ from typing import Any, Final
 
 import attrs
 
-from fivespot.adapters.kube.client.config.files import Entry
+from fivespot.adapters.kube.client.config.files import Entry, parse_entry
 from fivespot.adapters.kube.client.errors import NoCluster
 from fivespot.core.texts.phrases import is_one_word, one_line
 from fivespot.core.times.instant import parse_instant
@@ -77,6 +77,9 @@ class Plugin:
     def _error(self, how: str) -> NoCluster:
         return self.entry.invalid_field_error("command", f"{self.command[0]} {how}")
 
+    def _not_a_credential_error(self) -> NoCluster:
+        return self._error("did not print an ExecCredential in JSON or YAML; run it to see its output")
+
     def not_started_error(self, error: OSError) -> NoCluster:
         """Return the error for a program that cannot be started."""
         hint = one_line(self.entry.text("installHint")) or "install it, or correct the kubeconfig"
@@ -91,7 +94,7 @@ class Plugin:
             raise self._error(f"ended with exit status {status}; see its own message, or log in again")
         version = self.entry.text("apiVersion")
         try:
-            credential = Entry(dict(json.loads(output)))
+            credential = parse_entry(output, file="")  # client-go reads JSON and YAML here, too
             fields = credential.part("status")
             expires = fields.text("expirationTimestamp")
             issued = Issued(
@@ -100,8 +103,10 @@ class Plugin:
                 key=fields.text("clientKeyData").encode(),
                 expires=parse_instant(expires) if expires else None,
             )
-        except (ValueError, TypeError, RecursionError, NoCluster):
-            raise self._error("did not print an ExecCredential in JSON; run it to see its output") from None
+        except (ValueError, NoCluster):
+            raise self._not_a_credential_error() from None
+        if not credential.fields:
+            raise self._not_a_credential_error()
         if credential.fields.get("apiVersion") != version:
             raise self._error(f"did not answer in {version}; update it, or correct apiVersion")
         is_paired = bool(issued.certificate) == bool(issued.key)

@@ -10,6 +10,8 @@ from functools import partial
 from pathlib import Path
 from string import Template
 
+import yaml
+
 from tests.adapters.kube.config.shapes import V1, Shape
 from tests.adapters.kube.scripted import Reply, Request, scripted, server_tls
 from tests.support.certs import CertificateAuthority
@@ -134,6 +136,9 @@ def _write_files(bench: Bench, authority: CertificateAuthority, server: bytes) -
         "one/token": b"filed\n",
         "one/login": _LOGIN.encode(),
         "one/issued": json.dumps({"apiVersion": V1, "kind": "ExecCredential", "status": status}).encode(),
+        "one/issued.yaml": f"# signed in\napiVersion: {V1}\nkind: ExecCredential\n".encode()
+        + yaml.safe_dump({"status": status}).encode()
+        + b"  expirationTimestamp: 2999-01-01T00:00:00Z\n",
         "two/root.crt": authority.certificate,
     }
     for name, content in files.items():
