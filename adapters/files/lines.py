@@ -1,10 +1,13 @@
 """Find the line of a field in the layout of a document."""
 
 import re
-from typing import Final, NamedTuple
+from itertools import islice
+from typing import Final
 
-type Layout = tuple[tuple[str | int, int, "Layout"], ...]
-"""The entries of a mapping or list: key or index, lines below the parent, and the layout of the value.
+type Place = tuple[int, Layout]
+"""An entry of a mapping or list: its lines below the parent, and the layout of its value."""
+type Layout = frozendict[str, Place] | tuple[Place, ...]
+"""The entries of a mapping or of a list. A scalar has none.
 
 The lines are relative, so that the objects of a fleet share one layout.
 """
@@ -12,14 +15,9 @@ The lines are relative, so that the objects of a fleet share one layout.
 _QUOTED_KEY: Final = re.compile(r'\["(.*?)"\]')
 """A key with dots or slashes is written `annotations["a.example.com/b"]`."""
 _INDEX: Final = re.compile(r"\[([0-9]{1,9})\]")
-
-
-class _Step(NamedTuple):
-    """An entry of a layout, with the beginning of a field's path that names it: a key, or `[0]`."""
-
-    prefix: str
-    lines_below_parent: int
-    layout: Layout
+_SEPARATOR: Final = re.compile(r"[.\[]")
+_MAX_SEPARATORS: Final = 256
+"""In a key that is not the end of a path. The longest DNS name has half as many dots."""
 
 
 def row_of(layout: Layout, field: str) -> int:
@@ -31,30 +29,28 @@ def row_of(layout: Layout, field: str) -> int:
     while field and layout:
         if quoted := _QUOTED_KEY.match(field):
             field = quoted[1] + field[quoted.end() :]  # `["a.b/c"]` becomes `a.b/c`
-        first_key, _, _ = layout[0]
-        is_list = isinstance(first_key, int)
-        step = _step_into_list(layout, field) if is_list else _step_into_mapping(layout, field)
+        step = (
+            _step_into_list(layout, field) if isinstance(layout, tuple) else _step_into_mapping(layout, field)
+        )
         if step is None:
             break
-        row += step.lines_below_parent
-        layout = step.layout
-        field = field.removeprefix(step.prefix).removeprefix(".")
+        prefix, (lines_below_parent, layout) = step
+        row += lines_below_parent
+        field = field.removeprefix(prefix).removeprefix(".")
     return row
 
 
-def _step_into_list(layout: Layout, field: str) -> _Step | None:
+def _step_into_list(layout: tuple[Place, ...], field: str) -> tuple[str, Place] | None:
     match = _INDEX.match(field)
     if match is None or int(match[1]) >= len(layout):
         return None
-    _, lines_below_parent, item_layout = layout[int(match[1])]
-    return _Step(match.group(), lines_below_parent, item_layout)
+    return match.group(), layout[int(match[1])]
 
 
-def _step_into_mapping(layout: Layout, field: str) -> _Step | None:
-    """Return the entry whose key begins the path `field`. Keys may contain dots, so the longest counts."""
-    steps = []
-    for key, lines_below_parent, value_layout in layout:
-        name = str(key)
-        if field == name or field.startswith((f"{name}.", f"{name}[")):
-            steps.append(_Step(name, lines_below_parent, value_layout))
-    return max(steps, key=lambda step: len(step.prefix), default=None)
+def _step_into_mapping(layout: frozendict[str, Place], field: str) -> tuple[str, Place] | None:
+    """Return the key that begins the path `field`, and its place. Keys may have dots: the longest counts."""
+    ends = [match.start() for match in islice(_SEPARATOR.finditer(field), _MAX_SEPARATORS)]
+    for end in (len(field), *reversed(ends)):
+        if (place := layout.get(field[:end])) is not None:
+            return field[:end], place
+    return None

@@ -27,7 +27,7 @@ from yaml.events import (
 )
 
 from fivespot.adapters.files.encoding import PIECE
-from fivespot.adapters.files.lines import Layout, row_of
+from fivespot.adapters.files.lines import Layout, Place, row_of
 from fivespot.adapters.files.scalars import MERGE, Loader, read_float, scalar
 from fivespot.adapters.files.unreadable import (
     MAX_DEPTH,
@@ -291,7 +291,8 @@ class _Document:
             self._path.append(len(items))
             row = event.start_mark.line
             value, item_layout = self._read_value(event, row)
-            layout.append((self._path.pop(), row - parent_row, item_layout))
+            self._path.pop()
+            layout.append((row - parent_row, item_layout))
             items.append(value)
             if is_items_of_list and _is_listed_object(value):
                 self._values_left = left_before_item
@@ -299,7 +300,7 @@ class _Document:
 
     def _read_mapping(self, parent_row: int) -> tuple[dict[str, Any], Layout]:
         mapping: dict[str, Any] = {}
-        layout: dict[str, tuple[str, int, Layout]] = {}
+        layout: dict[str, Place] = {}
         while (event := self._next_event()).__class__ is not MappingEndEvent:
             self._values_left -= 1
             if self._values_left < 0:
@@ -312,7 +313,7 @@ class _Document:
                 key = self._key_text(event, key)
             self._path.append(key)
             if key in layout:
-                _, lines_below_parent, _ = layout[key]
+                lines_below_parent, _ = layout[key]
                 raise self._repeated_key(event, key, first_row=parent_row + lines_below_parent)
             value, value_layout = self._read_value(self._next_event(), row)
             self._path.pop()
@@ -320,8 +321,8 @@ class _Document:
                 self._merge_into(mapping, value, event)
             else:
                 mapping[key] = value
-                layout[key] = (key, row - parent_row, value_layout)
-        return mapping, tuple(layout.values())
+                layout[key] = (row - parent_row, value_layout)
+        return mapping, frozendict(layout)
 
     def _merge_into(self, mapping: dict[str, Any], value: Any, event: Any) -> None:
         """Add the value of `<<` to `mapping`. In a list of mappings, the earlier ones take precedence."""

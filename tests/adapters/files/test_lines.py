@@ -1,11 +1,17 @@
 """The lines of fields, and the messages for refused texts."""
 
+import cProfile
+import json
 from collections.abc import Callable
 from pathlib import Path
 
 import pytest
+import yaml
 
+import fivespot
 from fivespot.core.library.fleet import Document, Problem
+from tests.support.builders import changed
+from tests.support.desks import plain_desk
 from tests.support.documents import read_documents
 
 MACHINE = """\
@@ -68,6 +74,39 @@ def test_field_is_found_on_its_line_or_its_parents(read: Read, field: str, line:
     ((document,), problems) = read(MACHINE)
     assert problems == []
     assert document.origin.line_of(field) == line
+
+
+def test_key_with_very_many_dots_is_found(read: Read) -> None:
+    key = "a." * 400 + "a"
+    ((document,), _) = read(f"spec:\n  a: 1\n  {key}: 1\n")
+    assert document.origin.line_of(f"spec.{key}") == 3
+
+
+MISTAKES: dict[str, Callable[[range], object]] = {
+    "unknown keys": lambda numbers: plain_desk("a", **{f"key{n:04}": 1 for n in numbers}),
+    "similar keys": lambda numbers: plain_desk("a", **{f"killSwitch{n:04}": 1 for n in numbers}),
+    "keys with dots": lambda numbers: changed(
+        plain_desk("a"), {"metadata.annotations": {f"example.com/{n}": n for n in numbers}}
+    ),
+    "items": lambda numbers: {"kind": "List", "items": [plain_desk(f"a{n}", prio=1) for n in numbers]},
+}
+
+
+@pytest.mark.parametrize("dump", [yaml.safe_dump, json.dumps], ids=["YAML", "JSON"])
+def test_work_grows_with_the_number_of_mistakes(
+    dump: Callable[[object], str], tmp_path: Path, subtests: pytest.Subtests
+) -> None:
+    def calls(document: object, mistakes: int) -> int:
+        (tmp_path / "a.yaml").write_text(dump(document))
+        with cProfile.Profile() as profile:
+            problems = fivespot.load(tmp_path / "a.yaml", strict=False).problems
+        assert len(problems) == mistakes
+        return sum(entry.callcount for entry in profile.getstats())
+
+    for name, make in MISTAKES.items():
+        with subtests.test(name):
+            _first_use, few, many = (calls(make(range(count)), count) for count in (1, 50, 250))
+            assert many < 6 * few
 
 
 @pytest.mark.parametrize("line_end", ["\n", "\r\n"])
