@@ -18,9 +18,8 @@ Each folder answers one question, and has its wording, if any, in a `messages.py
 * `record/`: how long was the host offered and lent, and where did the rest go?
 
 `ways.py` chooses between `cluster_api/` and `plain_node/`. The other folders and `gate.py` hold for both
-ways. They import neither, except that `reading/` uses `cluster_api/manifest.py`. Only `cluster_api/` deletes
-a Machine or a Node. `lending.py` says whether a host is lent, and whether its owner waits; `returned.py` what
-follows when the owner has it back.
+ways. They import neither. Only `cluster_api/` deletes a Machine or a Node. `lending.py` says whether a host
+is lent, and whether its owner waits; `returned.py` what follows when the owner has it back.
 
 Values that live for one decision are not frozen, for speed.
 """

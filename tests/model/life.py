@@ -14,7 +14,7 @@ import attrs
 
 from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.decision.actions import Part
-from fivespot.core.decision.cluster_api.digests import changed_spec_fields
+from fivespot.core.decision.digests import changed_spec_fields
 from fivespot.core.decision.knowledge import Absent, Present, value_of
 from fivespot.core.decision.node.lease import renewal_due_at
 from fivespot.core.decision.observation import (

@@ -12,8 +12,8 @@ import attrs
 from fivespot.core.api.common import Condition, Metadata, ObjectReference, OwnerReference
 from fivespot.core.api.machine_status import Manner, ScheduledMachineStatus, Shutdown
 from fivespot.core.decision import actions as act
-from fivespot.core.decision.cluster_api.digests import made_of
 from fivespot.core.decision.decide import decide
+from fivespot.core.decision.digests import made_of
 from fivespot.core.decision.knowledge import Absent, Present, Unknown
 from fivespot.core.decision.observation import (
     CapiMachineView,

@@ -77,7 +77,8 @@ def machines_stream(allowed: AllowedGroups) -> WatchSpec[Known[MachineView]]:
         except InvalidSpec as error:
             return _undecodable(item, error)
         if view.spec is not None and (cached is None or cached.spec is not view.spec):
-            view = attrs.evolve(view, spec=packed(view.spec))  # saves memory in a large fleet
+            spec = packed(view.spec)  # saves memory in a large fleet
+            view = attrs.evolve(view, spec=spec, computed_from=spec)
         return Present(view)
 
     return WatchSpec(group=kind.group, kind=kind.name, version=kind.version, urgent=True, read=read)

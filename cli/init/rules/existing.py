@@ -11,7 +11,7 @@ from fivespot.core.api.codec import decode, encode
 from fivespot.core.api.kinds import COMPOSITE, kind_of
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
 from fivespot.core.api.merge_patch import merged
-from fivespot.core.decision.cluster_api.manifest import host_in
+from fivespot.core.decision.spec_host import host_in
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.kubernetes.bodies import name_of, value_at
 from fivespot.core.library.provider_copies import SAME_EDIT

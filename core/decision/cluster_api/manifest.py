@@ -6,10 +6,7 @@ deletion of the Cluster does not delete the Machine without us. Cluster API must
 other two, or the Machine stays Pending.
 """
 
-import contextlib
-import sys
 from collections.abc import Mapping
-from ipaddress import ip_address
 from typing import Any, Final
 
 from fivespot.core import names
@@ -17,34 +14,9 @@ from fivespot.core.api.common import Metadata
 from fivespot.core.api.machine_spec import EmbeddedMetadata, EmbeddedTemplate, ScheduledMachineSpec
 from fivespot.core.api.packed import unpacked
 from fivespot.core.decision.actions import Create, Role
-from fivespot.core.decision.cluster_api.digests import BOOTSTRAP, INFRASTRUCTURE, digests_for_dependent
+from fivespot.core.decision.digests import BOOTSTRAP, INFRASTRUCTURE, digests_for_dependent
 
 V1BETA1: Final = "v1beta1"
-
-_SSH_PORT: Final = 22
-
-
-def host_of(spec: ScheduledMachineSpec) -> str:
-    """Return the host that a spec names: an address, or a Node and the Secret of its cluster.
-
-    Two machines with the same result have the same host, and must not be lent together.
-    """
-    if spec.node is not None:
-        secret = spec.kubeconfig_secret_ref
-        return f"node:{spec.node.name}" + (f":{secret.name}:{secret.key}" if secret is not None else "")
-    return host_in(spec.infrastructure_spec.spec)
-
-
-def host_in(fields: Mapping[str, Any]) -> str:
-    """Return `address:port` of an infrastructure spec; empty without an address, as for cloud machines."""
-    address = fields.get("address")
-    if not isinstance(address, str) or not address:
-        return ""
-    # The same IP address can be written in several ways.
-    with contextlib.suppress(ValueError):
-        address = str(ip_address(address))
-    port = fields.get("port") or _SSH_PORT
-    return sys.intern(f"{address.lower().rstrip('.')}:{port}")
 
 
 def creations(

@@ -8,11 +8,11 @@ import attrs
 
 from fivespot.core.decision.actions import Delete, ForgetHost, Group, Role, SetCleanUpCommands, actions_in
 from fivespot.core.decision.cluster_api.context import CapiContext
-from fivespot.core.decision.cluster_api.digests import BOOTSTRAP, changed_spec_fields
 from fivespot.core.decision.cluster_api.ownership import reference
+from fivespot.core.decision.digests import BOOTSTRAP, changed_spec_fields
 from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.plan import Plan, best_effort, required
-from fivespot.core.decision.reading.machine import reset_in
+from fivespot.core.decision.spec_host import reset_in
 from fivespot.core.k0smotron.harm import Harm, harm_of
 from fivespot.core.k0smotron.reset import Installation
 

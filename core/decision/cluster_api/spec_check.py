@@ -22,8 +22,8 @@ from fivespot.core.api.common import condition, in_brief
 from fivespot.core.api.machine_status import SpecCheck
 from fivespot.core.decision.actions import Create, Role
 from fivespot.core.decision.cluster_api import messages
-from fivespot.core.decision.cluster_api.digests import are_of_one_kind, changed_spec_fields
 from fivespot.core.decision.cluster_api.manifest import creations
+from fivespot.core.decision.digests import are_of_one_kind, changed_spec_fields
 from fivespot.core.decision.knowledge import Absent, Present, value_of
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.observation import CapiMachineView, MachineView, Observation

@@ -5,7 +5,6 @@ from typing import Any
 
 from fivespot.core.api.codec import decode_metadata
 from fivespot.core.api.common import ObjectReference
-from fivespot.core.decision.cluster_api.manifest import host_in
 from fivespot.core.decision.knowledge import Absent, Known, Present
 from fivespot.core.decision.observation import CapiMachineView, ClusterView, DependentView, HostAccess
 from fivespot.core.decision.reading.fields import (
@@ -15,6 +14,7 @@ from fivespot.core.decision.reading.fields import (
     mapping_field,
     text_of,
 )
+from fivespot.core.decision.spec_host import host_in
 from fivespot.core.k0smotron.reset import clean_up_of, installation_of
 from fivespot.core.names import K0SMOTRON_FINALIZER
 from fivespot.core.texts.phrases import one_line

@@ -22,14 +22,10 @@ from fivespot.core.api.machine_spec import (
 )
 from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.api.validate import problems_of
-from fivespot.core.decision.cluster_api.digests import made_of, spec_digest
-from fivespot.core.decision.cluster_api.manifest import host_of
-from fivespot.core.decision.observation import Intent, MachineView, ProviderView
+from fivespot.core.decision.observation import Intent, MachineView, ProviderView, view_fields_of
 from fivespot.core.decision.reading.fields import mapping_field
 from fivespot.core.decision.reading.managed_fields import edited_at, status_stored_at
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.k0smotron.harm import harm_of
-from fivespot.core.k0smotron.reset import CleanUp, Installation, clean_up_of, installation_of
 from fivespot.core.names import FOREGROUND_FINALIZER, ORPHAN_FINALIZER, group_of
 
 _DEFAULTS = Intent()
@@ -70,31 +66,19 @@ def read_machine(
         )
     raw_spec = document.get("spec")
     problems = () if admitted else problems_of(kind.schema.properties["spec"], raw_spec, "spec")
-    spec = None if problems else decode(raw_spec, ScheduledMachineSpec)
-    field_digests = made_of(spec) if spec is not None else ""
+    from_spec: dict[str, Any]
+    if problems:
+        from_spec = {"spec": None, "intent": _intent_of_invalid(raw_spec), "problems": problems}
+    else:
+        from_spec = view_fields_of(decode(raw_spec, ScheduledMachineSpec))
     return MachineView(
         metadata=metadata,
-        intent=_intent(spec) if spec is not None else _intent_of_invalid(raw_spec),
-        spec=spec,
         status=status,
         edited_at=last_edit,
         status_stored_at=stored_at,
         collector_finalizer=collector_finalizer,
-        problems=problems,
-        made_of=field_digests,
-        digest=spec_digest(spec, field_digests) if spec is not None else "",
-        host=host_of(spec) if spec is not None else "",
-        harm=harm_of(*reset_in(spec)) if spec is not None and spec.node is None else None,
+        **from_spec,
     )
-
-
-def reset_in(spec: ScheduledMachineSpec) -> tuple[Installation, CleanUp | None]:
-    """Return what determines the reset of a loan that begins with this spec."""
-    bootstrap = spec.bootstrap_spec
-    host = spec.infrastructure_spec
-    # A pool replaces the address and the commands of the spec.
-    fields = {**host.spec, "address": None} if host.spec.get("pool") else host.spec
-    return installation_of(bootstrap.kind, bootstrap.spec), clean_up_of(host.api_version, host.kind, fields)
 
 
 def _collector_finalizer(metadata: Metadata, before: MachineView | None) -> str:
@@ -151,25 +135,6 @@ def _with_allowed_kinds(
 
 def _is_valid_status(raw: Mapping[str, Any]) -> bool:
     return decode_or(raw, ScheduledMachineStatus, None) is not None
-
-
-def _intent(spec: ScheduledMachineSpec) -> Intent:
-    return Intent(
-        enabled=spec.enabled,
-        kill_switch=spec.kill_switch,
-        cluster_name=spec.cluster_name,
-        schedule=spec.schedule,
-        graceful_shutdown_timeout=spec.graceful_shutdown_timeout,
-        node_drain_timeout=spec.node_drain_timeout,
-        on_drain_timeout=spec.on_drain_timeout,
-        reclaim_enabled=spec.accepts_reclaims,
-        rejoin=spec.reclaim.rejoin if spec.reclaim is not None else None,
-        rejoin_after=spec.reclaim.rejoin_after if spec.reclaim is not None else None,
-        away_for=spec.away_for,
-        absence_ends_hold=spec.absence_ends_hold,
-        kubeconfig_secret_ref=spec.kubeconfig_secret_ref,
-        node_name=spec.node.name if spec.node is not None else "",
-    )
 
 
 def _intent_of_invalid(raw: Any) -> Intent:

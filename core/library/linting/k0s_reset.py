@@ -13,7 +13,7 @@ from typing import Final
 import attrs
 
 from fivespot.core.decision.observation import MachineView
-from fivespot.core.decision.reading.machine import reset_in
+from fivespot.core.decision.spec_host import reset_in
 from fivespot.core.k0smotron.flags import (
     DELETED_BY_FLAG,
     KUBELET_DIR,

@@ -4,8 +4,8 @@ from contextlib import nullcontext
 
 import pytest
 
-from fivespot.core.decision.cluster_api.digests import changed_spec_fields
 from fivespot.core.decision.cluster_api.manifest import creations
+from fivespot.core.decision.digests import changed_spec_fields
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.names import CREATED_FROM_ANNOTATION
 from tests.model.observations import GONE, at_rest, kinds, look, machine, standing, young_capi

@@ -15,7 +15,6 @@ from fivespot.core.api.machine_status import Decider, Provisioning
 from fivespot.core.decision.actions import Event, Group, Part, Role
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.context import CapiContext
-from fivespot.core.decision.cluster_api.digests import changed_spec_fields
 from fivespot.core.decision.cluster_api.host_users import kind_of_user, other_object_using_host
 from fivespot.core.decision.cluster_api.leftovers import orphaned_node
 from fivespot.core.decision.cluster_api.leftovers.orphaned_dependents import next_leftover
@@ -24,6 +23,7 @@ from fivespot.core.decision.cluster_api.machine_annotations import unpause
 from fivespot.core.decision.cluster_api.manifest import creations
 from fivespot.core.decision.cluster_api.ownership import has_capi_owner
 from fivespot.core.decision.cluster_api.spec_check import blocks_creation, needs_check_first
+from fivespot.core.decision.digests import changed_spec_fields
 from fivespot.core.decision.gate import obstacle_to_loan
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, value_of
 from fivespot.core.decision.lending import decided_by_override

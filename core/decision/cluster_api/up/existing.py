@@ -7,11 +7,11 @@ from fivespot.core.api.machine_status import Provisioning
 from fivespot.core.decision.actions import Event
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.context import CapiContext
-from fivespot.core.decision.cluster_api.digests import changed_spec_fields
 from fivespot.core.decision.cluster_api.empty_annotations import cancelled_shutdown
 from fivespot.core.decision.cluster_api.machine_annotations import machine_actions
 from fivespot.core.decision.cluster_api.provider_errors import failure_of
 from fivespot.core.decision.cluster_api.stale_request import clear_stale, stale_request
+from fivespot.core.decision.digests import changed_spec_fields
 from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.messages import paused

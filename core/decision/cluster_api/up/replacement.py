@@ -10,11 +10,11 @@ from fivespot.core.api.machine_status import Provisioning
 from fivespot.core.decision.actions import Delete, Role
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.context import CapiContext
-from fivespot.core.decision.cluster_api.digests import changed_spec_fields
 from fivespot.core.decision.cluster_api.host_users import UNKNOWN_USER, other_installer_name
 from fivespot.core.decision.cluster_api.ownership import reference
 from fivespot.core.decision.cluster_api.provider_errors import failure_of, with_provider_error
 from fivespot.core.decision.cluster_api.up.existing import had_node, keep_machine
+from fivespot.core.decision.digests import changed_spec_fields
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, gone, value_of
 from fivespot.core.decision.messages import RUN_DOCTOR
 from fivespot.core.decision.observation import CapiMachineView

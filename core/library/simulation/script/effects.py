@@ -12,11 +12,11 @@ from fivespot.core.api.codec import encode
 from fivespot.core.api.kinds import scheduled_machine
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
 from fivespot.core.api.merge_patch import merged
-from fivespot.core.decision.cluster_api.manifest import host_of
 from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.observation import ClusterView, MachineView
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.reclaim.manual import reclaimed, request_by_hand
+from fivespot.core.decision.spec_host import host_of
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.library.simulation.fake_cluster import FakeCluster
 from fivespot.core.library.simulation.schedules import SimulatedProvider, simulated_provider_of

@@ -46,7 +46,8 @@ def unchecked(kind: Kind, body: dict) -> Fleet:
         one = Provider(kind=kind.name, api_version=kind.api_version, namespace="a", name="b", body=body)
         return Fleet(providers=[one])
     (machine,) = Fleet.from_documents(scheduled_machine()).machines
-    view = attrs.evolve(machine.view, spec=decode(body["spec"], ScheduledMachineSpec))
+    spec = decode(body["spec"], ScheduledMachineSpec)
+    view = attrs.evolve(machine.view, spec=spec, computed_from=spec)
     return Fleet(machines=[attrs.evolve(machine, view=view)])
 
 
