@@ -1,5 +1,7 @@
 """Input for the commands that read an iCalendar file, and a filter for their remarks."""
 
+from datetime import date, timedelta
+
 from tests.cli.running import Ended
 
 FREEZE = """\
@@ -38,10 +40,16 @@ def defined(name: str) -> str:
 
 
 def other_remarks(done: Ended) -> list[str]:
-    """Return the lines of standard error, but for those about the last event, a gap and the end."""
-    about_days = ("the last event ends", "there is no event on", "the calendar end")
-    return [line for line in done.err.splitlines() if not any(words in line for words in about_days)]
+    """Return the codes of the remarks, but for those about the last event, a gap and the end."""
+    about_days = ("LastEvent", "DaysAfterLastEvent", "LongGapInEvents", "CalendarEnds", "ReadAsTimetable")
+    return [code for code in done.codes() if code not in about_days]
 
 
 def event(lines: str, name: str = "Audit", kind: str = "VEVENT") -> str:
     return "\n".join([f"BEGIN:{kind}", f"UID:{name}", f"SUMMARY:{name}", *lines.split(), f"END:{kind}\n"])
+
+
+def bookings(first: date, count: int) -> str:
+    """Return an all-day event for each of `count` days. In JSON, each name has about 1,000 bytes."""
+    days = (first + timedelta(days=number) for number in range(count))
+    return "".join(event(f"DTSTART:{day:%Y%m%d}", f"{day}{'<&>Я語\N{GRINNING FACE}' * 36}") for day in days)

@@ -18,13 +18,14 @@ from fivespot.cli.shared.calendars.ics_lines import EVENT_PLACE_PROPERTY, prepar
 from fivespot.cli.shared.calendars.limits import MAX_BYTES, refuse_too_many
 from fivespot.cli.shared.calendars.mixed_types import unify_types
 from fivespot.cli.shared.calendars.read_lines import only_read_lines
-from fivespot.cli.shared.calendars.rules.dialects import instant_meant, whole_minutes
+from fivespot.cli.shared.calendars.rules.dialects import instant_meant, is_shorter_than_a_day, whole_minutes
 from fivespot.cli.shared.calendars.rules.events import CalendarEvent
 from fivespot.cli.shared.calendars.rules.margins import Margins
 from fivespot.cli.shared.calendars.unread import unread_parts
 from fivespot.cli.shared.calendars.zone_rules import apply_own_zones, own_zones, zones_of_the_package
 from fivespot.core.errors import FivespotError, InvalidSpec
 from fivespot.core.library.intervals import interval_of_days
+from fivespot.core.public.remarks import Remark
 from fivespot.core.texts.phrases import one_line
 from fivespot.core.times import zones
 
@@ -35,6 +36,10 @@ _NO_MARGINS: Final = Margins()
 
 class NoICalendar(FivespotError):  # noqa: N818 - a fact about the installation
     """The packages are not installed."""
+
+
+class OptionMissing(FivespotError):  # noqa: N818 - a fact about the arguments
+    """The file does not tell its time zone or its last day, so the caller has to."""
 
 
 @attrs.frozen(kw_only=True)
@@ -50,6 +55,7 @@ class EventFile:
         names_without_length: names of those without length. With margins, they are in `events`, too.
         rounded_names: names of those that were lengthened to whole minutes, or to midnight.
         free_or_tentative_names: names of those that count although they are marked as free or tentative.
+        short_names: names of those that are shorter than a day without their margins, as classes are.
         names_outside_range: names and first dates of the file's events that have no occurrence in these days.
         unread_part_warnings: warnings on other parts of the file.
         zone: the time zone of the all-day events, and of the range of days.
@@ -65,8 +71,9 @@ class EventFile:
     names_without_length: tuple[str, ...]
     rounded_names: tuple[str, ...]
     free_or_tentative_names: tuple[str, ...]
+    short_names: tuple[str, ...]
     names_outside_range: tuple[str, ...]
-    unread_part_warnings: tuple[str, ...]
+    unread_part_warnings: tuple[Remark, ...]
     zone: ZoneInfo
     home: str | None
     home_is_guessed: bool
@@ -83,15 +90,23 @@ class _Occurrence:
     is_free: bool
     is_moment: bool
     is_rounded: bool
+    is_short: bool
 
 
 def event_file(
-    path: Path, zone: ZoneInfo | None, first: date, last: date, margins: Margins = _NO_MARGINS
+    path: Path,
+    zone: ZoneInfo | None,
+    first: date,
+    last: date,
+    margins: Margins = _NO_MARGINS,
+    *,
+    for_overrides: bool = False,
 ) -> EventFile:
     """Read every occurrence that, with its margins, touches the days from `first` to `last`, both included.
 
     All-day events and floating times (times without a zone) are read in `zone`. If `zone` is None, a file
-    with such events or times is read in the zone that it names; any other file is read in UTC.
+    with such events or times is read in the zone that it names; any other file is read in UTC. A file
+    `for_overrides` always needs a zone, because these are pasted into a schedule with the hosts' clock.
 
     If the file has the property X-WR-TIMEZONE, floating times are read in that property's zone instead. A
     series that is written in UTC then recurs at a fixed local time of that zone.
@@ -100,6 +115,7 @@ def event_file(
 
     Raises:
         NoICalendar: the packages are not installed.
+        OptionMissing: a zone is needed, and neither `zone` nor the file names it.
         InvalidSpec: this is no iCalendar file, or a part of it is unreadable or ambiguous.
     """
     try:
@@ -124,11 +140,14 @@ def event_file(
                 apply_own_zones(calendar)
             refuse_if_misread(calendars)
             home = common_home(calendars)
-            has_redefined_home = any(home in own_zones(calendar) for calendar in calendars)
+            is_home_known = home is not None and not any(home in own_zones(each) for each in calendars)
             has_all_day_events = any(map(has_dates, calendars))
             floating_calendars = [calendar for calendar in calendars if has_floating_times(calendar)]
+            needs_zone = has_all_day_events or any("X-WR-TIMEZONE" not in each for each in floating_calendars)
             if zone is None:
-                needs_home = has_all_day_events or floating_calendars
+                if not is_home_known and (needs_zone or (for_overrides and source.labels)):
+                    raise _zone_missing(path, has_local_times=needs_zone)
+                needs_home = has_all_day_events or floating_calendars or for_overrides
                 zone = zones.zone(home if home and needs_home else zones.DEFAULT_ZONE)
             for calendar in calendars:
                 unify_types(calendar, zone)
@@ -162,13 +181,21 @@ def event_file(
         names_without_length=_event_names(occurrence for occurrence in not_cancelled if occurrence.is_moment),
         rounded_names=_event_names(occurrence for occurrence in lasting if occurrence.is_rounded),
         free_or_tentative_names=_event_names(occurrence for occurrence in lasting if occurrence.is_free),
+        short_names=_event_names(occurrence for occurrence in lasting if occurrence.is_short),
         names_outside_range=_labels_without_occurrence(source.labels, occurrences),
         unread_part_warnings=unread_part_warnings,
         zone=zone,
-        home=None if has_redefined_home else home,
+        home=home if is_home_known else None,
         home_is_guessed=source.uses_zones and not any("X-WR-TIMEZONE" in calendar for calendar in calendars),
-        needs_zone=has_all_day_events
-        or any("X-WR-TIMEZONE" not in calendar for calendar in floating_calendars),
+        needs_zone=needs_zone,
+    )
+
+
+def _zone_missing(path: Path, *, has_local_times: bool) -> OptionMissing:
+    needing = "its all-day events and times without a zone" if has_local_times else "overrides"
+    return OptionMissing(
+        f"--timezone is missing: {path} names no single known time zone, and {needing} need one; "
+        "name that of the hosts, such as --timezone Europe/London"
     )
 
 
@@ -226,11 +253,15 @@ def _occurrence(parsed: Any, zone: ZoneInfo, margins: Margins) -> _Occurrence:
         exact = interval_of_days(parsed.start, last_day, zone)
         start, end = exact
     status = str(parsed.get("STATUS", "")).upper()
+    with_margins = margins.around((start, end))
+    # An event without a length has only its margins.
+    own_time = (start, end) if start < end else with_margins
     return _Occurrence(
-        event=CalendarEvent(*margins.around((start, end)), one_line(str(parsed.get("SUMMARY", "")))),
+        event=CalendarEvent(*with_margins, one_line(str(parsed.get("SUMMARY", "")))),
         place=str(parsed.get(EVENT_PLACE_PROPERTY)),
         is_cancelled=status == "CANCELLED",
         is_free=status == "TENTATIVE" or str(parsed.get("TRANSP")).upper() == "TRANSPARENT",
         is_moment=start == end,
         is_rounded=start < end and [start, end] != [edge.astimezone(UTC) for edge in exact],
+        is_short=is_shorter_than_a_day(*own_time, clocks=(zone, exact[0].tzinfo or zone)),
     )

@@ -6,7 +6,7 @@ import random
 import pytest
 
 from fivespot.core.errors import InvalidSpec
-from tests.cli.calendars.ics_files import APPLE, BERLIN, GOOGLE, OUTLOOK, read, written
+from tests.cli.calendars.ics_files import APPLE, BERLIN, GOOGLE, OUTLOOK, definition, read, written
 from tests.support.sizes import seeds
 
 DAYS = "DTSTART;VALUE=DATE:20260601\nRRULE:FREQ=DAILY;"
@@ -16,6 +16,10 @@ FLOATING = NIGHTS.replace(";TZID=Europe/Berlin", "")
 
 def events(folder, body, head=""):
     return read(written(folder, f"{head}BEGIN:VEVENT\nUID:1\nSUMMARY:Fête\n{body}\nEND:VEVENT\n")).events
+
+
+def numbers(count):
+    return ",".join(map(str, range(1, count + 1)))
 
 
 def days(found):
@@ -101,6 +105,29 @@ def test_exclusion_and_change_find_their_occurrence(tmp_path, series, line):
 )
 def test_every_form_of_a_whole_day_is_that_day(tmp_path, body):
     assert events(tmp_path, body) == events(tmp_path, "DTSTART;VALUE=DATE:20260601")
+
+
+def test_keywords_have_no_case(tmp_path, subtests):
+    start = "DTSTART:20260601T100000Z\nDURATION:PT1H"
+    moved = f"{start}\nRRULE:FREQ=DAILY;COUNT=3\nEND:VEVENT\nBEGIN:VEVENT\nUID:1\nDURATION:PT1H"
+    for head, body in (
+        ("CALSCALE:GREGORIAN\n", start),
+        ("", f"{start}\nRRULE:FREQ=WEEKLY;BYDAY=MO,TU;WKST=SU;UNTIL=20260616T100000Z;BYMONTH="),
+        ("", f"{start}\nRRULE:FREQ=DAILY;COUNT=3\nEXDATE;VALUE=DATE:20260602T000000"),
+        ("", f"{start}\nRDATE;VALUE=PERIOD:20260602T100000Z/PT3H"),
+        ("", f"{start}\nSTATUS:CANCELLED"),
+        ("", f"{start}\nX-MICROSOFT-CDO-ALLDAYEVENT:TRUE"),
+        ("", "DTSTART;VALUE=DATE:20240601\nDURATION:P800D"),
+        ("", f"{moved}\nRECURRENCE-ID;RANGE=THISANDFUTURE:20260602T100000Z\nDTSTART:20260602T120000Z"),
+    ):
+        with subtests.test(head + body):
+            assert events(tmp_path, body.lower(), head.lower()) == events(tmp_path, body, head)
+
+
+def test_name_of_a_zone_keeps_its_case(tmp_path):
+    name = "Ours;value=x"
+    (event,) = events(tmp_path, f'DTSTART;TZID="{name}":20260701T120000\nDURATION:PT1H', definition(name))
+    assert event.start.hour == 8
 
 
 @pytest.mark.parametrize("encoding", ["cp1252", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be"])
@@ -198,12 +225,42 @@ def test_joined_exports_with_a_cut_one_are_refused(tmp_path):
         ("FREQ=HOURLY\nDURATION:P100D", "more than 50,000 occurrences"),
         ("FREQ=DAILY;INTERVAL=0", "INTERVAL of at least 1"),
         ("FREQ=MINUTELY;BYSETPOS=2", "BYSETPOS is not supported"),
+        ("FREQ=MINUTELY;BYHOUR=9;BYMINUTE=0", "BYMINUTE is not supported"),
         ("FREQ=MONTHLY;BYMONTH=2;BYMONTHDAY=30", "no day that exists"),
+        ("FREQ=DAILY;INTERVAL=100001", "at most 100,000"),
+        ("FREQ=DAILY;BYSECOND=0,1", "BYSECOND has 2 values, and may have 1"),
+        pytest.param(
+            f"FREQ=DAILY;BYHOUR=1;BYSETPOS={numbers(11)}", "11 values, and may have 10", id="places"
+        ),
+        pytest.param(f"FREQ=DAILY;BYYEARDAY={numbers(367)}", "367 values, and may have 366", id="days"),
     ],
 )
 def test_rule_without_an_end_of_work_is_refused(tmp_path, rule, words):
     with pytest.raises(InvalidSpec, match=f"Fête: RRULE .*{words}"):
         events(tmp_path, f"DTSTART:20260101T080000Z\nRRULE:{rule}")
+
+
+def test_rules_within_the_limits_are_read(tmp_path, subtests):
+    for rule, count in {
+        f"FREQ=MONTHLY;BYDAY=MO,TU,WE,TH,FR;BYSETPOS={numbers(10)}": 120,
+        f"FREQ=YEARLY;BYYEARDAY={numbers(366)};BYSECOND=0": 365,
+        "FREQ=MINUTELY;INTERVAL=20;BYHOUR=8,9;UNTIL=20260102": 12,
+        "FREQ=SECONDLY;INTERVAL=86400;COUNT=3": 3,
+    }.items():
+        with subtests.test(rule[:40]):
+            assert len(events(tmp_path, f"DTSTART:20260101T080000Z\nDURATION:PT1M\nRRULE:{rule}")) == count
+
+
+@pytest.mark.parametrize(
+    ("start", "rule"),
+    [("20240101", "BYMONTH=1;BYHOUR=0"), ("20260228", "BYMONTH=2;BYHOUR=0;COUNT=30")],
+    ids=["since the start", "after the end"],
+)
+def test_skipped_occurrences_count_towards_the_limit(tmp_path, start, rule):
+    series = f"DTSTART:{start}T000000Z\nDURATION:PT1M\nRRULE:FREQ=MINUTELY;INTERVAL=2;{rule}"
+    with pytest.raises(InvalidSpec, match="more than 200,000 occurrences"):
+        events(tmp_path, series)
+    assert events(tmp_path, series.replace("MINUTELY;INTERVAL=2", "HOURLY"))
 
 
 def test_damaged_file_gives_events_or_our_error(tmp_path):

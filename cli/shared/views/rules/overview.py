@@ -1,7 +1,7 @@
 """A fleet at a glance: its totals, its timelines with their explanations, and its next changes."""
 
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime, timedelta
 from itertools import accumulate
 from typing import Final
@@ -9,7 +9,7 @@ from typing import Final
 import attrs
 
 from fivespot.cli.shared.health.rules.attention import needs_attention
-from fivespot.cli.shared.health.rules.checks import CheckLevel, CheckResult, shortened
+from fivespot.cli.shared.health.rules.checks import shortened
 from fivespot.cli.shared.health.rules.lint_warnings import lint_warnings
 from fivespot.cli.shared.health.rules.lost_windows import lost_windows
 from fivespot.cli.shared.health.rules.obstacles import Obstacles
@@ -25,6 +25,7 @@ from fivespot.core.library.simulation.announcements import read_by
 from fivespot.core.library.simulation.results import Run
 from fivespot.core.library.simulation.run import simulate
 from fivespot.core.library.statements import grouped, statements, summarized_message
+from fivespot.core.public.remarks import Level, Remark, by_severity
 
 FORECAST: Final = timedelta(days=7)
 _AT_REST: Final = (Activity.LENT, Activity.NOT_LENT)
@@ -48,7 +49,7 @@ class Overview:
         totals: the number of machines with each activity at `start`.
         attention: the problems of a cluster, failures first.
         unchecked: what could not be read, or is not known yet, so that `attention` may be incomplete.
-        notes: the advice of `lint` on the specs in a cluster.
+        notes: the notes of the simulation; if `live`, the advice of `lint` on the specs.
         scripted: whether a script has added events to the simulation.
         warnings: the warnings of the simulation; if `live`, what the forecast does not know.
     """
@@ -59,11 +60,16 @@ class Overview:
     live: bool
     totals: Mapping[Activity, int]
     groups: tuple[Timeline, ...]
-    attention: tuple[CheckResult, ...] = ()
-    unchecked: tuple[CheckResult, ...] = ()
-    notes: tuple[CheckResult, ...] = ()
+    attention: tuple[Remark, ...] = ()
+    unchecked: tuple[Remark, ...] = ()
+    notes: tuple[Remark, ...] = ()
     scripted: bool = False
-    warnings: tuple[str, ...] = ()
+    warnings: tuple[Remark, ...] = ()
+
+    @property
+    def remarks(self) -> tuple[Remark, ...]:
+        """All remarks, of each section."""
+        return (*self.attention, *self.unchecked, *self.warnings, *self.notes)
 
     def explanations(self) -> Mapping[Timeline, Explanation]:
         """Return why each timeline's machines are lent or out at `start`.
@@ -110,8 +116,8 @@ class Overview:
                 yield NextChange(at=at, joins=joins, machines=tuple(machines))
 
 
-def of_run(fleet: Fleet, run: Run, warnings: tuple[str, ...] = ()) -> Overview:
-    """Return the overview of a simulation of this fleet, with these warnings."""
+def of_run(fleet: Fleet, run: Run, remarks: Sequence[Remark] = ()) -> Overview:
+    """Return the overview of a simulation of this fleet, with these warnings and notes."""
     groups = timelines(run, dict(_reported_causes(fleet)))
     # Count each machine under the activity with which its timeline begins.
     totals = Counter(group.periods[0].activity for group in groups if group.periods for _ in group.names)
@@ -123,7 +129,8 @@ def of_run(fleet: Fleet, run: Run, warnings: tuple[str, ...] = ()) -> Overview:
         totals=totals,
         groups=groups,
         scripted=bool(run.script),
-        warnings=warnings,
+        notes=tuple(each for each in remarks if each.level is Level.NOTE),
+        warnings=tuple(each for each in remarks if each.level >= Level.WARNING),
     )
 
 
@@ -157,7 +164,7 @@ def of_cluster(fleet: Fleet, now: datetime, obstacles: Obstacles | None = None) 
     statuses = (each.view.status for each in fleet.machines)
     lost = lost_windows((each.view for each in fleet.machines), now)
     linted = list(shortened(lint_warnings(fleet, now)))
-    urgent = (each for each in linted if not each.is_note)
+    urgent = (each for each in linted if each.level is not Level.NOTE)
     findings = (*shortened(obstacles.outages.findings), *needs_attention(fleet, now), *urgent, *lost)
     run = simulate(read_by(fleet, now), start=now, end=now + FORECAST)
     unwatched = {each.key for each in fleet.machines if is_unwatched(each.view)}
@@ -171,8 +178,8 @@ def of_cluster(fleet: Fleet, now: datetime, obstacles: Obstacles | None = None) 
         live=True,
         totals=Counter(activity_of(status.phase, status.decided_by) for status in statuses),
         groups=tuple(without_lent_time(timelines(run, causes), unwatched)),
-        attention=tuple(sorted(findings, key=lambda each: each.level is not CheckLevel.FAILED)),
+        attention=tuple(by_severity(findings)),
         unchecked=obstacles.unchecked,
-        notes=tuple(each for each in linted if each.is_note),
+        notes=tuple(each for each in linted if each.level is Level.NOTE),
         warnings=(*forecast_caveats(run), *unwatched_caveats(unwatched)),
     )
