@@ -57,7 +57,7 @@ def write_damaged(path: Path, value: Any, random: Random) -> None:
 def check_manifests(path: Path, seed: int) -> None:
     random = Random(seed)
     write_damaged(path, {"items": random.choice((DOCUMENTS, random.sample(EXPORTED, 2)))}, random)
-    fleet = load(random.choice((path, path.parent)))
+    fleet = load(random.choice((path, path.parent)), strict=False)
     assert all(finding.line >= 1 for finding in lint(fleet, at=START)), seed
     assert len(simulate(fleet, start=START, end=END).machines) == len(verdicts(fleet, START)), seed
 
