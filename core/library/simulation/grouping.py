@@ -297,6 +297,7 @@ def _fingerprint(machine: Machine, events: Sequence[ScriptEvent]) -> Hashable:
         (meta.namespace, meta.finalizers, annotations, machine.cluster, bool(view.host), view.harm),
         (
             _DECIDING_FIELDS(view.spec),
+            (view.intent.kill_switch, view.intent.enabled),  # a program may have evolved only these
             _anonymous_status(view, name="", reclaim=None),
             reclaims_and_events if events else None,
         ),

@@ -133,3 +133,11 @@ def test_evolved_body_of_a_provider_is_obeyed() -> None:
     mornings = {"spec.windows": [{"days": ["mon-sun"], "start": "09:00", "end": "10:00"}]}
     edited = evolve(provider, body=builders.changed(dict(provider.body), mornings))
     assert not explain(evolve(fleet, providers=[edited]), "desk-1", NIGHT).target.up
+
+
+def test_evolved_intent_is_not_grouped_with_its_twin() -> None:
+    fleet = Fleet.from_documents([nights(), plain_desk("desk-1"), plain_desk("desk-2")])
+    first, second = fleet.machines
+    killed = evolve(second, view=evolve(second.view, intent=evolve(second.view.intent, kill_switch=True)))
+    run = simulate(evolve(fleet, machines=(first, killed)), start=NIGHT, end=NIGHT + timedelta(hours=1))
+    assert [bool(story.hours_active) for story in run.machines] == [True, False]
