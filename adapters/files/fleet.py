@@ -9,14 +9,14 @@ import attrs
 
 from fivespot.adapters.files.collector import without_garbage_collection
 from fivespot.adapters.files.foreign import is_in_chart, is_meant_as_ours, is_object, names_our_kind
-from fivespot.adapters.files.kustomization import CHANGES_OBJECTS, Kustomization, kustomization_warnings
+from fivespot.adapters.files.kustomization import NOT_APPLIED, Kustomization, kustomization_warnings
 from fivespot.adapters.files.kustomize import KUSTOMIZATIONS
 from fivespot.adapters.files.paths import Text, problem, read_files
 from fivespot.adapters.files.unreadable import Unreadable
 from fivespot.adapters.files.yaml import read_text
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 from fivespot.core.library.fleet import Document, Fleet, Origin, Problem, flatten_list_items
-from fivespot.core.public.remarks import Remark, info, warning
+from fivespot.core.public.remarks import Remark, info
 from fivespot.core.texts.phrases import count_with_noun, join_first_names
 
 
@@ -99,7 +99,7 @@ def _check_kustomizations(contents: Contents, files: Sequence[str], *, as_deploy
     contents.documents[:] = (each for each in contents.documents if each.origin.file not in patches)
     contents.problems[:] = (each for each in contents.problems if each.file not in patches)
     for each in kustomization_warnings(contents.kustomizations, contents.documents, files):
-        if as_deployed and each.code == CHANGES_OBJECTS:
+        if as_deployed and each.code == NOT_APPLIED:
             contents.problems.append(problem(each.file, 0, None, each.words, each.field))
         else:
             contents.remarks.append(each)
@@ -118,12 +118,8 @@ def _add_text(contents: Contents, text: Text, *, is_alone: bool) -> None:
             contents.kustomizations.extend(
                 Kustomization(text.file, it) for it in values if isinstance(it, dict)
             )
-            unknown = "the kustomization cannot be read, so a cluster may get other objects"
-            contents.remarks.extend(
-                attrs.evolve(warning("NotRead", "", unknown, part.remedy), file=part.file, line=part.line)
-                for part in parts
-                if isinstance(part, Problem)
-            )
+            faults = (part.remedy for part in parts if isinstance(part, Problem))
+            contents.kustomizations.extend(Kustomization(text.file, {}, fault) for fault in faults)
             return
         has_unreadable_part = len(values) < len(parts)
         is_foreign = text.in_folder and _is_foreign(text, values, broken=has_unreadable_part)

@@ -13,30 +13,32 @@ from typing import Any, Final
 import attrs
 
 from fivespot.adapters.files.foreign import is_meant_as_ours, names_our_kind
-from fivespot.adapters.files.paths import Text, read_file
+from fivespot.adapters.files.paths import Text, read_file, read_files
 from fivespot.core.kubernetes.bodies import value_at
 from fivespot.core.library.fleet import Document
 from fivespot.core.public.remarks import Remark, warning
+from fivespot.core.texts.phrases import join_first_names
 
-CHANGES_OBJECTS: Final = "KustomizationNotApplied"
+NOT_APPLIED: Final = "KustomizationNotApplied"
 _LISTS: Final = ("resources", "bases", "components")
 _PATCHES: Final = ("patches", "patchesStrategicMerge", "patchesJson6902", "replacements")
 _EDITS_OF_ALL: Final = (
     "namespace", "namePrefix", "nameSuffix", "labels", "commonLabels", "commonAnnotations", "transformers",
-    "components",
 )  # fmt: skip
 _SOURCES: Final = ("generators", "helmCharts")
 _PLAIN_NAME: Final = re.compile("[A-Za-z0-9]+")
 """In a patch's target, any other kind is a regular expression."""
+_REMOTE: Final = re.compile(r"\w+://|git@|[\w-]+(?:\.[\w-]+)+/")
 _REMEDY: Final = "use -k, or kustomize=True, with the folder of the kustomization that you deploy"
 
 
 @attrs.frozen
 class Kustomization:
-    """The name of a kustomization's file, and its content."""
+    """The name of a kustomization's file, and its content. `fault` says why that cannot be read."""
 
     file: str
     body: Mapping[str, Any]
+    fault: str = ""
 
     @property
     def folder(self) -> Path:
@@ -47,9 +49,9 @@ class Kustomization:
         """Return the entries of the lists with these keys."""
         return [each for key in keys if isinstance(found := self.body.get(key), list) for each in found]
 
-    def resources(self) -> list[Path]:
+    def resources(self, keys: Sequence[str] = _LISTS) -> list[Path]:
         """Return the real path of each file and folder that it lists."""
-        return [self._path(each) for each in self.entries(*_LISTS) if isinstance(each, str)]
+        return [self._path(each) for each in self.entries(*keys) if isinstance(each, str)]
 
     def patch_files(self) -> list[Path]:
         """Return the real path of each patch that has a file of its own."""
@@ -67,9 +69,9 @@ class Kustomization:
 def kustomization_warnings(
     kustomizations: Sequence[Kustomization], documents: Sequence[Document], files: Collection[str]
 ) -> Iterator[Remark]:
-    """Yield a warning for each kustomization that changes our objects, or may add some that were not read.
+    """Yield a warning wherever a cluster may get other objects than `documents`, which are in `files`.
 
-    `files` are all files that were read.
+    With the code `NOT_APPLIED`, it evidently does.
     """
     real_paths = {file: Path(os.path.realpath(file)) for file in files}
     by_folder = {each.folder: each for each in kustomizations}
@@ -78,14 +80,38 @@ def kustomization_warnings(
     for document in documents:
         if is_meant_as_ours(document.body):
             ours.setdefault(real_paths[document.origin.file], []).append(document)
+    listed = {path for each in kustomizations for path in each.resources()}
     for each in kustomizations:
         reached = [document for path in _below(each, by_folder) for document in ours.get(path, ())]
-        if key := next(_editing_keys(each, reached), None):
-            text = "it changes objects of 5-Spot, so the files are not what a cluster gets"
-            yield attrs.evolve(warning.on_field(CHANGES_OBJECTS, key, None, text, _REMEDY), file=each.file)
-        elif not was_read.issuperset(each.resources()) or each.entries(*_SOURCES):
-            text = f"{each.file} has resources that were not read, so a cluster may get other objects"
-            yield warning("ResourcesNotRead", each.file, text, _REMEDY)
+        components = [by_folder[path] for path in each.resources(["components"]) if path in by_folder]
+        unread = [path for path in each.resources() if path not in was_read]
+        beside = [path for path in ours if path.is_relative_to(each.folder)]
+        if key := next((key for it in (each, *components) for key in _editing_keys(it, reached)), None):
+            code, text = NOT_APPLIED, "it changes objects of 5-Spot, so the files are not what a cluster gets"
+        elif each.fault and beside:
+            code, text = NOT_APPLIED, f"it cannot be read, and may change objects of 5-Spot: {each.fault}"
+        elif any(map(_may_hold_ours, unread)) or (
+            reached and set(unread) & {*each.resources(["components"])}
+        ):
+            code, text = (
+                NOT_APPLIED,
+                "it lists files that were not read, and that add or change objects of 5-Spot",
+            )
+        elif each.entries(*_SOURCES) or any(_REMOTE.match(str(it)) for it in each.entries(*_LISTS)):
+            code, text = "ResourcesNotRead", "it has remote or generated resources, which were not read"
+        elif reached and (unlisted := [path.name for path in beside if path not in listed]):
+            code, text = (
+                "FilesNotListed",
+                f"it does not list {join_first_names(unlisted)}, which were read all the same",
+            )
+        else:
+            continue
+        yield attrs.evolve(warning.on_field(code, key or "", None, text, _REMEDY), file=each.file)
+
+
+def _may_hold_ours(path: Path) -> bool:
+    texts = (each.content.decode(errors="replace") for each in read_files([path]) if isinstance(each, Text))
+    return any(names_our_kind(text, chart=True) or "../" in text for text in texts)
 
 
 def _below(root: Kustomization, by_folder: Mapping[Path, Kustomization]) -> set[Path]:
@@ -114,6 +140,8 @@ def _is_about_our_kind(kustomization: Kustomization, patch: object) -> bool:
     # A target decides alone: a patch of a ClusterRole or a CRD may name our kinds, too.
     if isinstance(kind := value_at(patch, "target", "kind"), str):
         return names_our_kind(kind) or "5spot" in str(value_at(patch, "target", "group"))
+    if (targets := value_at(patch, "targets")) is not None:  # a replacement only reads its source
+        return names_our_kind(str(targets))
     path = kustomization.file_of(patch)
     text = read_file(str(path)) if path else None
     inline = value_at(patch, "patch") or patch

@@ -159,6 +159,6 @@ def test_explain_shows_how_the_agent_finds_each_program(tmp_path: Path) -> None:
 
 def test_saved_explanation_names_an_ignored_kustomization(tmp_path):
     written(tmp_path, builders.scheduled_machine("desk-1"), builders.time_based())
-    (tmp_path / "kustomization.yaml").write_text("resources: [fleet.yaml, ../base]\n")
+    (tmp_path / "kustomization.yaml").write_text("resources: [fleet.yaml, example.org/base]\n")
     for output in ("table", "json"):
-        assert "kustomization.yaml has resources" in run("explain", "desk-1", tmp_path, "-o", output).out
+        assert "kustomization.yaml: it has remote" in run("explain", "desk-1", tmp_path, "-o", output).out

@@ -1,28 +1,27 @@
 """Find a freeze, a holiday or an exam week that a change removes, and that is after the compared time.
 
-A freeze is a time in which the old schedule is inactive, although it was active a week earlier. That tells it
-from an edit of the weekly hours, which the compared time shows.
+A freeze is a time in which the old schedule is inactive only because of its dates, or those of its members.
+That tells it from an edit of the weekly hours, which the compared time shows.
 """
 
-from collections.abc import Collection, Iterator
-from datetime import MAXYEAR, UTC, datetime, timedelta
+from collections.abc import Collection, Iterable, Iterator
+from datetime import MAXYEAR, datetime, timedelta
 from typing import Final
 
-from fivespot.core.kubernetes.bodies import value_at
+import attrs
+
+from fivespot.core.api.kinds import SCHEDULE_KINDS
 from fivespot.core.library.fleet import Fleet, Provider
-from fivespot.core.library.intervals import Interval, clipped, merged, without
-from fivespot.core.library.simulation.results import ProviderStory
+from fivespot.core.library.intervals import Interval, within
 from fivespot.core.library.simulation.run import simulate
 from fivespot.core.library.simulation.schedules import ProviderKey, Providers
 from fivespot.core.library.statements import grouped
 from fivespot.core.public.remarks import Remark, warning
 from fivespot.core.texts.phrases import join_first_names
 from fivespot.core.times.instant import format_instant
-from fivespot.core.times.zones import zone
 
 _AHEAD: Final = timedelta(days=366)
-_WEEK: Final = timedelta(weeks=1)
-_DATED_FIELDS: Final = ("holidays", "overrides", "earlyCloses", "validFrom", "validThrough")
+_DATED_FIELDS: Final = ("holidays", "overrides", "earlyCloses")
 
 
 def lost_freezes(old: Fleet, new: Fleet, edited: Collection[str], after: datetime) -> Iterator[Remark]:
@@ -30,7 +29,7 @@ def lost_freezes(old: Fleet, new: Fleet, edited: Collection[str], after: datetim
 
     `edited` has the labels of the objects whose specs differ.
     """
-    if not 1 < after.year < MAXYEAR - 1:
+    if after.year >= MAXYEAR - 1:
         return
     providers = Providers(old.providers)
     old_keys = {each.key: each.provider_key for each in old.machines}
@@ -39,23 +38,19 @@ def lost_freezes(old: Fleet, new: Fleet, edited: Collection[str], after: datetim
         (old_key, new_key)
         for old_key, new_key in followers
         if old_key and new_key
-        if any(
-            value_at(it.body, "spec", field) for it in _below(providers, [old_key]) for field in _DATED_FIELDS
-        )
+        if any(map(_has_dates, _below(providers, [old_key])))
         if old_key != new_key or any(it.label in edited for it in _below(providers, [old_key]))
     ]
     if not changed:
         return
-    before = _stories(providers, [key for key, _ in changed], after)
-    afterwards = _stories(Providers(new.providers), [key for _, key in changed], after)
+    dated = _below(providers, [key for key, _ in changed])
+    before = _times(dated, after, active=False)
+    usual = _times(map(_without_dates, dated), after, active=True)
+    afterwards = _times(_below(Providers(new.providers), [key for _, key in changed]), after, active=True)
     machines_by_start: dict[datetime, list[str]] = {}
     for old_key, new_key in changed:
-        if old_key in before and new_key in afterwards:
-            freezes = _freezes(before[old_key], after)
-            if lost := without(freezes, without(freezes, _windows(afterwards[new_key]))):
-                machines_by_start.setdefault(lost[0][0], []).extend(
-                    it.key for it in followers[old_key, new_key]
-                )
+        if lost := _common(_common(before[old_key], usual[old_key]), afterwards.get(new_key, [])):
+            machines_by_start.setdefault(lost[0][0], []).extend(it.key for it in followers[old_key, new_key])
     for start, keys in sorted(machines_by_start.items()):
         names = join_first_names(keys)
         at = format_instant(start)
@@ -67,21 +62,29 @@ def _below(providers: Providers, roots: Collection[ProviderKey]) -> list[Provide
     return [providers[key].provider for key in sorted(providers.at_or_below(roots)) if key in providers]
 
 
-def _stories(
-    providers: Providers, roots: list[ProviderKey], after: datetime
-) -> dict[ProviderKey, ProviderStory]:
-    run = simulate(Fleet(providers=tuple(_below(providers, roots))), start=after - _WEEK, end=after + _AHEAD)
-    return {(story.kind, story.namespace, story.name): story for story in run.providers}
+def _has_dates(provider: Provider) -> bool:
+    return provider.kind in SCHEDULE_KINDS and any(map(provider.body["spec"].get, _DATED_FIELDS))
 
 
-def _freezes(story: ProviderStory, after: datetime) -> list[Interval]:
-    def next_week(at: datetime) -> datetime:
-        return (at.astimezone(zone(story.timezone)) + _WEEK).astimezone(UTC)
-
-    windows = _windows(story)
-    expected = merged((next_week(start), next_week(end)) for start, end in windows)
-    return without(clipped(expected, after, after + _AHEAD), windows)
+def _without_dates(provider: Provider) -> Provider:
+    if not _has_dates(provider):
+        return provider
+    spec = {field: value for field, value in provider.body["spec"].items() if field not in _DATED_FIELDS}
+    return attrs.evolve(provider, body={**provider.body, "spec": spec})
 
 
-def _windows(story: ProviderStory) -> list[Interval]:
-    return merged((each.start, each.end) for each in story.intervals if each.active)
+def _times(
+    providers: Iterable[Provider], after: datetime, *, active: bool
+) -> dict[ProviderKey, list[Interval]]:
+    """Return when each provider gives this answer."""
+    run = simulate(Fleet(providers=tuple(providers)), start=after, end=after + _AHEAD)
+    return {
+        (story.kind, story.namespace, story.name): [
+            (it.start, it.end) for it in story.intervals if it.active is active
+        ]
+        for story in run.providers
+    }
+
+
+def _common(one: list[Interval], other: list[Interval]) -> list[Interval]:
+    return [part for start, end in one for part in within(other, start, end)]

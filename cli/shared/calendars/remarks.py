@@ -84,7 +84,7 @@ def _zone_warnings(file: EventFile, *, has_timezone: bool, has_name: bool) -> It
     if file.home_is_guessed:
         if not has_timezone and (file.needs_zone or not has_name):
             text = (
-                f"{name} names a time zone only for some events, so its days and times without a zone are "
+                f"{name} names its time zone only in events, so its days and times without a zone are "
                 f"read in {file.zone}"
             )
             yield warning("ZoneFromEvents", name, text, "add --timezone with the zone of the machines")

@@ -46,6 +46,14 @@ HARMLESS = (
     {"images": [{"name": "a", "newTag": "b"}]},
     {"patches": [{"target": {"kind": "ConfigMap"}, "patch": NAMES_US}]},
     {"patches": [{"path": "map.yaml"}]},
+    {
+        "replacements": [
+            {
+                "source": {"kind": "TimeBasedSpotSchedule", "fieldPath": "spec.timezone"},
+                "targets": [{"select": {"kind": "ConfigMap"}, "fieldPaths": ["data.zone"]}],
+            }
+        ]
+    },
 )
 
 
@@ -86,12 +94,35 @@ def test_edit_of_all_spares_objects_that_are_not_listed(tmp_path):
     assert lint(load(tmp_path)) == ()
 
 
-def test_unread_resource_or_kustomization_is_a_warning(tmp_path, subtests):
+def test_overlay_without_its_base_is_refused(tmp_path):
+    folder = overlay(tmp_path, {"resources": ["../base", "fleet.yaml"]}) / "overlay"
+    written(folder, plain_desk("other"))
+    with pytest.raises(FivespotError, match="lists files that were not read"):
+        load(folder)
+    written(tmp_path / "base", MAP)
+    assert load(folder).remarks == ()
+
+
+def test_component_counts_by_its_edits(tmp_path, subtests):
+    for index, (edits, codes) in enumerate((({"namePrefix": "a-"}, ["KustomizationNotApplied"]), ({}, []))):
+        folder = overlay(tmp_path / str(index), {"components": ["part"]})
+        (folder / "overlay/part").mkdir()
+        written(folder / "overlay/part", {"kind": "Component", **edits}, name="kustomization.yaml")
+        with subtests.test(str(edits)):
+            assert [each.code for each in lint(load(folder, strict=False))] == codes
+
+
+def test_other_doubts_about_a_kustomization_are_named(tmp_path, subtests):
     written(tmp_path, NIGHTS, DESK)
-    for text, code in (("resources: [fleet.yaml, ../base]", "ResourcesNotRead"), ("resources: [", "NotRead")):
+    written(tmp_path, plain_desk("retired"), name="retired.yaml")
+    for text, code in (
+        ("resources: [fleet.yaml, retired.yaml, 'https://example.org/a.yaml']", "ResourcesNotRead"),
+        ("resources: [fleet.yaml]", "FilesNotListed"),
+        ("resources: [", "KustomizationNotApplied"),
+    ):
         with subtests.test(text):
             (tmp_path / "kustomization.yaml").write_text(text)
-            assert [(each.level, each.code) for each in lint(load(tmp_path))] == [("warning", code)]
+            assert [each.code for each in lint(load(tmp_path, strict=False))] == [code]
 
 
 def test_commands_refuse_and_lint_and_migrate_warn(tmp_path):

@@ -34,7 +34,7 @@ def test_folder_is_read_with_its_subfolders_by_name(tmp_path: Path) -> None:
 
 def test_files_that_kubectl_skips_in_folders_are_skipped(tmp_path: Path) -> None:
     put(tmp_path / "a.yaml", machine("a"))
-    for name in ("README.md", "x.YAML", ".git/x.yaml", "..data/x.yaml", "kustomization.yaml"):
+    for name in ("README.md", "x.YAML", ".git/x.yaml", "..data/x.yaml"):
         put(tmp_path / name, "this: [is no manifest")
     put(tmp_path.with_name("elsewhere") / "b.yaml", "neither: [is this")
     (tmp_path / "link").symlink_to(tmp_path.with_name("elsewhere"))

@@ -38,7 +38,14 @@ def test_lost_freeze_is_named_with_its_start(tmp_path, subtests):
     )
     both = provider("CompositeSpotSchedule", "both", allOf=[reference(), reference("no-freeze")])
     frozen = plain_desk("desk", schedule=reference("both", "CompositeSpotSchedule"))
+    june, half = (changed(EXAMS, {"spec.holidays": [f"2026-06-01/2026-06-{last}"]}) for last in (30, 14))
+    events = [{"dates": ["2026-12-20"], "windows": [{"start": "00:00", "end": "24:00"}]}]
+    open_then = provider("TimeBasedSpotSchedule", "events", windows=[], overrides=events)
+    inverted = provider("CompositeSpotSchedule", "no-freeze", **{"not": [reference("events")]})
+    with_not = changed(both, {"spec.allOf[1].kind": "CompositeSpotSchedule"})
     for old, new, start in (
+        ([june, DESK], [half, DESK], "2026-06-15T17:30:00Z"),
+        ([nights(), open_then, inverted, with_not, frozen], [nights(), DESK], "2026-12-20T00:00:00Z"),
         ([EXAMS, DESK], [nights(), DESK], "2026-06-01T17:30:00Z"),
         ([EXAMS, DESK], [nights("17:00"), DESK], "2026-06-01T17:30:00Z"),
         ([nights(), freeze, both, frozen], [nights(), freeze, both, DESK], "2026-12-20T00:00:00Z"),
@@ -52,7 +59,15 @@ def test_lost_freeze_is_named_with_its_start(tmp_path, subtests):
 
 def test_kept_or_new_freeze_is_not_called_lost(tmp_path):
     earlier = changed(EXAMS, {"spec.windows[0].start": "17:00"})  # also in the weeks of a clock change
-    for old, new in ((EXAMS, earlier), (nights(), EXAMS)):
+    longer_day = [{"dates": ["2026-04-03"], "windows": [{"start": "12:00", "end": "24:00"}]}]
+    generous = changed(nights(), {"spec.overrides": longer_day})
+    ending, extended = (changed(EXAMS, {"spec.validThrough": f"2026-{month}-01"}) for month in ("08", "10"))
+    for old, new in (
+        (EXAMS, earlier),
+        (nights(), EXAMS),
+        (generous, changed(generous, {"spec.windows[0].start": "17:00"})),
+        (ending, extended),
+    ):
         assert diff(tmp_path, [old, DESK], [new, DESK]).codes() == []
 
 

@@ -50,9 +50,9 @@ def test_page_warns_of_files_and_the_past_as_text(tmp_path: Path) -> None:
     folder = tmp_path / "<em>&amp;"
     folder.mkdir()
     written(folder, *stored([nights(), *desks(1)]))
-    (folder / "kustomization.yaml").write_text("resources: [fleet.yaml, ../base]\n")
+    (folder / "kustomization.yaml").write_text("resources: [fleet.yaml, example.org/base]\n")
     done = run("simulate", folder, "--from", "2020-03-02T00:00:00Z", "-o", "html")
     kustomization, past = on_page(done.out)
     assert [kustomization, past] == on_terminal(done.err)
-    assert "<em>&amp;/kustomization.yaml has resources" in kustomization
+    assert "<em>&amp;/kustomization.yaml: it has remote" in kustomization
     assert "is in the past" in past
