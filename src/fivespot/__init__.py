@@ -57,23 +57,16 @@ def load(
     import os
 
     from fivespot.adapters.files.fleet import load as load_files
-    from fivespot.core.errors import FivespotError
-    from fivespot.core.library.references import missing_providers
+    from fivespot.adapters.files.fleet import require_whole
     from fivespot.core.public.arguments import one_or_many, require_flag
-    from fivespot.core.texts.phrases import escape_controls
 
     require_flag("kustomize", kustomize)
     require_flag("strict", strict)
     named = one_or_many("paths", paths, str | bytes | os.PathLike, "a path")
     files = [os.fsdecode(path) for path in named]
     fleet = load_files(files, kustomize=kustomize, as_deployed=strict)
-    if not strict:
-        return fleet
-    misspelt = (each.message for each in missing_providers(fleet, only_misspelt=True))
-    if refusals := [*map(str, fleet.problems), *misspelt]:
-        raise FivespotError("\n".join(map(escape_controls, refusals)))
-    if not fleet.machines and not fleet.providers:
-        raise FivespotError(f"no ScheduledMachine and no provider in {files}; check the path")
+    if strict:
+        require_whole(fleet, files)
     return fleet
 
 
