@@ -30,13 +30,13 @@ def test_diff_agrees_with_kubectl_apply(
     plane.kubectl("create", "-f", "-", input=manifests(*desks(1)))
     old = written(tmp_path, changed(nights(), {"spec.holidays": ["2026-03-02"]}), name="old.yaml")
     new = written(tmp_path, nights())
-    for first, flags, removed, warning in (
-        (("create",), (), False, "keeps the fields"),
-        (("apply",), (), True, ""),
-        (("apply", *FLUX), FLUX, True, ""),
-        (("apply", *FLUX), FORCED, False, ""),
-        (("apply",), FORCED, True, "is a guess"),
-        (("apply",), (*FLUX, "--force-conflicts"), True, "is a guess"),
+    for first, flags, removed, codes in (
+        (("create",), (), False, ["FieldsKept"]),
+        (("apply",), (), True, []),
+        (("apply", *FLUX), FLUX, True, []),
+        (("apply", *FLUX), FORCED, False, []),
+        (("apply",), FORCED, True, ["ResultGuessed"]),
+        (("apply",), (*FLUX, "--force-conflicts"), True, ["ResultGuessed"]),
     ):
         with subtests.test(f"{first} then {flags}"):
             plane.kubectl("delete", "--ignore-not-found", "-f", str(old))
@@ -49,7 +49,7 @@ def test_diff_agrees_with_kubectl_apply(
             found = json.loads(done.out)
             assert (bool(found["joinNow"]), "holidays" not in spec) == (removed, removed)
             assert [it["field"] for it in found["fields"]] == ["spec.holidays"] * removed
-            assert warning in " ".join(found["warnings"]) if warning else not found["warnings"]
+            assert [it["code"] for it in found["remarks"]] == [*codes, "LeaseNotFound"]  # no controller runs
 
     later = written(tmp_path, nights("19:00"), name="later.yaml")
     refused = diff(later, "--server-side", "--field-manager", "other")
