@@ -24,7 +24,7 @@ from fivespot.core.texts.phrases import count_with_noun, escape_controls, join_f
 
 @attrs.frozen
 class Contents:
-    """The documents in files and folders, what cannot be read, and remarks on what was left out."""
+    """The documents in files and folders, the read errors, and remarks on skipped files."""
 
     documents: list[Document] = attrs.field(factory=list)
     problems: list[Problem] = attrs.field(factory=list)

@@ -1,7 +1,7 @@
 """Find out whether the files of a folder are still what its kustomizations deploy.
 
 Only kustomize can apply a kustomization (`kustomize.py`). One that lists files, or edits other kinds, changes
-nothing for us. If in doubt, an edit counts as one of our objects.
+nothing for us. If in doubt, an edit counts as a change of our objects.
 """
 
 import os
@@ -83,30 +83,28 @@ def kustomization_warnings(
     listed = {path for each in kustomizations for path in each.resources()}
     for each in kustomizations:
         reached = [document for path in _below(each, by_folder) for document in ours.get(path, ())]
-        components = [by_folder[path] for path in each.resources(["components"]) if path in by_folder]
+        components = each.resources(["components"])
+        editors = [each, *(by_folder[path] for path in components if path in by_folder)]
+        edited_by = next((key for it in editors for key in _editing_keys(it, reached)), "")
         unread = [path for path in each.resources() if path not in was_read]
-        beside = [path for path in ours if path.is_relative_to(each.folder)]
-        if key := next((key for it in (each, *components) for key in _editing_keys(it, reached)), None):
-            code, text = NOT_APPLIED, "it changes objects of 5-Spot, so the files are not what a cluster gets"
-        elif each.fault and beside:
-            code, text = NOT_APPLIED, f"it cannot be read, and may change objects of 5-Spot: {each.fault}"
-        elif any(map(_may_hold_ours, unread)) or (
-            reached and set(unread) & {*each.resources(["components"])}
-        ):
-            code, text = (
-                NOT_APPLIED,
-                "it lists files that were not read, and that add or change objects of 5-Spot",
-            )
+        has_unread_component = any(path in unread for path in components)
+        in_folder = [path for path in ours if path.is_relative_to(each.folder)]
+        code = NOT_APPLIED
+        if edited_by:
+            text = "it changes objects of 5-Spot, so the files are not what a cluster gets"
+        elif each.fault and in_folder:
+            text = f"it cannot be read, and may change objects of 5-Spot: {each.fault}"
+        elif any(map(_may_hold_ours, unread)) or (reached and has_unread_component):
+            text = "it lists files that were not read, and that add or change objects of 5-Spot"
         elif each.entries(*_SOURCES) or any(_REMOTE.match(str(it)) for it in each.entries(*_LISTS)):
-            code, text = "ResourcesNotRead", "it has remote or generated resources, which were not read"
-        elif reached and (unlisted := [path.name for path in beside if path not in listed]):
-            code, text = (
-                "FilesNotListed",
-                f"it does not list {join_first_names(unlisted)}, which were read all the same",
-            )
+            code = "ResourcesNotRead"
+            text = "it has remote or generated resources, which were not read"
+        elif reached and (unlisted := [path.name for path in in_folder if path not in listed]):
+            code = "FilesNotListed"
+            text = f"it does not list {join_first_names(unlisted)}, but 5-Spot has read them"
         else:
             continue
-        yield attrs.evolve(warning.on_field(code, key or "", None, text, _REMEDY), file=each.file)
+        yield attrs.evolve(warning.on_field(code, edited_by, None, text, _REMEDY), file=each.file)
 
 
 def _may_hold_ours(path: Path) -> bool:

@@ -96,7 +96,7 @@ def _local_zone() -> str | None:
 def file_pattern(
     path: str, allowed: AllowedGroups, *, for_nodes: bool | None, has_schedule_file: bool
 ) -> FleetPattern:
-    """Return the pattern in the file of `--like`, and warn of what is not copied from it.
+    """Return the pattern in the file of `--like`, and warn of the fields that are not copied.
 
     For `for_nodes`, see `pattern_in`. With `has_schedule_file`, the schedules of this file will be replaced.
     """

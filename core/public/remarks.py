@@ -22,7 +22,7 @@ class Level(TextEnum):
     """The severity of a remark. Levels are ordered: info, note, warning, error.
 
     An error is refused, or does not work. A warning needs a person: something is lost, left out or unsafe. A
-    note is about something that may be meant. An info says what was read or checked, or what comes next.
+    note is about something that may be meant. An info reports input, a passed check or a next step.
     """
 
     ERROR = "error"
@@ -53,15 +53,15 @@ class Remark:
 
     Attributes:
         level: how bad it is.
-        code: the name of its cause, such as `CalendarEnded`.
+        code: the name of its cause, such as `CalendarEnds`.
         subject: what it is about, such as `ScheduledMachine floor-2/desk-7`; empty for the whole input.
-        text: what is so, and its effect, without a full stop.
+        text: the fact and its effect, without a full stop.
         remedy: what to do, often a command; empty if there is nothing to add to `text`.
         file: path as given or found; empty if the subject came from no file.
         line: the line number, from 1; 0 if unknown.
         field: path of the subject's field, such as `spec.windows[0].start`.
         value: the value of the field, None if it is missing.
-        machines: `namespace/name` of each machine, if the remark stands for a group of them.
+        machines: `namespace/name` of each machine, if the remark is about several machines.
     """
 
     level: Level
@@ -93,7 +93,7 @@ class Remark:
         return self._line("" if self.subject in self.text else self.subject)
 
     def concerns(self, namespace: str | None) -> bool:
-        """Whether the remark may be about this namespace; None stands for all namespaces.
+        """Whether the remark may be about this namespace; None means all namespaces.
 
         It is true if the subject's own namespace is unknown, as for a broken document.
         """

@@ -37,7 +37,7 @@ def beside(floors: Floors, sheet: str, *flags) -> Ended:
 
 
 def codes(ended: Ended) -> list[str]:
-    """Return the codes of all remarks, also of what was read and of the next steps."""
+    """Return the codes of all remarks, including the infos."""
     return ended.codes(Level.INFO)
 
 

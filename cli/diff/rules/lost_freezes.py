@@ -34,12 +34,16 @@ def lost_freezes(old: Fleet, new: Fleet, edited: Collection[str], after: datetim
     providers = Providers(old.providers)
     old_keys = {each.key: each.provider_key for each in old.machines}
     followers = grouped(new.machines, lambda each: (old_keys.get(each.key), each.provider_key))
+
+    def may_lose_freeze(old_key: ProviderKey, new_key: ProviderKey) -> bool:
+        members = _below(providers, [old_key])
+        is_changed = old_key != new_key or any(each.label in edited for each in members)
+        return is_changed and any(map(_has_dates, members))
+
     changed = [
         (old_key, new_key)
         for old_key, new_key in followers
-        if old_key and new_key
-        if any(map(_has_dates, _below(providers, [old_key])))
-        if old_key != new_key or any(it.label in edited for it in _below(providers, [old_key]))
+        if old_key and new_key and may_lose_freeze(old_key, new_key)
     ]
     if not changed:
         return

@@ -17,7 +17,7 @@ from fivespot.core.library.simulation.plain_nodes import awaits_absence
 from fivespot.core.library.simulation.script.events import ScriptEvent, Verb
 
 DETECTION_FIELDS: Final = ("kill_if_commands", "reclaim")
-"""The attributes of a spec that `detection_key` stands for."""
+"""The attributes of a spec that grouping compares only through `detection_key`."""
 _VERBS_WITHOUT_AGENT: Final = (Verb.RECLAIM, Verb.RELEASE)
 """These events bring their own reason, whatever the agent watches for."""
 _NO_POLICY: Final = ReclaimPolicy()

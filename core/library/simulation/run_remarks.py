@@ -68,7 +68,7 @@ def run_remarks(run: Run, fleet: Fleet, world: World, places: Mapping[str, Place
 
 
 def input_remarks(fleet: Fleet) -> Iterator[Remark]:
-    """Yield the remarks that any simulation of the fleet has, for whichever time."""
+    """Yield the remarks that do not depend on the simulated time."""
     if fleet.problems:
         problems = join_in_order([str(each) for each in fleet.problems], _MAX_PROBLEMS_NAMED)
         yield warning("NotSimulated", "", f"not simulated: {problems}", "`lint` lists each problem")

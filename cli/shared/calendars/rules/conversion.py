@@ -31,7 +31,7 @@ class Conversion:
 
     @property
     def notes(self) -> tuple[str, ...]:
-        """What was left out or changed in a way that is probably expected."""
+        """The events that were left out or changed, probably as the user expects."""
         return messages_of(self.remarks, Level.NOTE)
 
 
