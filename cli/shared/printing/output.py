@@ -17,6 +17,12 @@ from fivespot.core.times.instant import format_instant
 lazy from fivespot.adapters.files.scalars import Loader
 
 _CLOCK_OR_DATE: Final = re.compile("[0-9]+[:-][0-9:/-]+")
+_NUMBER_OR_INSTANT: Final = re.compile(
+    r"""[-+]?(0x[0-9a-f]+|0o[0-7]+|0b[-+]?[01]+|(\.[0-9]+|[0-9]+(\.[0-9]*)?)(e[-+]?[0-9]+)?)
+        |[0-9]{4}-[0-9]{1,2}-[0-9]{1,2}[T ]+[0-9]{1,2}:.*""",
+    re.VERBOSE | re.IGNORECASE,
+)
+"""Match it without underscores: kubectl drops them all, and so reads `0_B1` as the binary number 1."""
 _UNITS: Final = (("d", 86_400), ("h", 3600), ("m", 60), ("s", 1))
 
 
@@ -94,7 +100,11 @@ def _yaml_writer(*, bulk: bool) -> Callable[[Any], str]:
             Dumper.add_implicit_resolver(tag, pattern, [first_character])
 
     def represent_text(dumper: yaml.SafeDumper, value: str) -> yaml.ScalarNode:
-        style = '"' if _CLOCK_OR_DATE.fullmatch(value) or not value.replace("\n", "").isprintable() else None
+        style = None
+        if _CLOCK_OR_DATE.fullmatch(value) or not value.replace("\n", "").isprintable():
+            style = '"'
+        elif _NUMBER_OR_INSTANT.fullmatch(value.replace("_", "")):
+            style = "'"
         return dumper.represent_scalar("tag:yaml.org,2002:str", value, style=style)
 
     Dumper.add_representer(str, represent_text)
