@@ -24,10 +24,10 @@ from typing import Final, NamedTuple, Protocol
 import attrs
 
 from fivespot.cli.init.rules.columns import CLUSTER_API_SHEET, COLUMNS, SPELLINGS, SheetKind
+from fivespot.cli.shared.office_text import office_text
 from fivespot.core.errors import FivespotError
 from fivespot.core.library.statements import grouped
 from fivespot.core.public.remarks import located
-from fivespot.core.texts.encodings import office_text
 from fivespot.core.texts.phrases import join_first_names, one_line
 
 MAX_BYTES: Final = 8 * 2**20

@@ -9,7 +9,7 @@ import attrs
 
 from fivespot.cli.shared.calendars.limits import refuse_too_many_single
 from fivespot.cli.shared.calendars.properties import WITH_ZONES
-from fivespot.core.texts.encodings import office_encoding, office_text
+from fivespot.cli.shared.office_text import office_text
 from fivespot.core.texts.phrases import one_line
 
 EVENT_PLACE_PROPERTY: Final = "X-FIVESPOT-PLACE"
@@ -83,8 +83,9 @@ def prepare_for_parser(body: bytes, begin: date, end: date) -> Prepared:
 
 
 def _tidy_lines(body: bytes) -> list[str]:
-    # `_FOLD` does not match the bytes of UTF-16, so convert such a file to UTF-8 first.
-    if office_encoding(body[:2]).startswith("utf-16"):
+    # `_FOLD` does not match the bytes of UTF-16, so convert such a file to UTF-8 first. Its first letter is
+    # ASCII, and so has a zero byte.
+    if b"\0" in body[:4]:
         body = office_text(body).encode()
     unfolded = _FOLD.sub(b"", body)
     text = office_text(_JOINT.sub(b"\n", unfolded))
