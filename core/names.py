@@ -85,7 +85,12 @@ CALENDAR_DURING: Final = f"{MACHINE_GROUP}/calendar-during"
 CALENDAR_MARGINS: Final = f"{MACHINE_GROUP}/calendar-margins"
 """Minutes before and after each session or event, `90m/120m`; absent if there are none."""
 
+FROM_SHEET_LABEL: Final = f"{MACHINE_GROUP}/from-sheet"
+"""Label on a schedule that `5spot init` has made from the columns of a sheet."""
+
 # Annotations on a ScheduledMachine
+ONLY_ANNOTATION: Final = f"{MACHINE_GROUP}/only"
+"""The `--only` of the run of `5spot init` that prints the machine, as JSON: the values by heading."""
 REPLACED_VALUES: Final = f"{MACHINE_GROUP}/replaced-values"
 """The values of a server-side apply that our commands have replaced."""
 RECLAIM_RELEASE: Final = f"{MACHINE_GROUP}/reclaim-release"

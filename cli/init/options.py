@@ -1,43 +1,85 @@
 """`5spot init`: the values of its options, and which options go together."""
 
+import re
 import shlex
+import sys
 from collections.abc import Callable, Mapping, Sequence
 from datetime import timedelta
 from typing import IO, Any, BinaryIO, Final
 
+import attrs
 import click
-from click.core import ParameterSource
 
 from fivespot.adapters.node.files import is_missing
 from fivespot.cli.init.rules.choice import names_in
-from fivespot.cli.init.rules.existing import SEVERAL_SCHEDULES_REMEDY
-from fivespot.cli.init.rules.headings import ONE_SHEET_EACH
 from fivespot.cli.init.rules.pattern import FleetPattern
 from fivespot.cli.init.rules.reclaim import duration_text, has_away_for, needs_agent, rejoin_field
 from fivespot.cli.init.rules.reservation import SIZE
 from fivespot.cli.init.rules.sheet import column_name
-from fivespot.cli.init.schedule import ScheduleFile
+from fivespot.cli.init.schedule import ScheduleFile, advice_on_name
+from fivespot.cli.shared.options.cluster import ClusterAccess
 from fivespot.cli.shared.options.selection import checked_selector
+from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.api.cores import REMEDY as CORES_REMEDY
 from fivespot.core.api.cores import cores_in
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.protocol.features import FLAG_TRIGGERS, LOAD
+from fivespot.core.schedule.typed_hours import read_zone
 
-_ONLY_WITH_SHEET: Final = {
-    "cluster_name": "--context chooses the cluster of the Nodes",
-    "mapped": "Nodes have no columns",
-    "only": "Nodes have no columns; a selector such as role=desk chooses them",
-    "schedule_by": "Nodes have no columns; make one run for each schedule, or use a sheet",
-}
-_ONLY_WITH_CLUSTER_API: Final = dict.fromkeys(
-    ("k0s_version", "reserve_memory", "reserve_disk"), "5-Spot does not install the kubelet of such a Node"
-)
-_ONLY_WITH_PLAIN_NODES: Final = {
-    "programs": "the sheet has the column programs",
-    "away_for": "no agent can report between two loans; use plain Nodes, or --rejoin instead",
-    "on_load": "it needs --away-for, and so a plain Node",
-    "wake_up": "no agent can set a timer between two loans; use plain Nodes, or --keep-awake",
-}
+_K0S_VERSION: Final = re.compile(r"v[0-9]+\.[0-9]+\.[0-9]+(-[a-z]+\.[0-9]+)?\+k0s\.[0-9]+")
+
+
+@attrs.frozen(kw_only=True)
+class InitOptions:
+    """The options of `5spot init`, as `--help` describes them.
+
+    Attributes:
+        triggers: the values of options such as `--on-unlock`, by their field of `spec.reclaim`.
+        rejoin: the fields of `spec.reclaim` that `--rejoin` sets.
+        mapped: the heading that `--column` gives to each column.
+    """
+
+    nodes: Sequence[str]
+    programs: Sequence[str]
+    triggers: Mapping[str, bool | str | None]
+    away_for: str | None
+    keep_awake: bool
+    wake_up: bool
+    owner_first: bool
+    rejoin: Mapping[str, str] | None
+    overwrite: bool
+    cluster_name: str | None
+    namespace: str | None
+    like: str | None
+    timezone: str | None
+    schedule: str | ScheduleFile | None
+    schedule_by: str | None
+    only: Sequence[str]
+    ignored: Sequence[str]
+    k0s_version: str | None
+    labels: Sequence[str]
+    mapped: Mapping[str, str]
+    taint: bool | None
+    reserve_memory: str | None
+    reserve_disk: str | None
+    allowed: AllowedGroups
+    output: str
+    cluster: ClusterAccess
+
+    @property
+    def has_schedule_file(self) -> bool:
+        """Whether `--schedule` names a file."""
+        return isinstance(self.schedule, ScheduleFile)
+
+    @property
+    def has_stock_hours(self) -> bool:
+        """Whether no option gives the machines a schedule."""
+        return self.schedule is None and self.like is None
+
+    @property
+    def only_adds(self) -> bool:
+        """Whether the output must change no stored object."""
+        return bool(self.nodes) and not self.overwrite
 
 
 class SheetFile(click.File):
@@ -92,6 +134,21 @@ def cores(_context: click.Context, _option: click.Parameter, text: str | None) -
     return text
 
 
+def timezone(_context: click.Context, _option: click.Parameter, text: str | None) -> str | None:
+    """Click callback: return the zone as a cell would give it, else fail."""
+    try:
+        return None if text is None else read_zone(text)
+    except ValueError as error:
+        raise click.BadParameter(f"{text!r}: {error}") from error
+
+
+def k0s_version(_context: click.Context, _option: click.Parameter, text: str | None) -> str | None:
+    """Click callback: return the text if it is a version of k0s, else fail."""
+    if text is not None and not _K0S_VERSION.fullmatch(text):
+        raise click.BadParameter(f"{text!r}: write a version such as v1.37.2+k0s.0")
+    return text
+
+
 def trigger_options(function: Callable[..., None]) -> Callable[..., None]:
     """Add a flag to `5spot init` for each trigger that needs no value, such as `--on-unlock`."""
     for trigger in reversed(FLAG_TRIGGERS):
@@ -125,81 +182,65 @@ def conditions(_context: click.Context, _option: click.Parameter, texts: Sequenc
     return texts
 
 
-def require_one_source(sheet: BinaryIO | None, nodes: Sequence[str]) -> None:
-    """Fail with a usage error unless exactly one of SHEET and --nodes is given.
-
-    With --nodes, also refuse an invalid selector, and the options that only work with a sheet.
-    """
-    if sheet is None and not nodes:
-        raise click.UsageError("give SHEET or --nodes NAME")
-    if sheet is not None and nodes:
-        raise click.UsageError("give SHEET or --nodes NAME, but not both")
-    for text in nodes:
+def require_fitting_options(options: InitOptions, sheet: BinaryIO | None) -> None:
+    """Fail with a usage error if the options contradict each other, or name no hosts."""
+    if (sheet is None) == (not options.nodes):
+        raise click.UsageError(f"give SHEET or --nodes NAME{', but not both' if options.nodes else ''}")
+    for text in options.nodes:
         if not names_in(text):  # not a list of Node names, so it must be a label selector
             checked_selector(text, "--nodes")
-    if nodes:
-        _refuse_options(_refusals(_ONLY_WITH_SHEET | _ONLY_WITH_CLUSTER_API, "--nodes"))
+    if options.nodes:
+        _refuse("--nodes", "--context chooses the cluster of the Nodes", {"--cluster": options.cluster_name})
+        columns = {"--column": options.mapped, "--only": options.only, "--ignore": options.ignored}
+        _refuse("--nodes", "Nodes have no columns", columns | {"--schedule-by": options.schedule_by})
+    if options.like is not None:
+        _refuse("--like", "it takes the version from its file", {"--k0s-version": options.k0s_version})
+    if options.schedule_by is not None and not options.has_schedule_file:
+        why = f"; {advice_on_name(options.schedule)}" if isinstance(options.schedule, str) else ""
+        raise click.UsageError(
+            f"--schedule-by needs --schedule with a file or a folder of the schedules{why}"
+        )
+    is_sheet_piped = sheet is not None and sheet is getattr(sys.stdin, "buffer", None)
+    if sum([is_sheet_piped, options.like == "-", options.schedule == ScheduleFile("-")]) > 1:
+        raise click.UsageError("only one of SHEET, --like and --schedule can be -; save the others as files")
 
 
-def require_one_way_of_lending(pattern: FleetPattern) -> None:
+def require_one_way_of_lending(options: InitOptions, pattern: FleetPattern) -> None:
     """Fail if an option for Cluster API is given for plain Nodes, or the other way round."""
-    _refuse_options(_refusals_of_other_way(pattern))
-
-
-def unusable_options(pattern: FleetPattern) -> dict[str, str]:
-    """Return, by flag, the advice that replaces an option which does not fit the given ones."""
-    given = click.get_current_context().params
-    advice = {option.opts[0]: text for option, text in _refusals_of_other_way(pattern).items()}
-    in_file = "the file of {} sets this for all rows; {}"
-    if given["like"] is not None:
-        advice.setdefault("--k0s-version", in_file.format("--like", ONE_SHEET_EACH))
-        advice["--timezone"] = in_file.format("--like", SEVERAL_SCHEDULES_REMEDY)
-    if given["schedule_by"] is not None:
-        advice["--timezone"] = "each schedule of --schedule has its own time zone"
-    elif isinstance(given["schedule"], ScheduleFile):
-        advice["--timezone"] = in_file.format("--schedule", SEVERAL_SCHEDULES_REMEDY)
     if pattern.is_plain:
-        advice["--cluster"] = f"{_ONLY_WITH_SHEET['cluster_name']}; {ONE_SHEET_EACH}"
-    return advice
+        sizes = {"--reserve-memory": options.reserve_memory, "--reserve-disk": options.reserve_disk}
+        source = "--nodes" if options.nodes else "plain Nodes, which a sheet lists without --cluster"
+        why = "5-Spot does not install the kubelet of such a Node"
+        _refuse(source, why, {"--k0s-version": options.k0s_version} | sizes)
+        return
+    _refuse("Cluster API", "the sheet has the column programs", {"--program": options.programs})
+    between_loans = {LOAD.option: options.triggers[LOAD.field], "--away-for": options.away_for}
+    why = "no agent runs between two loans; use plain Nodes"
+    _refuse("Cluster API", why, between_loans | {"--wake-up": options.wake_up})
 
 
-def _refusals_of_other_way(pattern: FleetPattern) -> dict[click.Parameter, str]:
-    if pattern.is_plain:
-        return _refusals(_ONLY_WITH_CLUSTER_API, "plain Nodes, which a sheet lists without --cluster")
-    return _refusals(_ONLY_WITH_PLAIN_NODES, "Cluster API")
+def _refuse(source: str, why: str, values: Mapping[str, object]) -> None:
+    for option, value in values.items():
+        if value:
+            raise click.UsageError(f"{option} does not work with {source}: {why}")
 
 
-def _refusals(reasons: Mapping[str, str], source: str) -> dict[click.Parameter, str]:
-    """Return the message for each option that `reasons` has, by the name of its parameter."""
-    return {
-        option: f"{option.opts[0]} does not work with {source}: {reasons[option.name]}"
-        for option in click.get_current_context().command.params
-        if option.name in reasons
-    }
-
-
-def _refuse_options(refusals: Mapping[click.Parameter, str]) -> None:
-    context = click.get_current_context()
-    for option, message in refusals.items():
-        if context.get_parameter_source(option.name or "") is ParameterSource.COMMANDLINE:
-            raise click.UsageError(message)
-
-
-def require_agent(pattern: FleetPattern, *, has_programs: bool, programs_hint: str) -> None:
+def require_agent(options: InitOptions, pattern: FleetPattern, *, has_programs: bool) -> None:
     """Fail with a usage error if an option needs the node agent, but the machines would get none.
 
-    A machine gets the agent only if it has a program or a trigger. `has_programs` says that the sheet adds
-    programs. `programs_hint` is the advice on how to add programs, for the error message. Also refuse
-    `--on-load` without `awayFor`.
+    `has_programs` says that the sheet adds programs. Also refuse `--on-load` without `awayFor`.
     """
-    given = click.get_current_context().params
-    if given[LOAD.key] and not has_away_for(pattern.machine):
+    if options.triggers[LOAD.field] and not has_away_for(pattern.machine):
         raise click.UsageError("--on-load needs --away-for: for how long the load has to be low, such as 10m")
-    for option in ("--away-for", "--keep-awake", "--wake-up", "--owner-first"):
-        parameter = option.removeprefix("--").replace("-", "_")
-        if given[parameter] and not needs_agent(pattern.machine, has_programs=has_programs):
-            trigger_flags = " or ".join(trigger.option for trigger in FLAG_TRIGGERS)
-            raise click.UsageError(
-                f"{option} needs the node agent, which watches for the owner: "
-                f"add {programs_hint} or {trigger_flags}"
-            )
+    values = {
+        "--away-for": options.away_for,
+        "--keep-awake": options.keep_awake,
+        "--wake-up": options.wake_up,
+    }
+    given = [option for option, value in (values | {"--owner-first": options.owner_first}).items() if value]
+    if given and not has_programs and not needs_agent(pattern.machine):
+        programs = "--program NAME" if options.nodes else "the column programs"
+        triggers = " or ".join(trigger.option for trigger in FLAG_TRIGGERS)
+        raise click.UsageError(
+            f"{given[0]} needs the node agent, which watches for the owner: add {programs} or {triggers}"
+        )

@@ -1,150 +1,155 @@
-"""Make the pattern: the built-in one, or that in the file of `--like`."""
+"""Make the pattern: the built-in one, or that in the file of `--like`; changed by the options."""
 
-import os
-import re
-from collections.abc import Iterator, Mapping, Sequence
-from typing import Final
+from collections.abc import Collection, Mapping
+from datetime import UTC, datetime
+from typing import Any
 
 import attrs
 import click
 
-from fivespot.cli.init.rules.defaults import Defaults
-from fivespot.cli.init.rules.existing import SEVERAL_SCHEDULES_REMEDY
-from fivespot.cli.init.rules.nodes import program_mistake
+from fivespot.cli.init.options import InitOptions, require_one_way_of_lending
+from fivespot.cli.init.rules.columns import HOUR_COLUMNS
+from fivespot.cli.init.rules.existing import SEVERAL_SCHEDULES_REMEDY, Manifest, schedule_of
+from fivespot.cli.init.rules.generated import is_generated
 from fivespot.cli.init.rules.pattern import (
     FleetPattern,
     default_pattern,
-    dropped_annotations,
+    for_cluster,
     pattern_in,
     with_value,
     without_state,
 )
-from fivespot.cli.init.rules.programs import why_no_program
-from fivespot.cli.init.rules.schedule_column import ScheduleColumn
-from fivespot.cli.init.rules.stock_schedule import StockSchedule
+from fivespot.cli.init.rules.programs import (
+    lost_program_warnings,
+    program_mistake,
+    why_no_program,
+    with_shared_programs,
+)
+from fivespot.cli.init.rules.reclaim import needs_agent, with_reclaim, without_rejoin
+from fivespot.cli.init.rules.reservation import DISK, MEMORY, with_reservation
+from fivespot.cli.init.rules.schedule_column import without_schedule
+from fivespot.cli.init.rules.schedule_file import with_schedule_of_file
+from fivespot.cli.init.rules.taint import with_taint, without_taint
+from fivespot.cli.init.schedule import ScheduleFile, read_schedules
 from fivespot.cli.shared.fleets.from_files import load_documents, require_valid_fleet
 from fivespot.cli.shared.printing.remarks import echo_remarks
 from fivespot.core.agent.config.mistakes import title_note
-from fivespot.core.api.allowed import AllowedGroups
-from fivespot.core.errors import short_repr_for_message
+from fivespot.core.errors import FivespotError, short_repr_for_message
 from fivespot.core.library.fleet import Fleet
-from fivespot.core.names import MACHINE_KIND
-from fivespot.core.public.remarks import Remark, warning
+from fivespot.core.protocol.features import AWAY_FOR, KEEP_AWAKE, LOAD, WAKE_UP
+from fivespot.core.public.remarks import note, warning
 from fivespot.core.texts.phrases import join_first_names
-from fivespot.core.times import zones
-
-_K0S_VERSION: Final = re.compile(r"v[0-9]+\.[0-9]+\.[0-9]+(-[a-z]+\.[0-9]+)?\+k0s\.[0-9]+")
 
 
-@attrs.frozen(kw_only=True)
-class InitOptions:
-    """The options of `5spot init`.
-
-    Attributes:
-        stock: which options the user gave for the built-in schedule; None if the schedules come from
-            the file of `--like` or of `--schedule`.
-        programs: the values of `--program`.
-        labels: the columns or keys of `--label`.
-        mapped: for a sheet, the heading that `--column` gives to each column.
-        only: for a sheet, the values of `--only`.
-        schedules: for a sheet, what `--schedule-by` chooses from.
-    """
-
-    pattern: FleetPattern
-    defaults: Defaults
-    stock: StockSchedule | None
-    programs: Sequence[str]
-    labels: Sequence[str]
-    overwrite: bool
-    allowed: AllowedGroups
-    output: str
-    mapped: Mapping[str, str]
-    only: Sequence[str]
-    schedules: ScheduleColumn | None
-
-
-def built_in_pattern(cluster: str | None, timezone: str | None, version: str | None) -> FleetPattern:
-    """Return the pattern for a run without `--like`.
-
-    The schedule lends at night and at weekends in `timezone`, by default this computer's. With `cluster`, the
-    hosts join that Cluster with the k0s `version`; without it, they are plain Nodes.
-    """
-    known_zone = timezone or _local_zone()
-    timezone = zones.canonical(known_zone or zones.DEFAULT_ZONE).replace("Etc/UTC", "UTC")
-    summary = f"for nights and weekends in {timezone}; `5spot simulate FILE` shows their week"
-    pattern = attrs.evolve(default_pattern(cluster, timezone), summary=summary)
-    if not known_zone:
-        text = f"this computer's time zone is unknown, so the schedule has {timezone}"
-        echo_remarks([warning("LocalZoneUnknown", "", text, "set --timezone")])
-    if cluster is None or version is None:
-        return pattern
-    if not _K0S_VERSION.fullmatch(version):
-        raise click.BadParameter(
-            f"{version!r}: write a version such as v1.37.2+k0s.0", param_hint="'--k0s-version'"
-        )
-    machine = with_value(pattern.machine, "spec.bootstrapSpec.spec.version", version)
-    return attrs.evolve(pattern, machine=machine)
-
-
-def _local_zone() -> str | None:
-    """Return the IANA name of this computer's time zone, from TZ or /etc/localtime; None if unknown."""
-    named = os.environ.get("TZ", "").lstrip(":") or "/etc/localtime"
-    name = os.path.realpath(named).rpartition("zoneinfo/")[2] if named.startswith("/") else named
-    return name if name in zones.names() else None
-
-
-def file_pattern(
-    path: str, allowed: AllowedGroups, *, for_nodes: bool | None, has_schedule_file: bool
-) -> FleetPattern:
-    """Return the pattern in the file of `--like`, and warn of the fields that are not copied.
-
-    For `for_nodes`, see `pattern_in`. With `has_schedule_file`, the schedules of this file will be replaced.
-    """
-    documents, problems = load_documents([path])
-    fleet = Fleet.from_documents(documents, problems, allowed)
-    require_valid_fleet(fleet, [path], done="printed")
-    bodies = [document.body for document in documents]
-    pattern, dropped_state = without_state(pattern_in(bodies, fleet, path, for_nodes=for_nodes))
-    pattern = attrs.evolve(pattern, summary=f"like {pattern.machine['metadata']['name']}")
-    first_machine = next(body for body in bodies if body["kind"] == MACHINE_KIND)
-    dropped_state += [f"the annotation {key}" for key in sorted(dropped_annotations(first_machine))]
-    echo_remarks(_copy_warnings(pattern, fleet, path, dropped_state, has_schedule_file=has_schedule_file))
+def fleet_pattern(options: InitOptions) -> FleetPattern:
+    """Return the pattern with all options but `--program`, which `pattern_for_hosts` adds."""
+    pattern = (
+        default_pattern(options.cluster_name)
+        if options.like is None
+        else _file_pattern(options, options.like)
+    )
+    require_one_way_of_lending(options, pattern)
+    pattern = attrs.evolve(
+        pattern,
+        machine=_with_settings(pattern.machine, options),
+        adds_taint=options.taint is None and options.like is None,
+        # A machine of --like without a program or trigger says nothing of the end of a hold.
+        adds_rejoin=options.rejoin is None and not needs_agent(pattern.machine),
+    )
+    if pattern.is_plain and (secret := pattern.machine["spec"].get("kubeconfigSecretRef")):
+        text = f"the Nodes must be those of the cluster in Secret {secret['name']}, and are not checked"
+        echo_remarks([note("NodesOfOtherCluster", "", text)])
+    if not isinstance(file := options.schedule, ScheduleFile):
+        return pattern if file is None else attrs.evolve(pattern, providers=())
+    schedules = read_schedules(file, options.allowed)
+    if options.schedule_by is not None:
+        return without_schedule(pattern, schedules)
+    pattern, remarks = with_schedule_of_file(pattern, schedules.providers, schedules.file, datetime.now(UTC))
+    echo_remarks(remarks)
     return pattern
 
 
-def _copy_warnings(
-    pattern: FleetPattern, fleet: Fleet, path: str, dropped_state: Sequence[str], *, has_schedule_file: bool
-) -> Iterator[Remark]:
+def _file_pattern(options: InitOptions, path: str) -> FleetPattern:
+    documents, problems = load_documents([path])
+    fleet = Fleet.from_documents(documents, problems, options.allowed)
+    require_valid_fleet(fleet, [path], done="printed")
+    for_nodes = bool(options.nodes) if options.nodes or options.cluster_name else None
+    pattern, state = without_state(
+        pattern_in([it.body for it in documents], fleet, path, for_nodes=for_nodes)
+    )
     name = pattern.machine["metadata"]["name"]
-    if not pattern.providers and not has_schedule_file:
-        schedule = pattern.machine["spec"]["schedule"]
-        text = f"{path} lacks {schedule['kind']} {schedule['name']}, so the output does, too"
-        yield warning("PatternLacksSchedule", path, text)
-    if dropped_state:
-        text = f"these are not copied, also not to {name} itself: {', '.join(dropped_state)}"
-        yield warning("StateNotCopied", name, text)
-    other_objects = (*pattern.others, *(provider.body for provider in fleet.providers))
-    if dropped := {key for body in other_objects for key in dropped_annotations(body)}:
-        text = f"the annotations {join_first_names(dropped, limit=20)} are not copied"
-        yield warning("AnnotationsNotCopied", path, f"{text} from the other objects of {path}")
-    if fields := [
-        it for it in pattern.differing_spec_fields if it != "spec.schedule" or not has_schedule_file
-    ]:
-        text = f"the machines of {path} differ in {join_first_names(fields, 20)}; the copies follow {name}"
-        remedy = SEVERAL_SCHEDULES_REMEDY if "spec.schedule" in fields else ""
-        yield warning("PatternMachinesDiffer", path, text, remedy)
+    if state:
+        text = f"these are not copied, also not to {name} itself: {', '.join(state)}"
+        echo_remarks([warning("StateNotCopied", name, text)])
+    if options.cluster_name is None:
+        return pattern
+    moved = for_cluster(pattern, options.cluster_name)
+    for key in pattern.machine["spec"].keys() - moved.machine["spec"].keys():
+        text = f"spec.{key} is not copied, because --cluster names another cluster"
+        echo_remarks([warning("FieldOfOtherCluster", f"spec.{key}", text)])
+    return moved
 
 
-def with_programs(options: InitOptions) -> InitOptions:
-    """Return the options with the programs of `--program` in the pattern.
+def _with_settings(machine: Manifest, options: InitOptions) -> Manifest:
+    if options.k0s_version is not None:
+        machine = with_value(machine, "spec.bootstrapSpec.spec.version", options.k0s_version)
+    if options.namespace is not None:
+        machine = with_value(machine, "metadata.namespace", options.namespace)
+    if options.taint is not None:
+        machine = with_taint(machine) if options.taint else without_taint(machine)
+    if options.rejoin is not None:
+        machine = without_rejoin(machine)
+    reclaim = {
+        **(options.rejoin or {}),
+        **options.triggers,
+        AWAY_FOR.field: options.away_for,
+        KEEP_AWAKE.field: options.keep_awake or options.wake_up,
+        WAKE_UP.field: options.wake_up,
+        # --on-load implies ownerFirst: busy pods could keep the owner's programs from reaching that load.
+        "ownerFirst": options.owner_first or bool(options.triggers[LOAD.field]),
+    }
+    if fields := _without_unset(reclaim):
+        machine = with_reclaim(machine, fields)
+    if sizes := _without_unset({MEMORY: options.reserve_memory, DISK: options.reserve_disk}):
+        machine = with_reservation(machine, sizes)
+    return machine
 
-    They replace its `spec.killIfCommands`; a warning names the entries that are lost. An invalid program is a
-    usage error.
-    """
-    if not options.programs:
-        return options
-    pattern_programs = options.pattern.machine["spec"].get("killIfCommands") or ()
-    machine = with_value(options.pattern.machine, "spec.killIfCommands", list(options.programs))
+
+def _without_unset(values: Mapping[str, Any]) -> dict[str, Any]:
+    return {name: value for name, value in values.items() if value}
+
+
+def pattern_for_hosts(options: InitOptions, pattern: FleetPattern, columns: Collection[str]) -> FleetPattern:
+    """Return the pattern with its programs. Fail if it contradicts the hosts' known `columns`."""
+    has_hours = any(column in columns for column in HOUR_COLUMNS)
+    if options.timezone and not has_hours and (options.has_schedule_file or options.like):
+        raise click.UsageError(
+            "--like and --schedule FILE take the time zone from their file; remove --timezone"
+        )
+    fields = pattern.differing_spec_fields
+    if options.like is not None and not has_hours and options.schedule is None:
+        if "spec.schedule" in fields or any(map(is_generated, pattern.providers)):
+            raise FivespotError(
+                f"--like: the machines of {options.like} have their own hours, and the copies get none; "
+                f"add --schedule; {SEVERAL_SCHEDULES_REMEDY}"
+            )
+        if not pattern.providers:
+            text = f"{options.like} lacks {' '.join(schedule_of(pattern.machine))}, so the output does, too"
+            echo_remarks([warning("PatternLacksSchedule", options.like, text)])
+    if "spec.killIfCommands" in fields and not options.programs and "programs" not in columns:
+        raise FivespotError(
+            f"--like: the machines of {options.like} differ in their programs; "
+            "give a sheet the column programs, or for plain Nodes add --program"
+        )
+    if others := {*fields} - {"spec.schedule", "spec.killIfCommands"}:
+        text = f"the machines of {options.like} differ in {join_first_names(others, 20)}"
+        echo_remarks([note("PatternMachinesDiffer", "", f"{text}; the copies follow {pattern.identity[0]}")])
+    machine = with_shared_programs(pattern.machine, pattern.others)
+    return attrs.evolve(pattern, machine=_with_programs(machine, options) if options.programs else machine)
+
+
+def _with_programs(before: Manifest, options: InitOptions) -> Manifest:
+    machine = with_value(before, "spec.killIfCommands", [*dict.fromkeys(options.programs)])
     if (mistake := program_mistake(machine, options.allowed)) is not None:
         raise click.BadParameter(
             f"{short_repr_for_message(mistake.value)}: {mistake.words}", param_hint="'--program'"
@@ -154,7 +159,5 @@ def with_programs(options: InitOptions) -> InitOptions:
             raise click.BadParameter(f"{short_repr_for_message(program)}: {why}", param_hint="'--program'")
         if text := title_note(program):
             echo_remarks([warning("EntryReadAsFile", f"--program {short_repr_for_message(program)}", text)])
-    if replaced := [program for program in pattern_programs if program not in options.programs]:
-        text = f"--program replaces these programs of --like: {', '.join(replaced)}"
-        echo_remarks([warning("ProgramsReplaced", "--program", text)])
-    return attrs.evolve(options, pattern=attrs.evolve(options.pattern, machine=machine))
+    echo_remarks(lost_program_warnings(before, [machine]))
+    return machine

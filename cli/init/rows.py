@@ -1,82 +1,111 @@
-"""Read the file of `5spot init SHEET`: its rows, and the columns that become labels."""
+"""Read the file of `5spot init SHEET`, and find out what the options make of each column."""
 
 import shlex
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import BinaryIO, Final
 
+import attrs
 import click
 
-from fivespot.cli.init.pattern import InitOptions
+from fivespot.cli.init.options import InitOptions
+from fivespot.cli.init.rules.column_lookup import column_of
 from fivespot.cli.init.rules.columns import (
     ADDRESS_HEADINGS,
     CLUSTER_API_SHEET,
+    HOUR_COLUMNS,
+    HOURS,
     NODE_HEADINGS,
     PLAIN_NODE_SHEET,
-    SheetKind,
 )
 from fivespot.cli.init.rules.labels import inherited_columns
-from fivespot.cli.init.rules.sheet import MAX_BYTES, Sheet, column_name, filled_columns, read_sheet
+from fivespot.cli.init.rules.pattern import FleetPattern
+from fivespot.cli.init.rules.row_selection import Selection, select_rows
+from fivespot.cli.init.rules.sheet import MAX_BYTES, Sheet, SheetRow, column_name, filled_columns, read_sheet
 from fivespot.cli.init.rules.spelling import label_key
+from fivespot.core.library.fleet import Problem
 from fivespot.core.texts.phrases import join_first_names
 
 _ROOM: Final = "room"
 """In a sheet of plain Nodes, this column is a label without `--label`."""
 
 
-def read_rows(options: InitOptions, file: BinaryIO) -> Sheet:
-    """Parse the CSV file for the pattern's way of lending."""
-    pattern = options.pattern
-    pattern_labels = map(column_name, pattern.machine["metadata"].get("labels", {}))
+@attrs.frozen(kw_only=True)
+class Columns:
+    """The use of a sheet's columns.
+
+    Attributes:
+        known: the known ones that are read, and `hours` those of them that make a schedule.
+        schedule: that of `--schedule-by`.
+        unused: the filled ones that have no effect on lending, and that `--ignore` does not name.
+    """
+
+    known: Sequence[str]
+    hours: Sequence[str]
+    labels: Sequence[str]
+    schedule: str | None
+    unused: Sequence[str]
+
+
+def read_rows(
+    options: InitOptions, pattern: FleetPattern, file: BinaryIO
+) -> tuple[Sheet, Selection, Columns]:
+    """Parse the CSV file for the pattern's way of lending. The rows lack the cells that `--ignore` names."""
     kind = PLAIN_NODE_SHEET if pattern.is_plain else CLUSTER_API_SHEET
-    used = [*kind.columns, *_wanted_labels(options, kind), *pattern_labels]
-    if pattern.is_plain:
-        used.append(_ROOM)
-    sheet = read_sheet(file.read(MAX_BYTES + 1), file.name, _mapped(options), used, kind)
-    has_like = click.get_current_context().params["like"] is not None
-    if pattern.is_plain and not has_like and not options.mapped.keys() & NODE_HEADINGS:
-        _refuse_sheet_for_cluster_api(sheet)
-    return sheet
-
-
-def label_columns(options: InitOptions, sheet: Sheet) -> list[str]:
-    """Return the columns that become labels. Fail if one is empty, or if two give the same key."""
-    mapped = _mapped(options)
-    labels = _wanted_labels(options, sheet.kind)
-    if options.pattern.is_plain:
-        # Any other `--label` is the key of a Node's label, which is copied later.
-        filled = filled_columns(sheet.rows)
-        labels = [name for name in (*labels, _ROOM) if name in filled or name in mapped]
-    labels = [*dict.fromkeys([*labels, *inherited_columns(options.pattern, sheet.rows)])]
-    _require_labels(sheet, labels, mapped)
-    return labels
-
-
-def _mapped(options: InitOptions) -> Mapping[str, str]:
-    if not options.pattern.is_plain:
-        return options.mapped
     # The parser expects the Node in the column `name`, so `--column node=X` becomes `--column name=X`.
-    return {"name" if it in NODE_HEADINGS else it: heading for it, heading in options.mapped.items()}
-
-
-def _wanted_labels(options: InitOptions, kind: SheetKind) -> list[str]:
-    return [*map(column_name, options.labels), *(it for it in _mapped(options) if it not in kind.columns)]
-
-
-def _refuse_sheet_for_cluster_api(sheet: Sheet) -> None:
-    """Fail if the sheet has addresses or SSH logins, and no column for the Node: `--cluster` is forgotten."""
-    name_heading = sheet.heading_by_column.get("name", "name")
+    mapped = {
+        "name" if pattern.is_plain and it in NODE_HEADINGS else it: to for it, to in options.mapped.items()
+    }
+    known = [*kind.columns, *HOUR_COLUMNS]
+    labels = [*map(column_name, options.labels), *(it for it in mapped if it not in known)]
+    implied = [*map(column_name, pattern.machine["metadata"].get("labels", {})), *[_ROOM][: pattern.is_plain]]
+    sheet = read_sheet(file.read(MAX_BYTES + 1), file.name, mapped, [*known, *labels, *implied], kind)
+    by = column_of(options.schedule_by, sheet, option="--schedule-by") if options.schedule_by else None
+    ignored = {sheet.indexes[column_of(heading, sheet, option="--ignore")] for heading in options.ignored}
+    if needed := [it for it in (*kind.required, by) if it and sheet.indexes[it] in ignored]:
+        raise click.BadParameter(f"the column {sheet.heading(needed[0])} is needed", param_hint="'--ignore'")
+    selection = select_rows(sheet, options.only)
+    kept = {*labels, *selection.columns.values()}
+    if dropped := {name for name, index in sheet.indexes.items() if index in ignored} - kept:
+        rows = [attrs.evolve(row, cells=_without(row, dropped)) for row in sheet.rows]
+        sheet = attrs.evolve(sheet, rows=rows)
+        selection = select_rows(sheet, options.only)
     filled = filled_columns(sheet.rows)
-    has_logins = any(name in ADDRESS_HEADINGS or name.startswith("ssh") for name in filled)
-    if has_logins and name_heading not in NODE_HEADINGS:
-        column = shlex.quote(f"node={name_heading}")
-        raise click.UsageError(
-            "--cluster is missing: 5spot init hosts.csv --cluster NAME\n"
-            f"If the hosts are Nodes of your cluster already, add --column {column} instead."
+    if pattern.is_plain:  # any other `--label` is the key of a Node's label, which is copied later
+        labels = [name for name in (*labels, _ROOM) if name in filled or name in mapped]
+    labels = [*dict.fromkeys([*labels, *inherited_columns(pattern, sheet.rows)])]
+    _require_labels(labels, filled if sheet.rows else {*labels}, mapped)
+    taken = ignored | ({sheet.indexes[by]} if by else set())
+    # An empty cell of hours is refused, so the column counts even without a value.
+    hours = [it for it in HOUR_COLUMNS if it in sheet.indexes and (it in filled or it == HOURS)]
+    hours = [it for it in hours if sheet.indexes[it] not in taken]
+    read = [*(it for it in kind.columns if it in filled), *hours]
+    used = taken | {sheet.indexes[it] for it in (*read, *selection.columns.values())}
+    unused = {index: name for name, index in reversed([*sheet.indexes.items()]) if name in filled}
+    names = [name for index, name in sorted(unused.items()) if index not in used]
+    return sheet, selection, Columns(known=read, hours=hours, labels=labels, schedule=by, unused=names)
+
+
+def _without(row: SheetRow, columns: set[str]) -> dict[str, str]:
+    return {name: cell for name, cell in row.cells.items() if name not in columns}
+
+
+def way_problems(options: InitOptions, pattern: FleetPattern, sheet: Sheet) -> Iterator[Problem]:
+    """Yield a problem if the sheet has addresses, and no column `node`: `--cluster` may be forgotten."""
+    heading = sheet.heading_by_column.get("name", "name")
+    has_logins = any(it in ADDRESS_HEADINGS or it.startswith("ssh") for it in filled_columns(sheet.rows))
+    names_way = (
+        options.like or heading in NODE_HEADINGS or not options.mapped.keys().isdisjoint(NODE_HEADINGS)
+    )
+    if pattern.is_plain and has_logins and not names_way:
+        column = shlex.quote(f"node={sheet.heading('name')}")
+        remedy = (
+            "the sheet has addresses; for hosts that join through Cluster API, add --cluster NAME; "
+            f"for Nodes of your cluster, add --column {column}"
         )
+        yield sheet.cell_problem(SheetRow(sheet.header_line, {}), "", remedy)
 
 
-def _require_labels(sheet: Sheet, labels: Sequence[str], mapped: Mapping[str, str]) -> None:
-    filled = filled_columns(sheet.rows)
+def _require_labels(labels: Sequence[str], filled: set[str], mapped: Mapping[str, str]) -> None:
     column_by_key: dict[str, str] = {}
     for name in labels:
         option = "'--column'" if name in mapped else "'--label'"

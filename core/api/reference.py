@@ -106,6 +106,11 @@ _NAMES: Final[Sequence[tuple[str, str]]] = (
         "annotation on a ScheduledMachine: the values of its manifest that a command has replaced",
     ),
     (
+        names.ONLY_ANNOTATION,
+        "annotation on a ScheduledMachine: the `--only` of the `5spot init` that prints it, as JSON",
+    ),
+    (names.FROM_SHEET_LABEL, "label on a schedule: `5spot init` has made it from the columns of a sheet"),
+    (
         names.OVERRIDE,
         (
             "annotation on a ScheduledMachine: `on`, `off`, "

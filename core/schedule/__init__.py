@@ -5,6 +5,7 @@ line: the local times at which it is active, without a zone (`line.py`). Then `e
 instants, by reading that line at the zone's offset. There is no clock: the caller passes each instant.
 
 Start with `line.py` and `engine.py`. `lint.py` warns about valid specs that may surprise.
+`typed_hours.py` and `working_week.py` make a spec's windows from the hours at which an owner works.
 """
 
 from fivespot.core.schedule.engine import Interval, Schedule, compile_schedule

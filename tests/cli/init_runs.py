@@ -6,7 +6,9 @@ from typing import Any
 
 import yaml
 
-from fivespot.cli.shared.fleets.rules.apply_patch import with_last_applied
+from fivespot.cli.shared.fleets.rules.apply_patch import apply_patch, last_applied, with_last_applied
+from fivespot.core.api.merge_patch import merged
+from fivespot.core.kubernetes.bodies import name_of
 from fivespot.core.public.remarks import Level, Remark
 from tests.cli.floors import Floors
 from tests.cli.running import Ended, run
@@ -42,7 +44,8 @@ def codes(ended: Ended) -> list[str]:
 
 
 def warned(ended: Ended) -> list[str]:
-    return ended.codes(Level.WARNING)
+    """Return the codes of the warnings, except the one of each run without a cluster."""
+    return [code for code in ended.codes(Level.WARNING) if code != "ClusterUnread"]
 
 
 def remarks(ended: Ended, *wanted: str) -> list[Remark]:
@@ -54,10 +57,15 @@ def says(ended: Ended, code: str, *data: str) -> bool:
     return sum(all(part in each.message for part in data) for each in remarks(ended, code)) == 1
 
 
-def retired(ended: Ended) -> list[str]:
-    """Return the machines and the namespace of each printed command, such as `d2 -n default`."""
-    found = remarks(ended, "LeftOutStaysLent", "LeftOutStaysStored")
-    return [each.remedy.split("delete sm ")[1].split(" --kubeconfig")[0] for each in found]
+def refusal(ended: Ended) -> str:
+    """Return the error of a run that has printed nothing."""
+    assert (ended.status, ended.out) == (1, ""), ended.err
+    return ended.err
+
+
+def switched_off(ended: Ended) -> list[str]:
+    """Return `namespace/name` of each machine that is printed with `enabled: false`."""
+    return sorted(name_of(body) for body in printed(ended) if body["spec"].get("enabled") is False)
 
 
 def add_node(floors: Floors, name: str, *labels: tuple[str, str], **metadata: Any) -> None:
@@ -87,7 +95,15 @@ def live(floors: Floors, name: str, resource: str = MACHINES) -> Any:
     return floors.server.world.store.get(resource, ("default", name))
 
 
-def store(floors: Floors, ended: Ended) -> None:
-    """Create the printed objects, as `kubectl apply` does."""
+def apply(floors: Floors, ended: Ended) -> None:
+    """Create or update the printed objects, as `kubectl apply` does."""
+    store = floors.server.world.store
     for body in printed(ended):
-        floors.add(body["metadata"].get("namespace", "default"), with_last_applied(body))
+        resource = f"{body['kind'].lower()}s.{body['apiVersion'].partition('/')[0]}"
+        key = (body["metadata"].get("namespace", "default"), body["metadata"]["name"])
+        if (stored := store.get(resource, key)) is None:
+            floors.add(key[0], with_last_applied(body))
+        else:
+            store.put(
+                resource, key, merged(stored, apply_patch(last_applied(stored), with_last_applied(body)))
+            )

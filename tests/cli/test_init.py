@@ -51,7 +51,7 @@ def test_optional_columns_set_their_fields(tmp_path):
     )
     done = init(tmp_path, sheet, "-n", "west", "--label", "floor", "--timezone", "US/Eastern")
     assert_passes_lint(tmp_path, done)
-    assert done.remark("ColumnsIgnored").subject == "owner"
+    assert says(done, "ColumnsIgnored", ": owner")
     east, west, first, _ = yaml.safe_load_all(done.out)
     assert (east["spec"]["timezone"], west["metadata"]["namespace"]) == ("America/New_York", "west")
     assert first["metadata"] == {"name": "a", "namespace": "east", "labels": {"floor": "2", "team": "rates"}}
@@ -82,6 +82,7 @@ def test_optional_columns_set_their_fields(tmp_path):
         ("desk-9,10.0.0.255/24", "it is the broadcast address"),
         ("desk-9,127.0.1.1", "it is a loopback address"),
         ("desk-9,02:00:5e:10:00:00:00:0a", "it is a MAC address"),
+        ("Total,10.0.0.9", "a row of totals"),
         ("!desk-9,10.0.0.9", "it begins with a mark"),
         ("desk-9,10.0.0.300", "address: '10.0.0.300' is refused"),
         ("desk-9,", "address: it is empty"),
@@ -111,9 +112,9 @@ def test_file_without_hosts_is_refused(tmp_path, text, words):
 
 @pytest.mark.quick(0)
 def test_like_copies_the_machine_and_its_schedule(tmp_path):
-    done = init(tmp_path, PLAIN, "--like", EXAMPLES / "trading-floor.yaml")
-    assert_passes_lint(tmp_path, done)
     schedule, pattern, _ = yaml.safe_load_all((EXAMPLES / "trading-floor.yaml").read_text())
+    done = init(tmp_path, PLAIN, "--like", written(tmp_path, schedule, pattern))
+    assert_passes_lint(tmp_path, done)
     changes = {
         "metadata.name": "desk-1",
         "spec.clusterName": "night",
@@ -130,16 +131,14 @@ def test_like_leaves_out_the_kubeconfig_of_another_cluster(tmp_path):
         assert (done.status, "way-in" in done.out) == (0, cluster == "night")
 
 
-def test_notes_name_the_agent_and_cells_without_a_heading(tmp_path):
-    done = init(tmp_path, "name;address;programs;;\na;3d-box;java;blender;\n")
-    assert done.remark("ColumnHasNoEffect").subject == "column_4"
-    assert "InstallAgent" in codes(done)
-
-
 def test_only_a_missing_k0s_version_gets_a_step(tmp_path):
     assert "SetK0sVersion" in codes(init(tmp_path, PLAIN))
-    for flags in (["--k0s-version=v1.37.2+k0s.0"], ["--like", EXAMPLES / "trading-floor.yaml"]):
-        assert "SetK0sVersion" not in codes(init(tmp_path, PLAIN, *flags))
+    for flags in (
+        ["--k0s-version=v1.37.2+k0s.0"],
+        ["--like", written(tmp_path, builders.scheduled_machine())],
+    ):
+        done = init(tmp_path, PLAIN, *flags)
+        assert (done.status, "SetK0sVersion" in codes(done)) == (0, False)
 
 
 def test_taint_is_the_only_change_of_its_option(tmp_path):

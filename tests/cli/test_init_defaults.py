@@ -14,7 +14,7 @@ from fivespot.core.api.codec import decode
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
 from fivespot.core.names import AGENT_TAINT, LENT_LABEL_AND_TAINT
 from tests.cli.floors import Floors, on_floors
-from tests.cli.init_runs import add_node, beside, codes, init, live, of_sheet, printed, remarks, says, store
+from tests.cli.init_runs import add_node, apply, beside, codes, init, live, of_sheet, printed, remarks, says
 from tests.cli.running import EXAMPLES, ROOT, Ended, run, written
 from tests.support import builders
 
@@ -101,7 +101,7 @@ def test_like_keeps_what_its_machine_has(tmp_path: Path) -> None:
 def test_stored_machine_gets_the_taint_only_on_request(floors: Floors) -> None:
     for name in ("desk-1", "desk-2", "desk-3"):
         add_node(floors, name)
-    store(floors, beside(floors, "node,programs\ndesk-1,blender\n", *NEITHER))
+    apply(floors, beside(floors, "node,programs\ndesk-1,blender\n", *NEITHER))
     floors.add("default", printed(beside(floors, "node\ndesk-2\n"))[-1])
     sheet = f"{SHEET}desk-3,\n"
     for ended in (beside(floors, sheet), floors.run("init --nodes desk-1,desk-2,desk-3 --overwrite")):
@@ -127,7 +127,7 @@ def test_nodes_prints_a_stored_machine_as_it_is(floors: Floors) -> None:
 def test_defaults_spare_the_fields_that_an_apply_keeps(floors: Floors) -> None:
     add_node(floors, "desk-1")
     sheet = "node,programs\ndesk-1,blender\n"
-    store(floors, beside(floors, sheet, *NEITHER))
+    apply(floors, beside(floors, sheet, *NEITHER))
     live(floors, "desk-1")["spec"]["nodeTaints"] = [LENT, {"key": "gpu", "effect": "NoSchedule"}]
     assert values(beside(floors, sheet), "nodeTaints") == [None]
     for patched in ({"rejoinAfter": "2h"}, {"awayFor": "5m"}):

@@ -8,20 +8,14 @@ import pytest
 from fivespot.cli.init.rules.existing import full_spec
 from fivespot.core.names import CLAIMED_BY_ANNOTATION, CONSENT_LABEL, LAST_APPLIED
 from tests.cli.floors import Floors, on_floors, provider, reference
-from tests.cli.init_runs import HOURS, add_node, codes, live, names, printed, remarks, says, warned
-from tests.cli.running import Ended, one_line, run, written
+from tests.cli.init_runs import HOURS, add_node, apply, codes, live, names, printed, refusal, says, warned
+from tests.cli.running import one_line, run, written
 from tests.support.builders import changed
 from tests.support.command_server import command_server
 from tests.support.desks import nights, plain_desk
 from tests.support.faultyapi.faults import Answer
 
 INIT = "init --nodes desk-7 --program steam --taint --rejoin next-window"
-
-
-def apply(floors: Floors, ended: Ended) -> None:
-    for body in printed(ended):
-        recorded = {**body["metadata"], "annotations": {LAST_APPLIED: json.dumps(body)}}
-        floors.add(recorded["namespace"], {**body, "metadata": recorded})
 
 
 @pytest.mark.quick(0)
@@ -35,7 +29,7 @@ def test_second_run_prints_only_what_changes_nothing(floors: Floors) -> None:
     machine["metadata"]["labels"] = {"set-by": "hand"}
     machine["spec"] |= {"priority": 50, "enabled": True}
     again = floors.run(INIT)
-    assert (again.status, again.out, "ObjectLeftOut" in codes(again)) == (0, first.out, False)
+    assert (printed(again), "ObjectLeftOut" in codes(again)) == (printed(first)[1:], False)
     assert again.err.endswith(f"{CONSENT_LABEL}=default --kubeconfig {floors.kubeconfig}\n")
     recorded = json.dumps({"metadata": {field: {"set-by": "hand"} for field in ("labels", "annotations")}})
     for part, key, value, said in (
@@ -52,7 +46,7 @@ def test_second_run_prints_only_what_changes_nothing(floors: Floors) -> None:
     ):
         before, machine[part] = machine[part], {**machine[part], key: value}
         ended = floors.run(INIT)
-        assert names(ended) == [HOURS], key
+        assert "nothing to add" in refusal(ended), key
         assert says(ended, "ObjectLeftOut", "default/desk-7", said)
         assert floors.run(INIT, "--overwrite").out == first.out
         machine[part] = before
@@ -64,8 +58,7 @@ def test_new_machine_follows_the_stored_schedule(floors: Floors) -> None:
     floors.add("default", nights(name=HOURS, timezone="US/Eastern"))
     for ended in (floors.run(INIT), floors.run(INIT, "--timezone=America/New_York")):
         assert [one["spec"]["schedule"]["name"] for one in printed(ended)] == [HOURS]
-        assert says(ended, "StoredScheduleNotChosen", "US/Eastern", "--schedule NAME")
-        assert "simulate" not in ended.remark("OutputSummary").text
+        assert says(ended, "StoredScheduleFollowed", "US/Eastern")
     assert names(floors.run(INIT, "-n", "tokyo")) == [HOURS, "desk-7"]
     schedule, machine = printed(floors.run(INIT, "--timezone=Asia/Tokyo"))
     assert schedule["metadata"]["name"] == machine["spec"]["schedule"]["name"] == f"{HOURS}-asia-tokyo"
@@ -107,9 +100,10 @@ def test_like_replaces_no_member_of_a_composite(floors: Floors) -> None:
     pattern = plain_desk("desk-1", schedule=reference("CompositeSpotSchedule", "either"))
     like = written(floors.kubeconfig.parent, either, nights(), nights(name="lunch"), pattern)
     line = f"init --nodes desk-7 --like {like}"
-    assert sorted(names(floors.run(line, "-n", "tokyo"))) == ["desk-7", "either", "lunch"]
+    assert "tokyo/nights exists, and differs" in refusal(floors.run(line, "-n", "tokyo"))
+    assert sorted(names(floors.run(line))) == ["desk-7", "either", "lunch", "nights"]
     floors.add("default", changed(either, {"spec.anyOf": members[:1]}))
-    assert names(floors.run(line)) == ["desk-7"]
+    assert "default/either exists, and differs" in refusal(floors.run(line))
 
 
 @on_floors
@@ -172,9 +166,6 @@ def test_overwrite_replaces_machines_and_no_schedule(floors: Floors) -> None:
     schedule, machine = printed(ended := floors.run(*update))
     assert full_spec(schedule) == full_spec(timetable)
     assert machine["spec"]["killIfCommands"] == ["steam", "java"]
-    assert ended.remark("ApplyReplacesFields").text.endswith(
-        "killIfCommands of ScheduledMachine default/desk-7"
-    )
-    assert not remarks(ended, "PodsToEvict", "PodsUnread", "NothingToEvict")
+    assert ended.remark("OutputDiffers").text.endswith(" in default/desk-7")
     floors.server.authorizer = lambda _, asked: asked.verb == "get" or asked.resource == "nodes"
     assert printed(floors.run(*update)) == [schedule, machine]

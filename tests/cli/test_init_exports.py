@@ -2,7 +2,7 @@
 
 import yaml
 
-from tests.cli.init_runs import PLAIN, codes, init, says
+from tests.cli.init_runs import PLAIN, codes, init, refusal, says
 from tests.cli.running import written
 from tests.support import builders
 
@@ -59,8 +59,8 @@ def test_misspelt_column_is_reported_as_a_label(tmp_path):
     sheet = "name,address,Login,Ssh\na,192.0.2.1,kim,22\n"
     done = init(tmp_path, sheet, "--column", "ssh_usr=Login", "--column", "port=Ssh")
     assert labels(done) == [{"ssh-usr": "kim"}]
-    assert says(done, "ColumnRenamed", "login", "as the label ssh_usr")
-    assert says(done, "ColumnRenamed", "ssh", "as port")
+    assert says(done, "ColumnRenamed", "Login", "as the label ssh_usr")
+    assert says(done, "ColumnRenamed", "Ssh", "as port")
 
 
 def test_doubtful_cells_are_reported(tmp_path):
@@ -108,10 +108,8 @@ def test_like_copies_only_what_all_hosts_share(tmp_path):
 
 def test_like_names_what_only_a_later_machine_has(tmp_path):
     later = builders.scheduled_machine("b", enabled=False, reclaim={"onUnlock": True}, priority=50)
-    later = builders.changed(later, {"metadata.annotations.ticket": "12"})
     done = init(tmp_path, PLAIN, "--like", written(tmp_path, builders.scheduled_machine("a"), later))
-    assert says(done, "PatternMachinesDiffer", "in spec.enabled, spec.reclaim;", "follow a")
-    assert says(done, "AnnotationsNotCopied", "ticket")
+    assert says(done, "PatternMachinesDiffer", "spec.reclaim;", "follow a")
 
 
 def test_like_names_a_floor_in_the_kubelets_arguments(tmp_path):
@@ -150,3 +148,29 @@ def test_cells_that_may_be_mistyped_are_reported(tmp_path):
     assert says(done, "UnusualUserName", "'Root' in line 2, 'ops.' in line 3")
     assert says(done, "PlaceholderAsLabel", "'NaN' in line 3")
     assert "line 4" not in done.err
+
+
+def test_like_keeps_only_the_programs_of_all_machines(tmp_path):
+    first, second = (builders.scheduled_machine(it, killIfCommands=["java", f"{it}-tool"]) for it in "ab")
+    like = written(tmp_path, first, second)
+    assert "differ in their programs" in refusal(init(tmp_path, PLAIN, "--like", like))
+    done = init(tmp_path, "name,address,programs\na,a,\nb,b,java; gimp\n", "--like", like)
+    assert [it["spec"]["killIfCommands"] for it in machines(done)] == [["java"], ["java", "gimp"]]
+
+
+def test_like_keeps_the_annotations_of_a_person(tmp_path):
+    guard = {"argocd.argoproj.io/sync-options": "Prune=false"}
+    marks = {"argocd.argoproj.io/tracking-id": "a", "5spot.finos.org/reclaim-hold": "{}"}
+    first, second = (
+        builders.changed(
+            builders.scheduled_machine(it), {"metadata.annotations": guard | marks | {"ticket": it}}
+        )
+        for it in ("one", "two")
+    )
+    done = init(tmp_path, PLAIN, "--like", written(tmp_path, first, second))
+    assert [it["metadata"]["annotations"] for it in machines(done)] == [guard] * 2
+
+
+def test_label_with_two_values_is_refused(tmp_path):
+    sheet = "name,address,floor,labels\na,a,1,floor=1\nb,b,1,floor=2\n"
+    assert "hosts.csv:3: labels: " in refusal(init(tmp_path, sheet, "--label=floor"))

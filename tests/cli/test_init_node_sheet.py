@@ -6,13 +6,14 @@ import pytest
 
 from fivespot.core.names import CONSENT_LABEL
 from tests.cli.floors import Floors, on_floors
-from tests.cli.init_runs import add_node, beside, codes, of_sheet, printed, store, warned
+from tests.cli.init_runs import add_node, apply, beside, codes, of_sheet, printed, warned
 from tests.cli.running import lines, one_line, written
 
 SHEET = "node,room,programs\ndesk-1,a101,matlab; blender\ndesk-2,b202,matlab\n"
 FORMS = {
     "with the heading name": SHEET.replace("node", "Name").encode(),
     "with the heading Host name": SHEET.replace("node", "Host name").encode(),
+    "with the heading Computer Name": SHEET.replace("node", "Computer Name").encode(),
     "by Excel in UTF-8": b"\xef\xbb\xbf" + SHEET.replace("\n", "\r\n").encode(),
     "by a German Excel": (
         'sep=;\r\nNode;Room;Programs;Büro\r\ndesk-1;a101;"matlab; blender";ä\r\n'
@@ -50,15 +51,15 @@ def test_sheet_needs_no_cluster(tmp_path: Path) -> None:
     assert first["metadata"] == {"name": "desk-1", "namespace": "lab", "labels": {"room": "a101"}}
     assert first["spec"]["node"] == {"name": "desk-1"}
     assert first["spec"]["killIfCommands"] == ["steam", "matlab", "blender"]
-    assert "NodesUnchecked" in warned(ended)
+    assert "ClusterUnread" in ended.codes()
     assert ended.err.endswith(f"kubectl label node desk-1 desk-2 --overwrite {CONSENT_LABEL}=lab\n")
 
 
 def test_sheet_with_addresses_must_name_its_way(tmp_path: Path) -> None:
     sheet = "Name,IP Address\ndesk-1,192.0.2.1\n"
     unclear = of_sheet(tmp_path, sheet)
-    assert (unclear.status, unclear.out, "add --column node=name" in unclear.err) == (2, "", True)
-    assert of_sheet(tmp_path, "name,host,ssh_user\ndesk-1,192.0.2.1,bo\n").status == 2
+    assert (unclear.status, unclear.out, "add --column node=Name" in unclear.err) == (1, "", True)
+    assert of_sheet(tmp_path, "name,host,ssh_user\ndesk-1,192.0.2.1,bo\n").status == 1
     assert printed(of_sheet(tmp_path, sheet, "--column", "node=name"))[1]["spec"]["node"] == {
         "name": "desk-1"
     }
@@ -67,12 +68,12 @@ def test_sheet_with_addresses_must_name_its_way(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("row", "said"),
     [
-        (",a101,java", "name: it is empty"),
+        (",a101,java", "node: it is empty"),
         ("desk-3;a101;java", "it has a separator"),
         ("TBD,a101,java", "it is a placeholder"),
         ("DESK-1,a101,java", "line 2 has the same name"),
         ("-desk-3,a101,java", "it begins with a mark"),
-        ("стол,a101,java", "name: 'стол' is refused"),
+        ("стол,a101,java", "node: 'стол' is refused"),
         ("desk-3,a101,java,blender", "more cells than the header"),
         ("desk-3,a101,java / blender", "programs: "),
         ('desk-3,a101,"java', "check the quotes"),
@@ -118,10 +119,9 @@ def test_row_needs_a_node_that_may_be_lent(floors: Floors) -> None:
 def test_update_speaks_only_of_what_is_new(floors: Floors) -> None:
     for name in ("desk-1", "desk-3"):
         add_node(floors, name, (CONSENT_LABEL, "default"))
-    store(floors, of_sheet(floors.kubeconfig.parent, SHEET))
+    apply(floors, of_sheet(floors.kubeconfig.parent, SHEET))
     ended = beside(floors, f"{SHEET}desk-3,b202,matlab\n")
     assert len(printed(ended)) == 4
     assert warned(ended) == ["NodesUnregistered", "ConsentGiven"]
     assert ended.remark("NodesUnregistered").text.endswith(": desk-2")
     assert ended.remark("ConsentGiven").text.endswith(": desk-3")
-    assert ended.remark("NothingToEvict").text.endswith("from desk-3")

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from fivespot.cli.init.rules.nodes import machine_name
+from fivespot.cli.init.rules.spelling import shortened_name
 from fivespot.core.names import (
     CAPI_DRAIN_LABEL,
     CLAIMED_BY_ANNOTATION,
@@ -16,7 +16,7 @@ from fivespot.core.names import (
     NODE_MACHINE_ANNOTATION,
 )
 from tests.cli.floors import Floors, on_floors
-from tests.cli.init_runs import add_node, codes, of_sheet, printed, remarks, says, warned
+from tests.cli.init_runs import add_node, codes, of_sheet, printed, refusal, remarks, says, warned
 from tests.cli.running import run, written
 from tests.support import builders
 
@@ -88,11 +88,11 @@ def test_words_are_names_unless_a_node_has_the_label(floors: Floors) -> None:
         (["gpu"], ["desk-7"], "NameReadAsLabel"),
         (["row,role"], ["desk-7", "desk-8"], ""),
         (["row,!gpu"], ["desk-8"], ""),
-        (["row=a", "row in (b)"], ["desk-8"], "SelectorIgnored"),
     ):
         ended = floors.run("init", *(f"--nodes={text}" for text in texts))
         assert [one["spec"]["node"]["name"] for one in printed(ended)[1:]] == names, texts
-        assert "".join(each.code for each in remarks(ended, "NameReadAsLabel", "SelectorIgnored")) == code
+        assert "".join(each.code for each in remarks(ended, "NameReadAsLabel")) == code
+    assert "one selector" in refusal(floors.run("init --nodes row=a --nodes row=b"))
 
 
 @on_floors
@@ -132,7 +132,6 @@ def test_owner_options_add_to_the_pattern(floors: Floors) -> None:
     ended = floors.run(f"{DESKS} --program steam --away-for 1h30m")
     schedule, machine = printed(ended)
     assert machine["spec"]["reclaim"] == {"awayFor": "90m"}
-    assert says(ended, "WaitForOwner", "5spot reclaim release")
     assert says(ended, "AwayWithoutTrigger", "--on-unlock")
     assert says(ended, "OptNodesIn", "at once")
     floors.add("default", {**machine, "metadata": {"name": "accepted"}})
@@ -150,8 +149,7 @@ def test_owner_options_add_to_the_pattern(floors: Floors) -> None:
     ended = floors.run(f"{DESKS} --overwrite --on-unlock --wake-up")
     assert "ownerFirst" not in ended.out + ended.err
     assert printed(ended)[1]["spec"]["reclaim"] == {**added, "wakeUp": True}
-    assert says(ended, "InstallAgent", "takes no pods")
-    assert says(ended, "WaitForOwner", "for 5m")
+    assert says(ended, "InstallAgent", "take no pods")
     assert says(ended, "OptNodesIn", "at once")
     sheet = like.with_name("hosts.csv")
     sheet.write_text("name,address\ndesk-1,192.0.2.1\n")
@@ -211,7 +209,6 @@ def test_first_drain_names_the_pods_that_it_evicts(floors: Floors) -> None:
     assert ended.remark("PodsToEvict").message.endswith(
         "from desk-7: default/bare, default/shop; no controller replaces default/bare"
     )
-    assert ended.remark("NothingToEvict").text.endswith("from desk-8")
     assert ended.remark("ConsentGiven").text.endswith(": desk-7")
     floors.server.authorizer = lambda _, asked: asked.resource != "pods"
     assert [each.subject for each in remarks(floors.run(DESKS), "PodsUnread")] == ["desk-7", "desk-8"]
@@ -288,9 +285,10 @@ def test_options_of_the_other_source_are_refused(tmp_path: Path, subtests: pytes
         "--nodes a=b --program=": "'--program'",
         "--nodes a=b --cluster c": "--cluster does not work with --nodes",
         "--nodes a=b --column a=b": "--column does not work with --nodes",
-        "SHEET": "--cluster is missing",
+        "--nodes a=b --ignore a": "--ignore does not work with --nodes",
+        "--nodes a=b --timezone GMT": "summer time",
         "SHEET --column node=name --reserve-disk 1Gi": "--reserve-disk does not work with plain Nodes",
-        "--nodes a=b --k0s-version v1": "--k0s-version does not work with --nodes",
+        "--nodes a=b --k0s-version v1.2.3+k0s.0": "--k0s-version does not work with --nodes",
         "--nodes a=b --reserve-memory 1Gi": "--reserve-memory does not work with --nodes",
         "--nodes a=b --reserve-disk 1Gi": "--reserve-disk does not work with --nodes",
         "SHEET --cluster c --program steam": "--program does not work with Cluster API",
@@ -304,6 +302,6 @@ def test_options_of_the_other_source_are_refused(tmp_path: Path, subtests: pytes
 
 
 def test_long_node_names_get_distinct_machine_names() -> None:
-    names = {machine_name(f"{'a' * 63}.{last}") for last in "bc"}
+    names = {shortened_name(f"{'a' * 63}.{last}") for last in "bc"}
     assert [len(name) for name in names] == [63, 63]
-    assert machine_name("a" * 63) == "a" * 63
+    assert shortened_name("a" * 63) == "a" * 63

@@ -13,7 +13,16 @@ from tests.cli.running import one_line, run
 
 @pytest.mark.parametrize(
     "entry",
-    ["same", "Same as above", "Visual Studio Code", "nocase:VS Code", "blender 4.2", "R CMD check"],
+    [
+        "same",
+        "yes",
+        "TBD",
+        "Same as above",
+        "Visual Studio Code",
+        "nocase:VS Code",
+        "blender 4.2",
+        "R CMD check",
+    ],
 )
 def test_entry_is_refused_with_an_escape(tmp_path: Path, entry: str) -> None:
     ended = of_sheet(tmp_path, f"node,programs\ndesk-1,java\ndesk-2,java; {entry}\n")

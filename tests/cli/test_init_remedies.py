@@ -6,11 +6,9 @@ import subprocess
 from datetime import UTC, datetime
 from pathlib import Path
 
-import pytest
-
-from fivespot.core.names import CONSENT_LABEL, PROVIDER_GROUP
-from tests.cli.floors import Floors, on_floors, provider, reference
-from tests.cli.init_runs import add_node, codes, init, live, names, of_sheet, printed, remarks, says, store
+from fivespot.core.names import CONSENT_LABEL
+from tests.cli.floors import Floors, on_floors
+from tests.cli.init_runs import add_node, apply, beside, codes, init, names, of_sheet, printed, refusal, says
 from tests.cli.running import one_line, run, written
 from tests.support import builders
 from tests.support.desks import nights, plain_desk
@@ -40,7 +38,7 @@ def test_advised_form_of_nodes_selects_both_words(floors: Floors) -> None:
 
 def test_advised_only_survives_the_shell(tmp_path: Path) -> None:
     sheet = 'node,"Don\'t lend\n(1=no)"\na,1\nb,0\n'
-    advised = of_sheet(tmp_path, sheet).remark("ColumnChoosesNoRows").remedy.partition(", add ")[2]
+    advised = re.findall(r", add (.*)\. Or else", of_sheet(tmp_path, sheet).err)[0]
     assert of_sheet(tmp_path, sheet, *shell_words(advised)).status == 1
     assert names(of_sheet(tmp_path, sheet, *shell_words(advised.replace("VALUE", "0"))))[1:] == ["b"]
 
@@ -57,44 +55,17 @@ def test_advised_calendar_prints_a_schedule(tmp_path: Path) -> None:
 
 @on_floors
 def test_advice_to_keep_a_schedule_keeps_its_hours(floors: Floors) -> None:
-    folder = floors.kubeconfig.parent
     add_node(floors, "desk-7")
-    store(floors, floors.run("init --nodes desk-7 --schedule timetable --timezone Asia/Tokyo"))
-    like = written(folder, nights(), plain_desk("a"), name="like.yaml")
-    command = f"init --nodes desk-7 --overwrite --like {like}"
-    remedy = floors.run(command).remark("ApplyMovesMachines").remedy
-    (value,) = re.findall(r"add --schedule (\S+)", remedy)
-    if value == "FILE":
-        ((kind, name),) = re.findall(r"kubectl get (\S+) (\S+) -n default -o yaml", remedy)
-        value = str(written(folder, live(floors, name, f"{kind}s.{PROVIDER_GROUP}")))
-    schedule, machine = printed(floors.run(command, "--schedule", value))
-    assert (machine["spec"]["schedule"]["name"], schedule["spec"]["timezone"]) == ("timetable", "Asia/Tokyo")
-
-
-@on_floors
-def test_advised_renaming_gives_the_hours_of_the_file(floors: Floors) -> None:
-    def flags(option: str, name: str) -> list[str]:
-        both = provider("CompositeSpotSchedule", "both", allOf=[reference("TimeBasedSpotSchedule", name)])
-        machine = plain_desk("a", schedule=reference("CompositeSpotSchedule", "both"))
-        file = written(floors.kubeconfig.parent, nights(name=name, timezone="Europe/Oslo"), both, machine)
-        return [option, str(file)]
-
-    add_node(floors, "desk-7")
-    clashes = ("StoredScheduleNotChosen", "ScheduleDecidesForOthers")
-    for command in ("init --nodes desk-7 -n tokyo", "init --nodes desk-7 -n tokyo --overwrite"):
-        for option in ("--like", "--schedule"):
-            (advice,) = (it.remedy for it in remarks(floors.run(command, *flags(option, "nights")), *clashes))
-            assert ("make the same edit in each copy" in advice) == ("in its file" in advice)
-            if "--schedule NAME" in advice:
-                ended = floors.run(command, *flags(option, "nights"), "--schedule=mine")
-            else:
-                ended = floors.run(command, *flags(option, "mine"))
-            assert ("Europe/Oslo" in ended.out, remarks(ended, *clashes)) == (True, [])
+    file = written(floors.kubeconfig.parent, nights(name="timetable", timezone="Asia/Tokyo"))
+    apply(floors, beside(floors, "node\ndesk-7\n", "--schedule", file))
+    (name,) = re.findall(r"desk-7 \((.*)\); .* --schedule", refusal(beside(floors, "node\ndesk-7\n")))
+    ended = beside(floors, "node\ndesk-7\n", f"--schedule={name}")
+    assert (names(ended), "OutputDiffers" in codes(ended)) == (["timetable", "desk-7"], False)
 
 
 def test_advised_column_survives_the_shell(tmp_path: Path) -> None:
     command = (tmp_path, "PC (tag),IP\ndesk-1,192.0.2.1\n", "--column", "name=PC (tag)")
-    (advised,) = re.findall("add (--column .*) instead", of_sheet(*command).err)
+    (advised,) = re.findall("add (--column .*)", of_sheet(*command).err)
     assert names(of_sheet(*command, *shell_words(advised)))[1:] == ["desk-1"]
 
 
@@ -104,31 +75,6 @@ def test_advised_column_separates_two_labels(tmp_path: Path) -> None:
     kept = [] if "instead of its --label" in advice else ["--label=büro"]
     _, machine = printed(of_sheet(*command, *kept, "--column=office=büro"))
     assert machine["metadata"]["labels"] == {"office": "1", "buro": "2"}
-
-
-def test_option_for_an_ignored_column_is_accepted(tmp_path: Path, subtests: pytest.Subtests) -> None:
-    like = written(tmp_path, nights(), builders.scheduled_machine())
-    values = {
-        "--timezone": ["UTC"],
-        "--k0s-version": ["v1.37.2+k0s.0"],
-        "--reserve-memory": ["8Gi"],
-        "--wake-up": [],
-        "--away-for": ["5m"],
-        "--cluster": ["night"],
-    }
-    headings = ",".join(option.removeprefix("--") for option in values)
-    for first, host, flags in (
-        ("node", "a", []),
-        ("node", "a", ["--schedule", like]),
-        ("name,address", "a,192.0.2.1", ["--cluster=night"]),
-        ("name,address", "a,192.0.2.1", ["--like", like]),
-    ):
-        sheet = f"{first},programs,{headings}\n{host},java{',x' * len(values)}\n"
-        ignored = remarks(of_sheet(tmp_path, sheet, *flags), "ColumnHasNoEffect")
-        assert len(ignored) == len(values)
-        for option in re.findall(r"(?m)^(\S+) sets this", "\n".join(each.remedy for each in ignored)):
-            with subtests.test(option, flags=flags[:1]):
-                assert of_sheet(tmp_path, sheet, *flags, option, *values[option]).status == 0
 
 
 def test_column_ssh_secret_ends_its_warning(tmp_path: Path) -> None:

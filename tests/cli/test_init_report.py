@@ -16,7 +16,7 @@ def groups(err: str) -> dict[str, list[str]]:
 
 
 def test_groups_have_a_fixed_order(tmp_path):
-    (sheet := tmp_path / "desks.csv").write_text("node,programs,owner\nDesk 1,Blender,Kim\ndesk-2,,Lee\n")
+    (sheet := tmp_path / "desks.csv").write_text("node,programs,owner\nDesk 1,Rscript,Kim\ndesk-2,,Lee\n")
     said = groups(run("init", sheet).err)
     assert [*said] == HEADINGS
     read, attention, steps = said.values()

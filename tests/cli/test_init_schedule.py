@@ -11,8 +11,8 @@ import yaml
 
 from fivespot.core.names import OVERRIDE_OF, PROVIDER_GROUP
 from tests.cli.floors import Floors, on_floors, provider
-from tests.cli.init_runs import add_node, codes, printed, says, warned
-from tests.cli.running import EXAMPLES, Ended, manifests, run, written
+from tests.cli.init_runs import add_node, codes, printed, refusal, says, warned
+from tests.cli.running import EXAMPLES, Ended, manifests, one_line, run, written
 from tests.support.builders import changed
 from tests.support.desks import nights, plain_desk
 
@@ -59,12 +59,8 @@ def test_stored_schedule_of_any_kind_is_followed(floors: Floors) -> None:
         floors.add(namespace, schedule)
         for ended in each_source(floors, "-n", namespace, "--schedule=cab"):
             assert (len(printed(ended)), followed(ended)) == (1, reference(schedule))
-            assert "ScheduleUnsearched" not in codes(ended)
-    for ended in each_source(floors, "--schedule=cab"):  # the namespace default has none
-        assert (followed(ended)["kind"], "ScheduleUnsearched" in codes(ended)) == (
-            "TimeBasedSpotSchedule",
-            False,
-        )
+    for ended in each_source(floors, "-n", "tokyo", "--schedule=cub"):
+        assert "no such schedule in namespace tokyo, which has nights;" in refusal(ended)
 
 
 @pytest.mark.quick(0)
@@ -74,12 +70,11 @@ def test_second_kind_of_a_name_is_chosen_by_its_export(floors: Floors) -> None:
     floors.add("default", LOCK)
     floors.add("default", SWITCH)
     for ended in each_source(floors, "--schedule=cab"):
-        assert followed(ended) == reference(SWITCH)
-        assert says(ended, "NamesakeNotFollowed", "LockSpotSchedule", "get lockspotschedule cab")
+        assert "a LockSpotSchedule and a ManualSpotSchedule have this name" in refusal(ended)
     export = floors.server.world.store.get(f"lockspotschedules.{PROVIDER_GROUP}", ("default", "cab"))
     file = written(floors.kubeconfig.parent, export)
     for ended in each_source(floors, f"--schedule={file}"):
-        assert (followed(ended), "ApplyReplacesFields" in codes(ended)) == (reference(LOCK), False)
+        assert (followed(ended), "OutputDiffers" in codes(ended)) == (reference(LOCK), False)
 
 
 @pytest.mark.quick(0)
@@ -89,12 +84,11 @@ def test_kind_that_may_not_be_read_is_named(floors: Floors) -> None:
     for plural, kind in (("lockspotschedules", LOCK["kind"]), ("manualspotschedules", SWITCH["kind"])):
         floors.server.authorizer = lambda _, asked, plural=plural: asked.resource != plural
         for ended in each_source(floors, "--schedule=cab"):
-            assert ended.status == 0
-            assert says(ended, "ScheduleUnsearched", "cab", f"you may not get {kind} in")
-    assert not any("ScheduleUnsearched" in codes(ended) for ended in each_source(floors))
+            assert f"it may be a {kind}: you may not get it" in refusal(ended)
+    assert all(printed(ended) for ended in each_source(floors))
     floors.server.authorizer = lambda _, asked: asked.resource == "nodes"
     for ended in each_source(floors, "--schedule=cab", "--overwrite"):
-        assert says(ended, "ScheduleUnsearched", "cab")
+        assert "the cluster was not read" in refusal(ended)
 
 
 @pytest.mark.quick(0)
@@ -125,7 +119,10 @@ def test_schedule_of_a_file_is_printed_with_its_members(floors: Floors) -> None:
             assert [(reference(it), it["spec"]) for it in schedules] == [
                 (reference(it), it["spec"]) for it in wanted
             ]
-            assert (followed(ended), says(ended, "OutputSummary", str(file))) == (reference(wanted[0]), True)
+            assert (followed(ended), says(ended, "ScheduleOfFile", wanted[0]["metadata"]["name"])) == (
+                reference(wanted[0]),
+                True,
+            )
 
 
 @pytest.fixture
@@ -140,7 +137,7 @@ def offline(*flags: str) -> Ended:
     return run("init", "desks.csv", *flags)
 
 
-def test_name_stays_a_name_and_gets_a_warning(folder: Path) -> None:
+def test_name_without_a_cluster_is_refused(folder: Path) -> None:
     written(folder, LOCK, name="cab")
     (folder / "empty.yaml").touch()
     for name, said in {
@@ -148,10 +145,7 @@ def test_name_stays_a_name_and_gets_a_warning(folder: Path) -> None:
         "empty.yaml": "missing or empty",
         "a.ics": "--ics a.ics",
     }.items():
-        ended = offline("--schedule", name)
-        assert followed(ended) == reference(nights(name=name))
-        assert says(ended, "ScheduleReadAsName", said)
-        assert says(ended, "ScheduleUnsearched", "the cluster was not read")
+        assert one_line(refusal(offline("--schedule", name)), said, "the cluster was not read")
     assert followed(offline("--schedule=./cab")) == reference(LOCK)
 
 
@@ -184,7 +178,7 @@ def test_file_replaces_the_schedule_of_like(folder: Path) -> None:
         reference(LOCK),
         7,
     )
-    assert warned(ended) == ["NodesUnchecked"]
+    assert warned(ended) == []
 
 
 def test_what_a_copy_lacks_or_changes_is_named(folder: Path) -> None:
@@ -192,7 +186,7 @@ def test_what_a_copy_lacks_or_changes_is_named(folder: Path) -> None:
     written(folder, {**BOTH, "metadata": metadata}, name="both.yaml")
     ended = offline("--schedule=both.yaml", "-n", "b")
     assert [it["metadata"]["namespace"] for it in printed(ended)] == ["b", "b"]
-    assert says(ended, "AnnotationsNotCopied", " by ")
+    assert printed(ended)[0]["metadata"]["annotations"] == {"by": "hand"}
     assert says(ended, "ScheduleCopiedToNamespace", "namespace b")
     for said in ("TimeBasedSpotSchedule", "LockSpotSchedule"):
         assert says(ended, "ProviderNotFound", said)

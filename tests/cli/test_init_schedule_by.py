@@ -5,13 +5,22 @@ from pathlib import Path
 import pytest
 
 from tests.cli.floors import Floors, provider, reference
-from tests.cli.init_runs import codes, floors_with_nodes, live, of_sheet, printed, remarks, says, store
+from tests.cli.init_runs import (
+    apply,
+    codes,
+    floors_with_nodes,
+    live,
+    of_sheet,
+    printed,
+    refusal,
+    remarks,
+    says,
+)
 from tests.cli.running import Ended, lines, one_line, run, written
 from tests.support.desks import placed, plain_desk
 
 CLOCK = "TimeBasedSpotSchedule"
 COMPOSITE = "CompositeSpotSchedule"
-EDITS = ("ApplyReplacesFields", "ApplyMovesMachines")
 SHEET = "node,Hours\nd1,London\nd2,Lab C6\nd3,tokyo\n"
 
 
@@ -35,7 +44,7 @@ SCHEDULES = (
 @pytest.fixture
 def floors(tmp_path):
     with floors_with_nodes(tmp_path, "d1", "d2", "d3") as cluster:
-        store(cluster, beside(cluster, SHEET))
+        apply(cluster, beside(cluster, SHEET))
         yield cluster
 
 
@@ -100,9 +109,9 @@ def test_each_unknown_name_gets_one_error(tmp_path):
     ended = by_hours(tmp_path, sheet)
     assert (ended.status, ended.out, "3 problems" in ended.err) == (1, "", True)
     known = "has freeze, lab-c6, last-term, london, london-nights, tokyo, tokyo-nights"
-    assert one_line(ended.err, "desks.csv:2: hours: '20h-8h' is refused", known, "here and in lines 5-6")
-    assert one_line(ended.err, "desks.csv:3: hours: it is empty", known)
-    assert one_line(ended.err, "desks.csv:4: hours: 'Out of hours' is refused", known)
+    assert one_line(ended.err, "desks.csv:2: Hours: '20h-8h' is refused", known, "here and in lines 5-6")
+    assert one_line(ended.err, "desks.csv:3: Hours: it is empty", known)
+    assert one_line(ended.err, "desks.csv:4: Hours: 'Out of hours' is refused", known)
 
 
 def test_schedule_of_the_cluster_is_no_source(floors):
@@ -176,7 +185,7 @@ def test_folder_is_read_only_with_its_path(tmp_path, monkeypatch):
     (tmp_path / "hours").mkdir()
     for number, body in enumerate(SCHEDULES):
         written(tmp_path / "hours", body, name=f"{number}.yaml")
-    assert says(of_sheet(tmp_path, SHEET, "--schedule=hours"), "ScheduleReadAsName", "write ./hours")
+    assert "write ./hours" in refusal(of_sheet(tmp_path, SHEET, "--schedule=hours", "--ignore=Hours"))
     refused = of_sheet(tmp_path, SHEET, "--schedule=hours", "--schedule-by=Hours")
     assert (refused.status, "write ./hours" in refused.err) == (2, True)
     assert (
@@ -195,41 +204,35 @@ def test_option_needs_a_sheet_its_column_and_a_file(tmp_path):
 
 
 def test_forgotten_option_is_named(tmp_path):
-    assert says(of_sheet(tmp_path, SHEET), "ColumnHasNoEffect", "--schedule-by Hours")
-    assert not remarks(by_hours(tmp_path, SHEET), "ColumnHasNoEffect", "ColumnsIgnored")
+    assert "--schedule-by Hours" in refusal(of_sheet(tmp_path, SHEET))
+    assert not remarks(by_hours(tmp_path, SHEET), "ColumnsIgnored")
     assert one_line(of_sheet(tmp_path, SHEET, "--schedule", tmp_path / "hours.yaml").err, "--schedule-by")
 
 
-def test_like_moves_all_machines_unless_the_column_is_named(tmp_path):
+def test_like_with_several_schedules_needs_the_column(tmp_path):
     first = by_hours(tmp_path, SHEET, "--on-unlock")
     like = written(tmp_path, *printed(first), name="fleet.yaml")
-    moved = of_sheet(tmp_path, SHEET, "--like", like)
-    assert {*followed(moved).values()} == {"london"}
-    assert says(moved, "PatternMachinesDiffer", "spec.schedule", "--schedule-by")
+    assert "--schedule-by" in refusal(of_sheet(tmp_path, SHEET, "--like", like, "--ignore=Hours"))
     kept = by_hours(tmp_path, SHEET, "--like", like)
     assert (kept.out, "PatternMachinesDiffer" in codes(kept)) == (first.out, False)
 
 
 def test_unchanged_sheet_changes_nothing(floors):
-    assert not remarks(beside(floors, SHEET), *EDITS)
+    assert not remarks(beside(floors, SHEET), "OutputDiffers")
 
 
-def test_changed_cell_is_reported_as_a_move(floors):
-    (moved,) = remarks(beside(floors, SHEET.replace("d3,tokyo", "d3,Lab C6")), *EDITS)
-    assert moved.message.endswith(f"ScheduledMachine default/d3 from {COMPOSITE} tokyo to {CLOCK} lab-c6")
-    forgotten = of_sheet(floors.kubeconfig.parent, SHEET, "--kubeconfig", floors.kubeconfig)
-    assert ["--schedule-by COLUMN" in it.remedy for it in remarks(forgotten, "ApplyMovesMachines")] == [
-        True
-    ] * 3
-    assert "add --schedule " not in forgotten.err
+def test_changed_cell_moves_only_its_machine(floors):
+    assert (
+        beside(floors, SHEET.replace("d3,tokyo", "d3,Lab C6"))
+        .remark("OutputDiffers")
+        .text.endswith(" in default/d3")
+    )
 
 
 def test_changed_member_replaces_that_of_the_cluster(floors):
     changed = [hours("freeze", "Asia/Tokyo") if each == hours("freeze") else each for each in SCHEDULES]
-    assert says(
-        beside(floors, SHEET, schedules=changed),
-        "ApplyReplacesFields",
-        f"spec.timezone of {CLOCK} default/freeze",
+    assert (
+        beside(floors, SHEET, schedules=changed).remark("OutputDiffers").text.endswith(" in default/freeze")
     )
 
 
@@ -237,14 +240,13 @@ def test_dropped_schedule_of_another_machine_gets_a_warning(floors, subtests):
     moved = SHEET.replace("d3,tokyo", "d3,london")
     assert "NeededScheduleDropped" not in codes(beside(floors, moved))
     left_out = "node,Hours,Lend\nd1,london,yes\nd2,lab-c6,yes\nd3,tokyo,no\n"
-    assert "NeededScheduleDropped" not in codes(beside(floors, left_out, "--only=lend=yes"))
+    assert "default/tokyo-nights" in providers(beside(floors, left_out, "--only=lend=yes"))
     floors.add("default", plain_desk("own", schedule=live(floors, "d3")["spec"]["schedule"]))
     assert "NeededScheduleDropped" not in codes(beside(floors, SHEET))
     without_tokyo = [each for each in SCHEDULES if "tokyo" not in each["metadata"]["name"]]
     for case, ended in {
         "moved": beside(floors, moved),
         "moved, and deleted from the file": beside(floors, moved, schedules=without_tokyo),
-        "left out": beside(floors, left_out, "--only=lend=yes"),
     }.items():
         with subtests.test(case):
             assert says(ended, "NeededScheduleDropped", ": default/own. ", "deletes tokyo, tokyo-nights, if")

@@ -33,24 +33,18 @@ def test_program_is_read_unless_it_has_another_use(tmp_path):
     assert printed(done)[1]["spec"]["killIfCommands"] == ["java", "blender"]
     assert not warned(done)
     for flag in ("--label=program", "--column=course=program"):
-        assert "killIfCommands" not in printed(with_columns(tmp_path, "program", "physics", flag))[1]["spec"]
+        assert (
+            "killIfCommands"
+            not in printed(with_columns(tmp_path, "program", "physics", flag, "--ignore=program"))[1]["spec"]
+        )
     assert "two columns" in with_columns(tmp_path, "program,Program", "a,b").err
 
 
-def test_lost_value_gets_a_warning_before_notes(tmp_path, subtests):
+def test_unsafe_host_gets_a_warning_before_notes(tmp_path, subtests):
     for headings, cells, flags, code, data in (
-        ("Applications", "java", "", "ColumnHasNoEffect", "--column programs=applications"),
-        ("priorty", "7", "", "ColumnHasNoEffect", "--column priority=priorty"),
-        ("Anwendungen", "java", "", "OwnerUnprotected", "no machine"),
-        ("programs,Program 2", "java,steam", "", "ColumnHasNoEffect", "into the column programs"),
-        ("programs,apps", "java,steam", "--column=programs=apps", "ColumnHasNoEffect", "programs (column 3)"),
-        ("apps,apps", "java,", "", "ColumnHasNoEffect", "apps (column 3)"),
-        ("Time zone", "Asia/Tokyo", "", "ColumnHasNoEffect", "--timezone"),
-        ("Enabled", "False", "", "ColumnChoosesNoRows", "enabled"),
-        ("programs", "yes", "", "AnswerAsProgram", "'yes' in line 2"),
-        ("programs", "java\ndesk-2,192.0.2.2", "", "OwnerUnprotected", "in line 3,"),
-        ("programs", "java\n#desk-2,192.0.2.2", "", "LinesCommentedOut", "line 3"),
-        ("namespace", "east", "-n west", "CellReplacesOption", "'west' of --namespace in line 2"),
+        ("Anwendungen", "java", "", "OwnerUnprotected", "desk-1"),
+        ("programs", "java\ndesk-2,192.0.2.2", "", "OwnerUnprotected", ": desk-2;"),
+        ("programs", "java\n#desk-2,192.0.2.2", "", "NothingSwitchedOff", "no host"),
     ):
         with subtests.test(data):
             ended = with_columns(tmp_path, headings, cells, *flags.split())
@@ -64,11 +58,10 @@ def test_lost_values_of_the_pattern_are_named(tmp_path):
     schedule, machine = printed(with_columns(tmp_path, "programs", "java"))
     like = written(tmp_path, schedule, machine)
     assert not warned(with_columns(tmp_path, "programs", "steam; java", "--like", like))
-    machine["metadata"]["annotations"] = {"ticket": "7"}
-    machine["spec"] |= {"clusterName": "day", "kubeconfigSecretRef": {"name": "day"}}
+    machine["spec"] |= {"killSwitch": True, "clusterName": "day", "kubeconfigSecretRef": {"name": "day"}}
     ended = with_columns(tmp_path, "programs", "steam", "--like", written(tmp_path, schedule, machine))
-    assert says(ended, "CellReplacesOption", "'java' of --like in line 2")
-    assert says(ended, "StateNotCopied", "annotation ticket")
+    assert says(ended, "ProgramsReplaced", ": java")
+    assert says(ended, "StateNotCopied", "spec.killSwitch")
     assert says(ended, "FieldOfOtherCluster", "spec.kubeconfigSecretRef")
 
 

@@ -1,6 +1,6 @@
-"""One sheet of two offices with a shared freeze, as in docs/fleet.md, with a real API server and controller.
+"""The sheet and the freeze of docs/fleet.md, with a real API server and controller.
 
-The Nodes have no kubelets and no agents.
+The Nodes have no kubelets and no agents, so the machines get no programs and no trigger.
 """
 
 import json
@@ -11,7 +11,6 @@ from zoneinfo import ZoneInfo
 import pytest
 
 from fivespot.core import names
-from tests.cli.floors import provider, reference
 from tests.cli.running import manifests
 from tests.docs import sections
 from tests.live.product import Process
@@ -23,36 +22,29 @@ __all__ = ["trial"]
 pytestmark = pytest.mark.ci(0)
 
 SECTION = ("fleet.md", "One sheet for the whole fleet")
-CLOCK = "TimeBasedSpotSchedule"
-HOSTS = ("ldn-1", "ldn-2", "nyc-1")
+HOSTS = ("waw-1", "mtl-1", "render-1")
 
 
-def write_hours(trial: Trial, *, frozen: bool) -> None:
-    """Give both offices the same local hours, which are now in London, and hours away in New York."""
-    now = datetime.now(ZoneInfo("Europe/London"))
-    hours = {"start": f"{now - timedelta(hours=1):%H:%M}", "end": f"{now + timedelta(hours=1):%H:%M}"}
-    today = datetime.now(UTC).date()
-    holidays = [f"{today}/{today + timedelta(days=1)}"] if frozen else []
-    always = {"days": ["mon-sun"], "start": "00:00", "end": "24:00"}
-    bodies = [provider(CLOCK, "no-freeze", windows=[always], holidays=holidays)]
-    for office, zone in {"london": "Europe/London", "new-york": "America/New_York"}.items():
-        members = [reference(CLOCK, f"{office}-hours"), reference(CLOCK, "no-freeze")]
-        bodies.append(provider(CLOCK, f"{office}-hours", timezone=zone, windows=[always | hours]))
-        bodies.append(provider("CompositeSpotSchedule", office, allOf=members))
-    (trial.folder / "hours.yaml").write_text(manifests(*bodies))
+def edit(trial: Trial, old: str, new: str, file: str = "desks.csv") -> None:
+    path = trial.folder / file
+    assert old in path.read_text()
+    path.write_text(path.read_text().replace(old, new))
 
 
-def apply(trial: Trial, old: str = "", new: str = "") -> str:
-    """Edit the sheet, type the manual's `init` without its agent, and apply; return the notes."""
-    sheet = trial.folder / "desks.csv"
-    sheet.write_text(sheet.read_text().replace(old, new))
-    init = sections.commands(*SECTION)[0].replace(" --on-unlock", "")
-    trial.type(f"{init} 2>notes", "kubectl apply -f fleet.yaml")
+def hours_around_now(zone: str) -> str:
+    now = datetime.now(ZoneInfo(zone))
+    return "-".join(f"{now + timedelta(hours=hours):%I:%M%p}" for hours in (-1, 2))
+
+
+def apply(trial: Trial, section: str = SECTION[1], flags: str = "") -> str:
+    """Type the section's `init` without its trigger, and apply; return the remarks."""
+    init = sections.command("fleet.md", section, "5spot init").replace(" --on-unlock", "")
+    trial.type(f"{init} 2>notes", f"kubectl apply {flags} -f fleet.yaml")
     return (trial.folder / "notes").read_text()
 
 
-def wait_for_open(trial: Trial, *hosts: str) -> None:
-    """Wait until these Nodes are open, and the other Nodes of machines are closed."""
+def wait_for_open(trial: Trial, *hosts: str, off: tuple[str, ...] = ()) -> None:
+    """Wait until these Nodes are open, the other Nodes of machines are closed, and `off` are disabled."""
 
     def is_reached() -> bool:
         machines = json.loads(trial.plane.kubectl("get", "sm", "-o", "json"))["items"]
@@ -61,9 +53,8 @@ def wait_for_open(trial: Trial, *hosts: str) -> None:
             name = machine["metadata"]["name"]
             is_closed = names.CLOSED_TAINT in str(trial.plane.get("node", name)["spec"])
             found[name] = (machine.get("status", {}).get("phase"), is_closed)
-        return found == {
-            it: ("Active", False) if it in hosts else ("Inactive", True) for it in (*found, *hosts)
-        }
+        wanted = dict.fromkeys(found, ("Inactive", True)) | dict.fromkeys(off, ("Disabled", True))
+        return found == wanted | dict.fromkeys(hosts, ("Active", False))
 
     wait_until(is_reached, seconds=120, what=f"only {hosts} are open", every=0.5)
 
@@ -75,28 +66,51 @@ def test_hosts_of_one_sheet_open_at_their_own_hours(trial: Trial) -> None:
     trial.plane.kubectl("taint", "node", *HOSTS, "node.kubernetes.io/not-ready-")
     trial.type(TRIAL)
     trial.plane.wait_for_definitions()
-    (trial.folder / "desks.csv").write_text(*sections.blocks(*SECTION, "csv"))
-    write_hours(trial, frozen=False)
+    (sheet,) = sections.blocks(*SECTION, "csv")
+    (trial.folder / "desks.csv").write_text(re.sub('"Nuke, Maya"|Houdini', "", sheet))
+    (trial.folder / "freeze.yaml").write_text(*sections.blocks("fleet.md", "Add a freeze", "yaml"))
+    # Both owners have the same local hours, which are now in Montreal, and over in Warsaw.
+    hours = hours_around_now("America/Toronto")
+    edit(trial, "9:00-18:00,Mon-Thu", f"{hours},daily")
+    edit(trial, "9am-6pm,", f"{hours},daily")
     run = ("bash", "-c", "exec 5spot controller run --with-providers")
     controller = Process(run, trial.folder / "controller.log", trial.environment)
     controller.start()
     try:
         trial.type(apply(trial).splitlines()[-1])
-        wait_for_open(trial, "ldn-1")
-        assert names.CONSENT_LABEL not in trial.plane.get("node", "ldn-2")["metadata"].get("labels", {})
+        wait_for_open(trial, "waw-1", "render-1")
+        assert names.CONSENT_LABEL not in trial.plane.get("node", "mtl-1")["metadata"].get("labels", {})
+        edit(trial, ",No,", ",Yes,")
+        trial.type(apply(trial).splitlines()[-1])
+        wait_for_open(trial, "waw-1", "render-1")
 
-        assert "moves ScheduledMachine default/nyc-1 from" in apply(trial, "New York", "London")
-        wait_for_open(trial, "ldn-1", "nyc-1")
+        edit(trial, f"mtl-1,{hours}", f"mtl-1,{hours_around_now('Europe/Warsaw')}")
+        (delete,) = re.findall("`(kubectl delete .*)`", apply(trial))
+        trial.type(delete)
+        wait_for_open(trial, *HOSTS)
 
-        (retire,) = re.findall(
-            "run: (kubectl delete .*)", apply(trial, "ldn-1,London,yes", "ldn-1,London,no")
-        )
-        trial.type(retire)
-        wait_for_open(trial, "nyc-1")
-        assert names.CLOSED_TAINT in str(trial.plane.get("node", "ldn-1")["spec"])
+        for flags in ("", "--server-side --force-conflicts", "--server-side"):
+            edit(trial, "Toronto,Yes", "Toronto,No")
+            for _ in range(2):
+                apply(trial, flags=flags)
+                wait_for_open(trial, "waw-1", "render-1", off=("mtl-1",))
+            edit(trial, "Toronto,No", "Toronto,Yes")
+            apply(trial, flags=flags)
+            wait_for_open(trial, *HOSTS)
 
-        write_hours(trial, frozen=True)
-        assert f"replaces spec.holidays of {CLOCK} default/no-freeze" in apply(trial)
+        trial.type("""kubectl patch sm waw-1 --type=merge -p '{"spec":{"enabled":false}}'""")
+        for old, new in (("waw-1", "#waw-1"), ("#waw-1", "waw-1")):
+            edit(trial, old, new)
+            apply(trial, flags="--server-side")
+            assert trial.plane.get("sm", "waw-1")["spec"]["enabled"] is False
+        edit(trial, "waw-1", "#waw-1")
+        trial.type("kubectl delete sm waw-1")
+        assert names.CLOSED_TAINT in str(trial.plane.get("node", "waw-1")["spec"])
+
+        today = datetime.now(UTC).date()
+        edit(trial, "2027-12-20/2028-01-03", f"{today}/{today + timedelta(days=2)}", "freeze.yaml")
+        apply(trial, "Add a freeze")
         wait_for_open(trial)
+        assert trial.plane.get("sm", "waw-1") is None
     finally:
         controller.stop()

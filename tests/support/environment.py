@@ -9,6 +9,8 @@ from contextlib import contextmanager
 
 import pytest
 
+lazy from fivespot.adapters.kube.client.config.context import may_have_admin_kubeconfig
+
 _USERS_VARIABLES = re.compile(
     r"FIVESPOT_(?!(SIZE|SEEDS?|NIGHTS_SEED|REQUIRE_LIVE|CONTROL_PLANE|PROVIDER_CRDS|K0S.*|BENCH_.*)$).*"
     r"|KUBECONFIG|KUBERNETES_.*|RECLAIM_.*|OPERATOR_.*|LEASE_.*|POD_NAME(SPACE)?|NODE_NAME|NOTIFY_SOCKET"
@@ -17,7 +19,8 @@ _USERS_VARIABLES = re.compile(
     r"|PYTHON|MAKEFLAGS"  # a test's own `make` must not replace the environment in which the tests run
 )
 SEED = int(os.environ.get("FIVESPOT_SEED") or 0)
-_FIXED = {"TZ": "UTC", "LANG": "C.UTF-8"}
+_FIXED = {"TZ": "Atlantic/Reykjavik", "LANG": "C.UTF-8"}
+"""The zone has the clock of UTC, but is a place: `init` takes no hours from a computer that is set to UTC."""
 _LONGEST_TMPDIR = 16
 """The path of a Unix socket has at most 107 bytes, and the folders of pytest take most of them."""
 
@@ -39,6 +42,8 @@ def isolated_from_the_user() -> Iterator[None]:
     """Hide the user's home, proxies, agent and logind. Slow tests need the first two for pip and apt."""
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("HOME", "/nonexistent")
+        if may_have_admin_kubeconfig():  # `init` would ask for it
+            patch.setenv("KUBECONFIG", "/nonexistent/.kube/config")
         patch.setenv("FIVESPOT_AGENT_SOCKET", "/nonexistent/agent.sock")
         patch.setenv("DBUS_SYSTEM_BUS_ADDRESS", "unix:path=/nonexistent/bus")
         # It would hide a missing flush.

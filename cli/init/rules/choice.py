@@ -10,7 +10,7 @@ from typing import Final
 
 from fivespot.core.errors import FivespotError, InvalidSpec
 from fivespot.core.kubernetes.label_selectors import parse_selector
-from fivespot.core.public.remarks import Remark, note, warning
+from fivespot.core.public.remarks import Remark, note
 from fivespot.core.texts.phrases import join_first_names
 
 _WORD: Final = re.compile(r"(?:node/)?([A-Za-z0-9](?:[A-Za-z0-9._-]*[A-Za-z0-9])?)")
@@ -29,11 +29,10 @@ def select_node_names(
 ) -> tuple[set[str], list[Remark]]:
     """Return the names of the Nodes that the values of `--nodes` select, and remarks for the user.
 
-    `labels` has the labels of each Node, by its name. All given names are selected, but of several label
-    selectors only the last counts, as for `kubectl -l`.
+    `labels` has the labels of each Node, by its name.
 
     Raises:
-        FivespotError: a given name belongs to no Node, or the last selector matches no Node.
+        FivespotError: a name belongs to no Node, a selector matches none, or there are several selectors.
     """
     named_nodes: set[str] = set()
     selectors = []
@@ -48,18 +47,19 @@ def select_node_names(
         named_nodes.update(names)
     if not selectors:
         return named_nodes, []
-    *earlier, last = selectors
-    if not (matching := _nodes_matching(last, labels)):
-        raise FivespotError(f"no Node has the labels {last}; see `kubectl get nodes --show-labels`")
+    selector, *others = dict.fromkeys(selectors)
+    if others:
+        raise FivespotError(
+            f"--nodes takes one selector; for the Nodes that match all, write {','.join(selectors)}"
+        )
+    if not (matching := _nodes_matching(selector, labels)):
+        raise FivespotError(f"no Node has the labels {selector}; see `kubectl get nodes --show-labels`")
+    remedy = "for the Node of that name, write node/NAME"
     notes = [
-        warning("SelectorIgnored", "--nodes", f"--nodes {text} is ignored; only the last selector counts")
-        for text in earlier
-        if text != last
+        note("NameReadAsLabel", name, f"{name} is read as a label, because a Node has it", remedy)
+        for name in names_in(selector)
+        if name in labels and matching != {name}
     ]
-    for name in names_in(last):
-        if name in labels and matching != {name}:
-            text = f"{name} is read as a label, because a Node has it"
-            notes.append(note("NameReadAsLabel", name, text, f"for the Node of that name, write node/{name}"))
     return named_nodes | matching, notes
 
 

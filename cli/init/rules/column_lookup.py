@@ -23,8 +23,8 @@ def has_column(heading: str, sheet: Sheet) -> bool:
     return bool(_indexes(heading, sheet))
 
 
-def column_of(heading: str, sheet: Sheet, *, file: str, option: str) -> str:
-    """Return the column of a heading that `option` names. `file` names the sheet in errors.
+def column_of(heading: str, sheet: Sheet, *, option: str) -> str:
+    """Return the column of a heading that `option` names.
 
     Raises:
         BadSheet: the sheet has no such column, or several.
@@ -38,7 +38,7 @@ def column_of(heading: str, sheet: Sheet, *, file: str, option: str) -> str:
         if indexes
         else f"no column is called {heading!r}; the sheet has {headings}"
     )
-    raise BadSheet(located(file, sheet.header_line, f"{option}: {fault}"))
+    raise BadSheet(located(sheet.file, sheet.header_line, f"{option}: {fault}"))
 
 
 def _indexes(heading: str, sheet: Sheet) -> list[int]:

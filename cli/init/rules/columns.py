@@ -16,12 +16,29 @@ from fivespot.core.library.linting.addresses import REMEDY, unusable_kind
 HOST_SPEC_PATH: Final = "spec.infrastructureSpec.spec"
 REQUIRED: Final = ("name", "address")
 NODE_HEADINGS: Final = ("node", "node_name", "nodename")
-_EXPORTED_NAMES: Final = ("asset_name", "cn", "hostname", "host_name")
+_EXPORTED_NAMES: Final = (
+    "asset_name",
+    "cn",
+    "hostname",
+    "host_name",
+    "computer_name",
+    "computername",
+    "machine_name",
+    "device_name",
+)
 ADDRESS_HEADINGS: Final = (
     *("address", "dnshostname", "ip_address", "ipv4_address", "ipv4address", "primary_ip", "primary_ipv4"),
     *("ip", "ipv6_address", "ipv6address"),
 )
+HOURS: Final = "working_hours"
+DAYS: Final = "working_days"
+ZONE: Final = "timezone"
+HOUR_COLUMNS: Final = (HOURS, DAYS, ZONE)
+"""The columns that make a row's schedule; see `hour_columns`."""
 SPELLINGS: Final = {
+    HOURS: ("work_hours",),
+    DAYS: ("work_days", "workdays"),
+    ZONE: ("time_zone",),
     "programs": ("program", "program(s)", "killifcommands", "kill_if_commands"),
     "port": ("ssh_port", "sshport"),
     "ssh_user": ("sshuser", "ssh_username"),
@@ -44,6 +61,8 @@ def _read_name(text: str) -> str:
     # A leading sign such as `-` or `*` may mean that the row is struck out. `as_name` would silently drop it.
     if re.match(r"""[^\w(\["']""", text):
         raise ValueError("it begins with a mark; remove the mark, or write # instead to leave the row out")
+    if re.fullmatch(r"(?i)(grand |sub-?)?totals?:?|sum:?", text):
+        raise ValueError("it looks like a row of totals; write # before it to leave the row out")
     return as_name(text)
 
 
@@ -181,7 +200,7 @@ CLUSTER_API_SHEET: Final = SheetKind(
     {"name": ("name", *_EXPORTED_NAMES), "address": ADDRESS_HEADINGS}, COLUMNS
 )
 PLAIN_NODE_SHEET: Final = SheetKind(
-    {"name": (*NODE_HEADINGS, "name", *_EXPORTED_NAMES)},
+    {"name": (*NODE_HEADINGS, "name", *_EXPORTED_NAMES, "host", "computer", "machine", "workstation")},
     {name: column for name, column in COLUMNS.items() if not column.field.startswith(HOST_SPEC_PATH)}
     | {"name": SheetColumn("metadata.name", _read_node_name)},
 )

@@ -5,21 +5,18 @@ releases it. They are chosen for each machine, because a row may add the only pr
 may have the machine already (ADR/0073).
 """
 
-from collections.abc import Iterable, Mapping
 from datetime import datetime
 
-import attrs
-
 from fivespot.cli.init.rules.existing import (
-    Existing,
     Manifest,
     Output,
+    Stored,
     differing_fields,
     host_of,
-    key_of,
     references_of,
     spec_after_apply,
 )
+from fivespot.cli.init.rules.pattern import FleetPattern
 from fivespot.cli.init.rules.reclaim import NEXT_WINDOW, ends_holds, needs_agent, requires_agent, with_reclaim
 from fivespot.cli.init.rules.taint import is_tainted, with_startup_taint, with_taint
 from fivespot.core.api.allowed import AllowedGroups
@@ -30,51 +27,31 @@ from fivespot.core.library.simulation.schedules import Providers
 from fivespot.core.public.remarks import Remark, warning
 
 
-@attrs.frozen(kw_only=True)
-class Defaults:
-    """The defaults that the options and the file of `--like` leave to `init`."""
+def with_defaults(machine: Manifest, pattern: FleetPattern, stored: Stored, *, only_adds: bool) -> Manifest:
+    """Return a valid machine with its defaults.
 
-    taint: bool
-    rejoin: bool
-
-
-def with_defaults(
-    machines: Iterable[Manifest],
-    defaults: Defaults,
-    existing: Mapping[str | None, Existing],
-    *,
-    only_adds: bool = False,
-) -> list[Manifest]:
-    """Return the valid `machines` with their defaults.
-
-    `existing` has the stored objects, by the namespace that the manifests name. With `only_adds`, a machine
-    that is stored without the defaults gets none: it would be left out of the output.
+    With `only_adds`, a machine that is stored without the defaults gets none: it would be left out.
     """
-    stored = {
-        (namespace, key_of(each), host_of(each)): each
-        for namespace, objects in existing.items()
-        for each in objects.here
-    }
-    completed = []
-    for machine in machines:
-        same = stored.get((machine["metadata"].get("namespace"), key_of(machine), host_of(machine)))
-        is_kept = only_adds and same is not None and not differing_fields(machine, same)
-        completed.append(machine if is_kept else _completed(machine, defaults, same))
-    return completed
+    same = stored.same_as(machine)
+    if same is None or host_of(same) != host_of(machine):
+        return _completed(machine, pattern, None)
+    return (
+        machine if only_adds and not differing_fields(machine, same) else _completed(machine, pattern, same)
+    )
 
 
-def _completed(machine: Manifest, defaults: Defaults, stored: Manifest | None) -> Manifest:
+def _completed(machine: Manifest, pattern: FleetPattern, stored: Manifest | None) -> Manifest:
     # An apply keeps the fields that a patch has set. The API server refuses `rejoin` beside such a
     # `rejoinAfter`, and our list of taints would replace the patched one.
     applied = machine if stored is None else {"spec": spec_after_apply(machine, stored)}
-    if defaults.rejoin and needs_agent(machine) and not ends_holds(applied):
+    if pattern.adds_rejoin and needs_agent(machine) and not ends_holds(applied):
         machine = with_reclaim(machine, NEXT_WINDOW)
     if not machine["spec"].get("node"):
         # No lent taint: a child cluster of lent hosts alone would have no Node for CoreDNS.
         return with_startup_taint(machine) if requires_agent(machine) else machine
     # A new taint would keep the present workloads of a stored machine off its host.
     may_taint = stored is None or (is_tainted(stored) and not is_tainted(applied))
-    return with_taint(machine) if defaults.taint and may_taint else machine
+    return with_taint(machine) if pattern.adds_taint and may_taint else machine
 
 
 def endless_hold_warnings(output: Output, allowed: AllowedGroups, now: datetime) -> list[Remark]:

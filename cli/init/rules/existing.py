@@ -14,11 +14,11 @@ from fivespot.core.api.merge_patch import merged
 from fivespot.core.decision.spec_host import host_in
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.kubernetes.bodies import name_of, value_at
-from fivespot.core.library.provider_copies import SAME_EDIT
+from fivespot.core.library.statements import grouped
 from fivespot.core.library.switches import SWITCHES
-from fivespot.core.names import MACHINE_KIND
+from fivespot.core.names import MACHINE_KIND, ONLY_ANNOTATION
 from fivespot.core.provider.composite import read_composite
-from fivespot.core.public.remarks import Remark, warning
+from fivespot.core.public.remarks import Remark
 
 type Manifest = Mapping[str, Any]
 type Key = tuple[str, str]
@@ -26,54 +26,73 @@ type Key = tuple[str, str]
 MAX_NAMES_PER_NOTE: Final = 20
 """The number of objects that one note names."""
 SEVERAL_SCHEDULES_REMEDY: Final = (
-    "for several schedules, name them in a column of a sheet, and use --schedule FILE --schedule-by COLUMN"
-)
-UNLISTED_NAMESPACES: Final = warning(
-    "NamespacesUnlisted",
-    "",
-    "it is unknown whether another namespace lends these hosts: you may not list its machines",
+    "for several schedules, use a column working-hours, or --schedule FILE --schedule-by COLUMN"
 )
 
 
-@attrs.frozen(kw_only=True)
-class Existing:
-    """The objects of a cluster that new machines could affect.
+@attrs.define
+class Stored:
+    """The objects of a cluster that the manifests could affect. Without a cluster, it is empty.
 
     Attributes:
-        here: the machines and providers in the namespace of the new machines.
-        elsewhere: the machines of other namespaces; None if the user may not list them.
-        why_unsearched: why `here` may lack a schedule that has the name of the new machines' schedule; empty
-            if all kinds were searched.
+        objects: the machines and schedules of the manifests' namespaces, by namespace.
+        elsewhere: the machines of all other namespaces, as far as they are known.
     """
 
-    here: Sequence[Manifest] = ()
-    elsewhere: Sequence[Manifest] | None = ()
-    why_unsearched: str = ""
+    objects: dict[str, dict[Key, Manifest]] = attrs.field(factory=dict)
+    elsewhere: Sequence[Manifest] = ()
+    knows_all_namespaces: bool = True
+
+    @property
+    def here(self) -> list[Manifest]:
+        """The machines in the namespaces of the manifests."""
+        bodies = (body for objects in self.objects.values() for body in objects.values())
+        return [body for body in bodies if body["kind"] == MACHINE_KIND]
+
+    @property
+    def machines(self) -> list[Manifest]:
+        """The machines of all namespaces."""
+        return [*self.here, *self.elsewhere]
+
+    @property
+    def hosts(self) -> set[str]:
+        """The hosts that have a machine in the namespaces of the manifests."""
+        return {*map(host_of, self.here)}
+
+    def beside(self, manifest: Manifest) -> Mapping[Key, Manifest]:
+        """Return the objects in the namespace of a manifest."""
+        return self.objects.get(manifest["metadata"]["namespace"], {})
+
+    def same_as(self, manifest: Manifest) -> Manifest | None:
+        """Return the object that an apply of the manifest would update."""
+        return self.beside(manifest).get(key_of(manifest))
 
 
 @attrs.frozen(kw_only=True)
 class Output:
-    """The manifests to print, and the notes for standard error.
+    """The manifests to print, and the remarks for standard error."""
 
-    Attributes:
-        follows_stored: whether the machines follow a schedule of the cluster instead of the pattern's.
-        has_stock_stand_in: whether `--schedule NAME` has found no schedule, and so names the built-in one.
-    """
-
-    providers: Sequence[Manifest]
-    machines: Sequence[Manifest]
-    follows_stored: bool = False
-    has_stock_stand_in: bool = False
+    providers: Sequence[Manifest] = ()
+    machines: Sequence[Manifest] = ()
     notes: Sequence[Remark] = ()
 
+    def __add__(self, other: Output) -> Output:
+        return Output(
+            providers=[*self.providers, *other.providers],
+            machines=[*self.machines, *other.machines],
+            notes=[*self.notes, *other.notes],
+        )
 
-def stored_machines(manifests: Sequence[Manifest], existing: Existing) -> list[Manifest]:
-    """Return the machines of the cluster that have the name and the host of one of the manifests.
+    def by_namespace(self) -> list[Output]:
+        """Return the manifests of each namespace that has machines, without the remarks."""
+        providers = grouped(self.providers, lambda it: it["metadata"]["namespace"])
+        machines = grouped(self.machines, lambda it: it["metadata"]["namespace"])
+        return [Output(providers=providers.get(name, ()), machines=same) for name, same in machines.items()]
 
-    An apply of the manifests updates these machines.
-    """
-    hosts = {key_of(each): host_of(each) for each in manifests if each["kind"] == MACHINE_KIND}
-    return [each for each in existing.here if hosts.get(key_of(each)) == host_of(each)]
+    def following(self, reference: Manifest) -> Output:
+        """Return only the machines, with this `spec.schedule`."""
+        machines = [{**it, "spec": {**it["spec"], "schedule": dict(reference)}} for it in self.machines]
+        return Output(machines=machines)
 
 
 def differing_fields(manifest: Manifest, stored: Manifest) -> list[str]:
@@ -86,17 +105,9 @@ def differing_fields(manifest: Manifest, stored: Manifest) -> list[str]:
         wanted = _metadata_map(manifest, field)
         actual = _metadata_map(stored, field)
         applied_keys = wanted.keys() | _metadata_map(last_applied(stored), field).keys()
-        if any(wanted.get(key) != actual.get(key) for key in applied_keys):
+        if any(wanted.get(key) != actual.get(key) for key in applied_keys - {ONLY_ANNOTATION}):
             fields.append(f"metadata.{field}")
     return fields
-
-
-def replaced_fields(manifest: Manifest, stored: Manifest) -> list[str]:
-    """Return the fields of the stored object that an apply of the manifest would change.
-
-    An apply keeps the fields that a patch has set, such as a kill switch.
-    """
-    return differing_fields({**manifest, "spec": spec_after_apply(manifest, stored)}, stored)
 
 
 def spec_after_apply(manifest: Manifest, stored: Manifest) -> Any:
@@ -171,15 +182,20 @@ def label_of(body: Manifest) -> str:
     return f"{body['kind']} {name_of(body)}"
 
 
-def renaming_remedy(*, is_stock: bool) -> str:
-    """Return how to rename a printed schedule. `--schedule NAME` renames no member, and replaces a FILE."""
-    how = "with --schedule NAME" if is_stock else f"in its file; {SAME_EDIT}"
-    return f"give your schedule another name, {how}"
+def names_of(bodies: Iterable[Manifest]) -> list[str]:
+    """Return the names of objects, without their namespace."""
+    return [body["metadata"]["name"] for body in bodies]
 
 
-def export_remedy(kind: str, name: str, namespace: str) -> str:
-    """Return how to make the machines follow a stored schedule, whatever the other options are."""
-    return f"add --schedule FILE with the output of: kubectl get {kind.lower()} {name} -n {namespace} -o yaml"
+def reference_to(schedule: Manifest) -> dict[str, str]:
+    """Return the `spec.schedule` of a machine that follows this schedule."""
+    kind, name = key_of(schedule)
+    return {"apiVersion": schedule["apiVersion"], "kind": kind, "name": name}
+
+
+def schedule_of(machine: Manifest) -> Key:
+    """Return the schedule that a machine names."""
+    return next(references_of(machine))
 
 
 def edit_command(body: Manifest) -> str:

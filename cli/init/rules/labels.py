@@ -2,13 +2,13 @@
 
 import contextlib
 import re
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from typing import Final
 
 import attrs
 
 from fivespot.cli.init.rules.columns import COLUMNS, label_pairs
-from fivespot.cli.init.rules.pattern import FleetPattern, without
+from fivespot.cli.init.rules.pattern import FleetPattern, with_value, without
 from fivespot.cli.init.rules.sheet import SheetRow, column_name, filled_columns
 from fivespot.cli.init.rules.spelling import as_label, is_placeholder, label_key
 from fivespot.core.kubernetes.bodies import value_at
@@ -17,6 +17,7 @@ from fivespot.core.texts.phrases import join_first_names
 
 _METADATA_PATHS: Final = (
     "metadata.labels",
+    "metadata.annotations",
     "spec.machineTemplate.labels",
     "spec.machineTemplate.annotations",
     *(
@@ -26,15 +27,13 @@ _METADATA_PATHS: Final = (
     ),
 )
 _NEVER_SHARED: Final = re.compile(
-    r"(.*/)?(floor|room|desk|seat|rack|location|owner|user|serial|asset-tag|hostname)"
-    r"|.*(fluxcd\.io|argoproj\.io|helm\.sh|applyset\.kubernetes\.io)/.*",
-    re.IGNORECASE,
+    r"(?i)(.*/)?(floor|room|desk|seat|rack|location|owner|user|serial|asset-tag|hostname)"
 )
-"""Keys that describe one desk, or the tool that applied it. A file of one machine cannot show that."""
+"""Keys that describe one desk. A file of one machine cannot show that."""
 
 
 def label_cells(row: SheetRow, label_columns: Sequence[str]) -> list[tuple[str, str]]:
-    """Return key and raw text of each label in a spreadsheet row. For a repeated key, the last counts.
+    """Return key and raw text of each label in a spreadsheet row.
 
     The labels come from the `label_columns`, and then from the `key=value` pairs in the column `labels`.
     """
@@ -110,6 +109,17 @@ def without_host_metadata(
         text = f"every machine gets the pattern's labels {join_first_names(kept, 20)}"
         notes.append(info("LabelsCopied", "", text))
     return attrs.evolve(pattern, machine=machine), notes
+
+
+def host_name_warnings(pattern: FleetPattern, rows: Sequence[SheetRow]) -> Iterator[Remark]:
+    """Warn if the name or the address of a pattern for Cluster API is in a field that is copied unchanged."""
+    machine = with_value(pattern.machine, COLUMNS["address"].field, "")
+    if all("ssh_secret" in row.cells for row in rows):  # no copy keeps the pattern's Secret
+        machine = with_value(machine, COLUMNS["ssh_secret"].field, "")
+    for word in dict.fromkeys(pattern.identity):
+        if word and not pattern.is_plain and re.search(rf"\b{re.escape(word)}\b", str(machine["spec"])):
+            text = f"the pattern's spec contains {word}, and so do the copies"
+            yield warning("HostNameInSpec", word, text, "for a key of each host, add the column ssh_secret")
 
 
 def _describes_only_its_host(

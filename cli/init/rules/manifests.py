@@ -37,20 +37,23 @@ class RowMachine(NamedTuple):
         """The namespace that the manifest names, if any."""
         return self.machine["metadata"].get("namespace") or None
 
+    @property
+    def name(self) -> str:
+        """The name of the machine."""
+        return str(self.machine["metadata"]["name"])
+
 
 def machines_of(
     sheet: Sheet,
     selection: Selection,
     pattern: FleetPattern,
-    *,
-    file: str,
     label_columns: Sequence[str],
     programs: Sequence[str],
     allowed: AllowedGroups,
 ) -> tuple[list[RowMachine], list[Problem]]:
-    """Return the machines of the chosen rows, and the problems of these rows.
+    """Return the machines of the chosen rows without their refused cells, and the problems of these rows.
 
-    Each machine gets `programs`, followed by the programs of its row. `file` names the sheet in problems.
+    Each machine gets `programs`, followed by the programs of its row.
     """
     rows = selection.chosen
     row_machines = []
@@ -58,32 +61,38 @@ def machines_of(
     has_default_namespace = "namespace" in pattern.machine["metadata"]
     if not has_default_namespace and any("namespace" in row.cells for row in rows):
         remedy = "it is empty, unlike in other rows; fill it in, or set --namespace"
-        problems += [_problem(file, row, "namespace", remedy) for row in rows if "namespace" not in row.cells]
+        problems += [
+            sheet.cell_problem(row, "namespace", remedy) for row in rows if "namespace" not in row.cells
+        ]
     for row in rows:
         values, refused = _parse_row(row, sheet.kind)
+        problems += [sheet.cell_problem(row, column, remedy) for column, remedy in refused.items()]
+        own_programs = []
         for entry in values.get("programs", ()):
             if remedy := why_no_program(entry):
-                problems.append(attrs.evolve(_problem(file, row, "programs", remedy), value=entry))
-        values["programs"] = [*dict.fromkeys([*programs, *values.get("programs", ())])]
-        values["labels"] = {**pattern.machine["metadata"].get("labels", {}), **labels_of(row, label_columns)}
-        problems += [_problem(file, row, column, remedy) for column, remedy in refused]
-        if not refused:
+                problems.append(attrs.evolve(sheet.cell_problem(row, "programs", remedy), value=entry))
+            else:
+                own_programs.append(entry)
+        values["programs"] = [*dict.fromkeys([*programs, *own_programs])]
+        labels = labels_of(row, label_columns)
+        problems += (
+            sheet.cell_problem(row, "labels", f"the column {key} has another value; delete one")
+            for key, text in label_cells(row, label_columns)
+            if is_label(text) and labels[key] != as_label(text)
+        )
+        values["labels"] = {**pattern.machine["metadata"].get("labels", {}), **labels}
+        if refused.keys().isdisjoint(sheet.kind.required):
             row_machines.append(RowMachine(row, _machine_of_row(pattern, values)))
-    unchosen = [
-        RowMachine(each.row, unchosen_machine(each.row, sheet, pattern)) for each in selection.unchosen
-    ]
-    problems += _duplicate_problems(row_machines, unchosen, file)
-    labels = [(row, *pair) for row in rows for pair in label_cells(row, label_columns) if is_label(pair[1])]
-    problems += collision_problems(labels, as_label, file)
-    namespaces = [
-        (row, "metadata.namespace", row.cells["namespace"]) for row in rows if "namespace" in row.cells
-    ]
-    problems += collision_problems(namespaces, as_name, file, folded=str.lower)
-    refused_lines = {problem.line for problem in problems}
-    problems += _lint_problems(
-        [each for each in row_machines if each.row.line not in refused_lines], label_columns, file, allowed
-    )
-    return row_machines, problems
+    unchosen = [RowMachine(row, unchosen_machine(row, sheet, pattern)) for row in selection.unchosen]
+    duplicates = [*_duplicate_problems(row_machines, unchosen, sheet)]
+    cells = [(row, *pair) for row in rows for pair in label_cells(row, label_columns) if is_label(pair[1])]
+    problems += collision_problems(cells, as_label, sheet.file)
+    cells = [(row, "metadata.namespace", row.cells["namespace"]) for row in rows if "namespace" in row.cells]
+    problems += collision_problems(cells, as_name, sheet.file, folded=str.lower)
+    # `lint` would report a second row of a host again.
+    repeated = {problem.line for problem in duplicates}
+    linted = [each for each in row_machines if each.row.line not in repeated]
+    return row_machines, [*problems, *duplicates, *_lint_problems(linted, label_columns, sheet, allowed)]
 
 
 def in_namespace(providers: Iterable[Manifest], namespace: str | None) -> list[Manifest]:
@@ -114,27 +123,25 @@ def _valid_values(row: SheetRow, kind: SheetKind) -> dict[str, Any]:
     return values
 
 
-def _parse_row(row: SheetRow, kind: SheetKind) -> tuple[dict[str, Any], list[tuple[str, str]]]:
-    """Parse a row; return the value of each known column, and column and remedy for each refused cell."""
+def _parse_row(row: SheetRow, kind: SheetKind) -> tuple[dict[str, Any], dict[str, str]]:
+    """Parse a row; return the value of each known column, and the remedy for each refused one."""
     values = {}
-    refused = [
-        (name, "it is empty; fill it in, or delete the row")
-        for name in kind.required
-        if name not in row.cells
-    ]
+    refused = {
+        name: "it is empty; fill it in, or delete the row" for name in kind.required if name not in row.cells
+    }
     if any(row.surplus_cells):
-        refused.append(("", "the row has more cells than the header; put quotes around a cell with a list"))
+        refused[""] = "the row has more cells than the header; put quotes around a cell with a list"
     for name, column in kind.columns.items():
         if name not in row.cells:
             continue
         if is_placeholder(row.cells[name]):
             otherwise = "delete the row" if name in kind.required else "empty the cell"
-            refused.append((name, f"it is a placeholder; write the value, or {otherwise}"))
+            refused[name] = f"it is a placeholder; write the value, or {otherwise}"
             continue
         try:
             values[name] = column.read(row.cells[name])
         except ValueError as error:
-            refused.append((name, str(error)))
+            refused[name] = str(error)
     return values, refused
 
 
@@ -152,7 +159,7 @@ def _machine_of_row(pattern: FleetPattern, values: Mapping[str, Any]) -> Mapping
 
 
 def _duplicate_problems(
-    chosen: Iterable[RowMachine], unchosen: Iterable[RowMachine], file: str
+    chosen: Iterable[RowMachine], unchosen: Iterable[RowMachine], sheet: Sheet
 ) -> Iterator[Problem]:
     """Yield a problem for each further row of a chosen host. Duplicates among the other rows do no harm."""
     remedy = "correct or delete one of the rows"
@@ -160,12 +167,12 @@ def _duplicate_problems(
     for row, body in chosen:
         for column, value in _unique_values(body):
             if (line := seen.setdefault((column, value), row.line)) != row.line:
-                yield _problem(file, row, column, f"line {line} has the same {column}; {remedy}")
+                yield sheet.cell_problem(row, column, f"line {line} has the same {column}; {remedy}")
     for row, body in unchosen:
         for column, value in _unique_values(body):
             if line := seen.get((column, value), 0):
                 fault = f"--only leaves this row out, but chooses line {line}, which has the same {column}"
-                yield _problem(file, row, column, f"{fault}; {remedy}")
+                yield sheet.cell_problem(row, column, f"{fault}; {remedy}")
 
 
 def _unique_values(machine: Manifest) -> list[tuple[str, str]]:
@@ -201,7 +208,7 @@ def collision_problems(
 def _lint_problems(
     row_machines: Sequence[RowMachine],
     label_columns: Sequence[str],
-    file: str,
+    sheet: Sheet,
     allowed: AllowedGroups,
 ) -> Iterator[Problem]:
     """Lint the rows' machines, and yield the errors, and the warnings about cell values, as problems.
@@ -217,11 +224,11 @@ def _lint_problems(
         if finding.level is Level.ERROR or (finding.level is Level.WARNING and column in row.cells):
             remedy = finding.words
             if column in ("name", "namespace", "labels") and has_other_alphabet(str(finding.value)):
-                remedy += "; Kubernetes accepts only the Latin letters a-z here"
+                remedy += (
+                    "; Kubernetes accepts only a-z here. If you wrote other letters, save the sheet as UTF-8"
+                )
             column = _label_column(row, label_columns, finding) or column
-            yield Problem(
-                file=file, line=row.line, object="", field=column, value=finding.value, remedy=remedy
-            )
+            yield attrs.evolve(sheet.cell_problem(row, column, remedy), value=finding.value)
 
 
 def _label_column(row: SheetRow, label_columns: Sequence[str], finding: Remark) -> str | None:
@@ -242,24 +249,22 @@ def _column_of_field(field: str) -> str:
 
 
 def node_problems(
-    rows: Sequence[SheetRow], nodes: Mapping[str, NodeView], with_machine: Collection[str], file: str
+    row_machines: Iterable[RowMachine],
+    views: Mapping[str, NodeView],
+    nodes: Collection[str],
+    with_machine: Collection[str],
+    sheet: Sheet,
 ) -> Iterator[Problem]:
-    """Yield a problem for each valid row whose Node does not exist, or must not be lent.
+    """Yield a problem for each row whose Node does not exist, or must not be lent.
 
     `with_machine` names the Nodes that already have a stored machine. It is no problem if such a Node does
     not exist: its host may be being reinstalled.
     """
-    for row in rows:
-        name = as_name(row.cells["name"])
+    for row, machine in row_machines:
+        name = host_of(machine)
         if name in nodes:
-            if why := why_never_lent(nodes[name]):
-                yield _problem(file, row, "name", f"{why}; write # before the name to leave the row out")
+            if why := why_never_lent(views[name]):
+                yield sheet.cell_problem(row, "name", f"{why}; write # before the name to leave the row out")
         elif name not in with_machine:
             remedy = "no Node has this name, so correct it, or write # before the name to leave the row out"
-            yield _problem(file, row, "name", f"{remedy}; {similar_node(name, nodes)}")
-
-
-def _problem(file: str, row: SheetRow, column: str, remedy: str) -> Problem:
-    return Problem(
-        file=file, line=row.line, object="", field=column, value=row.cells.get(column), remedy=remedy
-    )
+            yield sheet.cell_problem(row, "name", f"{remedy}; {similar_node(name, nodes)}")

@@ -22,7 +22,7 @@ from fivespot.core.decision.plain_node.steps import is_closed
 from fivespot.core.kubernetes.bodies import value_at
 from fivespot.core.library.statements import grouped
 from fivespot.core.names import CLOSED_TAINT, CONSENT_LABEL
-from fivespot.core.public.remarks import Remark, info, warning
+from fivespot.core.public.remarks import Remark, warning
 from fivespot.core.texts.phrases import count_with_noun, join_first_names
 
 _MAX_PODS_NAMED: Final = 10
@@ -79,13 +79,8 @@ def drain_notes(nodes: Sequence[NodeView], pods: Mapping[str, Sequence[PodView] 
 
     `pods` has the pods by Node name, but only for some of the open Nodes; None where the list has failed.
     """
-    warnings = {node: _eviction_warning(node, node_pods) for node, node_pods in pods.items()}
-    notes = [*filter(None, warnings.values())]
-    if empty := [node for node in pods if warnings[node] is None]:
-        notes.append(
-            info("NothingToEvict", "", f"no pod is to be evicted now from {join_first_names(empty, 20)}")
-        )
-    if unread_count := sum(not is_closed(node) for node in nodes) - len(pods):
+    notes = [*filter(None, (_eviction_warning(it.name, pods[it.name]) for it in nodes if it.name in pods))]
+    if unread_count := sum(not is_closed(node) and node.name not in pods for node in nodes):
         text = f"5-Spot will evict any pods of {count_with_noun(unread_count, 'more Node')}"
         notes.append(warning("PodsUnread", "", text, f"see `{_LIST_PODS}NAME`"))
     return notes
@@ -152,15 +147,14 @@ def consent_notes(
 def _consent_step(machines: Sequence[Manifest], kubectl_flags: Sequence[str]) -> Remark:
     # No agent has reported the owner's absence yet. A Node that only waits for its agent keeps its pods.
     is_at_once = any(map(away_for, machines))
-    when = "at once, and later outside their hours" if is_at_once else "outside their hours"
-    lines = [f"apply the output, and opt the Nodes in. 5-Spot then drains them {when}:"]
+    when = "at once" if is_at_once else "outside their hours"
+    lines = [f"apply, and opt the Nodes in; 5-Spot drains them {when}:"]
     for namespace, members in grouped(machines, lambda each: each["metadata"]["namespace"]).items():
         command = messages.consent_command([*map(host_of, members)], namespace)
         lines.append(" ".join([command, *map(shlex.quote, kubectl_flags)]))
     return step("OptNodesIn", "\n".join(lines))
 
 
-def unchecked_notes(machines: Sequence[Manifest], kubectl_flags: Sequence[str]) -> list[Remark]:
-    """Return the notes for the machines of Nodes that could not be read."""
-    text = "the names of the Nodes are not checked, and 5-Spot will evict the pods that run there"
-    return [warning("NodesUnchecked", "", text), _KUBELET_STEP, _consent_step(machines, kubectl_flags)]
+def unchecked_steps(machines: Sequence[Manifest], kubectl_flags: Sequence[str]) -> list[Remark]:
+    """Return the next steps for the machines of Nodes that could not be read."""
+    return [_KUBELET_STEP, _consent_step(machines, kubectl_flags)]

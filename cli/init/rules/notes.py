@@ -1,26 +1,23 @@
 """What `5spot init` changed in the cells of a sheet, and the cells that may not mean what they say.
 
-`pattern` is the pattern's machine. A note on cells has a *topic*, such as "hosts are renamed", and its first
-cases. Each generator `_*_cases` yields pairs of a topic, which is a remark, and one case.
+A note on cells has a *topic*, such as "hosts are renamed", and its first cases.
+Each generator `_*_cases` yields pairs of a topic, which is a remark, and one case.
 """
 
 import re
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from itertools import chain
-from typing import Any, Final
+from typing import Final
 
 import attrs
 
-from fivespot.cli.init.rules.columns import COLUMNS, REQUIRED, program_entries
+from fivespot.cli.init.rules.columns import COLUMNS, HOUR_COLUMNS, NODE_HEADINGS, SPELLINGS, program_entries
 from fivespot.cli.init.rules.labels import is_label, label_cells
-from fivespot.cli.init.rules.reclaim import needs_agent
 from fivespot.cli.init.rules.sheet import LeftOut, Sheet, SheetRow
 from fivespot.cli.init.rules.spelling import as_label, as_name, is_placeholder, label_key
 from fivespot.core.agent.config.mistakes import may_be_list
 from fivespot.core.errors import short_repr_for_message
-from fivespot.core.kubernetes.bodies import value_at
-from fivespot.core.library.linting.program_names import doubtful_entries
 from fivespot.core.public.remarks import Remark, info, note, warning
 from fivespot.core.texts.phrases import count_with_noun
 
@@ -29,12 +26,12 @@ _NAMING_COLUMNS: Final = {"name": "hosts", "namespace": "namespaces", "ssh_secre
 _LOWERED: Final = "NamesLowered"
 _CODE_OF_LINES: Final = {
     LeftOut.TITLE: "LinesAboveHeader",
+    LeftOut.HEADER: "HeaderRepeated",
     LeftOut.COMMENT: "LinesCommentedOut",
     LeftOut.CONTINUED: "LinesInsideQuotes",
 }
 _DOUBTFUL_HOST: Final = re.compile("[a-z]+|[0-9a-f]{12}|[0-9a-f]{6}-[0-9a-f]{6}", re.IGNORECASE)
 """A word, since no list of placeholders is complete; or what may be a MAC address."""
-_ANSWERS: Final = ("yes", "no", "true", "false", "all", "any", "default", "etc", "etc.")
 _USUAL_USER: Final = re.compile(r"[a-z_][a-z0-9_.@-]*(?<!\.)")
 
 
@@ -43,59 +40,20 @@ def line_notes(sheet: Sheet) -> list[Remark]:
     notes = []
     for why, lines in sheet.left_out.items():
         text = f"{line_ranges(lines)} {'is' if len(lines) == 1 else 'are'} {why.value}"
-        if why is LeftOut.HEADER:  # a repeated header cannot be a lost host
-            notes.append(info("HeaderRepeated", "", text))
-        else:
-            text += f", and so {'gives' if len(lines) == 1 else 'give'} no machine"
-            notes.append(warning(_CODE_OF_LINES[why], "", text))
+        notes.append((note if why is LeftOut.CONTINUED else info)(_CODE_OF_LINES[why], "", text))
     return notes
 
 
-def unprotected_notes(rows: Sequence[SheetRow], pattern: Mapping[str, Any]) -> list[Remark]:
-    """Return a warning for the valid rows whose machines have no program or trigger to give the host back."""
-    lines = [row.line for row in rows if not program_entries(row.cells.get("programs", ""))]
-    if not lines or needs_agent(pattern):
-        return []
-    is_all = len(lines) == len(rows)
-    which = "no machine has a program" if is_all else f"there is no program in {line_ranges(lines)}"
-    text = f"{which}, so these hosts stay lent while their owners work"
-    return [warning("OwnerUnprotected", "", text, "fill in the column programs, or add --on-unlock")]
-
-
-def program_notes(machines: Iterable[Mapping[str, Any]]) -> list[Remark]:
-    """Return the notes on programs that may never match."""
-    return doubtful_entries(machine["spec"].get("killIfCommands") for machine in machines)
-
-
-def replacement_notes(
-    rows: Sequence[SheetRow], pattern: Mapping[str, Any], options: Mapping[str, str]
-) -> list[Remark]:
-    """Return a warning for each column whose valid cells replace a value that the user has asked for.
-
-    `options` maps a column's name to the option that has set its field in `pattern`, such as `--like`.
-    """
-    notes = []
-    for name, option in options.items():
-        column = COLUMNS[name]
-        if name in (*REQUIRED, "labels"):
-            continue
-        pattern_value = value_at(pattern, *column.field.split("."))
-        if pattern_value is None:
-            continue
-        value_by_line = {row.line: column.read(row.cells[name]) for row in rows if name in row.cells}
-        lines = [line for line, value in value_by_line.items() if _replaces(value, pattern_value)]
-        shown = "; ".join(pattern_value) if isinstance(pattern_value, list) else pattern_value
-        if lines:
-            replaced = f"{short_repr_for_message(shown)} of {option}"
-            text = f"the column {name} replaces {replaced} in {line_ranges(lines)}"
-            notes.append(warning("CellReplacesOption", name, text))
-    return notes
-
-
-def _replaces(cell_value: Any, pattern_value: object) -> bool:
-    if isinstance(pattern_value, list):
-        return bool(cell_value) and not set(pattern_value) <= set(cell_value)
-    return bool(cell_value != pattern_value)
+def column_notes(sheet: Sheet, unused: Sequence[str], labels: Sequence[str]) -> Iterator[Remark]:
+    """Yield notes that name each renamed column, and the `unused` ones that are no `labels`."""
+    for column, heading in sheet.heading_by_column.items():
+        if heading not in (*NODE_HEADINGS, *SPELLINGS.get(column, ())):
+            # An unknown column becomes a label. The words "the label" let the user notice a misspelt name.
+            meaning = column if column in (*COLUMNS, *HOUR_COLUMNS) else f"the label {column}"
+            yield info("ColumnRenamed", "", f"the column {sheet.heading(column)} is read as {meaning}")
+    labelled = {sheet.indexes[label] for label in labels if label in sheet.indexes}
+    if ignored := [column for column in unused if sheet.indexes[column] not in labelled]:
+        yield info("ColumnsIgnored", "", f"unused columns: {', '.join(map(sheet.heading, ignored))}")
 
 
 def line_ranges(numbers: Sequence[int]) -> str:
@@ -159,23 +117,19 @@ def _label_cases(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iter
                     "RowsLackLabel", key, f"these rows have no label {key}, so -l misses their machines"
                 )
                 yield topic, f"line {row.line}"
-        # A key occurs twice if both its own column and the column `labels` set it. The last text wins.
-        final_texts = {key: text for key, text in pairs if is_label(text)}
         for key, text in pairs:
-            if doubt := _doubt_about_label(key, text, final_text=final_texts.get(key)):
-                yield doubt, _cell_in_line(text, row)
-            else:
+            if not is_placeholder(text):
                 yield from _spelling_cases(key, text, first_spellings)
-
-
-def _doubt_about_label(key: str, text: str, *, final_text: str | None) -> Remark | None:
-    if not is_label(text):  # a placeholder such as `#N/A`
-        return note("PlaceholderSetsNoLabel", key, f"these placeholders set no label {key}")
-    if final_text != text:
-        return warning("LabelSetTwice", key, f"the column labels replaces {key}")
-    if is_placeholder(text):  # a placeholder of letters only, such as `TBD`, does set the label
-        return note("PlaceholderAsLabel", key, f"the label {key} looks like a placeholder")
-    return None
+            elif is_label(text):  # letters only, such as `TBD`
+                yield (
+                    note("PlaceholderAsLabel", key, f"the label {key} looks like a placeholder"),
+                    _cell_in_line(text, row),
+                )
+            else:
+                yield (
+                    note("PlaceholderSetsNoLabel", key, f"these placeholders set no label {key}"),
+                    _cell_in_line(text, row),
+                )
 
 
 def _spelling_cases(
@@ -218,10 +172,7 @@ def _program_cases(rows: Sequence[SheetRow]) -> Iterator[tuple[Remark, str]]:
     """Yield each entry that may be no program: the owner's real programs would not take the host back."""
     for row in rows:
         for entry in program_entries(row.cells.get("programs", "")):
-            if is_placeholder(entry) or entry.lower() in _ANSWERS:
-                topic = warning("AnswerAsProgram", "", "these are read as names of programs", "check them")
-                yield topic, _cell_in_line(entry, row)
-            elif may_be_list(entry):
+            if may_be_list(entry):
                 remedy = "try it on a host with `5spot-agent match`; if it is a list, put commas in it"
                 topic = warning("ProgramMayBeList", "", "each of these is read as one program", remedy)
                 yield topic, short_repr_for_message(entry)

@@ -1,25 +1,39 @@
 """The machine and the schedules from which `5spot init` makes a fleet."""
 
-import re
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Final
 
 import attrs
 
-from fivespot.cli.init.rules.columns import COLUMNS, HOST_SPEC_PATH
+from fivespot.cli.init.rules.columns import HOST_SPEC_PATH
 from fivespot.cli.init.rules.existing import Key, full_spec, with_dependencies
-from fivespot.core.api.kinds import SCHEDULED_MACHINE, TIME_BASED
+from fivespot.cli.init.rules.generated import has_owner
+from fivespot.cli.init.rules.portable import portable_manifest
+from fivespot.cli.init.rules.stock_schedule import STOCK_NAME, STOCK_TYPE
+from fivespot.core.api.kinds import SCHEDULED_MACHINE
 from fivespot.core.errors import FivespotError
 from fivespot.core.kubernetes.bodies import value_at
 from fivespot.core.library.fleet import DEFAULT_NAMESPACE, Fleet, Provider
 from fivespot.core.library.switches import SWITCHES
-from fivespot.core.names import CALENDAR_ANNOTATION, LAST_APPLIED, OVERRIDE_OF
+from fivespot.core.names import OVERRIDE_OF
 
-_SCHEDULE: Final = "out-of-hours"
 _HOST_STATE_DEFAULTS: Final = {f"spec.{key}": usual for key, usual in SWITCHES.items()} | {
     f"{HOST_SPEC_PATH}.providerID": ""
 }
 """The fields that hold the present state of one host, with their defaults."""
+
+
+@attrs.frozen
+class OfferedSchedules:
+    """The schedules in the `file` of `--schedule`."""
+
+    file: str
+    providers: Sequence[Provider]
+
+    @property
+    def namespaces(self) -> set[str | None]:
+        """The namespaces that the schedules name; None is for those that name none."""
+        return {provider.body["metadata"].get("namespace") or None for provider in self.providers}
 
 
 @attrs.frozen
@@ -29,14 +43,19 @@ class FleetPattern:
     Attributes:
         machine: the manifest of the machine that is copied.
         providers: the providers that the machine depends on. The first is the one that it names.
+            There are none for the stock hours, and for `--schedule NAME`.
         others: the other machines of its file.
-        summary: the words that follow the number of machines in the first note of `init`.
+        offered: the schedules among which `--schedule-by` chooses.
+        adds_taint: whether the options and the file leave the lent taint to `defaults`.
+        adds_rejoin: the same for the end of a hold.
     """
 
     machine: Mapping[str, Any]
     providers: tuple[Mapping[str, Any], ...]
     others: tuple[Mapping[str, Any], ...] = ()
-    summary: str = ""
+    offered: OfferedSchedules | None = None
+    adds_taint: bool = False
+    adds_rejoin: bool = False
 
     @property
     def is_plain(self) -> bool:
@@ -51,19 +70,6 @@ class FleetPattern:
         return self.machine["metadata"]["name"], str(host)
 
     @property
-    def repeated_identity_values(self) -> list[str]:
-        """The machine's name and its address, each only if it also occurs in another field of the spec.
-
-        `5spot init` copies those fields unchanged, so the machines of all hosts would name this one host.
-        """
-        spec_without_address = str(with_value(self.machine, COLUMNS["address"].field, "")["spec"])
-        return [
-            word
-            for word in dict.fromkeys(self.identity)
-            if word and re.search(rf"\b{re.escape(word)}\b", spec_without_address)
-        ]
-
-    @property
     def differing_spec_fields(self) -> list[str]:
         """The fields of the spec, except those that name the host, in which the file's machines differ."""
         first, *others = map(_settings_by_path, (self.machine, *self.others))
@@ -75,24 +81,18 @@ class FleetPattern:
 def _settings_by_path(machine: Mapping[str, Any]) -> dict[str, Any]:
     spec = full_spec(machine)
     host = value_at(machine, *HOST_SPEC_PATH.split(".")) or {}
-    spec_settings = {f"spec.{key}": spec[key] for key in spec if key not in ("infrastructureSpec", "node")}
+    spec_settings = {
+        f"spec.{key}": spec[key] for key in spec if key not in ("infrastructureSpec", "node", *SWITCHES)
+    }
     host_settings = {
         f"{HOST_SPEC_PATH}.{key}": host[key] for key in host if key not in ("address", "providerID")
     }
     return spec_settings | host_settings
 
 
-def default_pattern(cluster: str | None, timezone: str) -> FleetPattern:
-    """Return the built-in pattern: a machine lent from 19:00 to 07:00 and at weekends.
-
-    The machine joins `cluster` through k0smotron. Without a cluster, it lends a plain Node.
-    """
-    schedule_type = {"apiVersion": TIME_BASED.api_version, "kind": TIME_BASED.name}
-    windows = [
-        {"days": ["mon-fri"], "start": "19:00", "end": "07:00"},
-        {"days": ["sat-sun"], "start": "07:00", "end": "07:00"},
-    ]
-    schedule = {**schedule_type, "name": _SCHEDULE}
+def default_pattern(cluster: str | None) -> FleetPattern:
+    """Return the built-in pattern. It joins `cluster` through k0smotron, or else lends a plain Node."""
+    schedule = {**STOCK_TYPE, "name": STOCK_NAME}
     cluster_api_spec = {
         "clusterName": cluster,
         "schedule": schedule,
@@ -107,48 +107,15 @@ def default_pattern(cluster: str | None, timezone: str) -> FleetPattern:
             "spec": {"address": "", "port": 22, "user": "root", "sshKeyRef": {"name": f"{cluster}-ssh"}},
         },
     }
-    return FleetPattern(
-        {
-            "apiVersion": SCHEDULED_MACHINE.api_version,
-            "kind": SCHEDULED_MACHINE.name,
-            "metadata": {"name": "desk"},
-            "spec": cluster_api_spec
-            if cluster is not None
-            else {"node": {"name": "desk"}, "schedule": schedule},
-        },
-        (
-            {
-                **schedule_type,
-                "metadata": {"name": _SCHEDULE},
-                "spec": {"timezone": timezone, "windows": windows},
-            },
-        ),
-    )
-
-
-def with_schedule_name(pattern: FleetPattern, name: str) -> FleetPattern:
-    """Return the pattern with its machine's schedule renamed, as `--schedule` asks.
-
-    Raises:
-        FivespotError: a member of that schedule has this kind and name.
-    """
-    kind = pattern.machine["spec"]["schedule"]["kind"]
-    # The first provider, if the pattern has any, is the schedule. The others are its members.
-    schedules = pattern.providers[:1]
-    members = pattern.providers[1:]
-    if any((member["kind"], member["metadata"]["name"]) == (kind, name) for member in members):
-        raise FivespotError(f"--schedule: the file of --like has another {kind} {name}; choose a new name")
-    return attrs.evolve(
-        pattern,
-        machine=with_value(pattern.machine, "spec.schedule.name", name),
-        providers=(*(with_value(schedule, "metadata.name", name) for schedule in schedules), *members),
-    )
+    spec = {"node": {"name": "desk"}, "schedule": schedule} if cluster is None else cluster_api_spec
+    type_of_machine = {"apiVersion": SCHEDULED_MACHINE.api_version, "kind": SCHEDULED_MACHINE.name}
+    return FleetPattern({**type_of_machine, "metadata": {"name": "desk"}, "spec": spec}, providers=())
 
 
 def pattern_in(
     documents: Sequence[Mapping[str, Any]], fleet: Fleet, file: str, *, for_nodes: bool | None
 ) -> FleetPattern:
-    """Return the pattern for `--like FILE`: the file's first machine, with its providers.
+    """Return the pattern for `--like FILE`: the file's first machine that has an owner, with its providers.
 
     `documents` are the file's valid documents, and `fleet` is the fleet that was read from them. `for_nodes`
     says whether the copies lend plain Nodes. It is None if the options allow both ways.
@@ -160,7 +127,7 @@ def pattern_in(
     machines = [body for body in documents if body["kind"] == SCHEDULED_MACHINE.name]
     if not machines:
         raise FivespotError(f"{file} has no ScheduledMachine; --like needs one as the pattern")
-    machine, *others = machines
+    machine, *others = [*filter(has_owner, machines)] or machines
     is_plain = bool(machine["spec"].get("node"))
     if for_nodes is not None and for_nodes != is_plain:
         remedy = (
@@ -224,35 +191,6 @@ def for_cluster(pattern: FleetPattern, cluster: str) -> FleetPattern:
     if cluster != pattern.machine["spec"]["clusterName"]:
         spec.pop("kubeconfigSecretRef", None)
     return attrs.evolve(pattern, machine={**pattern.machine, "spec": spec})
-
-
-def dropped_annotations(body: Mapping[str, Any]) -> set[str]:
-    """Return the annotation keys that `5spot init` does not copy from an object, for a note to the user.
-
-    kubectl's last-applied annotation is not worth a note, and is left out.
-    """
-    copied = portable_manifest(body)["metadata"].get("annotations", ())
-    return set(body["metadata"].get("annotations") or ()) - {LAST_APPLIED, *copied}
-
-
-def portable_manifest(body: Mapping[str, Any]) -> dict[str, Any]:
-    """Return an object without its state in a cluster, such as a status, an override or a hold."""
-    metadata = {
-        key: body["metadata"][key] for key in ("name", "namespace", "labels") if body["metadata"].get(key)
-    }
-    annotations = (body["metadata"].get("annotations") or {}).items()
-    if calendar_annotations := {
-        key: value for key, value in annotations if key.startswith(CALENDAR_ANNOTATION)
-    }:
-        metadata["annotations"] = calendar_annotations
-    manifest = {
-        "apiVersion": body["apiVersion"],
-        "kind": body["kind"],
-        "metadata": metadata,
-        "spec": body.get("spec", {}),
-    }
-    # A third party's kind may have settings beside its spec.
-    return manifest | {key: body[key] for key in body if key not in (*manifest, "status")}
 
 
 def with_value(body: Mapping[str, Any], path: str, value: Any) -> dict[str, Any]:

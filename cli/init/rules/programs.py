@@ -1,22 +1,31 @@
 """The programs that `5spot init` refuses, because they would leave the owner without protection.
 
 A cluster accepts them, since a process may have any command line. But in a sheet or an option, people
-write the name of a product, or a word that refers to the row above.
+write the name of a product, an answer, or a word that refers to the row above.
 """
 
 import re
-from collections.abc import Collection, Iterable
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 
 from fivespot.cli.init.rules.existing import MAX_NAMES_PER_NOTE, Manifest, host_of
+from fivespot.cli.init.rules.generated import has_owner
+from fivespot.cli.init.rules.node_notes import runs_windows
+from fivespot.cli.init.rules.pattern import with_value, without
+from fivespot.cli.init.rules.spelling import is_placeholder
 from fivespot.core.agent.config.mistakes import mistakes
 from fivespot.core.agent.config.patterns import ARGV_PREFIX, EXACT, read_entry
+from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.errors import FivespotError
+from fivespot.core.library.fleet import Document, Fleet, Origin
+from fivespot.core.library.linting.findings import lint
 from fivespot.core.library.linting.program_names import product_name_remark
-from fivespot.core.public.remarks import Level
+from fivespot.core.public.remarks import Level, Remark, warning
 from fivespot.core.texts.phrases import join_first_names
 
-_SAME_AS_ABOVE: Final = re.compile(r"(same|ditto)( .*)?", re.IGNORECASE)
+_NO_PROGRAM: Final = re.compile(
+    r"(?i)(same|ditto)( .*)?|(as|see) above|yes|no|true|false|all|any|various|default|etc\.?"
+)
 
 
 def why_no_program(entry: str) -> str:
@@ -24,17 +33,49 @@ def why_no_program(entry: str) -> str:
     pattern = read_entry(entry)
     if pattern.is_exception or mistakes((entry,)):
         return ""
-    if _SAME_AS_ABOVE.fullmatch(entry):
+    if _NO_PROGRAM.fullmatch(entry) or is_placeholder(entry):
         literal = ARGV_PREFIX if " " in entry else EXACT
         return f"it would be read as a program; write the programs themselves, or else {literal}{entry}"
     remark = product_name_remark(entry)
     return remark.message if remark is not None and remark.level is Level.WARNING else ""
 
 
-def require_no_programs_on_windows(machines: Iterable[Manifest], windows_nodes: Collection[str]) -> None:
-    """Raise FivespotError if a machine lists a program for one of these Nodes."""
-    listing = [host_of(machine) for machine in machines if machine["spec"].get("killIfCommands")]
-    if refused := [name for name in listing if name in windows_nodes]:
+def program_mistake(machine: Manifest, allowed: AllowedGroups) -> Remark | None:
+    """Return the first error or warning of `lint` about a machine's `killIfCommands`; None without one."""
+    findings = lint(Fleet.from_documents([Document(machine, Origin(file=""))], allowed=allowed))
+    about_programs = (finding for finding in findings if finding.field.startswith("spec.killIfCommands"))
+    return next((finding for finding in about_programs if finding.level is not Level.NOTE), None)
+
+
+def with_shared_programs(machine: Manifest, others: Sequence[Manifest]) -> Manifest:
+    """Return the machine of `--like` without the programs that another machine of its file lacks."""
+    if not _programs(machine):
+        return machine
+    shared = [entry for entry in _programs(machine) if all(entry in _programs(other) for other in others)]
+    return (
+        with_value(machine, "spec.killIfCommands", shared)
+        if shared
+        else without(machine, "spec", "killIfCommands")
+    )
+
+
+def lost_program_warnings(pattern: Manifest, copies: Iterable[Manifest]) -> list[Remark]:
+    """Return a warning if a cell or an option replaces programs of `--like` for a host with an owner."""
+    lost = {
+        entry for it in copies if has_owner(it) for entry in _programs(pattern) if entry not in _programs(it)
+    }
+    text = f"the column programs or --program replaces these programs of --like: {join_first_names(lost, 20)}"
+    return [warning("ProgramsReplaced", "", text)] if lost else []
+
+
+def _programs(machine: Manifest) -> Sequence[str]:
+    return machine["spec"].get("killIfCommands") or ()
+
+
+def require_no_programs_on_windows(machines: Iterable[Manifest], nodes: Mapping[str, Manifest]) -> None:
+    """Raise FivespotError if a machine lists a program for a Node that runs Windows."""
+    listing = [host_of(machine) for machine in machines if _programs(machine)]
+    if refused := [name for name in listing if name in nodes and runs_windows(nodes[name])]:
         raise FivespotError(
             f"spec.killIfCommands is refused for {join_first_names(refused, MAX_NAMES_PER_NOTE)}: "
             "the node agent does not run on Windows, so no program gives such a Node back; "

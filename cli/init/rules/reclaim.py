@@ -1,16 +1,19 @@
 """The options of `5spot init` for `spec.reclaim`, and the notes on what they do."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterator, Sequence
 from datetime import timedelta
 from typing import Any, Final
 
+from fivespot.cli.init.rules.existing import MAX_NAMES_PER_NOTE, Manifest, names_of
+from fivespot.cli.init.rules.generated import has_owner
 from fivespot.cli.init.rules.pattern import with_value, without
 from fivespot.cli.init.rules.report import step
 from fivespot.core.api.duration import LIMIT_SECONDS, Duration
 from fivespot.core.api.machine_spec import IMPLIED_AWAY_FOR, Rejoin
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.protocol.features import AWAY_FOR, TRIGGERS, UNLOCK
-from fivespot.core.public.remarks import Remark, note
+from fivespot.core.public.remarks import Remark, note, warning
+from fivespot.core.texts.phrases import join_first_names
 from fivespot.core.times.typed_time import parse_span
 
 NEXT_WINDOW: Final = {"rejoin": Rejoin.NEXT_WINDOW.value}
@@ -55,12 +58,12 @@ def rejoin_field(text: str) -> dict[str, str]:
         ) from error
 
 
-def with_reclaim(machine: Mapping[str, Any], fields: Mapping[str, Any]) -> dict[str, Any]:
+def with_reclaim(machine: Manifest, fields: Manifest) -> dict[str, Any]:
     """Return the manifest with these fields set in `spec.reclaim`."""
     return with_value(machine, "spec.reclaim", {**_reclaim_spec(machine), **fields})
 
 
-def without_rejoin(machine: Mapping[str, Any]) -> Mapping[str, Any]:
+def without_rejoin(machine: Manifest) -> Manifest:
     """Return the manifest without `rejoin` and `rejoinAfter`. It still accepts reclaims if it did."""
     if not _has_rejoin_rule(machine):
         return machine
@@ -70,74 +73,64 @@ def without_rejoin(machine: Mapping[str, Any]) -> Mapping[str, Any]:
     return without(machine, "spec", "reclaim")
 
 
-def has_away_for(machine: Mapping[str, Any]) -> bool:
+def has_away_for(machine: Manifest) -> bool:
     """Whether the manifest itself has `spec.reclaim.awayFor`, as `onLoad` requires."""
     return AWAY_FOR.field in _reclaim_spec(machine)
 
 
-def away_for(machine: Mapping[str, Any]) -> str | None:
+def away_for(machine: Manifest) -> str | None:
     """Return the manifest's `ScheduledMachineSpec.away_for`, which `onUnlock` implies on a plain Node."""
     reclaim = _reclaim_spec(machine)
     is_implied = machine["spec"].get("node") and reclaim.get(UNLOCK.field)
     return reclaim.get(AWAY_FOR.field) or (IMPLIED_AWAY_FOR.text if is_implied else None)
 
 
-def ends_holds(machine: Mapping[str, Any]) -> bool:
+def ends_holds(machine: Manifest) -> bool:
     """Whether the hold after a reclaim by the agent ends without a person."""
     return _has_rejoin_rule(machine) or away_for(machine) is not None
 
 
-def needs_agent(machine: Mapping[str, Any], *, has_programs: bool = False) -> bool:
-    """Whether the machine has a program or a trigger. `has_programs` says that the sheet adds programs."""
-    return bool(has_programs or machine["spec"].get("killIfCommands") or _has_trigger(machine))
+def needs_agent(machine: Manifest) -> bool:
+    """Whether the machine has a program or a trigger."""
+    return bool(machine["spec"].get("killIfCommands") or trigger_options(machine))
 
 
-def requires_agent(machine: Mapping[str, Any]) -> bool:
+def requires_agent(machine: Manifest) -> bool:
     """Return the manifest's `ScheduledMachineSpec.requires_agent`."""
     return needs_agent(machine) and _reclaim_spec(machine).get("requireAgent") is not False
 
 
-def puts_owner_first(machine: Mapping[str, Any]) -> bool:
+def puts_owner_first(machine: Manifest) -> bool:
     """Return the manifest's `ScheduledMachineSpec.puts_owner_first`."""
     return needs_agent(machine) and _reclaim_spec(machine).get("ownerFirst") is not False
 
 
-def agent_notes(machines: Iterable[Mapping[str, Any]]) -> list[Remark]:
-    """Return notes on the node agent, and on how a reclaim ends; none if no machine needs an agent."""
-    notes = []
+def agent_notes(machines: Sequence[Manifest]) -> Iterator[Remark]:
+    """Yield remarks on the node agent, and on how a reclaim ends."""
+    if unprotected := [it for it in machines if has_owner(it) and not needs_agent(it)]:
+        names = join_first_names(names_of(unprotected), MAX_NAMES_PER_NOTE)
+        text = f"these hosts stay lent if their owners use them at other hours: {names}"
+        yield warning("OwnerUnprotected", "", text, f"give them programs, or add {UNLOCK.option}")
     for machine in filter(needs_agent, machines):
         waits_for_agent = requires_agent(machine) or away_for(machine)
-        otherwise = "it takes no pods" if waits_for_agent else "it stays lent while its owner works"
-        notes.append(
-            step("InstallAgent", f"install the node agent on each host, or {otherwise}; see docs/agent.md")
-        )
-        notes += _hold_notes(machine)
-    return notes
+        otherwise = "hosts take no pods" if waits_for_agent else "no owner gets a host back"
+        yield step("InstallAgent", f"install the agent, or {otherwise}; see docs/agent.md")
+        if not ends_holds(machine):
+            release = f"run `5spot reclaim release`, or use --rejoin {_NEXT_WINDOW}"
+            yield step("ReleaseHolds", f"after a reclaim, {release}; else the machine stays out")
+        if away_for(machine) and not trigger_options(machine):
+            away = "the owner is away while no listed program runs, even at the desk"
+            yield note("AwayWithoutTrigger", "", away, f"{UNLOCK.option} changes that")
 
 
-def _hold_notes(machine: Mapping[str, Any]) -> list[Remark]:
-    release = "run `5spot reclaim release`"
-    if not ends_holds(machine):
-        remedy = f"after a reclaim, {release}, or use --rejoin {_NEXT_WINDOW}; else the machine stays out"
-        return [step("ReleaseHolds", remedy)]
-    if (duration := away_for(machine)) is None:
-        return []
-    by_hand = "the rule to rejoin applies" if _has_rejoin_rule(machine) else release
-    opens = f"a Node opens once its owner has been away for {duration}"
-    notes = [step("WaitForOwner", f"{opens}; after a reclaim by hand, {by_hand}")]
-    if not _has_trigger(machine):
-        away = "the owner is away while no listed program runs, even at the desk"
-        notes.append(note("AwayWithoutTrigger", "", away, f"{UNLOCK.option} changes that"))
-    return notes
-
-
-def _has_rejoin_rule(machine: Mapping[str, Any]) -> bool:
+def _has_rejoin_rule(machine: Manifest) -> bool:
     return any(_reclaim_spec(machine).get(key) for key in _REJOIN_FIELDS)
 
 
-def _has_trigger(machine: Mapping[str, Any]) -> bool:
-    return any(_reclaim_spec(machine).get(trigger.field) for trigger in TRIGGERS)
+def trigger_options(machine: Manifest) -> set[str]:
+    """Return the options for the machine's triggers, such as `--on-unlock`."""
+    return {trigger.option for trigger in TRIGGERS if _reclaim_spec(machine).get(trigger.field)}
 
 
-def _reclaim_spec(machine: Mapping[str, Any]) -> Mapping[str, Any]:
+def _reclaim_spec(machine: Manifest) -> Manifest:
     return machine["spec"].get("reclaim") or {}

@@ -7,28 +7,24 @@ No message proposes a value. It cannot know whether `Opt out=x` means the hosts 
 
 import re
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final
 
 import attrs
 
+from fivespot.cli.init.rules.answers import NO, YES
 from fivespot.cli.init.rules.column_lookup import caseless, column_of, has_column
 from fivespot.cli.init.rules.notes import line_ranges
-from fivespot.cli.init.rules.sheet import BadSheet, Sheet, SheetRow
-from fivespot.core.errors import short_repr_for_message
+from fivespot.cli.init.rules.sheet import BadSheet, Sheet, SheetRow, column_name
+from fivespot.core.library.fleet import Problem
 from fivespot.core.public.remarks import Remark, info, located
-from fivespot.core.texts.phrases import count_with_noun, join_in_order, one_line
+from fivespot.core.texts.phrases import join_in_order, one_line
+
+type Conditions = Mapping[str, Sequence[str]]
+"""The sorted values to lend, by heading. Both are normalised, so that equal options give equal conditions."""
 
 _MAX_LISTED: Final = 10
 _MAX_OFFERED: Final = 20
-
-
-@attrs.frozen
-class UnchosenRow:
-    """A row that `--only` leaves out. `cells` has each cell that is the reason, by its heading."""
-
-    row: SheetRow
-    cells: Mapping[str, str]
 
 
 @attrs.frozen(kw_only=True)
@@ -36,91 +32,98 @@ class Selection:
     """The rows of a sheet, divided by `--only`. Without that option, all are chosen.
 
     Attributes:
-        columns: the columns that `--only` names.
-        why_empty: the error for a sheet without a chosen row; else empty.
+        columns: the column of each heading of `conditions`.
     """
 
-    chosen: list[SheetRow]
-    unchosen: Sequence[UnchosenRow]
-    columns: Sequence[str]
-    why_empty: str
+    chosen: Sequence[SheetRow]
+    unchosen: Sequence[SheetRow]
+    conditions: Conditions
+    columns: Mapping[str, str]
+
+    def failed(self, row: SheetRow) -> dict[str, str]:
+        """Return the normalised cells that leave a row out, by the heading of their condition."""
+        cells = {heading: caseless(row.cells.get(column, "")) for heading, column in self.columns.items()}
+        return {heading: cell for heading, cell in cells.items() if cell not in self.conditions[heading]}
 
 
-def select_rows(sheet: Sheet, conditions: Iterable[str], file: str) -> Selection:
-    """Divide the rows by `conditions`, the values of `--only`. `file` names the sheet in errors.
+def condition_key(sheet: Sheet, column: str) -> str:
+    """Return the key of a column in `Conditions`."""
+    return caseless(column_name(sheet.heading(column)))
+
+
+def select_rows(sheet: Sheet, options: Iterable[str]) -> Selection:
+    """Divide the rows by the values of `--only`.
 
     Raises:
-        BadSheet: the sheet does not have a named column exactly once, or a row is wider than the header.
+        BadSheet: the sheet does not have a named column exactly once.
     """
-    values_by_column: dict[str, dict[str, str]] = {}
-    for condition in conditions:
-        heading, value = _split(condition, sheet)
-        column = column_of(heading, sheet, file=file, option="--only")
-        values_by_column.setdefault(column, {})[caseless(value)] = value
+    values: dict[str, set[str]] = {}
+    columns = {}
+    for option in options:
+        # A heading may have the sign, too: `Lend (1=yes)`.
+        splits = [(option[: sign.start()], option[sign.end() :]) for sign in re.finditer("=", option)]
+        heading, value = next((split for split in splits if has_column(split[0], sheet)), splits[0])
+        column = column_of(heading, sheet, option="--only")
+        columns[condition_key(sheet, column)] = column
+        values.setdefault(condition_key(sheet, column), set()).add(caseless(value))
+    conditions = {heading: sorted(wanted) for heading, wanted in sorted(values.items())}
+    rules = Selection(chosen=(), unchosen=(), conditions=conditions, columns=columns)
+    chosen = [row for row in sheet.rows if not rules.failed(row)]
+    return attrs.evolve(rules, chosen=chosen, unchosen=[*filter(rules.failed, sheet.rows)])
+
+
+def selection_problems(sheet: Sheet, selection: Selection) -> Iterator[Problem]:
+    """Yield a problem for each row that `--only` may have put on the wrong side."""
+    if not selection.conditions:
+        return
     # Even an empty surplus cell shows that a stray comma may have shifted the deciding one.
-    if values_by_column and (shifted := [row.line for row in sheet.rows if row.surplus_cells]):
-        fault = f"--only may read the wrong cell in {line_ranges(shifted)}, with more cells than the header"
-        remedy = "put quotes around a cell with a list, or remove the last separator"
-        raise BadSheet(located(file, shifted[0], f"{fault}; {remedy}"))
-    headings = {column: sheet.heading(column) for column in values_by_column}
-    chosen = []
-    unchosen = []
-    for row in sheet.rows:
-        cells = {
-            headings[column]: row.cells.get(column, "")
-            for column, values in values_by_column.items()
-            if caseless(row.cells.get(column, "")) not in values
-        }
-        if cells:
-            unchosen.append(UnchosenRow(row, cells))
-        else:
-            chosen.append(row)
-    why_empty = "" if chosen else located(file, sheet.header_line, _why_empty(sheet, values_by_column))
-    return Selection(chosen=chosen, unchosen=unchosen, columns=[*values_by_column], why_empty=why_empty)
+    if wide := [row for row in sheet.rows if row.surplus_cells]:
+        yield _shift_problem(sheet, wide, "more", "put quotes around a list, or remove the last separator")
+    columns = selection.columns.values()
+    if short := [it for it in selection.chosen if it.is_short and not it.cells.keys() >= {*columns}]:
+        yield _shift_problem(sheet, short, "fewer", "write a separator for each empty cell")
+    for row in selection.unchosen:
+        for heading, cell in selection.failed(row).items():
+            for wanted in selection.conditions[heading]:
+                # Two single letters may be the blocks X and Y.
+                if any({cell, wanted} <= words for words in (YES, NO)) and len(cell + wanted) > 2:  # noqa: PLR2004
+                    remedy = (
+                        f"it means {wanted!r}, but --only leaves it out; write both alike, or repeat --only"
+                    )
+                    yield sheet.cell_problem(row, selection.columns[heading], remedy)
+                    break
 
 
-def _split(condition: str, sheet: Sheet) -> tuple[str, str]:
-    # A heading may have the sign, too: `Lend (1=yes)`.
-    splits = [(condition[: sign.start()], condition[sign.end() :]) for sign in re.finditer("=", condition)]
-    return next((split for split in splits if has_column(split[0], sheet)), splits[0])
+def _shift_problem(sheet: Sheet, rows: Sequence[SheetRow], how_many: str, remedy: str) -> Problem:
+    lines = line_ranges([row.line for row in rows])
+    fault = f"--only may read the wrong cell in {lines}, with {how_many} cells than the header"
+    return sheet.cell_problem(rows[0], "", f"{fault}; {remedy}")
 
 
-def _why_empty(sheet: Sheet, values_by_column: Mapping[str, Mapping[str, str]]) -> str:
+def empty_selection_error(sheet: Sheet, selection: Selection) -> BadSheet:
+    """Return the error for a sheet without a chosen row."""
+    headings = " and ".join(map(sheet.heading, selection.columns.values()))
+    why = f"--only: no row has the values of {headings} together; correct the sheet, or the option"
+    for heading, column in reversed([*selection.columns.items()]):
+        cells = [row.cells.get(column, "") for row in sheet.rows]
+        if {*map(caseless, cells)}.isdisjoint(selection.conditions[heading]):
+            wanted = " or ".join(map(repr, selection.conditions[heading]))
+            found = _distinct_values(cells, _MAX_OFFERED)
+            why = f"--only: no row has {wanted} in the column {sheet.heading(column)}; it has {found}"
     if not sheet.rows:
         qualifier = " that is not commented out" if sheet.commented else ""
-        return f"there is no row below the header{qualifier}; add one for each host"
-    for column, values in values_by_column.items():
-        cells = [row.cells.get(column, "") for row in sheet.rows]
-        if values.keys().isdisjoint(map(caseless, cells)):
-            wanted = " or ".join(map(repr, values.values()))
-            found = _distinct_values(cells, _MAX_OFFERED)
-            return f"--only: no row has {wanted} in the column {sheet.heading(column)}; it has {found}"
-    headings = " and ".join(map(sheet.heading, values_by_column))
-    return f"--only: no row has the values of {headings} together; correct the sheet, or the option"
+        why = f"there is no row below the header{qualifier}; add one for each host"
+    return BadSheet(located(sheet.file, sheet.header_line, why))
 
 
-def selection_notes(selection: Selection) -> list[Remark]:
-    """Return a sentence that names the first rows that are left out, and the values that are the reason."""
-    if not (unchosen := selection.unchosen):
-        return []
-    names = [one_line(each.row.cells.get("name", ""), 80) or f"line {each.row.line}" for each in unchosen]
-    cells_by_heading: dict[str, list[str]] = {}
-    for each in unchosen:
-        for heading, cell in each.cells.items():
-            cells_by_heading.setdefault(heading, []).append(cell)
-    reasons = "; ".join(
-        f"{heading} has {_distinct_values(cells, _MAX_LISTED)}" for heading, cells in cells_by_heading.items()
-    )
-    count = count_with_noun(len(unchosen), "row")
-    text = f"--only leaves out {count}: {join_in_order(names, _MAX_LISTED)}. In the rows left out, {reasons}"
-    return [info("RowsNotChosen", "--only", text)]
-
-
-def quoted_cells(cells: Mapping[str, str]) -> str:
-    """Return the cells of an `UnchosenRow` in words: `Lend? is 'no'`."""
-    return " and ".join(
-        f"{heading} is {short_repr_for_message(cell) if cell else 'empty'}" for heading, cell in cells.items()
-    )
+def selection_notes(sheet: Sheet, selection: Selection) -> Iterator[Remark]:
+    """Yield for each condition the first rows that it leaves out, and their values."""
+    for heading, column in selection.columns.items():
+        if rows := [row for row in selection.unchosen if heading in selection.failed(row)]:
+            names = [one_line(row.cells.get("name", ""), 80) or f"line {row.line}" for row in rows]
+            values = _distinct_values([row.cells.get(column, "") for row in rows], _MAX_LISTED)
+            text = f"left out ({sheet.heading(column)} has {values}): {join_in_order(names, _MAX_LISTED)}"
+            yield info("RowsNotChosen", "", text)
 
 
 def _distinct_values(cells: Sequence[str], limit: int) -> str:

@@ -13,19 +13,18 @@ from typing import Final
 
 import attrs
 
-from fivespot.cli.init.rules.existing import Key, Manifest, key_of, references_of
+from fivespot.cli.init.rules.existing import Key, Manifest, Output, key_of, reference_to, references_of
 from fivespot.cli.init.rules.hours_text import hours_text
 from fivespot.cli.init.rules.manifests import RowMachine, collision_problems, in_namespace
 from fivespot.cli.init.rules.notes import line_ranges
-from fivespot.cli.init.rules.pattern import FleetPattern, with_value
+from fivespot.cli.init.rules.pattern import FleetPattern, OfferedSchedules, with_value
 from fivespot.cli.init.rules.schedule_file import (
     copies_of,
     copy_warnings,
     in_namespace_of_file,
     own_namespace,
-    reference_to,
 )
-from fivespot.cli.init.rules.sheet import SheetRow
+from fivespot.cli.init.rules.sheet import Sheet, SheetRow
 from fivespot.cli.init.rules.spelling import as_name, with_plain_separators
 from fivespot.core.library.fleet import DEFAULT_NAMESPACE, Problem, Provider
 from fivespot.core.library.statements import grouped
@@ -36,42 +35,17 @@ _MAX_MACHINES: Final = 10
 _MAX_KNOWN_NAMES: Final = 40
 
 
-@attrs.frozen(kw_only=True)
-class ScheduleColumn:
-    """The heading that `--schedule-by` names, and the schedules in the `file` of `--schedule`."""
-
-    heading: str
-    file: str
-    providers: Sequence[Provider]
-
-    @property
-    def namespaces(self) -> set[str | None]:
-        """The namespaces that the schedules name; None is for those that name none."""
-        return {*map(own_namespace, self.providers)}
-
-
-@attrs.frozen(kw_only=True)
-class Assignment:
-    """The machines with their schedules, and the providers that they need; or else the refused cells."""
-
-    machines: Sequence[Manifest] = ()
-    providers: Sequence[Manifest] = ()
-    notes: Sequence[Remark] = ()
-    problems: Sequence[Problem] = ()
-
-
-def without_schedule(pattern: FleetPattern, schedules: ScheduleColumn) -> FleetPattern:
+def without_schedule(pattern: FleetPattern, schedules: OfferedSchedules) -> FleetPattern:
     """Return the pattern for machines that will get their schedules from `assign_schedules`."""
     first, *others = schedules.namespaces
     machine = pattern.machine if others else in_namespace_of_file(pattern.machine, first)
-    summary = f"for the schedules of {schedules.file}"
-    return attrs.evolve(pattern, machine=machine, providers=(), summary=summary)
+    return attrs.evolve(pattern, machine=machine, providers=(), offered=schedules)
 
 
 def assign_schedules(
-    row_machines: Sequence[RowMachine], column: str, schedules: ScheduleColumn, file: str, now: datetime
-) -> Assignment:
-    """Give each machine the schedule that its row names in `column`. `file` names the sheet in problems."""
+    row_machines: Sequence[RowMachine], column: str, schedules: OfferedSchedules, sheet: Sheet, now: datetime
+) -> tuple[Output, list[Problem]]:
+    """Give each machine the schedule that its row names in `column`; or else return the refused cells."""
     providers: list[Manifest] = []
     notes: list[Remark] = []
     references: dict[int, Mapping[str, str]] = {}
@@ -89,26 +63,28 @@ def assign_schedules(
                 continue
             (schedule,) = candidates[name]
             followed.append(schedule)
-            references |= {each.row.line: reference_to(schedule) for each in followers}
+            references |= {each.row.line: reference_to(schedule.body) for each in followers}
             notes += _schedule_notes(schedule, followers, composites, shows_namespace=len(by_namespace) > 1)
         if followed:
-            copies, warnings = copies_of(followed, offered, schedules.file, now)
+            copies, warnings = copies_of(followed, offered, now)
             providers += in_namespace(copies, namespace)
             notes += [*warnings, *copy_warnings(followed, namespace), *_member_notes(copies, followed)]
-    cells = [(row, schedules.heading, row.cells[column]) for row, _ in row_machines if column in row.cells]
-    problems = [_problem(rows, column, schedules.heading, why, file) for (_, why), rows in refused.items()]
-    problems += collision_problems(cells, as_name, file, folded=with_plain_separators)
+    cells = [
+        (row, sheet.heading(column), row.cells[column]) for row, _ in row_machines if column in row.cells
+    ]
+    problems = [_problem(rows, column, why, sheet) for (_, why), rows in refused.items()]
+    problems += collision_problems(cells, as_name, sheet.file, folded=with_plain_separators)
     if problems:
-        return Assignment(problems=problems)
+        return Output(), problems
     # `London?` or `!London` may not mean london.
     if marked := {repr(text) for _, _, text in cells if with_plain_separators(text) != as_name(text)}:
         text = f"these cells name a schedule without their marks: {join_first_names(marked, 10)}"
         notes.append(note("ScheduleCellHasMarks", "", text))
     machines = [with_value(machine, "spec.schedule", references[row.line]) for row, machine in row_machines]
-    return Assignment(machines=machines, providers=providers, notes=notes)
+    return Output(machines=machines, providers=providers, notes=notes), []
 
 
-def _offered(schedules: ScheduleColumn, namespace: str | None) -> list[Provider]:
+def _offered(schedules: OfferedSchedules, namespace: str | None) -> list[Provider]:
     """Return the schedules that a machine of this namespace may follow, as those of one namespace."""
     first, *others = schedules.namespaces
     source = namespace if others else first
@@ -140,7 +116,10 @@ def _candidates_by_name(
 
 
 def _remedy(
-    name: str, candidates: Mapping[str, Sequence[Provider]], schedules: ScheduleColumn, namespace: str | None
+    name: str,
+    candidates: Mapping[str, Sequence[Provider]],
+    schedules: OfferedSchedules,
+    namespace: str | None,
 ) -> str:
     if name in candidates:
         kinds = " and a ".join(sorted(each.kind for each in candidates[name]))
@@ -153,13 +132,11 @@ def _remedy(
     return f"{fault}; {schedules.file} has {known}"
 
 
-def _problem(rows: Sequence[SheetRow], column: str, heading: str, remedy: str, file: str) -> Problem:
+def _problem(rows: Sequence[SheetRow], column: str, remedy: str, sheet: Sheet) -> Problem:
     first, *others = sorted(rows, key=lambda row: row.line)
     if others:
         remedy = f"here and in {line_ranges([row.line for row in others])}, {remedy}"
-    return Problem(
-        file=file, line=first.line, object="", field=heading, value=first.cells.get(column), remedy=remedy
-    )
+    return sheet.cell_problem(first, column, remedy)
 
 
 def _member_notes(copies: Sequence[Manifest], followed: Sequence[Provider]) -> list[Remark]:
@@ -177,7 +154,7 @@ def _schedule_notes(
     shows_namespace: bool,
 ) -> Iterator[Remark]:
     name = f"{followers[0].namespace}/{schedule.name}" if shows_namespace else schedule.name
-    machines = join_in_order([each.machine["metadata"]["name"] for each in followers], _MAX_MACHINES)
+    machines = join_in_order([each.name for each in followers], _MAX_MACHINES)
     count = count_with_noun(len(followers), "machine")
     text = f"the schedule {name} ({hours_text(schedule.body)}) has {count}: {machines}"
     yield info("ScheduleAssigned", name, text)

@@ -12,16 +12,11 @@ from fivespot.cli.init.rules.existing import (
     MAX_NAMES_PER_NOTE,
     SEVERAL_SCHEDULES_REMEDY,
     Manifest,
+    reference_to,
     references_of,
 )
-from fivespot.cli.init.rules.pattern import (
-    FleetPattern,
-    default_pattern,
-    dropped_annotations,
-    portable_manifest,
-    schedules_with_members,
-    with_value,
-)
+from fivespot.cli.init.rules.pattern import FleetPattern, default_pattern, schedules_with_members, with_value
+from fivespot.cli.init.rules.portable import portable_manifest
 from fivespot.core.errors import FivespotError, InvalidSpec
 from fivespot.core.kubernetes.bodies import labels_of
 from fivespot.core.library.fleet import Fleet, Provider
@@ -29,7 +24,6 @@ from fivespot.core.library.linting.findings import lint
 from fivespot.core.names import OVERRIDE_OF
 from fivespot.core.public.remarks import Level, Remark, warning
 from fivespot.core.texts.phrases import join_first_names
-from fivespot.core.times.zones import DEFAULT_ZONE
 
 
 def schedules_in(fleet: Fleet, file: str) -> list[Provider]:
@@ -48,23 +42,17 @@ def schedules_in(fleet: Fleet, file: str) -> list[Provider]:
 def with_schedule_of_file(
     pattern: FleetPattern, providers: Sequence[Provider], file: str, now: datetime
 ) -> tuple[FleetPattern, list[Remark]]:
-    """Return the pattern with the one schedule of `file`, which has these `providers`, and warnings.
+    """Return the pattern with the one schedule of `file`, which has these `providers`, and remarks.
 
     Raises:
         FivespotError: the file has no schedule that is no other's member, or several.
     """
     schedule = _top_schedule(providers, file)
     placed = in_namespace_of_file(pattern.machine, own_namespace(schedule))
-    machine = with_value(placed, "spec.schedule", reference_to(schedule))
-    copies, warnings = copies_of([schedule], providers, file, now)
+    machine = with_value(placed, "spec.schedule", reference_to(schedule.body))
+    copies, warnings = copies_of([schedule], providers, now)
     warnings += copy_warnings([schedule], machine["metadata"].get("namespace"))
-    summary = f"for {schedule.kind} {schedule.name} of {file}"
-    return attrs.evolve(pattern, machine=machine, providers=tuple(copies), summary=summary), warnings
-
-
-def reference_to(schedule: Provider) -> dict[str, str]:
-    """Return the `spec.schedule` of a machine that follows this schedule."""
-    return {"apiVersion": schedule.api_version, "kind": schedule.kind, "name": schedule.name}
+    return attrs.evolve(pattern, machine=machine, providers=tuple(copies)), warnings
 
 
 def own_namespace(schedule: Provider) -> str | None:
@@ -91,19 +79,14 @@ def copy_warnings(schedules: Sequence[Provider], namespace: str | None) -> list[
 
 
 def copies_of(
-    followed: Sequence[Provider], providers: Sequence[Provider], file: str, now: datetime
+    followed: Sequence[Provider], providers: Sequence[Provider], now: datetime
 ) -> tuple[list[Manifest], list[Remark]]:
     """Return the manifests of the `followed` schedules and of their members, and warnings about only these.
 
-    The followed schedules are in one namespace, and among the `providers` of `file`.
+    The followed schedules are in one namespace, and among the `providers`.
     """
     copied = schedules_with_members(providers, followed[0].namespace, [(it.kind, it.name) for it in followed])
-    warnings = _lint_warnings(copied, followed, now)
-    if dropped := {key for each in copied for key in dropped_annotations(each.body)}:
-        names = join_first_names(dropped, MAX_NAMES_PER_NOTE)
-        text = f"the annotations {names} are not copied from {file}"
-        warnings.append(warning("AnnotationsNotCopied", file, text))
-    return [portable_manifest(each.body) for each in copied], warnings
+    return [portable_manifest(each.body) for each in copied], _lint_warnings(copied, followed, now)
 
 
 def _top_schedule(providers: Sequence[Provider], file: str) -> Provider:
@@ -125,11 +108,11 @@ def _lint_warnings(
     providers: Sequence[Provider], followed: Sequence[Provider], now: datetime
 ) -> list[Remark]:
     # Without a machine, lint would call a schedule unused. The user's pattern may be incomplete yet.
-    stock = with_value(
-        default_pattern(None, DEFAULT_ZONE).machine, "metadata.namespace", followed[0].namespace
-    )
+    stock = with_value(default_pattern(None).machine, "metadata.namespace", followed[0].namespace)
     followers = [
-        with_value(with_value(stock, "metadata.name", f"desk-{number}"), "spec.schedule", reference_to(each))
+        with_value(
+            with_value(stock, "metadata.name", f"desk-{number}"), "spec.schedule", reference_to(each.body)
+        )
         for number, each in enumerate(followed)
     ]
     fleet = Fleet(providers=tuple(providers), machines=Fleet.from_documents(followers).machines)

@@ -23,9 +23,10 @@ from typing import Final, NamedTuple, Protocol
 
 import attrs
 
-from fivespot.cli.init.rules.columns import CLUSTER_API_SHEET, COLUMNS, SPELLINGS, SheetKind
+from fivespot.cli.init.rules.columns import CLUSTER_API_SHEET, COLUMNS, HOUR_COLUMNS, SPELLINGS, SheetKind
 from fivespot.cli.shared.office_text import office_text
 from fivespot.core.errors import FivespotError
+from fivespot.core.library.fleet import Problem
 from fivespot.core.library.statements import grouped
 from fivespot.core.public.remarks import located
 from fivespot.core.texts.phrases import join_first_names, one_line
@@ -75,11 +76,13 @@ class SheetRow:
         line: the number of the row's first line in the file, from 1.
         cells: the cells that have a value, by the `column_name` of their column.
         surplus_cells: those to the right of the header's last cell, also if they are empty.
+        is_short: whether it has fewer cells than the header.
     """
 
     line: int
     cells: Mapping[str, str]
     surplus_cells: tuple[str, ...] = ()
+    is_short: bool = False
 
 
 @attrs.frozen
@@ -87,6 +90,7 @@ class Sheet:
     """A sheet. Each line with text is the header, begins a row, or is left out.
 
     Attributes:
+        file: its name in messages.
         header: the headings as they are typed.
         indexes: the index of each column in the header.
         heading_by_column: the heading of each column that was found under another name.
@@ -94,6 +98,7 @@ class Sheet:
         commented: the lines that are commented out, read as rows without their marks. Some may be prose.
     """
 
+    file: str
     rows: list[SheetRow]
     heading_by_column: Mapping[str, str]
     left_out: Mapping[LeftOut, Sequence[int]]
@@ -106,6 +111,17 @@ class Sheet:
     def heading(self, column: str) -> str:
         """Return a column's heading as it is typed, on one line. If it has no heading, return `column`."""
         return one_line(self.header[self.indexes[column]]) or column
+
+    def cell_problem(self, row: SheetRow, column: str, remedy: str) -> Problem:
+        """Return the problem of a cell; of the whole row if `column` is empty."""
+        field = self.heading(column) if column in self.indexes else column
+        value = row.cells.get(column)
+        return Problem(file=self.file, line=row.line, object="", field=field, value=value, remedy=remedy)
+
+    def column_problem(self, column: str, remedy: str) -> Problem:
+        """Return the problem of a column that the user may also ignore."""
+        remedy += f". Or else add --ignore {shlex.quote(self.heading(column))}"
+        return self.cell_problem(SheetRow(self.header_line, {}), column, remedy)
 
 
 @attrs.frozen
@@ -203,7 +219,15 @@ def read_sheet(
     renamed = {column: heading for column, heading in sources.items() if column != heading}
     lines_by_reason = {reason: numbers for reason, numbers in left_out.items() if numbers}
     return Sheet(
-        rows, renamed, lines_by_reason, kind, commented, header_record.cells, header_record.line, indexes
+        file,
+        rows,
+        renamed,
+        lines_by_reason,
+        kind,
+        commented,
+        header_record.cells,
+        header_record.line,
+        indexes,
     )
 
 
@@ -234,7 +258,7 @@ def _other_spellings(
     unused_headings = set(header).difference(used, mapped.values())
     headings = {}
     for column, spellings in SPELLINGS.items():
-        if column not in kind.columns or column in header:
+        if column not in (*kind.columns, *HOUR_COLUMNS) or column in header:
             continue
         for spelling in spellings:
             if spelling in unused_headings:
@@ -247,7 +271,7 @@ def _sheet_row(record: _Record, columns: Mapping[int, Sequence[str]], width: int
     cells = {
         name: _decoded(cell) for at, cell in enumerate(record.cells[:width]) if cell for name in columns[at]
     }
-    return SheetRow(line=record.line, cells=cells, surplus_cells=tuple(record.cells[width:]))
+    return SheetRow(record.line, cells, tuple(record.cells[width:]), is_short=len(record.cells) < width)
 
 
 def _column_indexes(header: Sequence[str], sources: Mapping[str, str]) -> dict[str, int]:

@@ -1,5 +1,6 @@
 """Recognises placeholders such as `TBD`, and turns the text of a cell into a name or a label."""
 
+import hashlib
 import re
 import unicodedata
 from typing import Final
@@ -11,6 +12,8 @@ _PLACEHOLDER: Final = re.compile(
     re.IGNORECASE,
 )
 """Marks, errors of formulas, lists that PowerShell did not expand, and the usual words."""
+_MAX_NAME_LENGTH: Final = 63
+"""The CRD refuses longer machine names."""
 
 
 def is_placeholder(cell: str) -> bool:
@@ -47,6 +50,14 @@ def as_label(text: str, marks: str = "._-") -> str:
 def as_name(text: str) -> str:
     """Turn a text into an object name, such as `Desk 9` or `DESK_9` into `desk-9`."""
     return as_label(text, ".-").lower()
+
+
+def shortened_name(name: str) -> str:
+    """Return a name that fits a machine. A shortened one ends with a digest, to stay unique."""
+    if len(name) <= _MAX_NAME_LENGTH:
+        return name
+    digest = hashlib.sha256(name.encode()).hexdigest()[:8]
+    return f"{name[: _MAX_NAME_LENGTH - len(digest) - 1].rstrip('.-')}-{digest}"
 
 
 def with_plain_separators(text: str) -> str:

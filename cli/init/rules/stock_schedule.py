@@ -1,183 +1,167 @@
-"""Keep the built-in (stock) schedule of `5spot init` from replacing a schedule that the cluster has.
+"""The built-in (*stock*) hours, and `--schedule NAME`: the two cases in which the cluster's schedule wins.
 
-A *namesake* is a stored schedule, of any kind, that has the name of the machines' schedule.
+The user has not written the stock hours. So they replace no stored schedule, and no machine's other hours.
+`wanted` has the manifests of one namespace, and `stored` its objects.
 """
 
-from collections.abc import Sequence
+from collections.abc import Mapping
+from typing import Final
 
 import attrs
 
 from fivespot.cli.init.rules.existing import (
-    Existing,
+    MAX_NAMES_PER_NOTE,
+    Key,
     Manifest,
     Output,
     differing_fields,
     edit_command,
-    export_remedy,
+    full_spec,
     key_of,
     label_of,
-    references_of,
+    reference_to,
+    schedule_of,
 )
+from fivespot.cli.init.rules.generated import is_generated
 from fivespot.cli.init.rules.hours_text import hours_text
-from fivespot.cli.init.rules.pattern import with_value
+from fivespot.cli.init.rules.portable import unchanging_manifest
 from fivespot.cli.init.rules.spelling import as_name
 from fivespot.core.api.kinds import TIME_BASED
+from fivespot.core.errors import FivespotError
 from fivespot.core.kubernetes.bodies import value_at
-from fivespot.core.names import LAST_APPLIED, MACHINE_KIND
-from fivespot.core.public.remarks import Remark, info, warning
+from fivespot.core.names import MACHINE_KIND
+from fivespot.core.public.remarks import Remark, info
+from fivespot.core.texts.phrases import join_first_names
 from fivespot.core.times import zones
 
-
-@attrs.frozen(kw_only=True)
-class StockSchedule:
-    """Which options the user has given for the built-in (stock) schedule.
-
-    Attributes:
-        has_name: whether `--schedule` is given.
-        has_zone: whether `--timezone` is given.
-    """
-
-    has_name: bool
-    has_zone: bool
+STOCK_NAME: Final = "out-of-hours"
+STOCK_TYPE: Final = {"apiVersion": TIME_BASED.api_version, "kind": TIME_BASED.name}
 
 
-def with_stored_schedule(
-    wanted: Output, stock: StockSchedule, stored: Sequence[Manifest], updated: Sequence[Manifest] = ()
+def stock_spec(zone: str) -> Manifest:
+    """Return the spec that lends from 19:00 to 07:00, and at weekends."""
+    windows = [
+        {"days": ["mon-fri"], "start": "19:00", "end": "07:00"},
+        {"days": ["sat-sun"], "start": "07:00", "end": "07:00"},
+    ]
+    return {"timezone": zone, "windows": windows}
+
+
+def stock_name(zone: str) -> str:
+    """Return the name of the stock hours in a zone, for a namespace that has several zones."""
+    return f"{STOCK_NAME}-{as_name(zone)}"
+
+
+def has_stock_hours(schedule: Manifest) -> bool:
+    """Whether a schedule has the unedited stock hours, in any zone."""
+    return full_spec(schedule) == full_spec({**schedule, "spec": stock_spec(_zone(schedule))})
+
+
+def with_stock_schedule(
+    wanted: Output, stored: Mapping[Key, Manifest], zone: str, *, is_named: bool
 ) -> Output:
-    """Return `wanted`, changed so that its stock schedule replaces no namesake.
+    """Return the machines with the stock hours in `zone`.
 
-    If a namesake conflicts with it, the machines follow that namesake or a renamed stock schedule. A note
-    reports the change.
-
-    Args:
-        wanted: the stock schedule and its machines, in one namespace.
-        stock: which options the user has given for the schedule.
-        stored: the objects of that namespace.
-        updated: the stored machines that the output replaces.
+    If the user has named the zone, and the cluster's `out-of-hours` has another, the name includes the zone.
     """
-    (schedule,) = wanted.providers
-    name = schedule["metadata"]["name"]
-    namesakes = [body for body in stored if body["metadata"]["name"] == name and body["kind"] != MACHINE_KIND]
-    # `--schedule NAME` may name a stored schedule of another kind than the stock schedule's.
-    other_kind_reference = (
-        _reference_to_other_kind(name, namesakes, [*updated, *stored]) if stock.has_name else None
-    )
-    if other_kind_reference:
-        text = f"the machines follow the cluster's {other_kind_reference['kind']} {name}"
-        machines = _machines_following(wanted, other_kind_reference)
-        notes = [info("StoredScheduleFollowed", name, text)]
-        return Output(providers=[], machines=machines, follows_stored=True, notes=notes)
-    namesake = next((body for body in namesakes if body["kind"] == TIME_BASED.name), None)
-    if namesake is None:
-        return attrs.evolve(wanted, has_stock_stand_in=stock.has_name)
-    if not differing_fields(schedule, namesake):
-        return wanted
-    # The user has named the stored schedule with `--schedule`, or an updated machine follows it already.
-    has_chosen_stored = stock.has_name or any(key_of(namesake) in references_of(body) for body in updated)
-    has_other_zone = stock.has_zone and zones.canonical(_zone(namesake)) != zones.canonical(_zone(schedule))
-    if has_other_zone and not has_chosen_stored:
-        return _with_zone_in_name(wanted, stock, stored, _zone(namesake))
-    return _following_stored(
-        wanted, namesake, ignores_timezone=has_other_zone, is_chosen_by_user=has_chosen_stored
-    )
+    usual = stored.get((TIME_BASED.name, STOCK_NAME))
+    name = stock_name(zone) if is_named and usual and _zone(usual) != zone else STOCK_NAME
+    metadata = {"name": name, "namespace": wanted.machines[0]["metadata"]["namespace"]}
+    schedule = {**STOCK_TYPE, "metadata": metadata, "spec": stock_spec(zone)}
+    return attrs.evolve(wanted.following(reference_to(schedule)), providers=[schedule])
 
 
-def _following_stored(
-    wanted: Output, namesake: Manifest, *, ignores_timezone: bool, is_chosen_by_user: bool
+def with_stored_hours(wanted: Output, stored: Mapping[Key, Manifest], *, knows_zone: bool) -> Output:
+    """Return `wanted` with the stored schedule in place of each stock one of its name.
+
+    The output keeps a copy, because Flux would delete what an earlier output had and this one lacks.
+
+    Raises:
+        FivespotError: stock hours are new, and their zone is unknown.
+    """
+    providers = []
+    notes = []
+    for schedule in wanted.providers:
+        namesake = stored.get(key_of(schedule))
+        if namesake is None and not knows_zone:
+            raise FivespotError(
+                "the stock hours need the hosts' time zone, and this computer is set to UTC or to no known "
+                "zone; add --timezone AREA/CITY, or --timezone UTC"
+            )
+        is_edited = namesake is not None and differing_fields(schedule, namesake)
+        providers.append(unchanging_manifest(namesake) if namesake and is_edited else schedule)
+        text = f"the stock hours lend from 19:00 to 07:00, and at weekends, in {_zone(schedule)}"
+        notes.append(_following_note(namesake) if namesake else info("StockHours", "", text))
+    return attrs.evolve(wanted, providers=providers, notes=notes)
+
+
+def require_no_hours_replaced(
+    wanted: Output, stored: Mapping[Key, Manifest], *, is_stock: bool, names_zone: bool
+) -> None:
+    """Raise FivespotError if a stored machine would lose its hours by a forgotten option or column.
+
+    The stock hours replace only unedited stock hours, and only if the user names the zone. A schedule of the
+    user replaces none from the columns of a sheet: it may be their freeze.
+    """
+    moved: dict[str, list[str]] = {}
+    for machine in wanted.machines:
+        old = schedule_of(stored.get(key_of(machine), machine))
+        if old == schedule_of(machine):
+            continue
+        is_of_sheet = old in stored and is_generated(stored[old])
+        is_new_zone = names_zone and old in stored and has_stock_hours(stored[old])
+        if (is_stock and not is_new_zone) or (is_of_sheet and not is_stock):
+            moved.setdefault(old[1], []).append(machine["metadata"]["name"])
+    if moved:
+        followers = ", ".join(f"{join_first_names(names)} ({name})" for name, names in moved.items())
+        raise FivespotError(
+            f"{schedule_of(wanted.machines[0])[1]} would replace the hours of {followers}; to keep them, "
+            "use the columns and the --schedule of the last run; to replace them, add --overwrite"
+        )
+
+
+def following_stored(
+    wanted: Output, stored: Mapping[Key, Manifest], name: str, zone: str | None, advice: str
 ) -> Output:
-    label = label_of(namesake)
-    text = f"the machines follow the cluster's {label}, which is not changed: {hours_text(namesake)}"
-    if ignores_timezone:
-        remedy = f"to change it: {edit_command(namesake)}"
-        note = warning("TimezoneIgnored", label, f"--timezone is ignored: {text}", remedy)
-    elif not is_chosen_by_user:
-        remedy = "for other hours, name a new schedule with --schedule NAME"
-        note = warning("StoredScheduleNotChosen", label, text, remedy)
-    else:
-        note = info("StoredScheduleFollowed", label, text)
-    # Copy the stored schedule into the output. If this output replaces an earlier file that had the schedule,
-    # Flux would otherwise delete the schedule from the cluster.
-    return attrs.evolve(wanted, providers=[_unchanging_manifest(namesake)], follows_stored=True, notes=[note])
+    """Return the machines with the stored schedule `name`, of any kind. `zone` is that of `--timezone`.
 
-
-def _with_zone_in_name(
-    wanted: Output, stock: StockSchedule, stored: Sequence[Manifest], other_zone: str
-) -> Output:
-    """Return the manifests with the time zone in the name of their schedule, and a note that says why.
-
-    The cluster has a schedule of the usual name in `other_zone`, which would lend the new hosts at the wrong
-    hours. The new name is checked against the `stored` objects, too.
+    Raises:
+        FivespotError: no schedule has the name, or several do, or it has another zone. `advice` is for the
+            first case.
     """
-    (schedule,) = wanted.providers
-    usual_name = schedule["metadata"]["name"]
-    name = f"{usual_name}-{as_name(_zone(schedule).replace('+', '-plus-'))}"
-    reference = {**wanted.machines[0]["spec"]["schedule"], "name": name}
-    renamed = Output(
-        providers=[with_value(schedule, "metadata.name", name)],
-        machines=_machines_following(wanted, reference),
-    )
-    # `has_name` prevents a second renaming if the cluster has a schedule of the new name, too.
-    checked = with_stored_schedule(renamed, attrs.evolve(stock, has_name=True), stored)
-    why = f"the cluster's {usual_name} has the time zone {other_zone}"
-    note = info("ScheduleNamedByZone", name, f"the schedule is called {name}, because {why}")
-    return attrs.evolve(checked, has_stock_stand_in=False, notes=[note, *checked.notes])
+    schedules = {key: body for key, body in stored.items() if key[0] != MACHINE_KIND}
+    machines = [body for key, body in stored.items() if key[0] == MACHINE_KIND]
+    # A kind that the machines follow wins. The user may lack the right to read it.
+    found = {schedule_of(it): it["spec"]["schedule"] for it in machines if schedule_of(it)[1] == name}
+    found = found or {key: reference_to(body) for key, body in schedules.items() if key[1] == name}
+    namespace = wanted.machines[0]["metadata"]["namespace"]
+    if not found:
+        known = join_first_names({name for _, name in schedules}, MAX_NAMES_PER_NOTE)
+        others = f", which has {known}" if known else ""
+        raise FivespotError(f"--schedule {name}: no such schedule in namespace {namespace}{others}; {advice}")
+    if len(found) > 1:
+        raise FivespotError(
+            f"--schedule {name}: a {' and a '.join(sorted(kind for kind, _ in found))} have this name; "
+            f"give --schedule FILE with the output of: kubectl get KIND {name} -n {namespace} -o yaml"
+        )
+    ((key, reference),) = found.items()
+    schedule = schedules.get(key)
+    if schedule is None:
+        return wanted.following(reference)
+    if zone is not None and (key[0] != TIME_BASED.name or _zone(schedule) != zone):
+        raise FivespotError(
+            f"--timezone {zone} does not change {label_of(schedule)} ({hours_text(schedule)}); "
+            f"remove the option, or run: {edit_command(schedule)}"
+        )
+    # An earlier output may have created a schedule of this kind.
+    copies = [unchanging_manifest(schedule)] if key[0] == TIME_BASED.name else []
+    return attrs.evolve(wanted.following(reference), providers=copies, notes=[_following_note(schedule)])
 
 
-def _reference_to_other_kind(
-    name: str, namesakes: Sequence[Manifest], stored: Sequence[Manifest]
-) -> Manifest | None:
-    """Return a reference to the stored schedule `name` if it is no TimeBasedSpotSchedule; else None."""
-    # Look at the machines first: of several kinds with this name, keep the one that they follow.
-    references = (value_at(body, "spec", "schedule") or {} for body in stored if body["kind"] == MACHINE_KIND)
-    followed = next((reference for reference in references if reference.get("name") == name), None)
-    if followed is not None and followed["kind"] != TIME_BASED.name:
-        return followed
-    if not namesakes or any(body["kind"] == TIME_BASED.name for body in namesakes):
-        return None
-    return {"apiVersion": namesakes[0]["apiVersion"], "kind": namesakes[0]["kind"], "name": name}
-
-
-def namesake_warnings(wanted: Output, existing: Existing) -> list[Remark]:
-    """Warn of each namesake of another kind, which could be mistaken for the wanted machines' schedule.
-
-    Also warn if the cluster may have the schedule that `--schedule` names. All wanted machines follow the
-    same schedule.
-    """
-    kind, name = next(references_of(wanted.machines[0]))
-    warnings = []
-    for body in existing.here:
-        if body["metadata"]["name"] == name and body["kind"] not in (kind, MACHINE_KIND):
-            text = f"the machines follow {kind} {name}, and not the cluster's {label_of(body)}"
-            remedy = f"to follow that one, {export_remedy(body['kind'], name, body['metadata']['namespace'])}"
-            warnings.append(warning("NamesakeNotFollowed", label_of(body), text, remedy))
-    if wanted.has_stock_stand_in and existing.why_unsearched:
-        warnings.append(unsearched_warning(name, existing.why_unsearched))
-    return warnings
-
-
-def unsearched_warning(name: str, why: str) -> Remark:
-    """Return the warning that the built-in schedule has the `name` of one that the cluster may have."""
-    text = f"the printed schedule {name} has the stock hours, and it is unknown whether the cluster has one"
-    remedy = "to follow a schedule of your own, write --schedule FILE"
-    return warning("ScheduleUnsearched", name, f"{text} of that name: {why}", remedy)
-
-
-def _machines_following(wanted: Output, reference: Manifest) -> list[Manifest]:
-    return [with_value(body, "spec.schedule", dict(reference)) for body in wanted.machines]
+def _following_note(schedule: Manifest) -> Remark:
+    text = f"the machines follow the cluster's {label_of(schedule)}: {hours_text(schedule)}"
+    return info("StoredScheduleFollowed", "", text)
 
 
 def _zone(schedule: Manifest) -> str:
-    return value_at(schedule, "spec", "timezone") or zones.DEFAULT_ZONE
-
-
-def _unchanging_manifest(stored: Manifest) -> Manifest:
-    """Return a manifest whose apply does not change the stored schedule."""
-    metadata = {key: stored["metadata"][key] for key in ("name", "namespace")}
-    for field in ("labels", "annotations"):
-        texts = stored["metadata"].get(field) or {}
-        if kept := {key: text for key, text in texts.items() if key != LAST_APPLIED}:
-            metadata[field] = kept
-    # Omit the default `enabled: true`, which the server adds. Applying a file with it would switch the
-    # schedule on again after a user has disabled it.
-    spec = {key: value for key, value in stored["spec"].items() if (key, value) != ("enabled", True)}
-    return {"apiVersion": stored["apiVersion"], "kind": stored["kind"], "metadata": metadata, "spec": spec}
+    return zones.canonical(value_at(schedule, "spec", "timezone") or "UTC").replace("Etc/UTC", "UTC")

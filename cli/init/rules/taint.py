@@ -8,7 +8,7 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any, Final
 
-from fivespot.cli.init.rules.existing import MAX_NAMES_PER_NOTE
+from fivespot.cli.init.rules.existing import MAX_NAMES_PER_NOTE, Manifest
 from fivespot.cli.init.rules.pattern import list_at, with_value, without
 from fivespot.cli.init.rules.reclaim import requires_agent
 from fivespot.cli.init.rules.report import step
@@ -28,17 +28,17 @@ _BOOTSTRAP: Final = "spec.bootstrapSpec.spec"
 _KUBELET_FLAG: Final = "register-with-taints"
 
 
-def is_tainted(machine: Mapping[str, Any]) -> bool:
+def is_tainted(machine: Manifest) -> bool:
     """Return whether `nodeTaints` of a valid manifest has the taint that marks a Node as lent."""
     return has_taint(machine["spec"].get("nodeTaints"), LENT_LABEL_AND_TAINT, LENT_VALUE)
 
 
-def registers_with_lent_taint(machine: Mapping[str, Any]) -> bool:
+def registers_with_lent_taint(machine: Manifest) -> bool:
     """Return whether the bootstrap spec makes the kubelet register with the taint that marks a lent Node."""
     return has_taint(machine["spec"].get("bootstrapSpec"), LENT_LABEL_AND_TAINT, LENT_VALUE)
 
 
-def with_taint(machine: Mapping[str, Any]) -> Mapping[str, Any]:
+def with_taint(machine: Manifest) -> Manifest:
     """Return a valid manifest with the taint that marks a Node as lent.
 
     The taint is added to `nodeTaints`. It is also added to the taints with which the kubelet registers, if
@@ -63,7 +63,7 @@ def with_taint(machine: Mapping[str, Any]) -> Mapping[str, Any]:
     return machine if registers_with_lent_taint(machine) else _registering_with(machine, TAINT, _TAINT_OBJECT)
 
 
-def without_taint(machine: Mapping[str, Any]) -> Mapping[str, Any]:
+def without_taint(machine: Manifest) -> Manifest:
     """Return a valid manifest without the lent taint. Raise FivespotError if its kubelet sets it."""
     if registers_with_lent_taint(machine):
         raise FivespotError(
@@ -78,14 +78,14 @@ def without_taint(machine: Mapping[str, Any]) -> Mapping[str, Any]:
     )
 
 
-def with_startup_taint(machine: Mapping[str, Any]) -> Mapping[str, Any]:
+def with_startup_taint(machine: Manifest) -> Manifest:
     """Return a valid manifest for Cluster API with the start-up taint, if its place is known."""
     if has_taint(machine["spec"]["bootstrapSpec"], AGENT_TAINT):
         return machine
     return _registering_with(machine, _STARTUP_TAINT, _STARTUP_OBJECT)
 
 
-def _registering_with(machine: Mapping[str, Any], text: str, taint: Mapping[str, str]) -> Mapping[str, Any]:
+def _registering_with(machine: Manifest, text: str, taint: Mapping[str, str]) -> Manifest:
     kind = value_at(machine, "spec", "bootstrapSpec", "kind")
     if kind not in KUBELET_TAINTS:
         return machine
@@ -99,7 +99,7 @@ def _registering_with(machine: Mapping[str, Any], text: str, taint: Mapping[str,
     return with_value(machine, path, [*present, dict(taint) if kind == "KubeadmConfig" else text])
 
 
-def taint_notes(machines: Sequence[Mapping[str, Any]]) -> list[Remark]:
+def taint_notes(machines: Sequence[Manifest]) -> list[Remark]:
     """Return the notes on which pods may run on the hosts of the printed machines."""
     notes = []
     untainted = [
@@ -109,8 +109,9 @@ def taint_notes(machines: Sequence[Mapping[str, Any]]) -> list[Remark]:
     ]
     has_tainted = len(untainted) < len(machines)
     if has_tainted:
-        remedy = f"let pods tolerate {TAINT}, and keep one untainted worker for CoreDNS; see {_PAGE}"
-        notes.append(step("TolerateTaint", remedy))
+        notes.append(
+            step("TolerateTaint", f"let pods tolerate {TAINT}; keep one untainted worker for CoreDNS")
+        )
     if untainted:
         hosts = join_first_names(untainted, MAX_NAMES_PER_NOTE) if has_tainted else "these hosts"
         notes.append(step("AddTaint", f"add --taint, or any pod may run on {hosts}; see {_PAGE}"))
@@ -119,7 +120,7 @@ def taint_notes(machines: Sequence[Mapping[str, Any]]) -> list[Remark]:
     return [*notes, *filter(None, map(_late_taint_warning, joining))]
 
 
-def _late_taint_warning(machine: Mapping[str, Any]) -> Remark | None:
+def _late_taint_warning(machine: Manifest) -> Remark | None:
     bootstrap = machine["spec"]["bootstrapSpec"]
     missing = []
     if is_tainted(machine) and not registers_with_lent_taint(machine):

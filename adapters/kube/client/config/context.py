@@ -16,6 +16,7 @@ from fivespot.adapters.kube.client.config.plugin import Issued, Plugin, plugin_o
 from fivespot.adapters.kube.client.config.proxy import is_loopback, is_proxy_url, is_url, proxy_of_environment
 from fivespot.adapters.kube.client.errors import NoCluster, NoKubeconfig
 from fivespot.adapters.kube.client.service_account import InCluster
+from fivespot.adapters.node.files import is_missing
 from fivespot.core.kubernetes.distributions import DISTRIBUTIONS, Distribution
 from fivespot.core.texts.phrases import is_one_word, join_first_names
 
@@ -132,6 +133,12 @@ def _why_no_kubeconfig(kubeconfig: str | None, *, in_pod: bool) -> str:
     variable = os.environ.get("KUBECONFIG")
     why = f"no file in $KUBECONFIG exists ({variable})" if variable else "there is no ~/.kube/config"
     return why if in_pod else f"{why}, and this process does not run in a pod"
+
+
+def may_have_admin_kubeconfig(distributions: Iterable[Distribution] = DISTRIBUTIONS) -> bool:
+    """Whether the kubectl of a distribution such as k3s may find a kubeconfig here that we do not use."""
+    paths = [each.admin_kubeconfig for each in distributions if each.admin_kubeconfig]
+    return not os.environ.get("KUBECONFIG") and not all(map(is_missing, paths))
 
 
 def kubeconfig_advice(distributions: Iterable[Distribution] = DISTRIBUTIONS) -> str:

@@ -1,0 +1,179 @@
+"""Find the unused columns that evidently say who is lent, when, where, or for which programs.
+
+A fleet without such a column would not be the sheet's, so the user has to use it or to `--ignore` it. The
+evidence is a heading, or the sort of the cells. A rule for all unused columns would refuse every export.
+
+No advice fills in a value: `Opt out=x` would lend just the wrong hosts.
+"""
+
+import contextlib
+import difflib
+import functools
+import re
+import shlex
+from collections.abc import Collection, Iterator, Sequence
+from datetime import datetime
+from typing import Final
+
+from fivespot.cli.init.rules.answers import ANSWERS, YES
+from fivespot.cli.init.rules.column_lookup import caseless
+from fivespot.cli.init.rules.columns import DAYS, HOURS, ZONE
+from fivespot.cli.init.rules.sheet import Sheet, SheetRow, column_name
+from fivespot.cli.init.rules.spelling import with_plain_separators
+from fivespot.core.library.fleet import Problem
+from fivespot.core.schedule.typed_hours import TwoReadings, read_days, read_hours
+from fivespot.core.texts.phrases import join_first_names
+from fivespot.core.times import zones
+
+_LENDING: Final = "lend(able|ing)?|opt(ed|s)?_?(in|out)|participat(es?|ing|ion)|tak(es?|ing)_?part|agree[ds]"
+"""Words that have no other meaning in an inventory, and so count anywhere in a heading."""
+_SWITCH: Final = (
+    "(en|dis)abled?|active|available|lent|borrow(able)?|shar(ed?|e?able|ing)|(in|ex)cluded?|exempt(ed)?"
+    "|skip(ped)?|ignored?|omit|leaveout|consent(ed|s)?|inpool|pooled|5spot|killswitch"
+)
+"""Words that count only among fillers: `Is active` does, but `Last active` and `Shared folder` do not."""
+_FILLERS: Final = (
+    "(do|not?|dont|never|is|can|may|be|ok(ay)?|to|in|from|for|with|the|this|it"
+    "|host|node|machine|desk|computer|pc|owner|pool|cluster|fleet|5spot|yn|yes|true|false){0,4}"
+)
+_NEGATIVE: Final = "out|no|n.?t|never|dis|inactive|ex|skip|ignore|omit|kill"
+"""Under a heading on who is lent, these parts make a yes keep the host out."""
+_PROGRAMS: Final = r"prog(ram[a-z]*|s)?|app(lication)?s?|software|process(es)?|commands?|executables?|kill\w*"
+_OPTIONS: Final = (
+    "on_?(unlock|load)|away_?for|keep_?awake|wake_?up|owner_?first|rejoin(_?after)?|taints?"
+    "|reserved?_(memory|disk)"
+)
+_CLOCK: Final = re.compile(r"\d\d?(:\d\d){1,2}( ?[ap]m)?|\d\d? ?[ap]m")
+_BARE_CLOCK: Final = re.compile(r"\d\d?([.:h]\d\d){0,2} ?([ap]m|h)?")
+_SHORTEST_SHIFT_SECONDS: Final = 4 * 3600
+_EARLIEST_SHIFT_SECONDS: Final = 6 * 3600
+_MAX_SAMPLE: Final = 200
+
+
+def column_problems(
+    sheet: Sheet,
+    chosen: Sequence[SheetRow],
+    unused: Collection[str],
+    in_use: Collection[str],
+    zone: str | None,
+    now: datetime,
+) -> Iterator[Problem]:
+    """Yield a problem for each doubtful one of the `unused` columns.
+
+    `in_use` are the known columns that have a source already. A row without its own zone gets `zone`.
+    """
+    without_zone = [row for row in chosen if ZONE not in in_use or (zone and ZONE not in row.cells)]
+    for column in unused if chosen else ():
+        heading = sheet.heading(column)
+        cells = _sample(chosen, column)
+        if cells and not sheet.header[sheet.indexes[column]]:
+            remedy = "it has values, but no heading; write one, or put a whole list into one cell"
+            yield sheet.column_problem(column, remedy)
+            continue
+        if _says_who(sheet, chosen, column):
+            doubt = f"which hosts to lend; if so, add --only {shlex.quote(f'{heading}=VALUE')}"
+        else:
+            doubt = _doubt(heading, cells, in_use) if cells else ""
+        if doubt := doubt or _doubt_of_places(heading, _sample(without_zone, column), zone, now):
+            yield sheet.column_problem(column, f"this column may say {doubt}")
+
+
+def _sample(rows: Sequence[SheetRow], column: str) -> list[str]:
+    return [*{row.cells[column]: None for row in rows if column in row.cells}][:_MAX_SAMPLE]
+
+
+def _has_word(words: str, heading: str) -> bool:
+    return re.search(f"(?<![a-z])({words})(?![a-z])", column_name(heading)) is not None
+
+
+def _says_who(sheet: Sheet, chosen: Sequence[SheetRow], column: str) -> bool:
+    heading = sheet.heading(column)
+    # Drop a remark in brackets. Drop the separators too, because `DoNotLend` has none.
+    letters = re.sub(r"\([^()]*\)|\[[^][]*\]|[\W_]", "", heading.lower())
+    is_switch = re.fullmatch(f"{_FILLERS}({_LENDING}|{_SWITCH}){_FILLERS}", letters) is not None
+    # `Shared with` has people's names.
+    is_on_lending = _has_word(_LENDING, heading) or (is_switch and not letters.endswith(("with", "to")))
+    if is_on_lending and re.search(_NEGATIVE, letters.replace("node", "")):
+        return True
+    if all(caseless(row.cells.get(column, "")) in YES for row in chosen):  # as Active Directory's `Enabled`
+        return False
+    # A reason may follow an answer, as in `No - refused`; but `No GPU` is none.
+    cells = [re.split(r" ?[(,:]| - ", caseless(row.cells.get(column, "")))[0] for row in sheet.rows]
+    # Exports have many flags that are the same for each host.
+    is_constant = len(cells) > len({*cells}) == 1
+    has_answers = 2 * sum(cell in ANSWERS for cell in cells) > sum(map(bool, cells)) and not is_constant
+    return is_on_lending or has_answers or heading.endswith(("?", "\uff1f"))
+
+
+def _doubt(heading: str, cells: Sequence[str], in_use: Collection[str]) -> str:
+    def use(column: str) -> str:
+        name = column.replace("_", "-")
+        if column in in_use:
+            return f"move its values into the column {name}"
+        return f"add --column {shlex.quote(f'{name}={heading}')}"
+
+    def most(matches: Iterator[object]) -> bool:
+        return 2 * sum(map(bool, matches)) >= len(cells)
+
+    name = column_name(heading)
+    clock = _BARE_CLOCK if _has_word("start|begin|from|end|until", heading) else _CLOCK
+    if most(clock.fullmatch(caseless(cell)) for cell in cells):
+        return "when the owner comes or goes; if so, write both times into a column working-hours"
+    is_count = all(cell.isdigit() for cell in cells)  # as `Power-on hours`
+    is_on_hours = name == "window" or (_has_word("schedules?|hours|timetable", heading) and not is_count)
+    if is_on_hours or most(map(_has_hours, cells)):
+        by_name = f"if it names schedules, add --schedule FILE --schedule-by {shlex.quote(heading)}"
+        return f"when the host is free; if the owner works then, {use(HOURS)}; {by_name}"
+    if most(map(_has_days, cells)) or (_has_word("(week|work)?days", heading) and not is_count):
+        return f"on which days the owner works; if so, {use(DAYS)}"
+    if _has_word("time_?zone|tz", heading):
+        return f"where the host is; if so, {use(ZONE)}"
+    if re.fullmatch(_OPTIONS, name):
+        return "how to lend, but only an option sets that, for all rows; if so, split the sheet"
+    if _has_word(_PROGRAMS, heading) or difflib.get_close_matches(name, ["programs"], cutoff=0.8):
+        return f"which programs give the host back; if so, {use('programs')}"
+    return ""
+
+
+def _has_hours(cell: str) -> bool:
+    try:  # the room 2-14 is no working day
+        shifts = read_hours(cell)
+    except TwoReadings:
+        return re.match(r"24|0?([6-9]|1[01])(?!\d)", cell) is not None
+    except ValueError:
+        return False
+    return any(
+        it.days or (it.start >= _EARLIEST_SHIFT_SECONDS and it.end - it.start >= _SHORTEST_SHIFT_SECONDS)
+        for it in shifts
+    )
+
+
+def _has_days(cell: str) -> bool:
+    with contextlib.suppress(ValueError):
+        return len(read_days(cell)) > 1  # a single `Sun` may be a vendor, or a person
+    return False
+
+
+def _doubt_of_places(heading: str, cells: Sequence[str], assumed_zone: str | None, now: datetime) -> str:
+    found = [zone for cell in cells if (zone := _zones_by_place().get(with_plain_separators(cell)))]
+    # The tz database lacks many cities. But one person called Sofia says nothing.
+    compared = {*found, assumed_zone} if assumed_zone and len(found) == len(cells) else {*found}
+    seasons = [now.replace(month=month, day=1) for month in (1, 7)]
+    clocks = {tuple(at.astimezone(zones.zone(zone)).utcoffset() for at in seasons) for zone in compared}
+    if 3 * len(found) < len(cells) or len(clocks) <= 1:
+        return ""
+    if all("/" in cell for cell in cells):
+        return f"where the host is; if so, add --column {shlex.quote(f'timezone={heading}')}"
+    return f"where the host is; if so, write {join_first_names({*found}, 5)} into a column timezone"
+
+
+@functools.cache
+def _zones_by_place() -> dict[str, str]:
+    """Return the zone of each `Area/City`, and of each city. `Australia/North` is no city."""
+    full = {name: zones.canonical(name) for name in sorted(zones.names()) if "/" in name}
+    cities = {
+        name.rpartition("/")[2]: zone
+        for name, zone in full.items()
+        if name.startswith(("Africa", "America", "Asia", "Europe")) or (name == zone and name[:3] != "Etc")
+    }
+    return {with_plain_separators(place): zone for place, zone in (full | cities).items()}

@@ -1,0 +1,111 @@
+"""The schedules that machines followed before, and that the output no longer has.
+
+`before` and `after` are the objects of one namespace, by key. A plain apply deletes nothing. An apply that
+prunes deletes what the output lacks.
+"""
+
+import shlex
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from datetime import datetime
+
+from fivespot.cli.init.rules.existing import Key, Manifest, key_of, schedule_of, with_dependencies
+from fivespot.cli.init.rules.generated import is_generated
+from fivespot.cli.init.rules.portable import unchanging_manifest
+from fivespot.cli.init.rules.report import step
+from fivespot.cli.init.rules.stock_schedule import STOCK_NAME
+from fivespot.core.api.kinds import COMPOSITE, TIME_BASED
+from fivespot.core.errors import FivespotError
+from fivespot.core.kubernetes.bodies import name_of
+from fivespot.core.names import MACHINE_KIND
+from fivespot.core.public.remarks import Remark, warning
+from fivespot.core.texts.phrases import join_first_names
+
+
+def require_dates_kept(
+    moves: Iterable[tuple[Key, Key]],
+    before: Mapping[Key, Manifest],
+    providers: Sequence[Manifest],
+    now: datetime,
+) -> None:
+    """Raise FivespotError if the hours of a sheet would end a freeze, or other dates that machines obey.
+
+    `moves` has the old and the new schedule of each machine. A schedule of the user's file may lose dates.
+    """
+    today = now.date().isoformat()
+    after = {key_of(body): body for body in providers}
+    lost: dict[str, set[str]] = {}
+    for old, new in set(moves):
+        of_file = {
+            key for key in with_dependencies([new], after) if key not in after or not is_generated(after[key])
+        }
+        kept = {date for key in of_file for date in _dates(key, after.get(key), today)}
+        for key in {*with_dependencies([old], before)} - of_file:
+            if dates := _dates(key, before.get(key), today) - kept:
+                lost.setdefault(key[1], set()).update(dates)
+    if lost:
+        names = ", ".join(f"{name} ({join_first_names(dates)})" for name, dates in sorted(lost.items()))
+        raise FivespotError(
+            f"the machines obey {names}, and the output lacks that; "
+            "give it as a further condition with --schedule FILE, or drop it with --overwrite"
+        )
+
+
+def _dates(key: Key, body: Manifest | None, today: str) -> set[str]:
+    """Return what a schedule says besides its weekly hours, unless that is past."""
+    if key[0] != TIME_BASED.name:
+        return set() if key[0] == COMPOSITE.name and body else {f"a {key[0]}"}
+    spec = (body or {}).get("spec") or {}
+    overridden = (dates for override in spec.get("overrides") or () for dates in override["dates"])
+    dates = {
+        str(it) for it in (*(spec.get("holidays") or ()), *overridden) if str(it)[-len(today) :] >= today
+    }
+    if str(spec.get("validFrom") or "") > today:
+        dates.add(f"validFrom: {spec['validFrom']}")
+    if spec.get("validThrough"):
+        dates.add(f"validThrough: {spec['validThrough']}")
+    return dates | {"enabled: false"} if spec.get("enabled") is False else dates
+
+
+def schedules_to_keep(
+    printed: Sequence[Manifest], before: Mapping[Key, Manifest], offered: Collection[Key]
+) -> list[Manifest]:
+    """Return the stored schedules that only switched-off machines follow, if an earlier output had them.
+
+    `offered` are the schedules of the user's file.
+    """
+    new = {key_of(body): body for body in printed}
+    return [
+        unchanging_manifest(before[key])
+        for key in with_dependencies(new, {**before, **new})
+        if key in before and key not in new
+        if key in offered or is_generated(before[key]) or key[1].startswith(STOCK_NAME)
+    ]
+
+
+def dropped_schedule_notes(
+    printed: Sequence[Manifest],
+    before: Mapping[Key, Manifest],
+    offered: Collection[Key],
+    kubectl_flags: Sequence[str],
+) -> Iterator[Remark]:
+    """Yield how to delete the generated schedules that fall out of use; warn of those that others need."""
+    new = {key_of(body): body for body in printed}
+    after = {**before, **new}
+    needed = with_dependencies([key for key, body in after.items() if not is_generated(body)], after)
+    if unused := [f"{kind.lower()}/{name}" for kind, name in sorted(before.keys() - {*needed})]:
+        namespace = printed[0]["metadata"]["namespace"]
+        command = shlex.join(["kubectl", "delete", *unused, "-n", namespace, *kubectl_flags])
+        yield step("DeleteSchedules", f"after the apply, delete the unused schedules with `{command}`")
+    dropped = {*offered, *with_dependencies(new, before)}.difference(with_dependencies(new, after))
+    others = [key for key in before if key[0] == MACHINE_KIND and key not in new]
+    if lacking := [name for _, name in dropped.intersection(with_dependencies(others, after))]:
+        followers = [
+            name_of(before[key])
+            for key in others
+            if dropped & {*with_dependencies([schedule_of(before[key])], after)}
+        ]
+        text = (
+            f"these machines need schedules that the output lacks: {join_first_names(followers, 10)}. "
+            f"An apply that prunes deletes {join_first_names(lacking, 10)}, if an earlier output had them"
+        )
+        yield warning("NeededScheduleDropped", "", text, "keep a copy in another file")

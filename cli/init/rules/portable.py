@@ -1,0 +1,42 @@
+"""Copy an object as a person wrote it: without its state in a cluster, and without the marks of tools."""
+
+import re
+from collections.abc import Mapping
+from typing import Any, Final
+
+from fivespot.cli.init.rules.existing import Manifest
+from fivespot.core.names import CALENDAR_ANNOTATION, LAST_APPLIED, MACHINE_GROUP
+
+_OF_TOOLS: Final = re.compile(
+    r"(kustomize|helm)\.toolkit\.fluxcd\.io/(name|namespace|checksum)|(meta\.helm\.sh|applyset\.kubernetes\.io)/.*"
+    r"|argocd\.argoproj\.io/(instance|tracking-id|installation-id)|app\.kubernetes\.io/managed-by"
+)
+"""The keys by which a tool finds the objects that it has applied, to prune them."""
+
+
+def portable_manifest(body: Manifest) -> dict[str, Any]:
+    """Return the manifest of an object, which may be stored or exported."""
+    metadata = {key: body["metadata"][key] for key in ("name", "namespace") if body["metadata"].get(key)}
+    for field in ("labels", "annotations"):
+        texts: Mapping[str, str] = body["metadata"].get(field) or {}
+        if kept := {key: text for key, text in texts.items() if _is_portable(field, key)}:
+            metadata[field] = kept
+    manifest = {"apiVersion": body["apiVersion"], "kind": body["kind"], "metadata": metadata}
+    # A third party's kind may have settings beside its spec.
+    return manifest | {"spec": {}} | {key: body[key] for key in body if key not in (*manifest, "status")}
+
+
+def _is_portable(field: str, key: str) -> bool:
+    # Our other annotations are state, such as an override or a hold.
+    is_state = (
+        field == "annotations" and key.startswith(MACHINE_GROUP) and not key.startswith(CALENDAR_ANNOTATION)
+    )
+    return not is_state and key != LAST_APPLIED and _OF_TOOLS.fullmatch(key) is None
+
+
+def unchanging_manifest(stored: Manifest) -> Manifest:
+    """Return a manifest whose apply does not change a stored schedule."""
+    # Omit the default `enabled: true`, which the server adds. Applying a file with it would switch the
+    # schedule on again after a user has disabled it.
+    spec = {key: value for key, value in stored["spec"].items() if (key, value) != ("enabled", True)}
+    return portable_manifest(stored) | {"spec": spec}

@@ -1,0 +1,182 @@
+"""Give a host back if its row says no: print its stored machine with `enabled: false`.
+
+An apply deletes nothing, so omitting the machine would leave the host lent. A row without a stored machine
+gets none: it need not be a host, and a new machine would close its Node.
+
+Several runs may split one sheet, and only one of them may print a machine. So each machine has a *record*:
+an annotation with the conditions of the run that prints it.
+"""
+
+import json
+import shlex
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from typing import Any, NamedTuple
+
+import attrs
+
+from fivespot.cli.init.rules.answers import ANSWERS
+from fivespot.cli.init.rules.column_lookup import caseless
+from fivespot.cli.init.rules.existing import MAX_NAMES_PER_NOTE, Manifest, Output, Stored, host_of, names_of
+from fivespot.cli.init.rules.manifests import RowMachine, commented_machines, unchosen_machine
+from fivespot.cli.init.rules.pattern import FleetPattern
+from fivespot.cli.init.rules.portable import portable_manifest
+from fivespot.cli.init.rules.row_selection import Conditions, Selection, condition_key
+from fivespot.cli.init.rules.sheet import Sheet
+from fivespot.cli.shared.fleets.rules.appliers import FieldChange, tools_that_would_undo
+from fivespot.cli.shared.fleets.rules.apply_patch import last_applied
+from fivespot.core.api.merge_patch import merged
+from fivespot.core.kubernetes.bodies import value_at
+from fivespot.core.library.fleet import Problem
+from fivespot.core.library.statements import grouped
+from fivespot.core.library.switches import SWITCHES
+from fivespot.core.names import ONLY_ANNOTATION
+from fivespot.core.public.remarks import Remark, info, note, warning
+from fivespot.core.texts.phrases import join_first_names
+
+
+class LeftOutRow(NamedTuple):
+    """The machine that a row would give, in its namespace; and the cells that leave it out, none for `#`."""
+
+    machine: Manifest
+    failed: Mapping[str, str]
+
+
+def with_records(output: Output, conditions: Conditions) -> Output:
+    """Return the output with the record of this run on each machine, if the run has conditions."""
+    record = {"metadata": {"annotations": {ONLY_ANNOTATION: json.dumps(conditions, ensure_ascii=False)}}}
+    machines = [merged(machine, record) if conditions else machine for machine in output.machines]
+    return attrs.evolve(output, machines=machines)
+
+
+def _record_text(machine: Manifest) -> str:
+    return value_at(machine, "metadata", "annotations", ONLY_ANNOTATION) or "{}"
+
+
+def _parsed(record: str) -> Conditions:
+    try:
+        return {heading: [*values] for heading, values in json.loads(record).items()}
+    except ValueError, TypeError, AttributeError:  # a person has edited it
+        return {}
+
+
+def left_out_rows(sheet: Sheet, selection: Selection, pattern: FleetPattern) -> Iterator[LeftOutRow]:
+    """Yield the rows that `#` or `--only` leaves out."""
+    yield from (LeftOutRow(machine, {}) for machine in commented_machines(sheet, pattern))
+    for row in selection.unchosen:
+        yield LeftOutRow(unchosen_machine(row, sheet, pattern), selection.failed(row))
+
+
+def switched_off(
+    left_out: Iterable[LeftOutRow],
+    lent: Iterable[Manifest],
+    stored: Stored,
+    conditions: Conditions,
+    kubectl_flags: Sequence[str],
+) -> Output:
+    """Return this run's stored machines of the rows that are `left_out`, with notes on them and on others.
+
+    A machine that also belongs to a `lent` one is omitted, and so is one that is being deleted.
+    """
+    rows = {key: row for row in left_out for key in _identities(row.machine)}
+    of_lent_rows = {key for machine in lent for key in _identities(machine)}
+    records = [*map(_parsed, {_record_text(machine) for machine in stored.here})]
+    own = []
+    others = []
+    for machine in stored.machines:
+        keys = _identities(machine)
+        if keys.isdisjoint(rows) or keys & of_lent_rows or machine["metadata"].get("deletionTimestamp"):
+            continue
+        row = rows[min(keys & rows.keys())]
+        if _belongs_to_run(machine, row, conditions, records):
+            own.append(machine)
+        elif all(machine["spec"].get(field, usual) == usual for field, usual in SWITCHES.items()):
+            others.append((machine, _is_chosen_by(_parsed(_record_text(machine)), row)))
+    notes = [*_stay_lent_notes(others, kubectl_flags)]
+    if own:
+        notes.append(
+            info("SwitchedOff", "", f"switched off: {join_first_names(names_of(own), MAX_NAMES_PER_NOTE)}")
+        )
+    return Output(machines=[*map(_disabled, own)], notes=notes)
+
+
+def _identities(machine: Manifest) -> set[tuple[str, ...]]:
+    """Return the keys of which a machine shares at least one with the manifest of its row."""
+    host = host_of(machine)
+    if value_at(machine, "spec", "node"):
+        # The row names the Node, not the machine. Another cluster may have a Node of the same name.
+        return {("node", value_at(machine, "spec", "kubeconfigSecretRef", "name") or "", host)}
+    name = ("name", machine["metadata"]["namespace"], machine["metadata"]["name"])
+    return {name, ("address", host)} if host else {name}
+
+
+def _belongs_to_run(
+    machine: Manifest, row: LeftOutRow, conditions: Conditions, records: Sequence[Conditions]
+) -> bool:
+    record = _parsed(_record_text(machine))
+    if machine["metadata"]["namespace"] != row.machine["metadata"]["namespace"]:
+        return False
+    if not row.failed:
+        return record in (conditions, {})
+    # A row may have moved to another run's site. `GPU=yes` and `GPU=no` split a sheet, too.
+    splits = (
+        it for it in records if all({*conditions[key]}.isdisjoint(it.get(key, ())) for key in row.failed)
+    )
+    if any(_is_chosen_by(other, row) for other in splits):
+        return False
+    # An empty VALUE alone does not show that the column says yes and no.
+    words = ({*conditions[heading]} - {""} or {cell} for heading, cell in row.failed.items())
+    return record == conditions or all(each & ANSWERS for each in words)
+
+
+def _is_chosen_by(record: Conditions, row: LeftOutRow) -> bool:
+    return bool(row.failed) and all(cell in record.get(heading, ()) for heading, cell in row.failed.items())
+
+
+def _disabled(stored: Manifest) -> Manifest:
+    # The next yes removes each field that this manifest has and that one lacks. So print none that a patch
+    # has set, such as a kill switch, or a person's own `enabled: false`.
+    manifest = portable_manifest(_applied_part(stored, last_applied(stored)))
+    manifest["metadata"]["namespace"] = stored["metadata"]["namespace"]
+    spec = {key: value for key, value in manifest["spec"].items() if key not in SWITCHES}
+    return manifest | {"spec": spec if is_disabled_by_hand(stored) else spec | {"enabled": False}}
+
+
+def _applied_part(stored: Any, applied: Any) -> Any:
+    if not isinstance(stored, Mapping) or not isinstance(applied, Mapping):
+        return stored
+    return {key: _applied_part(value, applied[key]) for key, value in stored.items() if key in applied}
+
+
+def is_disabled_by_hand(stored: Manifest) -> bool:
+    """Whether a stored machine has `enabled: false`, although its last manifest did not."""
+    enabling = FieldChange(("spec", "enabled"), value=True, manager="")
+    return stored["spec"].get("enabled") is False and not tools_that_would_undo(stored, enabling)
+
+
+def _stay_lent_notes(
+    machines: Iterable[tuple[Manifest, bool]], kubectl_flags: Sequence[str]
+) -> Iterator[Remark]:
+    """Name the machines, each with whether its record chooses its row."""
+    groups = grouped(machines, lambda it: (it[0]["metadata"]["namespace"], it[1]))
+    for (namespace, is_chosen), same in groups.items():
+        names = sorted(names_of(machine for machine, _ in same))
+        listed = join_first_names(names, MAX_NAMES_PER_NOTE)
+        patch = ("--type=merge", "-p", '{"spec":{"enabled":false}}')
+        command = shlex.join(["kubectl", "patch", "sm", *names, "-n", namespace, *patch, *kubectl_flags])
+        if is_chosen:
+            yield note("LentByOtherRun", "", f"these stay lent, as a run with another --only chose: {listed}")
+        else:
+            remedy = f"unless another run prints them, run: {command}"
+            yield warning("LeftOutStaysLent", "", f"left out, but still lent: {listed}", remedy)
+
+
+def forgotten_conditions(
+    sheet: Sheet, chosen: Sequence[RowMachine], unused: Collection[str], stored: Stored
+) -> Iterator[Problem]:
+    """Yield a problem for each `unused` column by which earlier runs would have left a chosen row out."""
+    records = [*map(_parsed, {_record_text(stored.same_as(machine) or {}) for _, machine in chosen})]
+    for column in unused:
+        values = {value for record in records for value in record.get(condition_key(sheet, column), ())}
+        if values and any(caseless(row.cells.get(column, "")) not in values for row, _ in chosen):
+            options = shlex.join(f"--only={sheet.heading(column)}={value}" for value in sorted(values))
+            yield sheet.column_problem(column, f"an earlier run has chosen rows by it; add {options}")
